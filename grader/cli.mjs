@@ -22,7 +22,7 @@ if (major < 20 || (major === 20 && minor < 19)) {
   );
 }
 
-const { builtCommands, builtProgram } = await import("./build/scripts.mjs");
+const { builtCommands, builtProgram } = await import("./build/bundle-cache.mjs");
 
 async function load() {
   try {
@@ -37,7 +37,7 @@ async function load() {
     if (error?.code === "ENOSPC") cannot(`The disk is full (${what}): free some space, and run this again.`);
     cannot(`A package is missing or broken (${what}): run \`npm ci\` in the workbook's folder.`);
   }
-  return await import("./cli.ts");
+  return await import("./cli/main.ts");
 }
 
 const { main } = await load();

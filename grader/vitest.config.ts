@@ -54,8 +54,8 @@ export default defineConfig({
     include: ["lib/**/*.test.ts", "grader/**/*.test.ts", "chapters/**/*.test.ts"],
     exclude: [
       "**/node_modules/**",
-      "grader/[0-9][0-9]-*/**",
-      "grader/run/fixture/**",
+      "grader/suites/**",
+      "grader/runner/fixture/**",
       ...(thorough ? [] : ["**/*.slow.test.ts"]),
     ],
     provide: { thorough },

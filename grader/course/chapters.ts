@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtRubric, builtSuites } from "../build/scripts.mjs";
+import { builtRubric, builtSuites } from "../build/bundle-cache.mjs";
 import type { PartRubric, Rubric } from "./rubric.ts";
-import { sealedEnding, unseal } from "./sealed.ts";
+import { sealedEnding, unseal } from "./sealed-suites.ts";
 
 /** An ordinary mistake on the command line or in a file: one sentence, no stack. */
 export class Usage extends Error {
@@ -20,7 +20,7 @@ export const recordPath = "handout.json";
 
 /** The chapters that there are today: "05-partitioning". */
 export function chaptersIn(root: string): string[] {
-  const folder = join(root, "grader");
+  const folder = join(root, "grader", "suites");
   return readdirSync(folder)
     .filter((name) => /^\d\d-/.test(name))
     .filter((name) => suitesOf(root, name) !== "none" || existsSync(join(folder, name, "stubs.json")))
@@ -31,14 +31,14 @@ export function chaptersIn(root: string): string[] {
 export type Suites = "open" | "sealed" | "none";
 
 export function suitesOf(root: string, slug: string): Suites {
-  const folder = join(root, "grader", slug);
+  const folder = join(root, "grader", "suites", slug);
   if (existsSync(join(folder, "rubric.ts"))) return "open";
   return existsSync(join(folder, `rubric${sealedEnding}`)) ? "sealed" : "none";
 }
 
 /** The script with a chapter's suites and scenarios, sealed or not. */
 export async function suitesScript(root: string, slug: string): Promise<string> {
-  if (suitesOf(root, slug) === "sealed") return join(root, "grader", slug, `suites${sealedEnding}`);
+  if (suitesOf(root, slug) === "sealed") return join(root, "grader", "suites", slug, `suites${sealedEnding}`);
   return await builtSuites(root, slug);
 }
 
@@ -69,7 +69,7 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
     case "open":
       return JSON.parse(readFileSync(await builtRubric(root, slug), "utf8")) as Rubric;
     case "sealed":
-      return JSON.parse(unseal(join(root, "grader", slug, `rubric${sealedEnding}`))) as Rubric;
+      return JSON.parse(unseal(join(root, "grader", "suites", slug, `rubric${sealedEnding}`))) as Rubric;
     case "none":
       throw new Usage(
         `The suites, runs and hints of ${slug} are not in this handout: \`npm run grade ${slug.slice(0, 2)}\` tries your work, and your instructor grades it.`,
@@ -87,7 +87,7 @@ export function partOf(rubric: Rubric, name: string): PartRubric {
 
 /** The test file of a part, where the suites are open: 05.2 is `2-….test.ts`. */
 export function testFileOf(root: string, slug: string, part: string): string | undefined {
-  const folder = join(root, "grader", slug);
+  const folder = join(root, "grader", "suites", slug);
   const name = readdirSync(folder).find(
     (file) => file.startsWith(`${part.slice(3)}-`) && file.endsWith(".test.ts"),
   );
@@ -96,7 +96,7 @@ export function testFileOf(root: string, slug: string, part: string): string | u
 
 /** The pristine stubs of a chapter, by file name. */
 export function pristineStubs(root: string, slug: string): { [file: string]: string } {
-  const path = join(root, "grader", slug, "stubs.json");
+  const path = join(root, "grader", "suites", slug, "stubs.json");
   if (!existsSync(path)) throw new Usage(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
   return JSON.parse(readFileSync(path, "utf8"));
 }

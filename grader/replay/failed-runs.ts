@@ -1,4 +1,4 @@
-import type { PartVerdict, TestVerdict } from "../report/verdict.ts";
+import type { PartVerdict, TestVerdict } from "../runner/score.ts";
 
 /** A test that failed in a run which can be made again. */
 export interface FailedRun {

@@ -7,10 +7,10 @@ import { test } from "vitest";
 import { explorationIn } from "#lib/explore";
 import type { Failure } from "#lib/sim";
 import { counted, tell } from "#lib/trace";
-import { explain } from "../fork/explain.ts";
-import { JournalWriter } from "../fork/journal.ts";
-import { settings } from "../fork/settings.ts";
-import { foundAgain, replayed } from "./replayed.ts";
+import { explain } from "../runner/worker/explain-error.ts";
+import { JournalWriter } from "../runner/worker/journal.ts";
+import { settings } from "../runner/worker/settings.ts";
+import { foundAgain, replayed } from "./rerun.ts";
 
 const { replay, journal } = settings();
 

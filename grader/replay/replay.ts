@@ -1,5 +1,5 @@
-import type { Grader } from "../run/grader.ts";
-import type { Layers } from "../work/layers.ts";
+import type { Grader } from "../runner/grader.ts";
+import type { Layers } from "../compiler/overlay.ts";
 
 /** What a replay has to say. */
 export interface Telling {

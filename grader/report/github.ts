@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import type { PartReport, Report } from "./report.ts";
+import type { PartReport, Report } from "./json.ts";
 
 /** In a workflow of GitHub, notes failures beside the code, and the points on the page of the run. Elsewhere it does nothing. */
 export function tellGitHub(report: Report, env: NodeJS.ProcessEnv): string[] {

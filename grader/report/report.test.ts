@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { rubric, sharesOf } from "../course/rubric.ts";
-import type { Outcome } from "../fork/journal.ts";
-import { reportOf } from "./report.ts";
+import type { Outcome } from "../runner/worker/journal.ts";
+import { reportOf } from "./json.ts";
 import { chapterLines, nextStep, progress } from "./terminal.ts";
-import { type ChapterVerdict, headingOf, judgeChapter, judgePart, pointsText } from "./verdict.ts";
+import { type ChapterVerdict, headingOf, judgeChapter, judgePart, pointsText } from "../runner/score.ts";
 
 const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.json"), "utf8"));
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);

@@ -1,6 +1,6 @@
 import colors from "picocolors";
 import { counted } from "#lib/trace";
-import { shown } from "../work/layers.ts";
+import { shown } from "../compiler/overlay.ts";
 import {
   type ChapterVerdict,
   headingOf,
@@ -8,7 +8,7 @@ import {
   pointsText,
   sum,
   type TestVerdict,
-} from "./verdict.ts";
+} from "../runner/score.ts";
 import { endOf, hanging, width, wrap } from "./wrap.ts";
 
 /** Where a learner stands besides the verdict itself. */

@@ -15,7 +15,7 @@ import {
   type Verdict,
   writesFollowReads,
 } from "#lib/check";
-import { randomSessions, randomTransactions } from "./random-anomalies.ts";
+import { randomSessions, randomTransactions } from "./random-histories.ts";
 import { canBeExplained, hasNoBadPattern } from "./sessions/brute-force.ts";
 import {
   agreesWithItself,

@@ -21,8 +21,8 @@
  */
 
 export { type Contents, converged, type Divergence } from "./converged.ts";
-export { type Deed, DeedsOfRun, deedsOf, isSame, savedBy } from "./deeds.ts";
-export { type Claims, type Example, example } from "./example.ts";
+export { type Deed, DeedsOfRun, deedsOf, isSame, savedBy } from "./actions.ts";
+export { type Claims, type Example, example } from "./example-property.ts";
 export {
   agreement,
   type Claim,
@@ -36,7 +36,7 @@ export {
   precedence,
   told,
 } from "./invariants.ts";
-export { judged } from "./judged.ts";
+export { judged } from "./history-invariant.ts";
 export { type LinearizableOptions, linearizable } from "./linearizable/linearizable.ts";
 export type { Model, Words } from "./linearizable/model.ts";
 export {

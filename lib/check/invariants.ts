@@ -1,5 +1,5 @@
 import type { Invariant } from "#lib/sim";
-import { type Deed, DeedsOfRun, isSame } from "./deeds.ts";
+import { type Deed, DeedsOfRun, isSame } from "./actions.ts";
 
 /** Something that a deed establishes forever. */
 export interface Fact {

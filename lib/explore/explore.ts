@@ -1,17 +1,17 @@
 import { app, installTraps, Misuse, type NodeId } from "#lib/sim";
-import { audit } from "./audit.ts";
+import { audit } from "./determinism-audit.ts";
 import { Budgets } from "./budgets.ts";
-import { Catalogue } from "./catalogue.ts";
-import { conclusion, type Exploration, unrepeatable } from "./conclusion.ts";
-import { Consequences } from "./consequences.ts";
-import { Happened } from "./happened.ts";
+import { Catalogue } from "./intern-table.ts";
+import { conclusion, type Exploration, unrepeatable } from "./result.ts";
+import { Consequences } from "./apply-effects.ts";
+import { Happened } from "./path-facts.ts";
 import { HiddenState } from "./hidden-state.ts";
-import type { Machine } from "./living-node.ts";
+import type { Machine } from "./node-instance.ts";
 import { Locals } from "./node-states.ts";
 import type { ExploreOptions } from "./options.ts";
 import { takePrefix } from "./prefix.ts";
 import { Search } from "./search.ts";
-import { Space } from "./space.ts";
+import { Space } from "./state-space.ts";
 import { Renaming } from "./symmetry.ts";
 
 /**

@@ -41,9 +41,9 @@
  * // →   5     20 ms                 ✗ n1 has 10.
  * ```
  */
-export type { Counterexample, Exploration } from "./conclusion.ts";
+export type { Counterexample, Exploration } from "./result.ts";
 export { explore } from "./explore.ts";
-export { explorationIn, exploredLine } from "./line.ts";
+export { explorationIn, exploredLine } from "./replay-string.ts";
 export { exploreModel, type Model, type ModelExploration } from "./model.ts";
 export type {
   Budget,

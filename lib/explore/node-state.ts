@@ -1,5 +1,5 @@
 import type { DiskImage, DiskWrite, Fault } from "#lib/sim";
-import type { Machine } from "./living-node.ts";
+import type { Machine } from "./node-instance.ts";
 
 /** All that there is of one node at one moment. */
 export interface Local {

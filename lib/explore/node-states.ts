@@ -1,10 +1,10 @@
 import type { Deed } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
 import { DurableDisk, type Effect, type Pending } from "#lib/sim";
-import { type Catalogue, crash, start, type Thing } from "./catalogue.ts";
-import { type Aftermath, type Consequences, diskOf } from "./consequences.ts";
+import { type Catalogue, crash, start, type Thing } from "./intern-table.ts";
+import { type Aftermath, type Consequences, diskOf } from "./apply-effects.ts";
 import { HiddenState } from "./hidden-state.ts";
-import { Life, type Machine } from "./living-node.ts";
+import { Life, type Machine } from "./node-instance.ts";
 import type { Local, Merge, Origin, Outcome, Transition } from "./node-state.ts";
 import { PairTable } from "./tables.ts";
 

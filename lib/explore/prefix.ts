@@ -1,7 +1,7 @@
 import { Misuse } from "#lib/sim";
 import type { Prefix } from "./options.ts";
 import type { Move } from "./search.ts";
-import { type Space, stepOf } from "./space.ts";
+import { type Space, stepOf } from "./state-space.ts";
 
 /** Where some steps led to. */
 export interface Prefixed {

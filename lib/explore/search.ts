@@ -1,6 +1,6 @@
 import type { Outcome } from "./node-state.ts";
 import type { Progress, StateClaim } from "./options.ts";
-import type { Space, Visitor } from "./space.ts";
+import type { Space, Visitor } from "./state-space.ts";
 import type { Renaming } from "./symmetry.ts";
 import { grown, RowTable } from "./tables.ts";
 import { brokenIn } from "./view.ts";

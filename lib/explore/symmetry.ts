@@ -1,10 +1,10 @@
 import { Misuse, type NodeId } from "#lib/sim";
-import type { Thing } from "./catalogue.ts";
-import type { Machine } from "./living-node.ts";
+import type { Thing } from "./intern-table.ts";
+import type { Machine } from "./node-instance.ts";
 import type { Local, Outcome } from "./node-state.ts";
 import type { Symmetry } from "./options.ts";
 import type { Move } from "./search.ts";
-import type { Space } from "./space.ts";
+import type { Space } from "./state-space.ts";
 import { PairTable } from "./tables.ts";
 
 /** Nodes change places: which one each becomes, by number. */

@@ -1,7 +1,7 @@
 import { app, type DiskImage, Misuse, type NodeId } from "#lib/sim";
 import type { Local } from "./node-state.ts";
 import type { StateClaim, View } from "./options.ts";
-import type { Space } from "./space.ts";
+import type { Space } from "./state-space.ts";
 
 /** A row of a space, as a claim sees it. */
 export class StateView implements View {

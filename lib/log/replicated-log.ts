@@ -1,6 +1,6 @@
 import type { Random } from "#lib/random";
 import type { AnyApplication, NodeId, SimEvent } from "#lib/sim";
-import { LogSide } from "./log-side.ts";
+import { LogSide } from "./local-log.ts";
 
 export interface ReplicatedLogOptions {
   readonly servers: readonly NodeId[];

@@ -1,7 +1,7 @@
 import type { Stream } from "#lib/random";
 import type { Adversary, Fate, NodeId, Simulation } from "#lib/sim";
 import type { Decisions } from "./decisions.ts";
-import { PlacedFaults } from "./placed.ts";
+import { PlacedFaults } from "./timed-faults.ts";
 import { drawSwarm, type FaultKind, type Swarm } from "./swarm.ts";
 
 /** Cuts, pauses, slow nodes and clock jumps are decided once in each window of this length. */

@@ -1,12 +1,12 @@
 import { Stream } from "#lib/random";
 import { type Failure, Misuse } from "#lib/sim";
 import { type Deviation, isSkip } from "./decisions.ts";
-import { bisect, clearBits, inChunks } from "./descent.ts";
+import { bisect, clearBits, inChunks } from "./delta-debugging.ts";
 import { type Asked, aimedAnew, askedIn, skipsWithout } from "./operations.ts";
 import { replayString } from "./replay.ts";
 import { type RunOptions, type RunResult, run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
-import { calmOf, familiesOf, unitsOf, without } from "./units.ts";
+import { calmOf, familiesOf, unitsOf, without } from "./fault-groups.ts";
 
 export interface ShrinkOptions {
   /** The most events of all tries together. Unless told, that takes one or two seconds. */

@@ -1,4 +1,4 @@
-import type { Entry } from "./agenda.ts";
+import type { Entry } from "./event-queue.ts";
 import { Clock } from "./clock.ts";
 import type { Recording } from "./context.ts";
 import { DurableDisk } from "./disk.ts";

@@ -3,7 +3,7 @@ import { type DiskImage, DiskView } from "./disk.ts";
 import type { Effect } from "./events.ts";
 import { canonical, fingerprint, jsonCopy, NotJson, timerKey } from "./json.ts";
 import { app, type Context, type NodeId } from "./node.ts";
-import { misuse } from "./traps.ts";
+import { misuse } from "./nondeterminism-traps.ts";
 
 /** How many effects one handler may have. */
 const effectLimit = 100_000;

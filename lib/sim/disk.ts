@@ -1,6 +1,6 @@
 import { canonical, type Json, jsonCopy, NotJson } from "./json.ts";
 import type { NodeId } from "./node.ts";
-import { misuse } from "./traps.ts";
+import { misuse } from "./nondeterminism-traps.ts";
 
 /**
  * A node's disk: cells with names, and a log.

@@ -5,7 +5,7 @@ import type { Effect, Failure } from "./events.ts";
 import { typeOf } from "./json.ts";
 import type { NodeId } from "./node.ts";
 import type { AnyNode, Pending } from "./options.ts";
-import { nowRunning, trapped } from "./traps.ts";
+import { nowRunning, trapped } from "./nondeterminism-traps.ts";
 
 /** Why the run ends with this handler. */
 export type Fault = Pick<Failure, "kind" | "claim" | "message" | "error">;

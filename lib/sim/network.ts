@@ -1,6 +1,6 @@
 import { type Actor, linkOf, machineOf } from "./actor.ts";
-import type { Agenda, Entry } from "./agenda.ts";
-import type { Journal } from "./journal.ts";
+import type { Agenda, Entry } from "./event-queue.ts";
+import type { Journal } from "./run-hash.ts";
 import { typeOf } from "./json.ts";
 import type { Machines } from "./machines.ts";
 import { app, type NodeId } from "./node.ts";

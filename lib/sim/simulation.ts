@@ -1,18 +1,18 @@
 import { hashText } from "#lib/random";
 import { type Actor, linkOf } from "./actor.ts";
-import { Agenda, type Entry, type Happening, happeningOf } from "./agenda.ts";
+import { Agenda, type Entry, type Happening, happeningOf } from "./event-queue.ts";
 import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
 import type { Effect, Failure, Invariant, Violation } from "./events.ts";
-import { floodText, stuckText } from "./flood.ts";
+import { floodText, stuckText } from "./runaway-messages.ts";
 import { handle } from "./handler.ts";
-import { Journal } from "./journal.ts";
+import { Journal } from "./run-hash.ts";
 import { Machines } from "./machines.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
 import type { Pending, SimulationOptions } from "./options.ts";
-import { installTraps } from "./traps.ts";
-import { World } from "./world.ts";
+import { installTraps } from "./nondeterminism-traps.ts";
+import { World } from "./apply-effects.ts";
 
 /** The most events at the same virtual time. */
 const eventsAtOneTime = 50_000;

@@ -1,6 +1,6 @@
 import { type Json, Misuse } from "#lib/sim";
 import type { Assignment, Insert, Row, Select, Statement, Update } from "./statement.ts";
-import { Words } from "./words.ts";
+import { Words } from "./tokenizer.ts";
 
 /**
  * The statements of a transaction, without the BEGIN and the COMMIT around them. Throws a Misuse if it can't read the text.

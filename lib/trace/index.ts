@@ -31,6 +31,6 @@
  */
 export { counted, formatMessage, formatValue } from "./format.ts";
 export type { StateChange } from "./states.ts";
-export { type Story, type StoryOptions, story } from "./story.ts";
-export { type TellOptions, type ToldLine, tell, toldLines } from "./tell.ts";
+export { type Story, type StoryOptions, story } from "./failure-trace.ts";
+export { type TellOptions, type ToldLine, tell, toldLines } from "./format-trace.ts";
 export { type Row, Trace } from "./trace.ts";

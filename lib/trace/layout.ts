@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { fitMessage, fitWrite, isAboutWrite, type Subjects } from "./fit.ts";
+import { fitMessage, fitWrite, isAboutWrite, type Subjects } from "./truncate.ts";
 import { formatValue } from "./format.ts";
 import { copyMark, doneText, type Line, noteOf } from "./lines.ts";
 import type { Row } from "./trace.ts";

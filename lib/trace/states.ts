@@ -1,6 +1,6 @@
 import type { DiskImage, Json } from "#lib/sim";
 import { formatValue } from "./format.ts";
-import { memoryOf } from "./memory.ts";
+import { memoryOf } from "./state-fields.ts";
 
 /** One field in a node's memory or on its disk, changed by one event. */
 export interface StateChange {

@@ -6,8 +6,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import { afterAll, expect, test } from "vitest";
 import { project } from "../../course/chapters.ts";
-import { isAlive } from "../../run/processes.ts";
-import { etcdVersion } from "./beside/etcd.ts";
+import { isAlive } from "../../runner/is-alive.ts";
+import { etcdVersion } from "./compare/etcd.ts";
 import { wholeMove } from "./operator.ts";
 
 const started: ChildProcessWithoutNullStreams[] = [];

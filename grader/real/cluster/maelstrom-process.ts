@@ -1,9 +1,9 @@
 import { fork } from "node:child_process";
 import { once } from "node:events";
-import { builtProgram } from "../../build/scripts.mjs";
-import { newFolder, removeFolder } from "../postgres/folders.ts";
-import { guard } from "./guard.ts";
-import type { FromMember, MaelstromOrder, StoreOrder } from "./wire.ts";
+import { builtProgram } from "../../build/bundle-cache.mjs";
+import { newFolder, removeFolder } from "../suite/temp-folders.ts";
+import { guard } from "./kill-with-parent.ts";
+import type { FromMember, MaelstromOrder, StoreOrder } from "./node-protocol.ts";
 
 /** Runs one node, which has this process's stdin and stdout, until Maelstrom closes them. Gives the exit status. */
 export async function runForMaelstrom(plan: Omit<StoreOrder, "folder">): Promise<number> {

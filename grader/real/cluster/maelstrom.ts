@@ -2,9 +2,9 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { KvInput } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { printTo } from "../../fork/console.ts";
-import { Host, type HostAnswer } from "./host.ts";
-import type { MaelstromOrder } from "./wire.ts";
+import { printTo } from "../../runner/worker/console.ts";
+import { Host, type HostAnswer } from "./node-host.ts";
+import type { MaelstromOrder } from "./node-protocol.ts";
 
 /*
  * A node for Maelstrom, Jepsen's workbench: each message is a line of JSON on stdin or stdout, and Maelstrom is the network. The clients

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import { type Binaries, NoServer, type Person } from "./binaries.ts";
-import { removeFolder } from "./folders.ts";
+import { removeFolder } from "../suite/temp-folders.ts";
 
 const startMs = 60_000;
 

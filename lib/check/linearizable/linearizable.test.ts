@@ -12,7 +12,7 @@ import {
 } from "#lib/check";
 import type { Operation } from "#lib/history";
 import type { Json } from "#lib/sim";
-import { byHand } from "./by-hand.ts";
+import { byHand } from "./history-literal.ts";
 
 const get = (key = "x"): KvInput => ({ type: "get", key });
 const put = (value: Json, key = "x"): KvInput => ({ type: "put", key, value });

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { counter, type KvInput, kv, linearizable, type Model, queue } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { Misuse } from "#lib/sim";
-import { byHand } from "./by-hand.ts";
+import { byHand } from "./history-literal.ts";
 
 type Ask = { type: "lock"; client: string } | { type: "unlock"; client: string };
 

@@ -1,5 +1,5 @@
 import type { Json } from "#lib/sim";
-import { identity } from "../identity.ts";
+import { identity } from "../map-key.ts";
 import type { Model } from "./model.ts";
 
 export type RegisterInput = { readonly type: "read" } | { readonly type: "write"; readonly value: Json };

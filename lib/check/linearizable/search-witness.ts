@@ -1,10 +1,10 @@
 import type { Operation } from "#lib/history";
-import { identity } from "../identity.ts";
+import { identity } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 import { layOut, positions } from "./calls.ts";
 import { minimal } from "./minimal.ts";
 import { Search } from "./search.ts";
-import { SearchSentences, toldAtMost } from "./search-sentences.ts";
+import { SearchSentences, toldAtMost } from "./search-explanation.ts";
 import type { Transitions } from "./transitions.ts";
 
 /** What the search found about the first operation, by response, that has no place. */

@@ -9,7 +9,7 @@ import {
   queue,
 } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { byHand, type Row } from "./by-hand.ts";
+import { byHand, type Row } from "./history-literal.ts";
 import { KeySet } from "./key-set.ts";
 import { minimal } from "./minimal.ts";
 

@@ -1,5 +1,5 @@
 import { canonical, Misuse } from "#lib/sim";
-import { getOrAdd, identity } from "../identity.ts";
+import { getOrAdd, identity } from "../map-key.ts";
 import type { Model } from "./model.ts";
 
 /** The output of a step without a specific answer, and of an operation whose answer is unknown. */

@@ -1,8 +1,8 @@
 import type { Operation } from "#lib/history";
-import { identity } from "../identity.ts";
+import { identity } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
 import type { Model } from "./model.ts";
-import { type Sighting, ZoneSentences } from "./zone-sentences.ts";
+import { type Sighting, ZoneSentences } from "./zone-explanation.ts";
 
 /**
  * Decides in n log n steps whether a register is linearizable, if each value was written once, so that every read tells

@@ -1,5 +1,5 @@
 import { countBefore } from "../bisection.ts";
-import { getOrAdd } from "../identity.ts";
+import { getOrAdd } from "../map-key.ts";
 import type { SessionEvent } from "./session-history.ts";
 import type { SessionGuarantee } from "./sessions.ts";
 

@@ -1,4 +1,4 @@
-import { getOrAdd } from "../identity.ts";
+import { getOrAdd } from "../map-key.ts";
 import type { SessionEvent } from "./session-history.ts";
 import type { Order } from "./sessions.ts";
 

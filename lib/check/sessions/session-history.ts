@@ -1,6 +1,6 @@
 import type { Operation } from "#lib/history";
 import { type Json, Misuse, type NodeId } from "#lib/sim";
-import { getOrAdd, identity } from "../identity.ts";
+import { getOrAdd, identity } from "../map-key.ts";
 import { refuseOverlaps } from "../overlaps.ts";
 import type { Witness } from "../verdict.ts";
 

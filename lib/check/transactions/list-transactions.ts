@@ -1,5 +1,5 @@
 import type { Json } from "#lib/sim";
-import { getOrAdd } from "../identity.ts";
+import { getOrAdd } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Evidence, judge, type TransactionOptions } from "./isolation.ts";
 import {

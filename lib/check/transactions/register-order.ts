@@ -1,5 +1,5 @@
 import type { Json } from "#lib/sim";
-import { identity } from "../identity.ts";
+import { identity } from "../map-key.ts";
 import type { RegisterStep, Transaction } from "./transaction.ts";
 import type { Line, Version } from "./versions.ts";
 

@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import { Budget } from "../graph.ts";
-import { identity } from "../identity.ts";
+import { identity } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
 import { type Evidence, judge, refuse, type TransactionOptions } from "./isolation.ts";
 import { OrderSearch, type Refutation } from "./order-search.ts";

@@ -1,6 +1,6 @@
 import type { Operation } from "#lib/history";
 import { type Json, Misuse } from "#lib/sim";
-import { getOrAdd, identity } from "../identity.ts";
+import { getOrAdd, identity } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 
 /** An item of a list. */

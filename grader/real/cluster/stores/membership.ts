@@ -1,6 +1,6 @@
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 import type { Down, Exercise, MemberConfig, Silent, Up } from "#protocol/17-failures-and-rebalancing";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../part.ts";
+import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
 import type { Store, StorePlan } from "./store.ts";
 
 /** The Member of chapter 17, with what it says about the others. */

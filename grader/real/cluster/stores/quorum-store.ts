@@ -1,7 +1,7 @@
 import type { KvInput } from "#lib/check";
 import { type AnyNode, app, type DiskImage } from "#lib/sim";
 import type { Answer, Exercise, ReplicaConfig, Request } from "#protocol/04-quorum-store";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../part.ts";
+import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
 import type { Ask, Reply, Store, StorePlan } from "./store.ts";
 
 const retryMs = 200;

@@ -1,8 +1,8 @@
 import { type KvInput, kv } from "#lib/check";
 import { app, type DiskImage, type Json } from "#lib/sim";
 import type { Request as RaftRequest, Report } from "#protocol/12-raft";
-import { type MachineContext, nodeOf, type Program, type Standing } from "../part.ts";
-import { Log, raftParts } from "./log.ts";
+import { type MachineContext, nodeOf, type Program, type Standing } from "../composite-node.ts";
+import { Log, raftParts } from "./raft-log.ts";
 import type { Ask, Reply, Store, StorePlan } from "./store.ts";
 
 /** An entry of the log: what a client wants, and which life of which node has proposed it. */

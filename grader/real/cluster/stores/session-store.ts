@@ -3,8 +3,8 @@ import type { LogMessage } from "#lib/log";
 import { type AnyNode, app, type DiskImage, type Json } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
 import type { Entry, Exercise, NotLeader, Operation, Reply as ServerReply } from "#protocol/13-replicated-kv";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../part.ts";
-import { Log, raftParts } from "./log.ts";
+import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
+import { Log, raftParts } from "./raft-log.ts";
 import type { Ask, Reply, Store, StorePlan } from "./store.ts";
 
 /** After so many entries, the server saves its state, and the log forgets them. */

@@ -1,7 +1,7 @@
 import type { KvInput } from "#lib/check";
 import { type AnyNode, app, type DiskImage, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Request, ShardId, shardOf, WrongShard } from "#protocol/05-partitioning";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../part.ts";
+import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
 import type { Ask, Reply, Store, StorePlan } from "./store.ts";
 
 const shards: readonly ShardId[] = ["s0", "s1", "s2", "s3"];

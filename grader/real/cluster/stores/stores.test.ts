@@ -2,13 +2,13 @@ import { expect, inject, test } from "vitest";
 import { run, type Scenario } from "#lib/nemesis";
 import { shardOf } from "#protocol/05-partitioning";
 import type { Exercise } from "#protocol/14-distributed-sql";
-import { layersOf, loadWork } from "../../../run/load.ts";
+import { layersOf, loadWork } from "../../../runner/load-in-process.ts";
 import { wholeMove } from "../operator.ts";
-import { move } from "./move.ts";
-import { Preview } from "./preview.ts";
-import { bankScenario, keysScenario, moveScenario } from "./simulated.ts";
+import { move } from "./migration-store.ts";
+import { Preview } from "./transaction-preview.ts";
+import { bankScenario, keysScenario, moveScenario } from "./scenarios.ts";
 import type { Store, Works } from "./store.ts";
-import { storeOf, stores } from "./stores.ts";
+import { storeOf, stores } from "./registry.ts";
 
 const seedCount = inject("thorough") ? 400 : 25;
 
@@ -92,7 +92,7 @@ test.each([
   const store = storeOf(slug);
   const works = {
     ...(await worksOf(store)),
-    [slug]: await loadWork(layersOf(slug, `grader/${slug}/wrong/${name}`)),
+    [slug]: await loadWork(layersOf(slug, `grader/suites/${slug}/wrong/${name}`)),
   };
   const scenario = scenarioOf(store);
   let seed = 1;

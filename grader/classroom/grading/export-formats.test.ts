@@ -1,0 +1,156 @@
+import { Ajv } from "ajv";
+import { expect, test } from "vitest";
+import { gradescope, junit, prairielearn } from "./export-formats.ts";
+import { canvas, cell, gradebook, moodle } from "./gradebooks.ts";
+import { learnersPage } from "./pages.ts";
+import type { Marked } from "./policy.ts";
+import { summaryPage } from "./summary.ts";
+
+const nasty = '=HYPERLINK("http://x")<script>\u001b[2J';
+const graded: Marked = {
+  daysLate: {},
+  name: nasty,
+  id: "x",
+  key: "",
+  report: {
+    schema: 1,
+    seed: 7341,
+    points: 4,
+    maxPoints: 10,
+    chapters: [
+      {
+        chapter: "90-counter",
+        points: 4,
+        maxPoints: 10,
+        parts: [
+          {
+            part: "90.1",
+            title: "Add",
+            points: 4,
+            maxPoints: 10,
+            stretch: false,
+            status: "failed",
+            tests: [
+              { name: "sums are right", status: "passed", message: "" },
+              {
+                name: "order does not matter",
+                status: "failed",
+                message: nasty,
+                replay: "90/add:7341000001",
+              },
+            ],
+          },
+        ],
+      },
+    ],
+  },
+};
+const ungraded: Marked = { daysLate: {}, name: "bob", id: "bob", key: "", why: "It is a link." };
+
+test("no cell of a gradebook is a formula", () => {
+  for (const sign of ["=", "+", "-", "@", "\t", "\r"]) expect(cell(`${sign}1`)).toMatch(/^"?'/);
+  expect(gradebook([graded, ungraded]).split("\r\n").slice(1, 3)).toEqual([
+    `"'${nasty.replaceAll('"', '""')}",4,4,graded`,
+    "bob,,,ungraded: It is a link.",
+  ]);
+});
+
+test("what learners write stays text in every format, and no one learns the seed", () => {
+  for (const text of [junit([graded]), learnersPage(graded), summaryPage([graded], [])]) {
+    expect(text).not.toContain("<script");
+    expect(text).not.toContain("\u001b");
+    expect(text).not.toContain("7341");
+  }
+  for (const format of [gradescope, prairielearn])
+    expect(JSON.stringify(format(graded))).not.toContain("7341");
+});
+
+test("ungraded is no 0 and no pass", () => {
+  expect(gradescope(ungraded)).not.toHaveProperty("score");
+  expect(prairielearn(ungraded)).toMatchObject({ gradable: false });
+  for (const format of [canvas, moodle]) expect(format([graded, ungraded])).not.toContain("bob");
+  expect(junit([ungraded])).toContain('errors="1"');
+  expect(learnersPage(ungraded)).toContain("Not graded yet");
+});
+
+test("Canvas finds a learner by login, or by the number that its own archive has", () => {
+  const names = ["ada", "lovelaceada_12345_678_work", "lovelaceada_LATE_12345_678_work"];
+  const rows = canvas(names.map((name) => ({ ...graded, name }))).split("\r\n");
+  expect(rows).toEqual([
+    "Student,ID,SIS User ID,SIS Login ID,Section,90-counter",
+    "    Points Possible,,,,,10",
+    "ada,,,ada,,4",
+    "lovelaceada,12345,,,,4",
+    "lovelaceada,12345,,,,4",
+    "",
+  ]);
+});
+
+test("Moodle gets the points of each chapter, and feedback beside them", () => {
+  expect(moodle([{ ...graded, name: "ada" }])).toBe(
+    "username,90-counter,90-counter feedback\r\nada,4,90.1: 4 of 10\r\n",
+  );
+});
+
+test("PrairieLearn gets a share of 1, and points for every part", () => {
+  expect(prairielearn(graded)).toMatchObject({
+    gradable: true,
+    score: 0.4,
+    tests: [{ points: 4, max_points: 10 }],
+  });
+});
+
+const [text, number] = [{ type: "string" }, { type: "number" }];
+const closed = { type: "object", additionalProperties: false };
+const format = { enum: ["text", "html", "simple_format", "md", "ansi"] };
+const visibility = { enum: ["visible", "hidden", "after_due_date", "after_published"] };
+
+/** Of all fields that Gradescope's specification of results.json has, those that we write. */
+const gradescopeResult = {
+  ...closed,
+  anyOf: [{ required: ["score"] }, { required: ["tests"] }],
+  properties: {
+    ...{ score: number, output: text, output_format: format, stdout_visibility: visibility },
+    tests: {
+      type: "array",
+      items: {
+        ...closed,
+        properties: {
+          ...{ score: number, max_score: number, status: { enum: ["passed", "failed"] } },
+          ...{ name: text, number: text, output: text, output_format: format },
+        },
+      },
+    },
+  },
+};
+
+/** The same of PrairieLearn's. It shows points only if every test has both numbers. */
+const prairielearnResult = {
+  ...closed,
+  required: ["gradable"],
+  anyOf: [
+    { properties: { gradable: { const: true } }, required: ["score"] },
+    { properties: { gradable: { const: false } }, required: ["format_errors"] },
+  ],
+  properties: {
+    ...{ gradable: { type: "boolean" }, score: { ...number, minimum: 0, maximum: 1 }, output: text },
+    format_errors: { type: "array", items: text },
+    tests: {
+      type: "array",
+      items: {
+        ...closed,
+        required: ["name", "points", "max_points"],
+        properties: { name: text, points: number, max_points: number, output: text },
+      },
+    },
+  },
+};
+
+test.each([
+  ["Gradescope", gradescope, gradescopeResult],
+  ["PrairieLearn", prairielearn, prairielearnResult],
+])("%s gets the fields that it documents", (_, write, schema) => {
+  const isValid = new Ajv({ strictTypes: false, strictRequired: false }).compile(schema);
+  for (const record of [graded, ungraded, { ...graded, daysLate: { "90-counter": 2 } }])
+    expect(isValid(JSON.parse(JSON.stringify(write(record)))), JSON.stringify(isValid.errors)).toBe(true);
+});

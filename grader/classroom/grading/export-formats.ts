@@ -1,0 +1,104 @@
+import { counted } from "#lib/trace";
+import type { PartReport, TestReport } from "../../report/json.ts";
+import type { Marked } from "./policy.ts";
+
+/** A text in XML or HTML. What no XML may hold is left out. */
+export function escaped(text: string): string {
+  // With "u", \p{Cs} is half a sign alone.
+  const legal = text.replace(/[^\P{Cc}\t\n\r\u007f-\u009f]|[\p{Cs}\ufffe\uffff]/gu, "");
+  const names: { readonly [sign: string]: string } = {
+    "&": "&amp;",
+    "<": "&lt;",
+    ">": "&gt;",
+    '"': "&quot;",
+    "'": "&#39;",
+  };
+  return legal.replace(/[&<>"']/g, (sign) => names[sign] as string);
+}
+
+/** A suite for each part of each submission. An ungraded submission is an error, which no reader takes for a failed test. */
+export function junit(records: readonly Marked[]): string {
+  const suites = records.flatMap(({ name, report, why }) =>
+    report
+      ? report.chapters.flatMap(({ parts }) => parts.map((part) => junitSuite(name, part)))
+      : [
+          `  <testsuite name="${escaped(name)}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${escaped(name)}"><error message="${escaped(why ?? "")}"/></testcase>\n  </testsuite>`,
+        ],
+  );
+  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="workbook">\n${suites.join("\n")}\n</testsuites>\n`;
+}
+
+function junitSuite(learner: string, { part, title, points, maxPoints, tests }: PartReport): string {
+  const name = escaped(`${learner}: ${part} ${title}`);
+  const failures = tests.filter(({ status }) => status !== "passed").length;
+  const cases = tests.map((test) => {
+    const opened = `    <testcase name="${escaped(test.name)}" classname="${name}"`;
+    return test.status === "passed"
+      ? `${opened}/>`
+      : `${opened}><failure message="${escaped(test.message)}"/></testcase>`;
+  });
+  const marks = `    <properties><property name="points" value="${points}"/><property name="maxPoints" value="${maxPoints}"/></properties>`;
+  return [
+    `  <testsuite name="${name}" tests="${tests.length}" failures="${failures}" errors="0">`,
+    marks,
+    ...cases,
+    "  </testsuite>",
+  ].join("\n");
+}
+
+/** A part as learners see it in Gradescope and PrairieLearn. A stretch part counts beside the points. */
+const partsOf = ({ report }: Marked) =>
+  (report?.chapters ?? []).flatMap(({ parts }) =>
+    parts.map(({ part, title, points, maxPoints, stretch, tests }) => ({
+      part,
+      name: `${part} ${title}${stretch ? " (stretch)" : ""}`,
+      points: stretch ? 0 : points,
+      maxPoints: stretch ? 0 : maxPoints,
+      isWhole: tests.every(({ status }) => status === "passed"),
+      output: tests.flatMap(lost).join("\n\n"),
+    })),
+  );
+
+/** What Gradescope reads from /autograder/results/results.json. An ungraded submission has no score there. */
+export function gradescope(record: Marked): object {
+  const { report, why } = record;
+  const shared = { output_format: "text", stdout_visibility: "hidden" };
+  if (!report) return { ...shared, output: `Ungraded: ${why}`, tests: [] };
+  const tests = partsOf(record).map(({ part, name, points, maxPoints, isWhole, output }) => ({
+    name,
+    number: part,
+    score: points,
+    max_score: maxPoints,
+    status: isWhole ? "passed" : "failed",
+    output,
+    output_format: "text",
+  }));
+  return { ...shared, score: report.points, output: latenessOf(record).join("\n"), tests };
+}
+
+/** What PrairieLearn reads from /grade/results/results.json. An ungraded submission costs the learner no attempt. */
+export function prairielearn(record: Marked): object {
+  const { report, why } = record;
+  if (!report) return { gradable: false, format_errors: [`Ungraded: ${why}`] };
+  const tests = partsOf(record).map(({ name, points, maxPoints, output }) => ({
+    name,
+    points,
+    max_points: maxPoints,
+    output,
+  }));
+  const output = latenessOf(record).join("\n");
+  return { gradable: true, score: report.points / report.maxPoints, output, tests };
+}
+
+function lost({ name, status, message }: TestReport): string[] {
+  return status === "passed" ? [] : [`${name}\n${message}`];
+}
+
+/** What late work has lost is in the sum and not in the parts, so the learner is told. */
+export function latenessOf({ report, daysLate }: Marked): string[] {
+  return (report?.chapters ?? []).flatMap(({ chapter, points, maxPoints }) => {
+    const days = daysLate[chapter];
+    if (days === undefined) return [];
+    return [`${chapter} came ${counted(days, "day")} late: it has ${points} of ${maxPoints} points.`];
+  });
+}

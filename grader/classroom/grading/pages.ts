@@ -1,0 +1,60 @@
+import type { PartReport } from "../../report/json.ts";
+import { escaped, latenessOf } from "./export-formats.ts";
+import type { Marked } from "./policy.ts";
+
+/** By chapter and file. */
+export interface Solutions {
+  readonly [chapter: string]: { readonly [file: string]: string };
+}
+
+const style = `<style>
+:root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif }
+body { max-width: 60rem; margin: 2rem auto; padding: 0 1rem }
+table { border-collapse: collapse; width: 100% } th, td { text-align: left; padding: .3rem .6rem; border-bottom: 1px solid #8884 }
+td.number, th.number { text-align: right; font-variant-numeric: tabular-nums }
+.bar { display: flex; height: 1.1rem; min-width: 14rem } .bar i { border-right: 1px solid Canvas; font: .8rem/1.1rem system-ui; text-align: center }
+.full { background: #2a7f62; color: #fff } .some { background: #d9a441; color: #000 }
+.none { background: #b5483a; color: #fff } .blank { background: #8886 }
+pre { white-space: pre-wrap; overflow-wrap: anywhere } summary { cursor: pointer }
+</style>`;
+
+export function page(title: string, body: readonly string[]): string {
+  // No script runs and nothing is fetched, whatever a learner's message holds.
+  const policy = `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`;
+  const head = `<meta charset="utf-8">${policy}<meta name="viewport" content="width=device-width"><title>${title}</title>`;
+  return `<!doctype html>\n<html lang="en"><head>${head}${style}</head><body>\n${body.join("\n")}\n</body></html>\n`;
+}
+
+/** What a learner is told of their own submission. `solutions` are the files of the chapters that are released. */
+export function learnersPage(record: Marked, solutions: Solutions = {}): string {
+  const { name, report, why } = record;
+  const title = escaped(name);
+  if (!report)
+    return page(title, [`<h1>${title}</h1>`, "<p>Not graded yet.</p>", `<p>${escaped(why ?? "")}</p>`]);
+  const chapters = report.chapters.flatMap(({ chapter, points, maxPoints, parts }) => [
+    `<h2>${escaped(chapter)}: ${points} of ${maxPoints} points</h2>`,
+    ...parts.map(partOfPage),
+    ...Object.entries(solutions[chapter] ?? {}).map(
+      ([file, text]) =>
+        `<details><summary>Our ${escaped(file)}</summary><pre>${escaped(text)}</pre></details>`,
+    ),
+  ]);
+  return page(title, [
+    `<h1>${title}</h1>`,
+    `<p>${report.points} of ${report.maxPoints} points</p>`,
+    ...latenessOf(record).map((sentence) => `<p>${escaped(sentence)}</p>`),
+    ...chapters,
+  ]);
+}
+
+function partOfPage({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
+  const lost = tests.filter((test) => test.status !== "passed");
+  const head = `${part} ${escaped(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
+  if (lost.length === 0) return `<p>✓ ${head}</p>`;
+  if (status === "not-started") return `<p>○ ${head}, not started</p>`;
+  const items = lost.map(({ name, message, story = [] }) => {
+    const told = story.length === 0 ? "" : `<pre>${escaped(story.join("\n"))}</pre>`;
+    return `<li><strong>${escaped(name)}</strong><br>${escaped(message).replaceAll("\n", "<br>")}${told}</li>`;
+  });
+  return `<details open><summary>✗ ${head}</summary><ul>${items.join("")}</ul></details>`;
+}

@@ -1,0 +1,127 @@
+import { hostname } from "node:os";
+import { setTimeout } from "node:timers/promises";
+import { chaptersIn, Usage } from "../../course/chapters.ts";
+import type { Launch } from "../../runner/worker/sandbox-pool.ts";
+import { type Grade, versionOf } from "./batch.ts";
+import { type Exam, judge, makeRoom, type Result } from "./grade-submission.ts";
+import { hashOf } from "./result-store.ts";
+
+/** What BullMQ brings, as far as we use it. */
+interface Library {
+  readonly Queue: new (name: string, options: object) => Queue;
+  readonly Worker: new (name: string, work: (job: Job) => Promise<Result>, options: object) => Closable;
+}
+
+interface Closable {
+  on(event: "error", listener: (error: Error) => void): void;
+  close(force?: boolean): Promise<void>;
+}
+
+interface Queue extends Closable {
+  waitUntilReady(): Promise<unknown>;
+  add(name: string, task: Task, options: object): Promise<unknown>;
+  getJob(id: string): Promise<Job | undefined>;
+  getJobState(id: string): Promise<string>;
+}
+
+interface Job {
+  readonly data: Task;
+  readonly returnvalue: Result | null;
+  readonly failedReason?: string;
+  remove(): Promise<void>;
+}
+
+/** A submission on its way to another machine. */
+interface Task {
+  readonly exam: Exam;
+  readonly name: string;
+  readonly files: readonly (readonly [file: string, text: string])[];
+}
+
+const packages = "bullmq@6.7.12 ioredis@5.11.1";
+
+/** Loads BullMQ, or says how to install it. */
+export async function library(): Promise<Library> {
+  try {
+    await import("ioredis" as string);
+    return (await import("bullmq" as string)) as Library;
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
+    throw new Usage(`--queue needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`);
+  }
+}
+
+/**
+ * A helper renews its lock on a submission while it grades. If the lock is 10 s old, the helper is gone, and another one gets the submission:
+ * 15 s after the end at the latest. A submission that has ended three helpers is given up.
+ */
+const locks = { lockDuration: 10_000, stalledInterval: 5_000, maxStalledCount: 2 };
+
+/** How often we ask for each result. */
+const lookMs = 1000;
+
+/** Only machines with the same course find each other, because others might give other marks. */
+const queueName = (root: string) =>
+  `workbook-${versionOf(root, { chapters: chaptersIn(root), seed: 0, seeds: 0 }).slice(0, 16)}`;
+
+/** Commands wait for a Redis that is away for a while, instead of failing. */
+const connectionTo = (url: string) => ({ connection: { url, maxRetriesPerRequest: null } });
+
+/** Grades submissions from the queue on this machine, `jobs` at a time, until it is closed. */
+export async function help(
+  url: string,
+  root: string,
+  launch: Launch | undefined,
+  jobs: number,
+  onDone: (name: string) => void = () => {},
+): Promise<{ close(): Promise<void> }> {
+  const { Worker } = await library();
+  makeRoom(root);
+  const work = async ({ data: { exam, name, files } }: Job) => {
+    const result = await judge(root, exam, { files: new Map(files) }, launch);
+    onDone(name);
+    return result;
+  };
+  const worker = new Worker(queueName(root), work, { ...connectionTo(url), ...locks, concurrency: jobs });
+  // It goes on by itself when Redis is back.
+  worker.on("error", () => {});
+  return { close: () => worker.close(true) };
+}
+
+/** Puts submissions into the queue, and takes the results out of it. */
+export async function overQueue(
+  url: string,
+  root: string,
+  exam: Exam,
+  out: string,
+): Promise<{ readonly grade: Grade; close(): Promise<void> }> {
+  const { Queue } = await library();
+  const queue = new Queue(queueName(root), connectionTo(url));
+  await answers(queue, url);
+  return {
+    close: () => queue.close(),
+    async grade({ id, name, files }, key, keep) {
+      // The same after a restart, so that nothing is asked twice. Another class has another one.
+      const jobId = hashOf([hostname(), out, id, key].join("\0"));
+      let state = "unknown";
+      while (state !== "completed" && state !== "failed") {
+        // New, or forgotten by a Redis that was started again.
+        if (state === "unknown") await queue.add("submission", { exam, name, files: [...files] }, { jobId });
+        await setTimeout(lookMs);
+        state = await queue.getJobState(jobId);
+      }
+      const job = await queue.getJob(jobId);
+      keep(job?.returnvalue ?? { why: `No machine could grade it: ${job?.failedReason}.` });
+      // Not before the result is safe.
+      await job?.remove();
+    },
+  };
+}
+
+async function answers(queue: Queue, url: string): Promise<void> {
+  const failed = new Promise<Error>((resolve) => queue.on("error", resolve));
+  const error = await Promise.race([queue.waitUntilReady().then(() => undefined), failed]);
+  if (!error) return;
+  await queue.close();
+  throw new Usage(`${url} doesn't answer (${error.message}): start Redis there, or correct --queue.`);
+}

@@ -1,0 +1,91 @@
+import { execFile, spawn } from "node:child_process";
+import { mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import type { Page } from "playwright-core";
+import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { project } from "../../course/chapters.ts";
+import { packedBook, unpack } from "../../course/book-archive.ts";
+import type { Question } from "../../course/question.ts";
+import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
+
+const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
+
+beforeAll(async () => {
+  await promisify(execFile)("node", ["grader/cli.mjs", "handout", "--out", folder, "--chapters", "05"], {
+    cwd: project,
+  });
+  symlinkSync(realpathSync(join(project, "node_modules")), join(folder, "node_modules"));
+  return () => rmSync(folder, { recursive: true, force: true });
+});
+
+test("a book of one chapter speaks of no other", () => {
+  const book = join(folder, "unpacked");
+  unpack(readFileSync(join(folder, packedBook)), book);
+  const cover = readFileSync(join(book, "index.html"), "utf8");
+  expect(new Set(cover.match(/\d\d-[a-z-]+/g))).toEqual(new Set(["05-partitioning"]));
+});
+
+if (noBrowser !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
+  test.skipIf(!process.env.CI)(`a handout's book in a browser (${noBrowser})`, () => {
+    throw new Error(noBrowser);
+  });
+}
+
+describe.skipIf(noBrowser !== undefined)("the book of a handout, in a browser", () => {
+  test("runs the learner's own files, writes them, and asks about them", async () => {
+    const server = spawn("node", ["grader/cli.mjs", "start"], { cwd: folder });
+    onTestFinished(() => void server.kill());
+    const said = await new Promise<string>((done) =>
+      server.stdout.once("data", (data) => done(String(data))),
+    );
+    const browser = await openBrowser();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(`${/http:\S+/.exec(said)?.[0]}/05-partitioning.html`);
+    const figure = page.locator("[data-live]").first();
+    await figure.scrollIntoViewIfNeeded();
+    await figure.getByText("a recorded run: your 05.1 is not written yet").waitFor({ timeout: 120_000 });
+
+    const hash = join(folder, "exercises/05-partitioning/hash.ts");
+    const solution = readFileSync(join(project, "solutions/05-partitioning/hash.ts"), "utf8");
+    writeFileSync(hash, solution);
+    await figure.getByText("Runs your code").waitFor({ timeout: 120_000 });
+
+    await page.getByRole("button", { name: "exercises/05-partitioning/hash.ts" }).click();
+    await page.locator(".cm-content").click();
+    await page.keyboard.press("Control+Home");
+    await page.keyboard.insertText("// Written in the page.\n");
+    await expect
+      .poll(() => readFileSync(hash, "utf8"), { timeout: 120_000 })
+      .toBe(`// Written in the page.\n${solution}`);
+    await page.keyboard.press("Control+Enter");
+    await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
+    await asksAboutOwnCode(page, hash);
+  });
+});
+
+/** 05.1 has passed in the page, and never in a terminal. */
+async function asksAboutOwnCode(page: Page, hash: string): Promise<void> {
+  await page.route("**/questions/*.json", async (route) => {
+    const all = (await (await route.fetch()).json()) as Question[];
+    await route.fulfill({ json: all.filter(({ part }) => part === "05.1") });
+  });
+  // On a busy machine, the page would stop waiting for the run.
+  await page.evaluate("void (AbortSignal.timeout = () => undefined)");
+  const place = page.locator(".ask");
+  await place.scrollIntoViewIfNeeded();
+  await place.getByText("about your own code").waitFor({ timeout: 120_000 });
+
+  writeFileSync(hash, "for (;;) {}");
+  await place.locator("li > button").first().click();
+  await place.getByRole("button", { name: "Next question" }).click();
+  await place.locator("li > button:enabled").first().waitFor({ timeout: 120_000 });
+  expect(await place.textContent()).not.toContain("your own code");
+
+  const address = new URL("/own-question/05-partitioning.json", page.url());
+  const statusOf = async (headers = {}) => (await fetch(address, { method: "POST", headers })).status;
+  expect([await statusOf({ origin: "https://example.com" }), await statusOf()]).toEqual([403, 404]);
+}

@@ -1,0 +1,46 @@
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { beginClaims, ownClaims, triedClaims } from "../../practice/properties/learner-file.ts";
+import { trialLines } from "../../practice/properties/terminal.ts";
+import { chaptersRoot, findTarget, loadRubric, partOf, Usage } from "../../course/chapters.ts";
+import { Grader } from "../../runner/grader.ts";
+import { shown } from "../../compiler/overlay.ts";
+import { endWith } from "../on-signal.ts";
+import { readArguments } from "../args.ts";
+
+const kinds = {
+  from: { type: "string", means: "FILE", says: "tries the claims of this file instead of yours" },
+} as const;
+
+/** Tries the learner's claims on right designs, and shows which wrong answers they catch. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("claim", args, kinds, 1);
+  const [asked] = positionals;
+  if (asked === undefined) throw new Usage("Say for which part: npm run claim 12.1.");
+  const { slug, part } = findTarget(chaptersRoot, asked);
+  const rubric = await loadRubric(chaptersRoot, slug);
+  const parts = part === undefined ? rubric.parts.map((it) => it.part) : [partOf(rubric, part).part];
+  const path = typeof values.from === "string" ? resolve(values.from) : ownClaims(chaptersRoot, slug);
+  if (values.from !== undefined && !existsSync(path))
+    throw new Usage(`--from ${values.from}: there is no such file.`);
+  if (values.from === undefined && beginClaims(chaptersRoot, slug))
+    console.log(`${shown(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
+  const grader = await Grader.open({ root: chaptersRoot });
+  const release = endWith(() => grader.abandon());
+  let isRefused = false;
+  try {
+    for await (const said of triedClaims(grader, slug, parts, path)) {
+      if (typeof said === "string") {
+        console.log(`\n${said}`);
+        continue;
+      }
+      const title = `${said.part} ${partOf(rubric, said.part).title}`;
+      for (const line of trialLines(title, said)) console.log(line);
+      isRefused ||= said.claims.some(({ refusal }) => refusal);
+    }
+  } finally {
+    release();
+    await grader.close();
+  }
+  return isRefused ? 1 : 0;
+}

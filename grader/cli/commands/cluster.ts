@@ -1,0 +1,143 @@
+import { createInterface } from "node:readline";
+import { chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { tableOf } from "../../real/cluster/compare/table.ts";
+import { endWithParent } from "../../real/cluster/kill-with-parent.ts";
+import { runForMaelstrom } from "../../real/cluster/maelstrom-process.ts";
+import { Session } from "../../real/cluster/console.ts";
+import { move } from "../../real/cluster/stores/migration-store.ts";
+import { raftStore } from "../../real/cluster/stores/raft-store.ts";
+import { sessionStore } from "../../real/cluster/stores/session-store.ts";
+import type { Store } from "../../real/cluster/stores/store.ts";
+import { stores } from "../../real/cluster/stores/registry.ts";
+import { View } from "../../real/cluster/dashboard.ts";
+import { worksFor } from "../../real/cluster/load-chapters.ts";
+import { removeLeftovers } from "../../real/suite/temp-folders.ts";
+import { type ClusterPlan, electionMs, judgeRows, trialsOf } from "../compare-with-etcd.ts";
+import { endWith } from "../on-signal.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+
+/** The stores of keys that have one leader, and can compare and swap. */
+const likeEtcd = [raftStore, sessionStore];
+
+/** The learner's nodes as processes of this machine. Lines from the keyboard, a file or a pipe say what happens to them. */
+export async function command(args: string[]): Promise<number> {
+  endWithParent();
+  const kinds = {
+    nodes: {
+      type: "string",
+      means: "N",
+      says: "how many processes there are: 5 unless told, or 4 for chapters 05 and 18",
+    },
+    against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
+    maelstrom: {
+      type: "boolean",
+      means: "",
+      says: "runs one node for Maelstrom, which talks to it on stdin and stdout",
+    },
+    beside: { type: "string", means: "etcd", says: "kills the same nodes of etcd, and compares the two" },
+  } as const;
+  const { positionals, values } = readArguments("cluster", args, kinds, 1);
+  const store = storeFor(positionals[0]);
+  const count = countFor(store, values.nodes);
+  if (values.maelstrom && !likeEtcd.includes(store))
+    throw new Usage("Maelstrom's clients compare and swap keys: give it the nodes of 12 or 13.");
+  const works = await worksFor(chaptersRoot, store, values.against as string | undefined);
+  const plan = { slug: store.slug, count, electionMs, ...works };
+  // Maelstrom takes each line of stdout for a message.
+  for (const sentence of works.given) (values.maelstrom ? console.error : console.log)(sentence);
+  await removeLeftovers();
+  if (values.maelstrom) return await runForMaelstrom(plan);
+  if (values.beside !== undefined) return await compare(store, plan, values.beside);
+
+  const lines = createInterface({ input: process.stdin, output: process.stdout, prompt: "> " });
+  // From now on, because lines of a pipe are there before the nodes are.
+  const wishes = lines[Symbol.asyncIterator]();
+  // A pipe has no columns, and neither have some terminals inside of other programs.
+  const isTyped = process.stdin.isTTY && process.stdout.columns > 0;
+  let view: View | undefined;
+  const print = (line: string) => (view ? view.print(line) : console.log(line));
+  const session = new Session(plan, print);
+  const endView = () => {
+    view?.close();
+    view = undefined;
+  };
+  const release = endWith(async () => {
+    endView();
+    await session.keeper.close();
+  });
+  // The terminal is readline's now, so readline hears of Ctrl-C first.
+  lines.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
+  try {
+    await session.open();
+    if (session.broken === undefined) {
+      if (isTyped) view = new View(lines, process.stdout, () => session.status());
+      for (const line of welcome(store, session)) print(line);
+      for await (const line of wishes) {
+        if (!(await session.obey(line))) break;
+      }
+    }
+  } finally {
+    endView();
+    lines.close();
+    await session.close();
+    release();
+  }
+  if (session.broken !== undefined) {
+    console.log(`Next: see what npm run grade ${store.slug.slice(0, 2)} says.`);
+    return 1;
+  }
+  return verdictOn(store, session);
+}
+
+async function compare(store: Store, plan: ClusterPlan, beside: string | boolean): Promise<number> {
+  if (beside !== "etcd") throw new Usage(`--beside ${beside}: only etcd can stand there.`);
+  if (!likeEtcd.includes(store)) {
+    throw new Usage("etcd is a store of keys with a leader: compare it with 12 or 13.");
+  }
+  const trials = await trialsOf(plan, true);
+  if (!trials) return 1;
+  for (const line of [...tableOf(trials), ""]) console.log(line);
+  return judgeRows(trials[0]!.rows);
+}
+
+function storeFor(asked: string | undefined): Store {
+  const numbers = stores.map(({ slug }) => slug.slice(0, 2)).join(", ");
+  if (asked === undefined) throw new Usage(`Say which chapter, of ${numbers}: npm run cluster 12.`);
+  const { slug } = findTarget(chaptersRoot, asked);
+  const store = stores.find((it) => it.slug === slug);
+  if (!store) throw new Usage(`The nodes of ${asked} don't run as processes; those of ${numbers} do.`);
+  return store;
+}
+
+function countFor(store: Store, asked: string | boolean | undefined): number {
+  const count = wholeNumber("nodes", asked, 1, store.nodeCount ?? 5);
+  if (count > 9) throw new Usage(`--nodes ${count}: one machine runs 9 processes at most.`);
+  if (store === move && count === 1)
+    throw new Usage("--nodes 1: a move needs at least 2 processes, one for each store.");
+  return count;
+}
+
+function welcome(store: Store, { keeper }: Session): string[] {
+  const port = keeper.doors[keeper.leader ?? "n1"];
+  const tools = {
+    keys: [`redis-cli -c -p ${port} set x 7`, `curl -L localhost:${port}/x`],
+    SQL: [`psql -h localhost -p ${port}`],
+    nothing: ["kill n1"],
+  };
+  const homes =
+    store === move ? ["n1 is the old store. Each other node has a gateway and a copy of the new store."] : [];
+  return [
+    ...homes,
+    "",
+    ...tools[store.speaks].map((tool) => `  ${tool}`),
+    "",
+    "Write help to see what you can do to them.",
+  ];
+}
+
+function verdictOn({ speaks }: Store, { load, wrong }: Session): number {
+  if (!load || load.rows.length === 0) return 0;
+  const status = judgeRows(load.rows, speaks === "SQL" ? "strict-serializable" : undefined);
+  if (speaks === "SQL") console.log(wrong ?? "Each client that counted the money found all of it.");
+  return wrong === undefined ? status : 1;
+}

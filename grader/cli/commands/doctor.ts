@@ -1,0 +1,20 @@
+import { examine } from "../../runner/sandbox/doctor.ts";
+import { missing } from "../../runner/sandbox/launch.ts";
+import { readArguments } from "../args.ts";
+
+/** For instructors: says of each promise of the sandbox whether it is kept here. */
+export async function command(args: string[]): Promise<number> {
+  readArguments("doctor", args, {}, 0);
+  const lacks = missing();
+  if (lacks) {
+    console.log(lacks);
+    return 2;
+  }
+  const findings = await examine();
+  for (const { promise, why } of findings)
+    console.log(why === "" ? `✓ ${promise}.` : `✗ ${promise}: ${why}.`);
+  const escaped = findings.filter(({ why }) => why !== "").length;
+  if (escaped === 0) console.log("The sandbox holds: `npm run grade:class` can grade strangers' work here.");
+  else console.log("The sandbox doesn't hold, so `npm run grade:class` gives no grades here.");
+  return escaped === 0 ? 0 : 2;
+}

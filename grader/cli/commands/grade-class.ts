@@ -1,0 +1,155 @@
+import { createServer } from "node:net";
+import { availableParallelism } from "node:os";
+import { resolve } from "node:path";
+import { counted } from "#lib/trace";
+import { gradeClass, gradeHere } from "../../classroom/grading/batch.ts";
+import { type Policy, readPolicy, seedOf } from "../../classroom/grading/policy.ts";
+import { publish } from "../../classroom/grading/publish.ts";
+import { help, library, overQueue } from "../../classroom/grading/queue.ts";
+import { hashOf, type Record } from "../../classroom/grading/result-store.ts";
+import { chaptersRoot, Usage } from "../../course/chapters.ts";
+import type { Launch } from "../../runner/worker/sandbox-pool.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { chosenChapters } from "../../classroom/handout/build.ts";
+import { examine } from "../../runner/sandbox/doctor.ts";
+import { launchOf, missing } from "../../runner/sandbox/launch.ts";
+import { isFolder, shown } from "../../compiler/overlay.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+
+const kinds = {
+  out: {
+    type: "string",
+    means: "OUT",
+    says: "where the results go; with the same folder, the command goes on where it was stopped",
+  },
+  class: {
+    type: "string",
+    means: "class.json",
+    says: "the class's chapters, due dates, points and seed; INSTRUCTORS.md shows one",
+  },
+  chapters: { type: "string", means: "01,05", says: "only these chapters" },
+  seed: { type: "string", means: "S", says: "the class's base seed, which learners must not know" },
+  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
+  jobs: {
+    type: "string",
+    means: "N",
+    says: "how many submissions are graded at once (one for each two processors)",
+  },
+  shard: {
+    type: "string",
+    means: "I/N",
+    says: "grades only the I-th of N shares of the class, for several machines",
+  },
+  queue: {
+    type: "string",
+    means: "redis://HOST",
+    says: "shares the work with all machines that run this command with the same Redis; without DIR, a machine only helps",
+  },
+} as const;
+
+/** For instructors: grades a class. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("grade:class", args, kinds, 1);
+  const { out, chapters, shard, queue } = values as { [name: string]: string | undefined };
+  const [from] = positionals;
+  const jobs = wholeNumber("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
+  const root = chaptersRoot;
+  if (queue !== undefined) await library();
+  if (from === undefined && queue !== undefined) return await onlyHelp(queue, root, jobs);
+  if (from === undefined || !isFolder(from))
+    throw new Usage("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
+  if (out === undefined) throw new Usage("Say where the results go: npm run grade:class -- DIR --out OUT.");
+  const policy = values.class === undefined ? undefined : readPolicy(String(values.class), root);
+  const numbers = policy && Object.keys(policy.chapters).join(",");
+  const secret = policy && seedOf(policy, String(values.class));
+  const exam = {
+    chapters: chosenChapters(root, chapters ?? numbers),
+    seed: wholeNumber("seed", values.seed ?? secret, 0, defaultSeed),
+    seeds: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
+  };
+  const options = { root, from: resolve(from), out: resolve(out), exam, shard: shardOf(shard) };
+  const launch = await safeLaunch();
+  await alone(options.out);
+  const begun = performance.now();
+  const onDone = (record: Record, done: number, all: number) =>
+    tell(lineOf(record), done, all, performance.now() - begun);
+  let records: Record[];
+  if (queue === undefined) {
+    records = await gradeClass({
+      ...options,
+      jobs,
+      grade: gradeHere(root, exam, options.out, launch),
+      onDone,
+    });
+  } else {
+    const others = await overQueue(queue, root, exam, options.out);
+    const own = await help(queue, root, launch, jobs);
+    // All at once, because the queue knows who has time.
+    records = await gradeClass({ ...options, jobs: 1000, grade: others.grade, onDone });
+    await Promise.all([own.close(), others.close()]);
+  }
+  return conclude(root, options.out, records, policy);
+}
+
+/** Writes the pages and tables of a class, and gives back the exit status. */
+export function conclude(root: string, out: string, records: readonly Record[], policy?: Policy): number {
+  publish(root, out, records, policy);
+  const ungraded = records.filter(({ report }) => !report).length;
+  console.log(
+    `${counted(records.length - ungraded, "submission")} graded, ${ungraded} ungraded: ${shown(out)}/index.html`,
+  );
+  return ungraded === 0 ? 0 : 2;
+}
+
+/** How to start sandboxes. If there are none, or if they don't hold, nothing is graded. */
+async function safeLaunch(): Promise<Launch> {
+  const gap = missing() ?? (await examine()).find(({ why }) => why !== "");
+  if (!gap) return await launchOf();
+  const why = typeof gap === "string" ? gap : `${gap.promise}: ${gap.why}. See \`npm run doctor\`.`;
+  throw new Usage(`Nothing was graded, because there is no safe sandbox. ${why}`);
+}
+
+/** Grades what other machines put into the queue, until Ctrl-C. */
+async function onlyHelp(url: string, root: string, jobs: number): Promise<never> {
+  await help(url, root, await safeLaunch(), jobs, (name) => console.log(`graded ${plain(name)}`));
+  console.log("This machine helps, until you press Ctrl-C.");
+  return await new Promise(() => {});
+}
+
+function shardOf(text = "1/1"): { index: number; count: number } {
+  const [index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.slice(1).map(Number) ?? [];
+  if (index >= 1 && index <= count) return { index, count };
+  throw new Usage(`--shard ${text}: write 2/5 for the second of five shares.`);
+}
+
+/** Two graders would do the same work twice. The kernel takes the name back when this process ends, however it ends. */
+async function alone(out: string): Promise<void> {
+  const server = createServer().unref();
+  await new Promise<void>((done, fail) => {
+    server.on("error", () =>
+      fail(new Usage(`Another grader is at work on ${shown(out)}: wait for its end.`)),
+    );
+    server.listen({ path: `\0workbook-class-${hashOf(out)}` }, done);
+  });
+}
+
+/** A line for each submission. Below the last one, a terminal has a bar. */
+function tell(line: string, done: number, all: number, passedMs: number): void {
+  const left = counted(Math.ceil(((passedMs / done) * (all - done)) / 60_000), "minute");
+  if (!process.stdout.isTTY) {
+    console.log(`${done}/${all} ${line}${done < all ? ` (about ${left} left)` : ""}`);
+    return;
+  }
+  const full = Math.floor((30 * done) / all);
+  const bar = `${"█".repeat(full)}${"░".repeat(30 - full)} ${done} of ${all}, about ${left} left`;
+  process.stdout.write(`\r\u001b[K${line}\n${done < all ? bar : ""}`);
+}
+
+function lineOf({ name, report, why }: Record): string {
+  return `${plain(name)}: ${report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${why}`}`;
+}
+
+/** A name may hold anything that a file's name can. */
+function plain(name: string): string {
+  return JSON.stringify(name).slice(1, -1);
+}

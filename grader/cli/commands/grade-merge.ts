@@ -1,0 +1,26 @@
+import { resolve } from "node:path";
+import { readPolicy } from "../../classroom/grading/policy.ts";
+import { Records } from "../../classroom/grading/result-store.ts";
+import { chaptersRoot, Usage } from "../../course/chapters.ts";
+import { isFolder } from "../../compiler/overlay.ts";
+import { conclude } from "./grade-class.ts";
+import { readArguments } from "../args.ts";
+
+const kinds = {
+  out: { type: "string", means: "OUT", says: "where the results of the whole class go" },
+  class: { type: "string", means: "class.json", says: "the same as for `grade:class`" },
+} as const;
+
+/** For instructors: makes one class of the shares that several machines have graded. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("grade:merge", args, kinds, 10_000);
+  const { out, class: path } = values as { [name: string]: string | undefined };
+  if (out === undefined || positionals.length === 0)
+    throw new Usage("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");
+  const strange = positionals.find((folder) => !isFolder(`${folder}/results`));
+  if (strange !== undefined) throw new Usage(`${strange} has no results of \`npm run grade:class\`.`);
+  const policy = path === undefined ? undefined : readPolicy(path, chaptersRoot);
+  const whole = new Records(resolve(out));
+  for (const folder of positionals) for (const record of new Records(folder).all()) whole.keep(record);
+  return conclude(chaptersRoot, resolve(out), whole.all(), policy);
+}

@@ -1,0 +1,107 @@
+import { accessSync, constants } from "node:fs";
+import { dirname, resolve } from "node:path";
+import {
+  chaptersIn,
+  chaptersRoot,
+  findTarget,
+  loadRubric,
+  partOf,
+  suitesOf,
+  type Target,
+  Usage,
+} from "../../course/chapters.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { Grader } from "../../runner/grader.ts";
+import { layersFor } from "../../compiler/resolve-target.ts";
+import { endWith } from "../on-signal.ts";
+import { type GradeRequest, gradeAll } from "../grade/run.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+import { tryOut } from "../grade/examples-only.ts";
+
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("grade", args, kinds, 1);
+  const request = await readRequest(
+    chaptersRoot,
+    positionals[0],
+    values as { [name: string]: string | undefined },
+  );
+  if (request.targets.every(({ slug }) => suitesOf(request.root, slug) === "none")) {
+    const [extra] = ["watch", "ui", "json", "seed", "seeds"].filter((name) => values[name] !== undefined);
+    if (extra) throw new Usage(`--${extra} needs suites, and there are none in this handout: leave it out.`);
+    return await tryOut(request.root, request.targets, request.against);
+  }
+  if (values.watch || values.ui) {
+    if (values.watch && values.ui) throw new Usage("Use --watch or --ui, not both.");
+    const [target] = request.targets;
+    if (!target || request.targets.length > 1)
+      throw new Usage("Say which chapter: npm run grade 01 -- --watch.");
+    if (values.ui) return await (await import("../grade/ui.ts")).serveUi(request, target);
+    return await (await import("../grade/watch.ts")).watchChapter(request, target);
+  }
+  const grader = await Grader.open({ root: request.root });
+  const release = endWith(() => grader.abandon());
+  try {
+    return await gradeAll(grader, request);
+  } finally {
+    release();
+    await grader.close();
+  }
+}
+
+const kinds = {
+  watch: {
+    type: "boolean",
+    means: "",
+    says: "grades again whenever you save, and first the part that you changed",
+  },
+  ui: { type: "boolean", means: "", says: "opens vitest's page, until you press Ctrl-C" },
+  against: { type: "string", means: "solutions | DIR", says: "grades these files instead of yours" },
+  seed: { type: "string", means: "S", says: "the base seed, for other runs (0 if you don't say)" },
+  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
+  json: { type: "string", means: "FILE", says: "also writes the report to this file" },
+} as const;
+
+/** Everything that can be wrong with a request is found here, before anything starts. */
+async function readRequest(
+  root: string,
+  asked: string | undefined,
+  values: { readonly [name: string]: string | undefined },
+): Promise<GradeRequest> {
+  const targets =
+    asked === undefined ? chaptersIn(root).map((slug): Target => ({ slug })) : [findTarget(root, asked)];
+  if (targets.length === 0) throw new Usage("There are no chapters yet.");
+  for (const { slug, part } of targets) {
+    if (part !== undefined && suitesOf(root, slug) !== "none") partOf(await loadRubric(root, slug), part);
+    if (asked !== undefined) layersFor(root, slug, values.against);
+  }
+  const request = {
+    root,
+    targets: targets.filter(({ slug }) => asked !== undefined || hasWork(root, slug, values.against)),
+    against: values.against,
+    seed: wholeNumber("seed", values.seed, 0, defaultSeed),
+    seeds: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
+    json: values.json,
+  };
+  if (request.targets.length === 0)
+    throw new Usage(`--against ${values.against}: no chapter's work is there.`);
+  if (values.json !== undefined) checkWritable(values.json);
+  return request;
+}
+
+/** Without a chapter on the command line, the chapters that a submission has no file of are left out. */
+function hasWork(root: string, slug: string, against: string | undefined): boolean {
+  try {
+    layersFor(root, slug, against);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function checkWritable(path: string): void {
+  try {
+    accessSync(dirname(resolve(path)), constants.W_OK);
+  } catch (error) {
+    throw new Usage(`--json ${path} cannot be written: ${(error as NodeJS.ErrnoException).code}.`);
+  }
+}

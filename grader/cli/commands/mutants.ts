@@ -1,0 +1,103 @@
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { counted } from "#lib/trace";
+import { chaptersIn, chaptersRoot, findTarget, loadRubric, type Target } from "../../course/chapters.ts";
+import { filesOf, type PartRubric } from "../../course/rubric.ts";
+import { Grader } from "../../runner/grader.ts";
+import { inFolder } from "../../runner/load-in-process.ts";
+import { firstLoss } from "../../dev/check-variant.ts";
+import type { Layers } from "../../compiler/overlay.ts";
+import { harmlessOf, type Mutation, mutationsOf, nameOf } from "../../variants/mutants.ts";
+import { typeFaults } from "../../compiler/type-check.ts";
+import { endWith } from "../on-signal.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+
+const kinds = {
+  every: { type: "string", means: "N", says: "only every Nth change, for a sample; 1 unless told" },
+} as const;
+
+/**
+ * Makes every small change to a solution that a library of mutations knows, and tells which ones no suite notices. Each of those is a hole in
+ * a suite, or it changes nothing: then `harmless.md` says why.
+ */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("mutants", args, kinds, 1);
+  const [asked] = positionals;
+  const targets =
+    asked === undefined
+      ? chaptersIn(chaptersRoot).map((slug) => ({ slug }))
+      : [findTarget(chaptersRoot, asked)];
+  const every = wholeNumber("every", values.every, 1, 1);
+  const grader = await Grader.open({ root: chaptersRoot });
+  const release = endWith(() => grader.abandon());
+  let unnoticed = 0;
+  try {
+    for (const target of targets) unnoticed += await tryMutations(grader, target, every);
+  } finally {
+    release();
+    await grader.close();
+  }
+  return unnoticed === 0 ? 0 : 1;
+}
+
+/** Those of a chapter, or of the files of a part. */
+async function tryMutations(grader: Grader, { slug, part }: Target, every: number): Promise<number> {
+  const { root } = grader;
+  const all = await mutationsOf(root, slug);
+  const harmless = harmlessOf(root, slug, all);
+  const { parts } = await loadRubric(root, slug);
+  const asked = parts.find((one) => one.part === part);
+  const mutations = all.filter(({ file }) => !asked || filesOf(asked).includes(file));
+  const sample = mutations.filter((_, i) => i % every === 0);
+  const count = { suites: 0, types: 0, explained: 0, unnoticed: 0 };
+  for (const mutation of sample) {
+    const fate = harmless.has(nameOf(mutation)) ? "explained" : await fateOf(grader, slug, parts, mutation);
+    count[fate]++;
+    if (fate === "unnoticed") {
+      console.log(`solutions/${slug}/${mutation.file}:${mutation.line}\n- ${nameOf(mutation)}`);
+    }
+  }
+  console.log(
+    `${part ?? slug}: ${counted(sample.length, "change")}, ${count.suites} caught by the suites, ${count.types} by the type checker, ${count.explained} explained, ${count.unnoticed} unnoticed`,
+  );
+  return count.unnoticed;
+}
+
+/** Who notices a change. Asked first is what mostly does: the parts of its file, and then the type checker, which is quick. */
+async function fateOf(
+  grader: Grader,
+  slug: string,
+  parts: readonly PartRubric[],
+  mutation: Mutation,
+): Promise<"suites" | "types" | "unnoticed"> {
+  const layers = layersOf(grader.root, slug, mutation);
+  const isOwn = (part: PartRubric) => filesOf(part).includes(mutation.file);
+  if (await isCaught(grader, slug, parts.filter(isOwn), layers)) return "suites";
+  if ((await inFolder((folder) => typeFaults(grader.root, layers, folder))).length > 0) return "types";
+  const others = parts.filter((part) => !isOwn(part));
+  return (await isCaught(grader, slug, others, layers)) ? "suites" : "unnoticed";
+}
+
+/** The changed file over the solution. */
+function layersOf(root: string, slug: string, { file, text }: Mutation): Layers {
+  const folder = join(root, ".workbook", "mutant");
+  // Of the change before, nothing may be left.
+  rmSync(folder, { recursive: true, force: true });
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(join(folder, file), text);
+  return [folder, join(root, "solutions", slug)];
+}
+
+/** Whether any of these parts is lost. */
+async function isCaught(
+  grader: Grader,
+  chapter: string,
+  parts: readonly PartRubric[],
+  layers: Layers,
+): Promise<boolean> {
+  for (const { part } of parts) {
+    const verdict = await grader.grade({ chapter, layers, parts: [part], stopAtFirstLoss: true });
+    if (firstLoss(verdict)) return true;
+  }
+  return false;
+}

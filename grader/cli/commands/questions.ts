@@ -1,0 +1,27 @@
+import { counted } from "#lib/trace";
+import { pick, pickedPath } from "../../practice/quiz/question-bank.ts";
+import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
+import { chaptersIn, chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { writeWhole } from "../../report/json.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+
+const kinds = {
+  count: { type: "string", means: "N", says: "how many questions a chapter gets (200 if you don't say)" },
+} as const;
+
+/** For authors: writes each chapter's questions.json, and says why questions were refused. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("questions", args, kinds, 1);
+  const count = wholeNumber("count", values.count, 1, 200);
+  const [asked] = positionals;
+  const chapters = asked === undefined ? chaptersIn(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
+  for (const slug of chapters) {
+    if (!hasTemplates(chaptersRoot, slug)) throw new Usage(`${slug} has no grader/suites/${slug}/questions.ts yet.`);
+    const { picked, refused } = await pick(chaptersRoot, slug, count);
+    const lines = picked.map((it) => JSON.stringify(it)).join(",\n");
+    writeWhole(pickedPath(chaptersRoot, slug), `[\n${lines}\n]\n`);
+    console.log(`${slug}: ${counted(picked.length, "question")}`);
+    for (const [why, times] of [...refused].sort()) console.log(`  refused ${times} × ${why}`);
+  }
+  return 0;
+}

@@ -1,0 +1,20 @@
+import { join } from "node:path";
+import { project } from "../../course/chapters.ts";
+import { writeWhole } from "../../report/json.ts";
+import { requoteAll } from "../../docgen/snippets.ts";
+import { readArguments } from "../args.ts";
+
+/** For authors: makes what the documents quote anew. With --check it changes nothing and only tells. */
+export async function command(args: string[]): Promise<number> {
+  const kinds = { check: { type: "boolean", means: "", says: "changes nothing and only tells" } } as const;
+  const { values } = readArguments("quotes", args, kinds, 0);
+  let troubleCount = 0;
+  for (const { path, text, differences, faults } of await requoteAll()) {
+    for (const sentence of [...faults, ...differences]) console.log(sentence);
+    troubleCount += faults.length + (values.check ? differences.length : 0);
+    if (!values.check && differences.length > 0) writeWhole(join(project, path), text);
+  }
+  const done = values.check ? "Every quotation is right." : "Every quotation is right now.";
+  console.log(troubleCount === 0 ? done : `${troubleCount} to mend: see above.`);
+  return troubleCount === 0 ? 0 : 1;
+}

@@ -1,0 +1,138 @@
+import colors from "picocolors";
+import { counted } from "#lib/trace";
+import {
+  chaptersIn,
+  chaptersRoot,
+  findTarget,
+  loadRubric,
+  partOf,
+  type Target,
+  Usage,
+} from "../../course/chapters.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { Grader } from "../../runner/grader.ts";
+import { type AnswerResult, tryAnswer } from "../../dev/check-variant.ts";
+import { WarmHost } from "../../runner/worker-pool.ts";
+import { type Answer, answerLayers, answersOf } from "../../variants/variants.ts";
+import { together } from "../../variants/authoring-error.ts";
+import { namesLike } from "../../compiler/did-you-mean.ts";
+import { endWith } from "../on-signal.ts";
+import { keepMistake } from "../save-wrong-answer.ts";
+import { readArguments, wholeNumber } from "../args.ts";
+
+const kinds = {
+  keep: {
+    type: "string",
+    means: "NAME",
+    says: "makes a wrong answer of the mistake that is now in solutions/",
+  },
+  says: {
+    type: "string",
+    means: "TEXT",
+    says: "with --keep: the message that it must get, also if no test says it yet",
+  },
+  forks: {
+    type: "boolean",
+    means: "",
+    says: "a new fork for each, so that none begins where another has ended",
+  },
+  seed: { type: "string", means: "S", says: "the base seed (0 if you don't say)" },
+  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
+} as const;
+
+/** Shows for each wrong answer which part it loses, and with what message; and that right answers lose none. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = readArguments("wrong", args, kinds, Number.POSITIVE_INFINITY);
+  const [asked, ...names] = positionals;
+  const target = asked === undefined ? undefined : findTarget(chaptersRoot, asked);
+  if (target?.part !== undefined) partOf(await loadRubric(chaptersRoot, target.slug), target.part);
+  const seed = wholeNumber("seed", values.seed, 0, defaultSeed);
+  const seeds = wholeNumber("seeds", values.seeds, 1, defaultSeeds);
+  const { keep, says } = values;
+  if (typeof keep === "string") {
+    if (target === undefined || names.length > 0)
+      throw new Usage("--keep needs one chapter or part, and one name: npm run wrong 12.1 -- --keep NAME");
+    const options = {
+      name: keep,
+      says: says === undefined ? undefined : String(says).replace(/\s+/g, " "),
+      seed,
+      seeds,
+    };
+    return await withGrader(async (grader) => {
+      for (const line of await keepMistake(grader, target, options)) console.log(line);
+      return 0;
+    });
+  }
+  const answers = chosen(target, names);
+  // Before any is graded: a changed line of a solution may spoil many, and their author mends them in one go.
+  together(answers, ({ slug, name }) => answerLayers(chaptersRoot, slug, name));
+  return await withGrader((grader) => tryAll(grader, answers, seed, seeds), values.forks === true);
+}
+
+async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = false): Promise<number> {
+  const host = await WarmHost.open(chaptersRoot, { isFresh });
+  const grader = await Grader.open({ root: chaptersRoot, host });
+  const release = endWith(() => grader.abandon());
+  try {
+    return await use(grader);
+  } finally {
+    release();
+    await grader.close();
+  }
+}
+
+async function tryAll(
+  grader: Grader,
+  answers: readonly Answer[],
+  seed: number,
+  seeds: number,
+): Promise<number> {
+  let unexpected = 0;
+  for (const answer of answers) {
+    const result = await tryAnswer(grader, answer, seed, seeds);
+    if (!result.isAsExpected) unexpected++;
+    for (const line of resultLines(result)) console.log(line);
+  }
+  console.log(
+    `\n${answers.length - unexpected} of ${counted(answers.length, "answer")} treated as they should be (base seed ${seed}).`,
+  );
+  return unexpected === 0 ? 0 : 1;
+}
+
+/** The answers with these names, wherever in the chapter they are; all of the chapter or part if none is named. */
+function chosen(target: Target | undefined, names: readonly string[]): Answer[] {
+  const slugs = target ? [target.slug] : chaptersIn(chaptersRoot);
+  const answers = together(slugs, (slug) => answersOf(chaptersRoot, slug)).flat();
+  if (names.length === 0)
+    return answers.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
+  return names.flatMap((name) => {
+    const found = answers.filter((answer) => [answer.name, `${answer.kind}/${answer.name}`].includes(name));
+    if (found.length > 0) return found;
+    const close = namesLike(
+      name,
+      answers.map((answer) => answer.name),
+    ).join(" or ");
+    const hint =
+      close === "" ? `grader/${target?.slug}/wrong and right/ have them all.` : `did you mean ${close}?`;
+    throw new Usage(`${target?.slug} has no answer ${name}: ${hint}`);
+  });
+}
+
+function resultLines({ answer, isAsExpected, complaint, message, lostTest }: AnswerResult): string[] {
+  const { kind, slug, name, expect } = answer;
+  const sign = isAsExpected ? colors.green("✓") : colors.red("✗");
+  const fate =
+    kind === "right" ? (lostTest ? "" : "keeps every part") : lostTest ? `loses ${expect?.part}` : "";
+  const lines = [
+    `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[fate, complaint].filter(Boolean).join("; ")}`,
+  ];
+  if (lostTest)
+    lines.push(
+      `    ${lostTest}`,
+      ...message
+        .split("\n")
+        .slice(0, 3)
+        .map((line) => `      ${line}`),
+    );
+  return lines;
+}

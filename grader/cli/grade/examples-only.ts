@@ -1,0 +1,88 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import colors from "picocolors";
+import { builtText } from "../../build/bundle-cache.mjs";
+import { type Target, Usage } from "../../course/chapters.ts";
+import { type Example, examplesIn } from "../../course/doc-example.ts";
+import type { Outcome } from "../../runner/worker/journal.ts";
+import { wrap } from "../../report/wrap.ts";
+import { Grader } from "../../runner/grader.ts";
+import type { Layers } from "../../compiler/overlay.ts";
+import { typeFaults } from "../../compiler/type-check.ts";
+import { layersFor } from "../../compiler/resolve-target.ts";
+import { endWith } from "../on-signal.ts";
+
+/** What `grade` does where the suites are with an instructor: everything that can be said about work without them. */
+export async function tryOut(
+  root: string,
+  targets: readonly Target[],
+  against: string | undefined,
+): Promise<number> {
+  const grader = await Grader.open({ root });
+  const release = endWith(() => grader.abandon());
+  try {
+    for (const { slug, part } of targets) {
+      if (part !== undefined)
+        throw new Usage(`Without suites a chapter is tried as a whole: npm run grade ${slug.slice(0, 2)}.`);
+      const path = `chapters/${slug}.md`;
+      const text = readFileSync(join(root, path), "utf8");
+      const tryout = await tryChapter(grader, slug, layersFor(root, slug, against), examplesIn(path, text));
+      console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
+      for (const line of tryoutLines(tryout)) console.log(line);
+    }
+  } finally {
+    release();
+    await grader.close();
+  }
+  console.log("\nNo points: this handout has no suites, because your instructor grades.");
+  return 2;
+}
+
+/** What can be said about work without suites. */
+interface Tryout {
+  /** Of loading the work, under "load", and of each example, under its place. */
+  readonly outcomes: ReadonlyMap<string, Pick<Outcome, "status" | "sentence" | "where">>;
+  readonly types: readonly string[];
+}
+
+/** Whether your files load, and what the chapter's examples print. */
+async function tryChapter(
+  grader: Grader,
+  slug: string,
+  layers: Layers,
+  examples: readonly Example[],
+): Promise<Tryout> {
+  const tests = ["load", ...examples.map(({ place }) => place)];
+  const scripts = await Promise.all(examples.map(({ code }) => builtText(code)));
+  const settings = (folder: string) => {
+    const written = examples.map(({ place, prints }, i) => {
+      const file = join(folder, `example-${i}.cjs`);
+      writeFileSync(file, scripts[i] as string);
+      return { place, prints, file };
+    });
+    return { tried: { slug, examples: written } };
+  };
+  return await grader.do(
+    { chapter: slug, layers, name: "example", tests, settings },
+    async ({ folder, outcomes, missing }) => {
+      const none = { status: "failed", sentence: missing ?? "It was not run." } as const;
+      const types = await typeFaults(grader.root, layers, folder);
+      return {
+        outcomes: new Map(tests.map((name) => [name, outcomes.get(name) ?? none])),
+        types: types.map(({ sentence }) => sentence),
+      };
+    },
+  );
+}
+
+function tryoutLines({ outcomes, types }: Tryout): string[] {
+  const lines = [...outcomes].flatMap(([name, { status, sentence, where }]) => {
+    const what = name === "load" ? "your files load" : `the example in ${name}`;
+    if (status === "passed") return [`  ${colors.green("✓")} ${what}`];
+    const sign = status === "not-started" ? colors.dim("·") : colors.red("✗");
+    const at = where === undefined ? [] : [`      where    ${where}`];
+    return [`  ${sign} ${what}`, ...wrap(sentence, 6), ...at];
+  });
+  if (types.length === 0) return [...lines, `  ${colors.green("✓")} the types fit`];
+  return [...lines, `  ${colors.red("✗")} the types fit`, ...types.flatMap((fault) => wrap(fault, 6))];
+}

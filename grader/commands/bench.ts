@@ -1,9 +1,0 @@
-import { bench } from "../benchmarks/index.ts";
-import { readArguments } from "./options.ts";
-
-/** Prints a JSON line for each measurement, as it is made. */
-export async function command(args: string[]): Promise<number> {
-  const { positionals } = readArguments("bench", args, {}, Number.POSITIVE_INFINITY);
-  await bench(positionals);
-  return 0;
-}

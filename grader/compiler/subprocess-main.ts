@@ -1,0 +1,8 @@
+/*
+ * Prepares the files of a stranger, so that only this process dies if one of them crashes the parser: see compile-apart.ts.
+ */
+
+import { readFileSync } from "node:fs";
+import { prepare } from "./compile-files.ts";
+
+process.stdout.write(JSON.stringify(prepare(JSON.parse(readFileSync(0, "utf8")))));

@@ -1,0 +1,11 @@
+import { expect, test } from "vitest";
+import { misprint } from "./doc-example.ts";
+
+test.each([
+  [["a", "b"], ["a", "b"], undefined],
+  [["a", "b"], ["a", "c"], 'It should print "b", but it printed "c".'],
+  [["a", "b"], ["a"], 'It should print "b", but it printed nothing more.'],
+  [["a"], ["a", "b"], 'It should print nothing more, but it printed "b".'],
+])("an example that should print %j and prints %j: %s", (prints, printed, sentence) => {
+  expect(misprint({ prints }, printed)).toBe(sentence);
+});

@@ -1,0 +1,53 @@
+import { join } from "node:path";
+import { project } from "../../course/chapters.ts";
+import { type Launch, Life } from "../../runner/worker/sandbox-pool.ts";
+import { Grader } from "../../runner/grader.ts";
+import { firstLoss } from "../check-variant.ts";
+import { WarmHost, type WarmHostOptions } from "../../runner/worker-pool.ts";
+import { launchOf, missing } from "../../runner/sandbox/launch.ts";
+import { best, type Row } from "./result.ts";
+
+/** The chapter with the most events, each of which has to cross into a sandbox and back. */
+const chapter = "12-raft";
+
+/** What an instructor pays for sandboxes. */
+export async function* sandboxRows(): AsyncGenerator<Row> {
+  const lacks = missing();
+  if (lacks !== undefined) {
+    console.error(`sandbox: no figures: ${lacks}`);
+    return;
+  }
+  const launch = await launchOf();
+  yield {
+    name: "sandbox: from its start to its first answer (less is better)",
+    value: best(10, () => startAndAsk(launch)) * 1_000,
+    unit: "ms",
+    baseline: { value: 100, source: "the most that it should take" },
+  };
+  // The first verdict may have to build something.
+  const atHome = Math.min(await verdictSeconds({}), await verdictSeconds({}));
+  yield {
+    name: `sandbox: a verdict on solutions/${chapter} (less is better)`,
+    value: await verdictSeconds({ launch }),
+    unit: "s",
+    baseline: { value: atHome, source: "the same verdict without sandboxes, just before" },
+  };
+}
+
+function startAndAsk(launch: Launch): void {
+  const life = new Life(launch);
+  life.ask({ ask: "place", to: "n1" });
+  life.end();
+}
+
+async function verdictSeconds(options: WarmHostOptions): Promise<number> {
+  const begun = performance.now();
+  const grader = await Grader.open({ host: await WarmHost.open(project, options) });
+  try {
+    const lost = firstLoss(await grader.grade({ chapter, layers: [join(project, "solutions", chapter)] }));
+    if (lost) throw new Error(`The solution lost "${lost.lostTest}": ${lost.message}`);
+    return (performance.now() - begun) / 1_000;
+  } finally {
+    await grader.close();
+  }
+}

@@ -1,0 +1,33 @@
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { project } from "../../course/chapters.ts";
+import { Grader } from "../../runner/grader.ts";
+import { inFolder } from "../../runner/load-in-process.ts";
+import { WarmHost } from "../../runner/worker-pool.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { RememberingHost } from "./caching-pool.ts";
+
+const root = join(project, "grader/runner/fixture");
+const chapter = "90-counter";
+const solution = join(root, "solutions", chapter);
+
+test("a part counts as passed only with the very code that it has passed with", async () => {
+  const host = new RememberingHost(await WarmHost.open(root));
+  const grader = await Grader.open({ root, host });
+  onTestFinished(() => grader.close());
+  await inFolder(async (folder) => {
+    const layers = [folder, solution];
+    const passed = () => ["90.1", "90.2"].filter((part) => host.hasPassed(part, compile(chapter, layers)));
+    writeFileSync(join(folder, "add.ts"), 'export * from "./inner.ts";');
+    writeFileSync(join(folder, "inner.ts"), readFileSync(join(solution, "add.ts")));
+    expect(passed()).toEqual([]);
+    await grader.grade({ chapter, layers, seeds: 1 });
+    expect(passed()).toEqual(["90.1", "90.2"]);
+
+    writeFileSync(join(folder, "inner.ts"), "export const add = () => 0;");
+    expect(passed()).toEqual(["90.2"]);
+    await grader.grade({ chapter, layers, seeds: 1 });
+    expect(passed()).toEqual(["90.2"]);
+  });
+});

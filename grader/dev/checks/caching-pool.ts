@@ -1,0 +1,57 @@
+import type { Host, HostResult, Job } from "../../runner/pool.ts";
+import type { CompiledWork } from "../../compiler/compile-files.ts";
+
+/** A suite has passed with these exports, which were made of this code. */
+interface Pass {
+  readonly suite: string;
+  readonly used: readonly string[];
+  readonly code: string;
+}
+
+/**
+ * Runs suites on another host, and remembers with which code each suite has passed. With the same code and the same seeds, a suite does
+ * exactly the same again, so a test needn't wait for that.
+ */
+export class RememberingHost implements Host {
+  readonly #host: Host;
+  readonly #passes: Pass[] = [];
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
+
+  async run(job: Job): Promise<HostResult> {
+    const result = await this.#host.run(job);
+    for (const { suite, errors, names, passed, used } of result.suites) {
+      const isClean = errors.length + result.strays.length === 0 && names.every((name) => passed.has(name));
+      if (isClean && used) this.#passes.push({ suite, used, code: codeOf(job.work, used) });
+    }
+    return result;
+  }
+
+  /** Whether the suite has passed with a work that differs from this one only in files that the suite doesn't reach. */
+  hasPassed(suite: string, work: CompiledWork): boolean {
+    return this.#passes.some((pass) => pass.suite === suite && pass.code === codeOf(work, pass.used));
+  }
+
+  cancel(): Promise<void> {
+    return this.#host.cancel();
+  }
+
+  close(): Promise<void> {
+    return this.#host.close();
+  }
+}
+
+/** The files of these exports, and all files that they import, as one text. */
+function codeOf({ exports, files }: CompiledWork, used: readonly string[]): string {
+  const homes = used.map((name) => exports[name]);
+  const reached = new Set(homes);
+  const texts: (string | undefined)[] = [];
+  for (const name of reached) {
+    const { code, imports = [] } = files.find(({ file }) => file === name) ?? {};
+    texts.push(code);
+    for (const { from } of imports) if (from.startsWith("./")) reached.add(from.slice(2));
+  }
+  return JSON.stringify([homes, texts]);
+}

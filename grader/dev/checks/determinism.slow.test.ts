@@ -1,0 +1,37 @@
+import { join } from "node:path";
+import { describe, expect, inject, test } from "vitest";
+import { type RunResult, run, type Scenario } from "#lib/nemesis";
+import { chaptersIn, project } from "../../course/chapters.ts";
+import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
+import { seedsOf } from "../../testkit/campaign.ts";
+
+const seeds = seedsOf(0, inject("thorough") ? 200 : 8);
+
+for (const slug of chaptersIn(project)) {
+  const work = await loadWork([join(project, "solutions", slug)]);
+  const campaigns = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
+
+  describe(slug, () => {
+    test.each(campaigns)("$name: equal seeds give equal runs, different seeds different ones", (scenario) => {
+      const struck: string[] = [];
+      for (const seed of seeds) {
+        const [first, second] = [make(scenario, work, seed), make(scenario, work, seed)];
+        expect(second, `seed ${seed} again`).toEqual(first);
+        // Runs without a fault may be equal.
+        if (first.faultKinds > 0) struck.push(first.hash);
+      }
+      expect(new Set(struck).size).toBe(struck.length);
+      expect(struck.length).toBeGreaterThan(seeds.length / 2);
+    });
+  });
+}
+
+function make(
+  scenario: Scenario<object>,
+  work: object,
+  seed: number,
+): Pick<RunResult, "hash" | "eventCount"> & { readonly faultKinds: number } {
+  const { hash, eventCount, failure, struck } = run(scenario, work, { seed });
+  expect(failure?.message, `${scenario.name}:${seed}`).toBeUndefined();
+  return { hash, eventCount, faultKinds: struck.size };
+}

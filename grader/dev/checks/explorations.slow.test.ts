@@ -1,0 +1,28 @@
+import { expect, test } from "vitest";
+import { explore } from "#lib/explore";
+import { chaptersIn, project } from "../../course/chapters.ts";
+import { layersOf, loadExplorations, loadWork } from "../../runner/load-in-process.ts";
+import { answersOf } from "../../variants/variants.ts";
+
+/** A chapter's explorations on every right answer. A quick run has those of the solution too, because the chapter's suites run them. */
+async function cases(): Promise<[name: string, slug: string, work: string][]> {
+  const found: [string, string, string][] = [];
+  for (const slug of chaptersIn(project)) {
+    const others = answersOf(project, slug).filter(({ kind }) => kind === "right");
+    for (const name of Object.keys(await loadExplorations(slug))) {
+      for (const work of ["solutions", ...others.map((other) => `grader/suites/${slug}/right/${other.name}`)]) {
+        found.push([name, slug, work]);
+      }
+    }
+  }
+  return found;
+}
+
+test.each(await cases())("%s of %s finds nothing wrong with %s", async (name, slug, work) => {
+  const exploration = (await loadExplorations(slug))[name];
+  const found = explore(
+    exploration?.options((await loadWork(layersOf(slug, work))) as never) ?? { nodes: {} },
+  );
+  expect(found.violation?.text).toBeUndefined();
+  expect(found.states).toBeGreaterThan(10);
+});

@@ -1,0 +1,47 @@
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { project, Usage } from "../course/chapters.ts";
+import { layersOf, loadWork } from "../runner/load-in-process.ts";
+
+/**
+ * The numbers of a chapter, which come from runs: `text figure=NAME` is what `figures` in the `figures.ts` of its folder in grader/ gives for
+ * the solutions, and for wrong answers by their names. They are made when the first one is needed.
+ */
+export class Figures {
+  readonly #slug: string;
+  readonly #source: string;
+  readonly #quoted = new Set<string>();
+  #made: Promise<{ readonly [name: string]: string }> | undefined;
+
+  /** `path` is that of the chapter's text. */
+  constructor(path: string) {
+    this.#slug = basename(path, ".md");
+    this.#source = `grader/${this.#slug}/figures.ts`;
+  }
+
+  async quote(name: string): Promise<string> {
+    const figure = (await this.#all())[name];
+    if (figure === undefined) throw new Usage(`${this.#source} makes no figure ${name}`);
+    this.#quoted.add(name);
+    return figure;
+  }
+
+  /** A sentence for each figure that is made, and stands nowhere in the text. */
+  async unused(): Promise<string[]> {
+    const names = Object.keys(await this.#all()).filter((name) => !this.#quoted.has(name));
+    return names.map((name) => `${this.#source} makes the figure ${name}, and the chapter does not show it`);
+  }
+
+  #all() {
+    this.#made ??= this.#make();
+    return this.#made;
+  }
+
+  async #make(): Promise<{ readonly [name: string]: string }> {
+    const source = join(project, this.#source);
+    if (!existsSync(source)) return {};
+    const { figures } = await import(source);
+    const wrong = (name: string) => loadWork(layersOf(this.#slug, `grader/${this.#slug}/wrong/${name}`));
+    return figures(await loadWork(layersOf(this.#slug, "solutions")), wrong);
+  }
+}

@@ -1,0 +1,131 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { project } from "../course/chapters.ts";
+import { look } from "../replay/viewer/assets.ts";
+import { readRun } from "../replay/trace-text.ts";
+import { type Lane, lanesOf, marksOf, type Piece, piecesOf, type Row, rowsOf, widthOf } from "./trace-layout.ts";
+
+/** As wide as GitHub shows a picture. Lengths are in px. */
+const width = 880;
+const margin = 14;
+/** Where the lanes begin: before them stand the line's number, and the time. */
+const lanesFrom = 122;
+const headHeight = 40;
+const lineHeight = 18;
+/** No font is known here: this is the width of a letter in the widest that people have. */
+const letterWidth = 7.1;
+
+/** A run as a picture, for pages that only show text and pictures: the same lanes and signs as in the book. */
+export function runDrawing(text: string): string {
+  const lines = readRun(text);
+  const lanes = lanesOf(lines);
+  const drawn = Math.min(42 * widthOf(lanes), 330);
+  const textFrom = lanesFrom + drawn + 10;
+  const room = Math.floor((width - margin - textFrom) / letterWidth);
+  const noted = lines.filter((line) => line?.note);
+  const longest = (key: "what" | "note") => Math.max(0, ...noted.map((line) => line?.[key].length ?? 0));
+  const noteAt = longest("what") + 3;
+  const isBeside = noteAt + longest("note") <= room;
+  let y = headHeight;
+  const rows = rowsOf(lines).map((row) => {
+    const said = spoken(row, room, isBeside);
+    const height = Math.max(26, 8 + lineHeight * said.length);
+    const drawing = rowDrawing(row, lanes, { y, height, drawn });
+    const words = said.map((pieces, i) => textOf(pieces, textFrom, y + 17 + lineHeight * i));
+    const note = isBeside && row.line?.note ? noteOf(row.line.note) : [];
+    const beside = note.length > 0 ? textOf(note, textFrom + noteAt * letterWidth, y + 17) : "";
+    y += height;
+    return [drawing, ...words, beside].join("");
+  });
+  const heads = lanes.map(({ name, at }) => headOf(name, lanesFrom + (at / 100) * drawn));
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${y + 8}" width="${width}" height="${y + 8}">
+<style>${style()}</style>
+<rect class="paper" x=".5" y=".5" width="${width - 1}" height="${y + 7}" rx="10"/>
+${heads.join("")}
+${rows.join("\n")}
+</svg>
+`;
+}
+
+type Word = Omit<Piece, "kind"> & { readonly kind: Piece["kind"] | "note" | "fault" | "broken" };
+
+/** What a row says, line by line: the message, and below it what was done, if that does not stand beside it. */
+function spoken({ line }: Row, room: number, isBeside: boolean): Word[][] {
+  if (!line) return [];
+  const isFault = line.what.startsWith("✗");
+  const kind = line.who === "" ? "broken" : "fault";
+  const what = piecesOf(line.what).map((piece) => (isFault ? { ...piece, kind } : piece) as Word);
+  // All of it is bold, and so wider.
+  const fitting = line.who === "" ? 0.9 * room : room;
+  return [...broken(what, fitting), ...(isBeside || !line.note ? [] : broken(noteOf(line.note), room))];
+}
+
+function noteOf(note: string): Word[] {
+  return [{ text: note, kind: note.startsWith("✗") ? "fault" : "note" }];
+}
+
+/** The words in lines of at most `room` letters. */
+function broken(words: readonly Word[], room: number): Word[][] {
+  const lines: Word[][] = [[]];
+  let length = 0;
+  for (const { text, kind } of words)
+    for (const word of text.split(" ")) {
+      if (length > 0 && length + word.length > room) {
+        lines.push([]);
+        length = 0;
+      }
+      lines.at(-1)?.push({ text: word, kind });
+      length += word.length + 1;
+    }
+  return lines;
+}
+
+function textOf(words: readonly Word[], x: number, y: number): string {
+  const spans = words.map(({ text, kind }) => `<tspan class="${kind}">${escaped(text)}</tspan>`);
+  return `<text x="${Math.round(x)}" y="${y}">${spans.join(" ")}</text>`;
+}
+
+function rowDrawing(
+  row: Row,
+  lanes: readonly Lane[],
+  at: { y: number; height: number; drawn: number },
+): string {
+  const { y, height, drawn } = at;
+  const { line } = row;
+  const isFall = line?.who === "" && line.what.startsWith("✗");
+  const back = isFall ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>` : "";
+  const side = (x: number, text: string) => `<text class="side" x="${x}" y="${y + 17}">${text}</text>`;
+  const sides = line ? side(36, String(line.number)) + side(106, `${line.ms} ms`) : side(36, "…");
+  return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${drawn}" height="${height}">${marksOf(row, lanes)}</svg>`;
+}
+
+function headOf(name: string, x: number): string {
+  const [node = "", isApp] = name.split("'s ");
+  const app = isApp ? `<text class="head app" x="${x}" y="32">app</text>` : "";
+  return `<text class="head" x="${x}" y="19">${escaped(node)}</text>${app}`;
+}
+
+function escaped(text: string): string {
+  return text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+}
+
+/** The book's own signs and colors, which know light and dark. */
+function style(): string {
+  const run = readFileSync(join(project, "grader/web/client/trace.css"), "utf8").replace(/\s+/g, " ");
+  const variables = look();
+  const signs = [...run.matchAll(/(?<=} )\.lanes [^{@]*{[^}]*}/g)].map(([rule]) => rule);
+  const rules = [
+    "text { font: 13px var(--sans); fill: var(--ink) }",
+    ".paper { fill: var(--raised); stroke: var(--line) }",
+    ".side { text-anchor: end; font-size: 12px; fill: var(--quiet) }",
+    ".head { text-anchor: middle; font-weight: 600 }",
+    ".head.app { font-weight: 400; font-size: 10.5px; fill: var(--quiet) }",
+    ".name, .broken { font-weight: 600 }",
+    ".label { fill: var(--quiet) } .note { fill: var(--green) } .fault { fill: var(--amber) } .broken { fill: var(--red) }",
+    ".falls { fill: var(--red-paper) }",
+    ...signs,
+  ].join("\n");
+  const names = new Set([...rules.matchAll(/var\((--[\w-]+)\)/g)].map(([, name = ""]) => name));
+  const colors = [...names].map((name) => new RegExp(`${name}: [^;]*;`).exec(variables)?.[0] ?? "");
+  return `svg { color-scheme: light dark; ${colors.join(" ")} }\n${rules}`;
+}

@@ -1,0 +1,89 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import type { ToldLine } from "#lib/trace";
+import { project } from "../course/chapters.ts";
+import { readRun, runText } from "../replay/trace-text.ts";
+import { readMarkdown } from "./markdown.ts";
+import { documents } from "./snippets.ts";
+import { quoteTrace } from "./trace-snippets.ts";
+
+const lines: ToldLine[] = [
+  { number: 3, ms: 10, who: "c1's app → c1", what: "Put value = 7", note: "" },
+  { number: 4, ms: 20, who: "c1 → n1", what: "Put value = 7", note: "n1 writes x = 7, syncs" },
+  { number: 5, ms: 20, who: "n1 ⇢ n2", what: "Store value = 7", note: "✗ lost by the network" },
+  {
+    number: 8,
+    ms: 1200,
+    who: "n1",
+    what: "timer Retry",
+    note: "n1 writes row/x = { key: x, version: 3, value: 7 }, row/y = { key: y, version: 3, value: 8 }",
+  },
+  { number: 9, ms: 1200, who: "n1", what: "✗ crashes", note: "" },
+  {
+    number: 12,
+    ms: 1300,
+    who: "",
+    what: "✗ n1 acknowledged put x = 7 at 20 ms, and a get that c1 sent 5 s later was answered with nothing at all",
+    note: "",
+  },
+];
+
+test("a run fits a page: notes go where there is room, and what is long goes on in the next line", () => {
+  expect(runText(lines)).toEqual([
+    "  3     10 ms  c1's app → c1  Put value = 7",
+    "  4     20 ms  c1 → n1        Put value = 7    n1 writes x = 7, syncs",
+    "  5     20 ms  n1 ⇢ n2        Store value = 7  ✗ lost by the network",
+    "     …",
+    "  8   1200 ms  n1             timer Retry",
+    "                              └ n1 writes row/x = { key: x, version: 3, value: 7 },",
+    "                                row/y = { key: y, version: 3, value: 8 }",
+    "  9   1200 ms  n1             ✗ crashes",
+    "     …",
+    " 12   1300 ms  ✗ n1 acknowledged put x = 7 at 20 ms, and a get that c1 sent 5 s later was",
+    "                 answered with nothing at all",
+  ]);
+});
+
+test("the numbers of a long run stand below each other", () => {
+  const [first, last] = [lines[4], lines[5]].map((line, i) => ({
+    ...(line as ToldLine),
+    number: i ? 1234 : 9,
+  }));
+  const told = runText([first, last] as ToldLine[]);
+  expect(told[0]).toBe("   9   1200 ms  n1  ✗ crashes");
+  expect(told[2]).toMatch(/^1234 {3}1300 ms {2}✗ n1 acknowledged/);
+  expect(readRun(told.join("\n")).filter((line) => line !== undefined)).toEqual([first, last]);
+});
+
+test("what was written can be taken apart again", () => {
+  const read = readRun(runText(lines).join("\n"));
+  expect(read.filter((line) => line !== undefined)).toEqual(lines);
+  expect(read.flatMap((line, i) => (line ? [] : [i]))).toEqual([3, 6]);
+});
+
+test("`show=` keeps the fields that it names, and refuses one that is nowhere", async () => {
+  const quote = (info: string) => {
+    const [fence] = readMarkdown(`\`\`\`text ${info}\n\`\`\`\n`).fences;
+    return quoteTrace(fence as NonNullable<typeof fence>);
+  };
+  const run = "trace=01/twice seed=1 lines=3-4";
+  expect(await quote(`${run} show=amount,seats`)).toBe(
+    "  3     30 ms  c1 → s1  Add amount = -2  s1 writes seats = 8, syncs\n" +
+      "  4     30 ms  s1 ⇢ c1  Counted          ✗ lost by the network",
+  );
+  await expect(quote(`${run} show=amont`)).rejects.toThrow('has a field "amont"');
+});
+
+test("each run in a document can be taken apart", () => {
+  const complaints = documents().flatMap((path) => {
+    const { fences } = readMarkdown(readFileSync(join(project, path), "utf8"));
+    return fences
+      .filter(({ words }) => words.has("trace"))
+      .filter(
+        ({ text }) => runText(readRun(text).filter((it) => it !== undefined)).join("\n") !== text.trimEnd(),
+      )
+      .map(({ line }) => `${path}:${line} is not read as it was written`);
+  });
+  expect(complaints).toEqual([]);
+});

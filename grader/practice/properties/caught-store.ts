@@ -1,0 +1,33 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { writeWhole } from "../../report/json.ts";
+
+type Names = { readonly [part: string]: readonly string[] };
+
+/** Remembers which wrong answers a learner's claims have caught, whatever has become of the claims since. */
+export class CaughtMemory {
+  readonly #path: string;
+
+  constructor(root: string) {
+    this.#path = join(root, ".workbook", "caught.json");
+  }
+
+  of(part: string): readonly string[] {
+    const names = this.#read()[part];
+    return Array.isArray(names) ? names : [];
+  }
+
+  add(part: string, names: readonly string[]): void {
+    const all = [...new Set([...this.of(part), ...names])].sort();
+    writeWhole(this.#path, `${JSON.stringify({ ...this.#read(), [part]: all }, null, 2)}\n`);
+  }
+
+  /** A memory that cannot be read is an empty one: the answers can be caught again. */
+  #read(): Names {
+    try {
+      return { ...(JSON.parse(readFileSync(this.#path, "utf8")) as Names) };
+    } catch {
+      return {};
+    }
+  }
+}

@@ -1,0 +1,104 @@
+/*
+ * Runs like a suite, so that claims and designs have the same guards around them as graded work: tries each claim on each design, and
+ * writes into the journal what came of it.
+ */
+
+import { test } from "vitest";
+import type { Claim, Claims, Example } from "#lib/check";
+import { resetRounds, stoppedAt } from "#lib/exercise";
+import { Misuse } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import { bind } from "../../runner/worker/module-loader.ts";
+import { explain } from "../../runner/worker/explain-error.ts";
+import { JournalWriter } from "../../runner/worker/journal.ts";
+import { modulesFor, runsOf } from "../../runner/worker/chapter-modules.ts";
+import { type ClaimSettings, settings } from "../../runner/worker/settings.ts";
+import { Account } from "./call-log.ts";
+import type { Finding } from "./result.ts";
+import { judgeRuns } from "./check-runs.ts";
+
+const { claims: given, journal = "" } = settings();
+const account = new Account();
+/** Claims that a right design has refused: one is enough. */
+const refused = new Set<string>();
+
+for (const design of Object.keys(given?.designs ?? {})) {
+  test(design, async () => {
+    if (!given) return;
+    const findings = await tried(design, given);
+    const writer = new JournalWriter(journal);
+    writer.write({ event: "told", lines: findings.map((finding) => JSON.stringify({ design, ...finding })) });
+    writer.close();
+  });
+}
+
+type Result = Omit<Finding, "design">;
+
+async function tried(
+  design: string,
+  { file, designs, runs, names, areRight }: ClaimSettings,
+): Promise<Result[]> {
+  const code = designs[design] as ClaimSettings["file"];
+  const work = await bind(code, await modulesFor(code.libraries));
+  const all = await claimsFor(work, file);
+  const left = all.filter(({ name }) => !refused.has(name) && (names?.includes(name) ?? true));
+  const found = left.flatMap((claim) => ("holds" in claim ? triedExample(claim, file) : []));
+  const invariants = left.filter((claim): claim is Claim => "facts" in claim);
+  if (invariants.length > 0) {
+    const { scenarios } = await runsOf(code.slug);
+    found.push(...judgeRuns(invariants, work, scenarios, runs, areRight));
+  }
+  // The claim that fell says so. Otherwise, the test would fail because of it.
+  stoppedAt();
+  for (const { claim, came } of found) if (areRight && came !== "holds") refused.add(claim);
+  return left.flatMap(({ name }) => found.find(({ claim }) => claim === name) ?? []);
+}
+
+/** Brings the claims to life for one design. They see its functions and nodes through the account. */
+async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Claims> {
+  const libraries = await modulesFor(file.libraries);
+  const sim = libraries["#lib/sim"];
+  if (sim) libraries["#lib/sim"] = { ...sim, Solo: account.solo() };
+  const { claims: make } = await bind(file, libraries);
+  const all: unknown = typeof make === "function" ? make(account.work(work)) : make;
+  const path = file.files[0]?.path;
+  if (!Array.isArray(all))
+    throw new Misuse(`\`claims\` in ${path} should give a list of claims, but it gives ${formatValue(all)}.`);
+  const names = new Set<string>();
+  for (const [i, claim] of all.entries()) {
+    if (typeof claim?.holds !== "function" && typeof claim?.facts !== "function")
+      throw new Misuse(`Claim ${i + 1} in ${path} is none: write example(…), agreement(…) or never(…).`);
+    if (names.has(claim.name))
+      throw new Misuse(`${path} has two claims called "${claim.name}": give one of them another name.`);
+    names.add(claim.name);
+  }
+  return all;
+}
+
+function triedExample({ name, holds }: Example, file: ClaimSettings["file"]): Result {
+  account.lines = [];
+  resetRounds();
+  const result = (came: Result["came"], sentence = ""): Result => {
+    return { claim: name, came, sentence, story: account.lines };
+  };
+  try {
+    const value: unknown = holds();
+    if (typeof value === "boolean") return result(value ? "holds" : "falls");
+    return result(
+      "throws",
+      `It gives ${formatValue(value)}, and not true or false: is a \`return\` missing?`,
+    );
+  } catch (error) {
+    return result("throws", complaint(error as Error, file.files[0]?.path ?? ""));
+  }
+}
+
+/** What was thrown, and where in the claims. Where in the design stays a secret. */
+function complaint(error: Error, path: string): string {
+  const { sentence, where } = explain(error);
+  const isInClaims = where?.startsWith(`${path}:`);
+  if (isInClaims) return `${sentence} (${where})`;
+  return where === undefined
+    ? sentence
+    : `A call breaks off: ${error.message}. Does it give all that protocol.ts asks for?`;
+}

@@ -1,0 +1,135 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { project, testFileOf, Usage } from "../../course/chapters.ts";
+import { type ChosenRuns, type ClaimSettings, defaultSeeds } from "../../runner/worker/settings.ts";
+import type { Grader } from "../../runner/grader.ts";
+import { limitsFor } from "../../runner/limits.ts";
+import { type Answer, answerLayers, answersOf } from "../../variants/variants.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { type Layers, shown } from "../../compiler/overlay.ts";
+import { type CompiledWork, prepare } from "../../compiler/compile-files.ts";
+import type { Finding } from "./result.ts";
+
+/** A wrong answer of a part. */
+export interface Wrong {
+  /** 1, 2, 3 …, by its name. */
+  readonly number: number;
+  readonly name: string;
+}
+
+/** A wrong answer that a claim has caught, and what it did. */
+export interface Caught extends Wrong {
+  readonly deeds: readonly string[];
+}
+
+/** What came of one claim. */
+export interface ClaimResult {
+  readonly claim: string;
+  /** What a right design did that breaks the claim. */
+  readonly refusal: Finding | undefined;
+  readonly caught: readonly Caught[];
+}
+
+export interface Trial {
+  /** "12.1" */
+  readonly part: string;
+  readonly wrong: readonly Wrong[];
+  readonly claims: readonly ClaimResult[];
+}
+
+/** So many of its last deeds are told of a wrong answer. */
+const mostDeeds = 4;
+
+/** Tries the claims of a file on a chapter's right designs, and those that hold for all of them on the wrong answers of some parts. */
+export async function* tryClaims(
+  grader: Grader,
+  slug: string,
+  parts: readonly string[],
+  path: string,
+): AsyncGenerator<Trial> {
+  const { root } = grader;
+  const answers = answersOf(root, slug);
+  const layersOf = (some: readonly Answer[]) =>
+    new Map(some.map(({ name }) => [name, answerLayers(root, slug, name)]));
+  const file = readClaims(slug, path);
+  const right = layersOf(answers.filter(({ kind }) => kind === "right"));
+  const designs = new Map([["solution", [join(root, "solutions", slug)]], ...right]);
+  // A claim meets no run with a wrong answer that it hasn't met with right ones.
+  const runs = runsFor(root, slug, parts);
+  const first = await findings(grader, slug, designs, { file, runs, areRight: true });
+  const names = [...new Set(first.map(({ claim }) => claim))];
+  const refusals = new Map(first.filter(isBroken).map((finding) => [finding.claim, finding]));
+  const left = names.filter((name) => !refusals.has(name));
+  for (const part of parts) {
+    const mistakes = answers.filter(({ expect }) => expect?.part === part);
+    const given = { file, runs: runsFor(root, slug, [part]), names: left, areRight: false };
+    const found = left.length === 0 ? [] : await findings(grader, slug, layersOf(mistakes), given);
+    const wrong = mistakes.map(({ name }, i) => ({ number: i + 1, name }));
+    const claims = names.map((claim) => {
+      const broken = found.filter((it) => it.claim === claim && isBroken(it));
+      return { claim, refusal: refusals.get(claim), caught: wrong.flatMap((it) => caughtIn(broken, it)) };
+    });
+    yield { part, wrong, claims };
+  }
+}
+
+function caughtIn(broken: readonly Finding[], wrong: Wrong): Caught[] {
+  const found = broken.find(({ design }) => design === wrong.name);
+  if (!found) return [];
+  return [{ ...wrong, deeds: found.sentence ? [found.sentence] : found.story.slice(-mostDeeds) }];
+}
+
+const isBroken = ({ came }: Finding): boolean => came !== "holds";
+
+/** The file with a chapter's claims, ready to be brought to life. */
+function readClaims(slug: string, path: string): CompiledWork {
+  const work = prepare({
+    slug,
+    files: [{ file: "claims.ts", path: shown(path), text: readFileSync(path, "utf8") }],
+    indexes: ['export { claims } from "./claims.ts";'],
+    libraries: readdirSync(join(project, "lib")),
+  });
+  // It lives beside a design, which has the chapter's name.
+  return { ...work, slug: "claims" };
+}
+
+/** The scenarios that the parts' own tests use. */
+function runsFor(root: string, slug: string, parts: readonly string[]): ChosenRuns {
+  const own = parts.map((part) => {
+    const path = testFileOf(root, slug, part);
+    const text = path === undefined ? "" : readFileSync(path, "utf8");
+    return [...text.matchAll(/\bscenarios\.(?!ts\b)(\w+)/g)].map(([, name]) => name as string);
+  });
+  return { own: [...new Set(own.flat())], all: own.some((names) => names.length === 0) };
+}
+
+async function findings(
+  grader: Grader,
+  slug: string,
+  layers: ReadonlyMap<string, Layers>,
+  given: Omit<ClaimSettings, "designs">,
+): Promise<Finding[]> {
+  const designs = Object.fromEntries([...layers].map(([name, its]) => [name, compile(slug, its)]));
+  const task = {
+    chapter: slug,
+    layers: [join(grader.root, "solutions", slug)],
+    name: "claims",
+    tests: [...layers.keys()],
+    // There may be many designs. One that hangs is ended by the limit for a test.
+    limits: {
+      ...limitsFor(defaultSeeds),
+      partMs: Number.POSITIVE_INFINITY,
+      chapterMs: Number.POSITIVE_INFINITY,
+    },
+    settings: () => ({ claims: { ...given, designs } }),
+  } as const;
+  return await grader.do(task, ({ told, outcomes, missing }) => {
+    // With a right design, only the claims can be at fault. A wrong one may well break down, and is not caught by that.
+    const failed = [...outcomes.values()].find(({ status }) => status !== "passed");
+    // The watchdog would name a line of the design.
+    const sentence = (failed?.sentence ?? missing)?.replace(/ The last line that ran was .*$/, "");
+    if (given.areRight && sentence !== undefined)
+      throw new Usage(failed?.where === undefined ? sentence : `${sentence} (${failed.where})`);
+    return told.map((line) => JSON.parse(line) as Finding);
+  });
+}

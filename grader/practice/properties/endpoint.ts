@@ -1,0 +1,54 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import type { Connect } from "vite";
+import { Usage } from "../../course/chapters.ts";
+import { writeWhole } from "../../report/json.ts";
+import { Grader } from "../../runner/grader.ts";
+import { firstClaims } from "./starter.ts";
+import { ownClaims, triedClaims } from "./learner-file.ts";
+import type { ToldTrial } from "./summary.ts";
+
+/** What the page asks for. */
+export interface ClaimsToTry {
+  /** claims.ts, as the learner has it now. */
+  readonly text: string;
+  /** "12.1" */
+  readonly parts: readonly string[];
+}
+
+/** What the page hears, a line of JSON each: what came of a part, or a sentence about what is wrong with the file. */
+export type Said = ToldTrial | string;
+
+/**
+ * `npm run claim` for the book's pages: `GET /claims/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
+ * file and try it.
+ */
+export function claims(root: string): Connect.NextHandleFunction {
+  return async (request, response, next) => {
+    const [, slug = ""] = /^\/claims\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
+    if (!existsSync(join(root, "grader", "suites", slug, "properties.ts"))) return next();
+    response.setHeader("content-type", "application/json");
+    if (request.method !== "POST") return response.end(JSON.stringify(firstClaims(root, slug)));
+    // Every browser names the page that asks, and another page's requests have been refused before.
+    if (request.headers.origin === undefined) return next();
+    const say = (said: Said) => response.write(`${JSON.stringify(said)}\n`);
+    try {
+      const asked = JSON.parse(await text(request)) as ClaimsToTry;
+      const path = ownClaims(root, slug);
+      writeWhole(path, asked.text);
+      const grader = await Grader.open({ root });
+      // The reader has left the page, or the book is ended.
+      response.once("close", () => grader.abandon());
+      try {
+        for await (const said of triedClaims(grader, slug, asked.parts, path)) say(said);
+      } finally {
+        await grader.close();
+      }
+    } catch (error) {
+      if (!(error instanceof Usage)) return next(error);
+      say(error.message);
+    }
+    response.end();
+  };
+}

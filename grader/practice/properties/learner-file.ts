@@ -1,0 +1,47 @@
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { writeWhole } from "../../report/json.ts";
+import type { Grader } from "../../runner/grader.ts";
+import { inFolder } from "../../runner/load-in-process.ts";
+import { typeFaults } from "../../compiler/type-check.ts";
+import { firstClaims } from "./starter.ts";
+import { CaughtMemory } from "./caught-store.ts";
+import { type ToldTrial, told } from "./summary.ts";
+import { tryClaims } from "./check.ts";
+
+/** Where a learner's claims about a chapter are, for `npm run claim` and for the book. */
+export const ownClaims = (root: string, slug: string) => join(root, "exercises", slug, "claims.ts");
+
+/** Writes the file that a learner begins with, if there is none. Gives back whether there was none. */
+export function beginClaims(root: string, slug: string): boolean {
+  const path = ownClaims(root, slug);
+  if (existsSync(path)) return false;
+  writeWhole(path, firstClaims(root, slug));
+  return true;
+}
+
+/**
+ * Tries the claims of a file on parts of a chapter, and remembers what they catch. At the end come the types that don't fit, a sentence
+ * each.
+ */
+export async function* triedClaims(
+  grader: Grader,
+  slug: string,
+  parts: readonly string[],
+  path: string,
+): AsyncGenerator<ToldTrial | string> {
+  const { root } = grader;
+  const types = inFolder((folder) => typeFaults(root, [dirname(path)], folder, [path]));
+  const memory = new CaughtMemory(root);
+  for await (const trial of tryClaims(grader, slug, parts, path)) {
+    const { part, claims } = trial;
+    yield told(trial, memory.of(part));
+    memory.add(
+      part,
+      claims.flatMap(({ caught }) => caught.map(({ name }) => name)),
+    );
+    // What refuses a right design does so in each part.
+    if (claims.every(({ refusal }) => refusal)) break;
+  }
+  for (const { sentence } of await types) yield sentence;
+}

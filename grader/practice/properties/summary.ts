@@ -1,0 +1,66 @@
+import { counted } from "#lib/trace";
+import type { Finding } from "./result.ts";
+import type { Caught, ClaimResult, Trial } from "./check.ts";
+
+/** What came of a learner's claims about a part, in words. A wrong answer has a name here only if a claim has caught it. */
+export interface ToldTrial {
+  /** "12.1" */
+  readonly part: string;
+  readonly claims: readonly ToldClaim[];
+  /** What the claims have caught now. If an earlier claim had caught it before, there are no deeds. */
+  readonly caught: readonly Caught[];
+  /** For each wrong answer of the part, whether any claim has ever caught it. */
+  readonly isCaught: readonly boolean[];
+  /** "Caught so far: 2 of 38. Not yet: 1–5, 7–34, 36–38." */
+  readonly soFar: string;
+}
+
+export interface ToldClaim {
+  readonly claim: string;
+  /** "catches 2 of 38 wrong answers: 6, 35", or nothing if the claim was refused. */
+  readonly catches: string;
+  readonly isUseful: boolean;
+  /** Why the claim doesn't hold. */
+  readonly refusal?: { readonly says: readonly string[]; readonly story: readonly string[] };
+}
+
+/** `before`: the names of the wrong answers that earlier claims have caught. */
+export function told({ part, wrong, claims }: Trial, before: readonly string[]): ToldTrial {
+  const all = claims.flatMap((claim) => claim.caught);
+  const caught = wrong.flatMap((it) => all.find(({ name }) => name === it.name) ?? []);
+  const names = new Set([...caught.map(({ name }) => name), ...before]);
+  const free = wrong.filter(({ name }) => !names.has(name)).map(({ number }) => number);
+  const notYet = free.length > 0 ? ` Not yet: ${ranges(free)}.` : "";
+  return {
+    part,
+    claims: claims.map((claim) => toldClaim(claim, wrong.length)),
+    caught: caught.map((it) => (before.includes(it.name) ? { ...it, deeds: [] } : it)),
+    isCaught: wrong.map(({ name }) => names.has(name)),
+    soFar: `Caught so far: ${wrong.length - free.length} of ${wrong.length}.${notYet}`,
+  };
+}
+
+function toldClaim({ claim, refusal, caught }: ClaimResult, count: number): ToldClaim {
+  if (refusal) return { claim, catches: "", isUseful: false, refusal: toldRefusal(refusal) };
+  const numbers = caught.length > 0 ? `: ${ranges(caught.map(({ number }) => number))}` : "";
+  const catches = `catches ${caught.length} of ${counted(count, "wrong answer")}${numbers}`;
+  return { claim, catches, isUseful: caught.length > 0 };
+}
+
+function toldRefusal({ came, sentence, story }: Finding): NonNullable<ToldClaim["refusal"]> {
+  const says = came === "throws" ? [] : ["This claim refuses a right design, which did this:"];
+  return { says: sentence === "" ? says : [...says, sentence], story };
+}
+
+/** "1–3, 7, 9–12" */
+export function ranges(numbers: readonly number[]): string {
+  const runs: [from: number, to: number][] = [];
+  for (const number of numbers) {
+    const last = runs.at(-1);
+    if (last?.[1] === number - 1) last[1] = number;
+    else runs.push([number, number]);
+  }
+  return runs
+    .map(([from, to]) => (from === to ? String(from) : `${from}${to === from + 1 ? ", " : "–"}${to}`))
+    .join(", ");
+}

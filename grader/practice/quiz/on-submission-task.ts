@@ -1,0 +1,22 @@
+/*
+ * Runs like a suite: makes questions about the work that the fork was given, and leaves each in a file.
+ */
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "vitest";
+import { questionsOf, workOf } from "../../runner/worker/chapter-modules.ts";
+import { settings } from "../../runner/worker/settings.ts";
+import { madeAgain } from "./generate.ts";
+
+const { ask } = settings();
+
+for (const [i, picked] of (ask?.picked ?? []).entries()) {
+  test(picked.id, async () => {
+    if (!ask) return;
+    const [name, seed] = picked.id.split(":");
+    const template = (await questionsOf(ask.slug)).templates.find((it) => it.name === name);
+    const question = template && madeAgain(template, Number(seed), await workOf(ask.slug), picked);
+    if (question) writeFileSync(join(ask.folder, `${i}.json`), JSON.stringify(question));
+  });
+}

@@ -1,0 +1,44 @@
+import { existsSync, readFileSync, renameSync } from "node:fs";
+import { join } from "node:path";
+import { writeWhole } from "../../report/json.ts";
+import { shown } from "../../compiler/overlay.ts";
+import { after, isKnown, type Known } from "./spaced-repetition.ts";
+
+/** Which questions a reader has answered, and when each comes back. It stays on this machine. */
+export class Foreseen {
+  readonly #path: string;
+  readonly #known: { [id: string]: Known };
+  /** A sentence, if there was a memory that can't be read. */
+  readonly trouble: string | undefined;
+
+  constructor(root: string) {
+    this.#path = join(root, ".workbook", "foreseen.json");
+    const found = existsSync(this.#path) ? read(this.#path) : {};
+    this.#known = found ?? {};
+    if (found) return;
+    const aside = this.#path.replace(".json", `-${Date.now()}.json`);
+    renameSync(this.#path, aside);
+    this.trouble = `${shown(this.#path)} can't be read, so all questions are new again. The file is now ${shown(aside)}.`;
+  }
+
+  /** By their ids: "12.3/survives:7". */
+  get all(): { readonly [id: string]: Known } {
+    return this.#known;
+  }
+
+  /** Keeps an answer. */
+  answered(id: string, isRight: boolean, today: string): void {
+    this.#known[id] = after(this.#known[id], isRight, today);
+    writeWhole(this.#path, `${JSON.stringify(this.#known, null, 1)}\n`);
+  }
+}
+
+function read(path: string): { [id: string]: Known } | undefined {
+  try {
+    const found: unknown = JSON.parse(readFileSync(path, "utf8"));
+    const isTable = typeof found === "object" && found !== null && Object.values(found).every(isKnown);
+    return isTable ? (found as { [id: string]: Known }) : undefined;
+  } catch {
+    return undefined;
+  }
+}

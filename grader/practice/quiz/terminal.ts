@@ -1,0 +1,24 @@
+import type { Question } from "../../course/question.ts";
+import { hanging, wrap } from "../../report/wrap.ts";
+
+/** A question as a terminal shows it, with its choices numbered from 1. */
+export function questionLines({ setting, run, question, choices }: Question): string[] {
+  return [
+    ...wrap(setting, 2),
+    ...(run.length > 0 ? ["", ...run.map((line) => `  ${line}`)] : []),
+    "",
+    ...wrap(question, 2),
+    "",
+    ...choices.flatMap((choice, i) => hanging(`    ${i + 1})  `, choice)),
+  ];
+}
+
+/** How the run went on, and why. */
+export function answerLines(slug: string, { part, next, because }: Question): string[] {
+  return [
+    ...next.map((line) => `  ${line}`),
+    ...(next.length > 0 ? [""] : []),
+    ...wrap(because, 2),
+    ...wrap(`More: ${part} in chapters/${slug}.md`, 2),
+  ];
+}

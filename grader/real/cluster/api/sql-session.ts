@@ -1,0 +1,168 @@
+import { isDeepStrictEqual } from "node:util";
+import { type Json, Misuse } from "#lib/sim";
+import { parse, type Row, type Statement } from "#lib/sql";
+import type { AskStore } from "./listener.ts";
+import { type Column, error, type SessionState, type Word } from "./postgres-messages.ts";
+
+/** One statement of a client, as it was written. A list of rows to insert is several statements for the database. */
+interface Written {
+  readonly sql: string;
+  /** "UPDATE" */
+  readonly verb: string;
+  readonly parsed: readonly Statement[];
+  /** What the client has been told that it finds or changes. */
+  told?: readonly Json[];
+}
+
+const statementPattern = /(?:'(?:[^']|'')*'|--[^\n]*|[^;'])+/g;
+
+/** The statements in a text, without the comments before them. */
+export function statementsIn(sql: string): string[] {
+  return [...sql.matchAll(statementPattern)]
+    .map(([text]) => text.replace(/^(\s|--[^\n]*(\n|$))+/, ""))
+    .filter((text) => text !== "");
+}
+
+/**
+ * The session of one client. Its database runs whole transactions, because a gateway may have to run them again. So what stands between
+ * BEGIN and COMMIT is kept until the COMMIT. Until then, the client is told what the transaction would find and change now.
+ */
+export class SqlSession {
+  state: SessionState = "I";
+  readonly #ask: AskStore;
+  #kept: Written[] = [];
+
+  constructor(ask: AskStore) {
+    this.#ask = ask;
+  }
+
+  /** Runs a text with any number of statements. After an error, the rest of them is left out. */
+  async run(sql: string): Promise<Word[]> {
+    const words: Word[] = [];
+    for (const text of statementsIn(sql)) {
+      words.push(...(await this.#take(text)));
+      if (words.some(({ says }) => says === "error")) return words;
+    }
+    words.push(...(this.state === "I" ? await this.#runKept() : await this.#tryKept()));
+    return words;
+  }
+
+  async #take(sql: string): Promise<Word[]> {
+    const verb = /^\w*/.exec(sql)?.[0].toUpperCase() ?? "";
+    if (["COMMIT", "END"].includes(verb)) return await this.#commit();
+    if (["ROLLBACK", "ABORT"].includes(verb)) return this.#end("ROLLBACK");
+    if (this.state === "E") {
+      return [error("25P02", "this transaction has failed: say ROLLBACK, and begin again")];
+    }
+    if (["BEGIN", "START"].includes(verb)) {
+      // What stands before it in the same text is a transaction of its own.
+      const before = await this.#runKept();
+      this.state = "T";
+      return [...before, { says: "complete", tag: "BEGIN" }];
+    }
+    if (verb === "SET") return [{ says: "complete", tag: "SET" }];
+    try {
+      this.#kept.push({ sql, verb, parsed: parse(sql) });
+      return [];
+    } catch (thrown) {
+      if (!(thrown instanceof Misuse)) throw thrown;
+      return this.#fail(error("42601", thrown.message));
+    }
+  }
+
+  async #commit(): Promise<Word[]> {
+    if (this.state === "E") return this.#end("ROLLBACK");
+    const words = await this.#runKept();
+    const isDone = words.every(({ says }) => says !== "error");
+    return [...words, ...(isDone ? this.#end("COMMIT") : this.#end())];
+  }
+
+  #end(tag?: string): Word[] {
+    this.state = "I";
+    this.#kept = [];
+    return tag === undefined ? [] : [{ says: "complete", tag }];
+  }
+
+  #fail(why: Word): Word[] {
+    this.#kept = [];
+    if (this.state === "T") this.state = "E";
+    return [why];
+  }
+
+  /** Tells what the new statements of a transaction would find and change now. */
+  async #tryKept(): Promise<Word[]> {
+    if (this.#kept.every(({ told }) => told)) return [];
+    const results = await this.#results([...this.#kept.map(({ sql }) => sql), "ROLLBACK"]);
+    if ("says" in results)
+      return this.#fail(error("57P03", "too few nodes answer now: say ROLLBACK, and try again"));
+    return withResults(this.#kept, results).flatMap(([statement, found]) => {
+      if (statement.told) return [];
+      statement.told = found;
+      return wordsFor(statement, found);
+    });
+  }
+
+  async #runKept(): Promise<Word[]> {
+    const statements = this.#kept;
+    this.#kept = [];
+    if (statements.length === 0) return [];
+    const results = await this.#results(statements.map(({ sql }) => sql));
+    if ("says" in results) return [results];
+    return withResults(statements, results).flatMap(([statement, found]) => {
+      if (!statement.told) return wordsFor(statement, found);
+      if (isDeepStrictEqual(found, statement.told)) return [];
+      const message = `at the COMMIT, this had another result than before: ${statement.sql}`;
+      return [{ says: "warning", code: "01000", message }];
+    });
+  }
+
+  async #results(statements: readonly string[]): Promise<readonly Json[] | Word> {
+    const answer = await this.#ask(statements.join(";"));
+    if ("unknown" in answer) return error("08007", answer.unknown);
+    if ("port" in answer) return error("57P03", "this node can't serve you now: try again");
+    return answer.output as readonly Json[];
+  }
+}
+
+function withResults(
+  statements: readonly Written[],
+  results: readonly Json[],
+): (readonly [Written, Json[]])[] {
+  let next = 0;
+  return statements.map((statement) => {
+    const from = next;
+    next += statement.parsed.length;
+    return [statement, results.slice(from, next)] as const;
+  });
+}
+
+function wordsFor({ verb, parsed }: Written, results: readonly Json[]): Word[] {
+  const [first] = parsed;
+  if (first?.type === "Select") {
+    const [result = null] = results;
+    const rows = first.sum === undefined ? (result as readonly Row[]) : [{ sum: result }];
+    const columns = columnsOf(rows);
+    return [
+      { says: "columns", columns },
+      { says: "rows", rows: rows.map((row) => columns.map(({ name }) => row[name] ?? null)) },
+      { says: "complete", tag: `SELECT ${rows.length}` },
+    ];
+  }
+  const count = results.reduce<number>((sum, result) => sum + Number(result), 0);
+  if (first?.type === "CreateTable") {
+    const message = `the table ${first.table} is there already`;
+    return [
+      ...(count === 0 ? [{ says: "warning", code: "42P07", message } as const] : []),
+      { says: "complete", tag: "CREATE TABLE" },
+    ];
+  }
+  return [{ says: "complete", tag: verb === "INSERT" ? `INSERT 0 ${count}` : `${verb} ${count}` }];
+}
+
+function columnsOf(rows: readonly Row[]): Column[] {
+  return [...new Set(rows.flatMap((row) => Object.keys(row)))].map((name) => {
+    const value = rows.find((row) => row[name] != null)?.[name];
+    const type = typeof value === "number" ? "numeric" : typeof value === "boolean" ? "boolean" : "text";
+    return { name, type };
+  });
+}

@@ -1,0 +1,120 @@
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import type { KvInput } from "#lib/check";
+import { Usage } from "../../../course/chapters.ts";
+import { newFolder, removeFolder } from "../../suite/temp-folders.ts";
+import { guard } from "../kill-with-parent.ts";
+import { freePorts } from "../supervisor.ts";
+import { loopback } from "../peer-links.ts";
+import { type Dialect, HttpLine } from "../workload/http-client.ts";
+import type { Line } from "../workload/generator.ts";
+import type { Contender } from "./failover-trial.ts";
+
+const base64 = (text: string) => Buffer.from(text).toString("base64");
+
+/** The JSON that etcd takes besides gRPC. */
+const dialect: Dialect = {
+  request(input) {
+    const path = input.type === "get" ? "range" : input.type === "delete" ? "deleterange" : "put";
+    const value = input.type === "put" ? { value: base64(String(input.value)) } : {};
+    return [`/v3/kv/${path}`, { method: "POST", body: JSON.stringify({ key: base64(input.key), ...value }) }];
+  },
+  async outcome(input: KvInput, response) {
+    const { kvs = [], error } = (await response.json()) as { kvs?: { value: string }[]; error?: string };
+    // A node that has lost its leader says so, and the request may still have been carried out.
+    if (error !== undefined) return "unknown";
+    if (input.type !== "get") return {};
+    return { answer: kvs[0] ? Buffer.from(kvs[0].value, "base64").toString() : null };
+  },
+};
+
+/** etcd's version, or undefined if it isn't on the PATH. */
+export function etcdVersion(): string | undefined {
+  return /etcd Version: (\S+)/.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
+}
+
+export const howToGetEtcd = "On Debian and Ubuntu, apt-get install etcd-server brings it.";
+
+/** A cluster of etcd, with the same number of nodes and the same election timeout. */
+export class Etcd implements Contender {
+  readonly title: string;
+  readonly ids: readonly string[];
+  readonly #electionMs: number;
+  readonly #folder = newFolder();
+  readonly #processes = new Map<string, ChildProcess>();
+  #port = 0;
+
+  constructor(count: number, electionMs: number) {
+    const version = etcdVersion();
+    if (version === undefined) throw new Usage(`There is no etcd on this machine. ${howToGetEtcd}`);
+    this.title = `etcd ${version}`;
+    this.ids = Array.from({ length: count }, (_, i) => `n${i + 1}`);
+    this.#electionMs = electionMs;
+  }
+
+  async open(): Promise<void> {
+    this.#port = await freePorts(this.ids.length);
+    for (const id of this.ids) this.start(id);
+  }
+
+  newLine(): Line {
+    return new HttpLine(
+      dialect,
+      this.ids.map((id) => this.#portOf(id)),
+    );
+  }
+
+  async leader(): Promise<string | undefined> {
+    const asked = this.ids.map(async (id) => {
+      const url = `http://${loopback}:${this.#portOf(id)}/v3/maintenance/status`;
+      const response = await fetch(url, { method: "POST", body: "{}", signal: AbortSignal.timeout(500) });
+      const { leader, header } = (await response.json()) as {
+        leader?: string;
+        header?: { member_id: string };
+      };
+      if (leader === undefined || leader !== header?.member_id) throw new Error("it follows");
+      return id;
+    });
+    return await Promise.any(asked).catch(() => undefined);
+  }
+
+  start(id: string): void {
+    const url = (port: number) => `http://${loopback}:${port}`;
+    const peerOf = (name: string) => url(this.#portOf(name) + 1_000);
+    const options = {
+      name: id,
+      "data-dir": join(this.#folder, id),
+      "listen-peer-urls": peerOf(id),
+      "initial-advertise-peer-urls": peerOf(id),
+      "listen-client-urls": url(this.#portOf(id)),
+      "advertise-client-urls": url(this.#portOf(id)),
+      "initial-cluster": this.ids.map((name) => `${name}=${peerOf(name)}`).join(),
+      "heartbeat-interval": String(this.#electionMs / 5),
+      "election-timeout": String(this.#electionMs),
+      "log-level": "error",
+    };
+    const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
+    const child = spawn("etcd", args, { stdio: "ignore" });
+    child.on("error", () => {});
+    guard(child);
+    this.#processes.set(id, child);
+  }
+
+  async kill(id: string): Promise<void> {
+    const child = this.#processes.get(id);
+    this.#processes.delete(id);
+    if (!child || child.exitCode !== null || child.signalCode !== null) return;
+    child.kill("SIGKILL");
+    await once(child, "exit");
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.ids.map((id) => this.kill(id)));
+    await removeFolder(this.#folder);
+  }
+
+  #portOf(id: string): number {
+    return this.#port + this.ids.indexOf(id);
+  }
+}

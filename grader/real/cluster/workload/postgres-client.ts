@@ -1,0 +1,112 @@
+import { setTimeout as pause } from "node:timers/promises";
+import type pg from "pg";
+import { Stream } from "#lib/random";
+import type { Row } from "#lib/sql";
+import { Usage } from "../../../course/chapters.ts";
+import { loopback } from "../peer-links.ts";
+import {
+  accounts,
+  answeredSteps,
+  missingMoney,
+  nextTransaction,
+  openBank,
+  type Steps,
+  sqlOf,
+} from "./bank.ts";
+import type { Line, Outcome, Workload } from "./generator.ts";
+
+/** Longer than the database itself is patient. */
+const patienceMs = 25_000;
+const againMs = 200;
+
+/** A client with PostgreSQL's own driver, which turns to another node when its node is gone. */
+class PostgresLine implements Line {
+  readonly #ports: readonly number[];
+  readonly #onMissing: (why: string) => void;
+  #client: pg.Client | undefined;
+
+  constructor(ports: readonly number[], onMissing: (why: string) => void) {
+    this.#ports = ports;
+    this.#onMissing = onMissing;
+  }
+
+  async ask(input: unknown): Promise<Outcome> {
+    const steps = input as Steps;
+    const rows = await this.query(sqlOf(steps));
+    if (typeof rows === "string") return rows;
+    const missing = missingMoney(steps, rows);
+    if (missing !== undefined) this.#onMissing(missing);
+    return { answer: answeredSteps(steps, rows) };
+  }
+
+  /** The rows of all statements. */
+  async query(sql: string): Promise<readonly Row[] | "refused" | "unknown"> {
+    const client = await this.#open();
+    if (!client) return "refused";
+    try {
+      const results = (await client.query(sql)) as pg.QueryResult<Row> | pg.QueryResult<Row>[];
+      return [results].flat().flatMap((result) => result.rows);
+    } catch {
+      this.close();
+      return "unknown";
+    }
+  }
+
+  close(): void {
+    const client = this.#client;
+    this.#client = undefined;
+    client?.end().catch(() => {});
+  }
+
+  async #open(): Promise<pg.Client | undefined> {
+    if (this.#client) return this.#client;
+    const port = this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
+    // Every command would wait for the driver if it loaded with the module, because the commands are one program.
+    const { Client } = (await import("pg")).default;
+    const client = new Client({
+      host: loopback,
+      port,
+      user: "workbook",
+      connectionTimeoutMillis: 2_500,
+      query_timeout: patienceMs,
+    });
+    client.on("error", () => {});
+    try {
+      await client.connect();
+      this.#client = client;
+      return client;
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+/**
+ * Transfers between accounts, and clients that count the money. `onMissing` hears if some is missing. Throws a Usage if the database can't
+ * open the accounts within `openingMs`.
+ */
+export async function bankWorkload(
+  ports: readonly number[],
+  onMissing: (why: string) => void,
+  openingMs = 20_000,
+): Promise<Workload> {
+  const line = new PostgresLine(ports, onMissing);
+  const endMs = performance.now() + openingMs;
+  // A table or an account that is there already stays as it is.
+  for (const sql of openBank) {
+    while (typeof (await line.query(sql)) === "string") {
+      if (performance.now() >= endMs) {
+        throw new Usage("The database doesn't answer, so no client can begin: start more nodes first.");
+      }
+      await pause(againMs);
+    }
+  }
+  line.close();
+  const random = new Stream(Date.now(), "bank");
+  return {
+    newLine: () => new PostgresLine(ports, onMissing),
+    next: (ref) => nextTransaction(ref, random),
+    keys: accounts,
+    writtenBy: (input) => (input as Steps).filter(({ type }) => type === "write").map(({ key }) => key),
+  };
+}

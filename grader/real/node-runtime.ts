@@ -1,0 +1,203 @@
+import { Stream } from "#lib/random";
+import {
+  type AnyNode,
+  app,
+  type Effect,
+  type Fault,
+  handle,
+  installTraps,
+  type NodeId,
+  newActor,
+  type Pending,
+  Recording,
+} from "#lib/sim";
+import type { DiskFile } from "./file-disk.ts";
+
+type Actor = ReturnType<typeof newActor>;
+
+/** Hears what the learner's code is called for, before; and undefined when it has come back. */
+export type Doing = (what: string | undefined) => void;
+
+type Event = Pick<Pending, "kind"> & Partial<Pending>;
+
+export interface MachineOptions {
+  readonly self: NodeId;
+  /** The nodes to which it may send, besides itself and its application. */
+  readonly peers: readonly NodeId[];
+  /** Brings the node's files to life, with module variables of their own, and gives what makes the node. */
+  readonly newLife: () => Promise<() => AnyNode>;
+  readonly disk: DiskFile;
+  /** To another node, or to the application. */
+  readonly send: (to: NodeId, message: unknown) => void;
+  /** Whether all events that wait are handled together, so that one sync serves them all. */
+  readonly sharesSyncs?: boolean;
+  /** Asked before each effect: true is a crash at that moment. */
+  readonly crashesBefore?: (effect: Effect) => boolean;
+  readonly onCrash?: () => void;
+  readonly doing?: Doing;
+  /** The node threw, or misused the library; it is down from then on. */
+  readonly onFault: (fault: Fault) => void;
+}
+
+/**
+ * A node class on real time and a real disk. As in the simulator, the handler of an event records effects, and when it has returned they
+ * happen one after another; a crash falls between two of them.
+ */
+export class Machine {
+  /** How many messages it has sent, to its application too. */
+  sentCount = 0;
+  readonly #options: MachineOptions;
+  readonly #seed = Date.now();
+  readonly #timers = new Map<string, NodeJS.Timeout>();
+  #actor: Actor | undefined;
+  #lives = 0;
+  /** Events that wait for the handlers before them, and for the effects of those. */
+  #inbox: Event[] = [];
+  #isBusy = false;
+
+  constructor(options: MachineOptions) {
+    installTraps();
+    this.#options = options;
+  }
+
+  get isUp(): boolean {
+    return this.#actor !== undefined;
+  }
+
+  /** The first start, or the next after a crash: a new object, and what the file says. */
+  async start(): Promise<void> {
+    const { self, peers, newLife, disk } = this.#options;
+    const make = await newLife();
+    this.#lives++;
+    const actor = newActor(self, 0, make);
+    actor.life = this.#lives;
+    const known = new Set([...peers, self, app]);
+    const random = new Stream(this.#seed, "random", self, this.#lives);
+    actor.ctx = new Recording(self, random, disk.open(), (id) => known.has(id));
+    this.#actor = actor;
+    this.#take({ kind: this.#lives === 1 ? "start" : "restart" });
+  }
+
+  /** A message arrives; a machine that is down does not hear it. */
+  receive(from: NodeId, message: unknown): void {
+    this.#take({ kind: "message", from, message });
+  }
+
+  /** The end of this life: the object, its timers, and the writes without a sync are gone. */
+  crash(): void {
+    if (!this.#actor) return;
+    this.#actor = undefined;
+    this.#inbox = [];
+    for (const timer of this.#timers.values()) clearTimeout(timer);
+    this.#timers.clear();
+    this.#options.disk.close();
+    this.#options.onCrash?.();
+  }
+
+  #take(event: Event): void {
+    if (!this.#actor) return;
+    this.#inbox.push(event);
+    if (!this.#isBusy) this.#begin();
+  }
+
+  #begin(): void {
+    this.#isBusy = true;
+    if (this.#options.sharesSyncs) {
+      // What has arrived by then shares the sync.
+      setImmediate(() => {
+        this.#work(this.#inbox.splice(0));
+        this.#isBusy = false;
+        if (this.#inbox.length > 0) this.#begin();
+      });
+      return;
+    }
+    // A loop: a machine that sends itself messages without end is busy, and must not fill the stack.
+    while (this.#inbox.length > 0) this.#work(this.#inbox.splice(0, 1));
+    this.#isBusy = false;
+  }
+
+  #work(events: readonly Event[]): void {
+    const effects = events.flatMap((event) => this.#handle(event));
+    for (const effect of this.#options.sharesSyncs ? withOneSync(effects) : effects) {
+      if (this.#actor && this.#options.crashesBefore?.(effect)) this.crash();
+      if (this.#actor) this.#perform(effect);
+    }
+  }
+
+  #handle(event: Event): readonly Effect[] {
+    const actor = this.#actor;
+    if (!actor) return [];
+    const { self, doing, onFault } = this.#options;
+    const pending = {
+      node: self,
+      inApp: false,
+      from: undefined,
+      message: undefined,
+      timer: undefined,
+      ...event,
+    };
+    doing?.(calling(pending));
+    const handled = handle(actor, pending, Date.now(), 0);
+    doing?.(undefined);
+    if ("effects" in handled) return handled.effects;
+    onFault(handled.fault);
+    this.crash();
+    return [];
+  }
+
+  #perform(effect: Effect): void {
+    switch (effect.effect) {
+      case "send":
+        this.sentCount++;
+        if (effect.to === this.#options.self) return this.receive(effect.to, effect.message);
+        return this.#options.send(effect.to, effect.message);
+      case "setTimer":
+        return this.#setTimer(effect.key, effect.timer, effect.delayMs);
+      case "cancelTimer":
+        return this.#cancelTimer(effect.key);
+      case "write":
+        return this.#options.disk.write(effect.change);
+      case "sync":
+        return this.#options.disk.sync();
+      case "log":
+        return;
+    }
+  }
+
+  #setTimer(key: string, timer: unknown, delayMs: number): void {
+    this.#cancelTimer(key);
+    const ring = () => {
+      this.#timers.delete(key);
+      this.#take({ kind: "timer", timer });
+    };
+    this.#timers.set(key, setTimeout(ring, Math.min(delayMs, 2 ** 31 - 1)));
+  }
+
+  #cancelTimer(key: string): void {
+    clearTimeout(this.#timers.get(key));
+    this.#timers.delete(key);
+  }
+}
+
+/**
+ * The same effects with a single sync, as databases do it (group commit): first all writes up to the last sync, then this sync, and then
+ * the rest, so that no message leaves before what it may speak of is safe.
+ */
+export function withOneSync(effects: readonly Effect[]): readonly Effect[] {
+  const last = effects.findLastIndex(({ effect }) => effect === "sync");
+  if (last < 0) return effects;
+  const before = effects.slice(0, last);
+  return [
+    ...before.filter(({ effect }) => effect === "write"),
+    effects[last]!,
+    ...before.filter(({ effect }) => effect !== "write" && effect !== "sync"),
+    ...effects.slice(last + 1),
+  ];
+}
+
+/** "onMessage with Vote from p1" */
+function calling({ kind, from, message, timer }: Pick<Pending, "kind"> & Partial<Pending>): string {
+  const typeOf = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "something";
+  if (kind === "message") return `onMessage with ${typeOf(message)} from ${from}`;
+  return kind === "timer" ? `onTimer with ${typeOf(timer)}` : "onStart";
+}

@@ -1,0 +1,83 @@
+import { explorationIn } from "#lib/explore";
+import { type RunResult, replayString, shrink } from "#lib/nemesis";
+import type { Failure } from "#lib/sim";
+import { type StoryOptions, story, type Trace } from "#lib/trace";
+import { explain } from "../runner/worker/explain-error.ts";
+import { type RunToShow, runPicture } from "./viewer/from-run.ts";
+import { type Found, foundAgain, foundFor, recorded, replayed } from "./rerun.ts";
+import type { Retold } from "./failure-report.ts";
+
+/** How many events the searches for shorter runs may make, for all failing runs together and for one: two seconds and one, or so. */
+const mostEvents = 500_000;
+const mostEventsEach = 250_000;
+
+let leftEvents = mostEvents;
+
+/**
+ * A failing run as it was, and then as short as it can be made. Where the work is so slow, or takes so much memory, that the search for a
+ * shorter run is ended, the first is still there.
+ */
+export async function* tellings(line: string, slug: string): AsyncGenerator<Retold> {
+  const exploration = explorationIn(line);
+  if (exploration !== undefined) {
+    const found = await foundAgain(exploration, slug);
+    if (found) yield tellFound(found);
+    return;
+  }
+  const first = await replayed(line, slug);
+  // What two runs disagree on, or a realm, shows nothing in one run.
+  if (!first.result.failure) return;
+  yield tellRun(first.result, first.trace);
+  const { scenario, work } = first;
+  const shrunk = shrink(scenario, work, first.result, { maxEvents: Math.min(leftEvents, mostEventsEach) });
+  leftEvents -= shrunk.eventCount;
+  const { result, trace } = recorded(scenario, work, shrunk.result);
+  const found = await foundFor(first.result.failure.claim, slug);
+  if (found && found.violation.steps.length < shrunk.result.eventCount && asksNoMore(found, trace)) {
+    yield tellFound(found);
+  } else yield tellRun(result, trace);
+}
+
+function tellRun(result: RunResult, trace: Trace): Retold {
+  const failure = result.failure as Failure;
+  const { deviations = [] } = result;
+  const options = { deviations, isMissing: failure.kind === "eventually" };
+  return tell({ trace, result, failure, replay: replayString(result) }, options);
+}
+
+/** A crash may be the shorter way to the same harm; but where nothing has crashed, a crash is beside the point. */
+function asksNoMore({ violation }: Found, trace: Trace): boolean {
+  const crashes = violation.steps.some(
+    ({ kind, crashAfter }) => kind === "crash" || crashAfter !== undefined,
+  );
+  if (!crashes) return true;
+  for (let i = 0; i < trace.length; i++) if (trace.row(i).kind === "crash") return true;
+  return false;
+}
+
+/** A path that was found has no seed and no deviations: it is a run in which what happens is chosen. */
+function tellFound(found: Found): Retold {
+  const { line: replay, nodes, violation, trace } = found;
+  const { kind, claim, text: message, error } = violation;
+  const failure = { kind, claim, message, error, eventIndex: violation.steps.length, ms: 0 };
+  // The path is a shortest one, so every event on it matters.
+  const earlier = Array.from({ length: trace.length }, (_, i) => i);
+  return tell({ trace, result: { nodes }, failure, replay }, { earlier });
+}
+
+function tell(run: Omit<RunToShow, "told">, options: StoryOptions): Retold {
+  const { claim, message, error, about, earlier } = run.failure;
+  const told = story(run.trace, { ...options, ...(about && { about }), ...(earlier && { earlier }) });
+  const stack = error instanceof Error ? error.stack : undefined;
+  const { sentence, where } = explain({ name: "Broken", message, stack });
+  return {
+    claim,
+    sentence,
+    ...(where === undefined ? {} : { where }),
+    deviations: told.deviations,
+    story: told.lines,
+    knew: told.knew,
+    replay: run.replay,
+    picture: runPicture({ ...run, told }),
+  };
+}

@@ -1,0 +1,45 @@
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { pictureHtml } from "./viewer/trace-html.ts";
+import { writeWhole } from "../report/json.ts";
+import type { TestVerdict } from "../runner/score.ts";
+import { shown } from "../compiler/overlay.ts";
+import type { FailedRun } from "./failed-runs.ts";
+import type { Retold } from "./failure-report.ts";
+
+/** What the fork left about the i-th run, if it came that far. */
+export function retoldIn(folder: string, i: number): Retold | undefined {
+  const path = join(folder, `${i}.json`);
+  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as Retold) : undefined;
+}
+
+/** The verdict on a test as its shortest run tells it, with a picture of that run. */
+export async function redrawn(root: string, { part, test }: FailedRun, retold: Retold): Promise<TestVerdict> {
+  const { picture, ...told } = retold;
+  const { rubric } = part;
+  const path = join(picturesOf(root), `${rubric.part}-${shortHash(test.name)}.html`);
+  const page = await pictureHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...picture });
+  writeWhole(path, page);
+  return { ...test, outcome: { ...test.outcome, ...told, picture: shown(path) } };
+}
+
+/** Removes the pictures of parts that are graded again: one of a test that passes now would mislead. */
+export function removePictures(root: string, parts: readonly string[]): void {
+  const folder = picturesOf(root);
+  if (!existsSync(folder)) return;
+  for (const name of readdirSync(folder)) {
+    if (parts.some((part) => name.startsWith(`${part}-`))) rmSync(join(folder, name), { force: true });
+  }
+}
+
+function picturesOf(root: string): string {
+  const folder = join(root, ".workbook", "pictures");
+  mkdirSync(folder, { recursive: true });
+  return folder;
+}
+
+/** Four characters tell the tests of a part apart. */
+function shortHash(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 4);
+}

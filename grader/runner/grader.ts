@@ -1,0 +1,200 @@
+import { mkdirSync, mkdtempSync } from "node:fs";
+import { join } from "node:path";
+import { chaptersRoot, loadRubric, partOf, pristineStubs, Usage } from "../course/chapters.ts";
+import { filesOf, type Rubric } from "../course/rubric.ts";
+import type { Outcome } from "./worker/journal.ts";
+import { defaultSeed, defaultSeeds, type RunSettings } from "./worker/settings.ts";
+import {
+  type ChapterVerdict,
+  joinVerdicts,
+  judgeChapter,
+  judgePart,
+  untouchedParts,
+} from "./score.ts";
+import { type CompiledFile, compile } from "../compiler/compile-folder.ts";
+import { compileApart } from "../compiler/compile-in-subprocess.ts";
+import { type Layers, shown } from "../compiler/overlay.ts";
+import { type TypeFault, typeFaults } from "../compiler/type-check.ts";
+import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
+import { type Host, removeFolder, removeLeftovers } from "./pool.ts";
+import { type Limits, limitsFor } from "./limits.ts";
+import { PartRun } from "./part-run.ts";
+import { WarmHost } from "./worker-pool.ts";
+
+export interface GraderOptions {
+  /** The folder that holds exercises/, solutions/ and grader/suites/NN-slug/: the project, unless a test says otherwise. */
+  readonly root?: string;
+  /** What runs the suites: warm forks unless told. */
+  readonly host?: Host;
+}
+
+export interface GradeOptions {
+  /** "05-partitioning" */
+  readonly chapter: string;
+  /** Whose work: folders laid over one another. The stubs folder unless told. */
+  readonly layers?: Layers;
+  /** Only these parts: "05.2". */
+  readonly parts?: readonly string[];
+  readonly seed?: number;
+  readonly seeds?: number;
+  /** Each part ends with its first test that does not pass. */
+  readonly stopAtFirstLoss?: boolean;
+  /** Whether the type checker looks too. */
+  readonly types?: boolean;
+  readonly limits?: Limits;
+}
+
+/** Something that the grader itself has done in a fork, on a piece of work and under the same guards as a part. */
+export interface Task {
+  /** "05-partitioning" */
+  readonly chapter: string;
+  readonly layers: Layers;
+  readonly name: "retell" | "replay" | "ask" | "example" | "claims";
+  /** The titles of its tests. */
+  readonly tests: readonly string[];
+  readonly limits?: Limits;
+  /** What the fork is told besides the seeds, given a folder that is there for as long as the task. */
+  settings(folder: string): Partial<RunSettings>;
+}
+
+/** What came of a task. */
+export interface TaskResult {
+  readonly folder: string;
+  readonly told: readonly string[];
+  readonly outcomes: ReadonlyMap<string, Outcome>;
+  /** Why a test has no outcome; undefined if all have one. */
+  readonly missing: string | undefined;
+}
+
+/** Grades chapters, one after another, on warm forks. Whose work it is may differ from call to call. */
+export class Grader {
+  readonly root: string;
+  readonly #host: Host;
+  /** The grader's own tasks run in warm forks, whatever runs the suites. */
+  #tasks: Host | undefined;
+  #current: ChapterRun | undefined;
+
+  private constructor(root: string, host: Host) {
+    this.root = root;
+    this.#host = host;
+    if (host instanceof WarmHost) this.#tasks = host;
+  }
+
+  static async open({ root = chaptersRoot, host }: GraderOptions = {}): Promise<Grader> {
+    removeLeftovers(join(root, ".workbook", "runs"));
+    return new Grader(root, host ?? (await WarmHost.open(root)));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#host.close(), this.#tasks?.close()]);
+  }
+
+  /** Ends the forks at once, without waiting for anything: for when the grader itself is told to end. */
+  abandon(): void {
+    this.#current?.abandon();
+  }
+
+  async grade(options: GradeOptions): Promise<ChapterVerdict> {
+    const { chapter, layers = [join(this.root, "exercises", chapter)] } = options;
+    const { seed = defaultSeed, seeds = defaultSeeds, stopAtFirstLoss = false } = options;
+    const rubric = await loadRubric(this.root, chapter);
+    const asked = options.parts?.map((name) => partOf(rubric, name)) ?? rubric.parts;
+    const parts = asked.map((part) => new PartRun(part));
+    const work = this.#host.isApart ? await compileApart(chapter, layers) : compile(chapter, layers);
+    return await this.#inFolder(async (folder) => {
+      const types = options.types ? typeFaults(this.root, layers, folder) : Promise.resolve([]);
+      const settings = { seed, seeds, stopAtFirstLoss };
+      await this.#run(this.#host, {
+        work,
+        parts,
+        folder,
+        settings,
+        limits: options.limits ?? limitsFor(seeds, this.#host.isApart),
+      });
+      const spoilt = new Set(work.files.flatMap(refusedFile));
+      const faults = (await types).filter(({ file }) => !spoilt.has(file));
+      return judge(
+        rubric,
+        parts,
+        faults,
+        untouchedParts(
+          Object.values(pristineStubs(this.root, chapter)),
+          work.files.map(({ code }) => code),
+        ),
+      );
+    });
+  }
+
+  /** The parts of one file first, which `onFirst` gets as soon as they are there, then the others. */
+  async gradeInTurn(
+    options: GradeOptions,
+    file: string | undefined,
+    onFirst: (verdict: ChapterVerdict) => void,
+  ): Promise<ChapterVerdict> {
+    const rubric = await loadRubric(this.root, options.chapter);
+    const names = options.parts ?? rubric.parts.map(({ part }) => part);
+    const first = names.filter((name) => file !== undefined && filesOf(partOf(rubric, name)).includes(file));
+    const others = names.filter((name) => !first.includes(name));
+    if (first.length === 0 || others.length === 0) return await this.grade(options);
+    const quick = await this.grade({ ...options, parts: first });
+    onFirst(quick);
+    return joinVerdicts(rubric, [quick, await this.grade({ ...options, parts: others })]);
+  }
+
+  /** Does a task, and hands on what came of it. */
+  async do<T>(task: Task, use: (result: TaskResult) => T | Promise<T>): Promise<T> {
+    const { chapter, layers, name, tests } = task;
+    const part = new PartRun({ part: name, title: "", points: 1, file: "", tests, hints: ["", "", ""] });
+    const work = compile(chapter, layers);
+    this.#tasks ??= await WarmHost.open(this.root);
+    const host = this.#tasks;
+    return await this.#inFolder(async (folder) => {
+      const settings = { seed: defaultSeed, seeds: defaultSeeds, ...task.settings(folder) };
+      const { limits = limitsFor(defaultSeeds, host.isApart) } = task;
+      const { told } = await this.#run(host, { work, parts: [part], folder, settings, limits });
+      const { outcomes, missing } = part.findings();
+      return await use({ folder, told, outcomes, missing: missing?.sentence });
+    });
+  }
+
+  async #run(host: Host, options: Omit<ChapterRunOptions, "host">): Promise<ChapterRun> {
+    const run = new ChapterRun({ host, ...options });
+    this.#current = run;
+    await run.run();
+    return run;
+  }
+
+  async #inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
+    const runs = join(this.root, ".workbook", "runs");
+    let folder: string;
+    try {
+      mkdirSync(runs, { recursive: true });
+      // By the number of this process, so that leftovers are known; and a process may have several graders.
+      folder = mkdtempSync(join(runs, `${process.pid}-`));
+    } catch (error) {
+      throw new Usage(`${shown(runs)} cannot be written to: ${(error as NodeJS.ErrnoException).code}.`);
+    }
+    return await use(folder).finally(() => removeFolder(folder));
+  }
+}
+
+/** Type errors in a file that is refused are mostly what follows from that. */
+function refusedFile({ file, refusal }: CompiledFile): string[] {
+  return refusal === undefined ? [] : [file];
+}
+
+function judge(
+  rubric: Rubric,
+  parts: readonly PartRun[],
+  types: readonly TypeFault[],
+  untouched: ReadonlySet<string>,
+): ChapterVerdict {
+  const verdicts = parts.map((part) => {
+    const own = types.filter((fault) => filesOf(part.rubric).includes(fault.file));
+    const sentences = own.map((fault) => fault.sentence);
+    return judgePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
+  });
+  const files = new Set(rubric.parts.flatMap(filesOf));
+  const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.sentence);
+  return judgeChapter(rubric, verdicts, others);
+}

@@ -1,0 +1,64 @@
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import type { NamedExploration } from "#lib/explore";
+import type { Scenario } from "#lib/nemesis";
+import { project, Usage } from "../course/chapters.ts";
+import { bind } from "./worker/module-loader.ts";
+import { answerLayers, answersOf } from "../variants/variants.ts";
+import { compile } from "../compiler/compile-folder.ts";
+import type { Layers } from "../compiler/overlay.ts";
+
+export type Scenarios = { readonly [name: string]: Scenario<object> };
+export type Explorations = { readonly [name: string]: NamedExploration<object> };
+
+/** The chapter with this number. */
+export function slugOf(number: string): string {
+  const slug = readdirSync(join(project, "grader", "suites")).find((name) => name.startsWith(`${number}-`));
+  if (!slug) throw new Usage(`there is no chapter ${number}`);
+  return slug;
+}
+
+/** What `work=` names: `solutions`, or a wrong or right answer, which lies over the solution. */
+export function layersOf(slug: string, named = "solutions"): Layers {
+  if (named === "solutions") return [join(project, "solutions", slug)];
+  const [, chapter, kind, name = ""] =
+    /^grader\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
+  const found = answersOf(project, slug).find((answer) => answer.kind === kind && answer.name === name);
+  if (chapter !== slug || !found) {
+    throw new Usage(`work=${named}: write solutions, or grader/suites/${slug}/wrong/NAME with a name that is there`);
+  }
+  return answerLayers(project, slug, name);
+}
+
+/** The work in this process, prepared and bound as in a fork. The lowest layer has the chapter's name. */
+export async function loadWork(layers: Layers): Promise<object> {
+  const work = compile(basename(layers.at(-1) ?? ""), layers);
+  const libraries = work.libraries.map(async (id) => [id, await import(/* @vite-ignore */ id)] as const);
+  return await bind(work, Object.fromEntries(await Promise.all(libraries)));
+}
+
+export async function loadScenarios(slug: string): Promise<Scenarios> {
+  return (await loadRuns(slug)).scenarios;
+}
+
+export async function loadExplorations(slug: string): Promise<Explorations> {
+  return (await loadRuns(slug)).explorations ?? {};
+}
+
+async function loadRuns(slug: string): Promise<{ scenarios: Scenarios; explorations?: Explorations }> {
+  const path = join(project, "grader", "suites", slug, "scenarios.ts");
+  return await import(/* @vite-ignore */ pathToFileURL(path).href);
+}
+
+/** Does something with a new folder inside the project, and removes it. */
+export async function inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
+  const parent = join(project, ".workbook", "course");
+  mkdirSync(parent, { recursive: true });
+  const folder = mkdtempSync(join(parent, "work-"));
+  try {
+    return await use(folder);
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,72 @@
+import { existsSync, readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { Thrown } from "./worker/explain-error.ts";
+import type { RunSettings } from "./worker/settings.ts";
+import type { CompiledWork } from "../compiler/compile-files.ts";
+import { isAlive } from "./is-alive.ts";
+
+/** What is to be run, and on whose work. */
+export interface Job {
+  readonly work: CompiledWork;
+  /** Parts by their names, "05.2"; or a task of the grader's own, "retell". */
+  readonly suites: readonly string[];
+  readonly settings: RunSettings;
+}
+
+/** What is said about one suite. */
+export interface SuiteResult {
+  readonly suite: string;
+  /** Errors outside of tests: the suite could not be loaded, say. */
+  readonly errors: readonly Thrown[];
+  readonly passed: ReadonlySet<string>;
+  readonly skipped: ReadonlySet<string>;
+  readonly names: readonly string[];
+  /** The exports of the work that the suite has asked for, if the host can tell. */
+  readonly used?: readonly string[];
+}
+
+export interface HostResult {
+  readonly suites: readonly SuiteResult[];
+  /** Errors that belong to no test, and the suite that ran when they came. */
+  readonly strays: readonly (Thrown & { readonly suite?: string | undefined })[];
+  /** What the forks printed past every capture: Node's own last words, mostly. */
+  readonly lastWords: string;
+}
+
+/** Runs suites beside the learner's work, in other processes. */
+export interface Host {
+  /** Whether the work runs in sandboxes: then everything may take longer. */
+  readonly isApart?: boolean;
+  /** In this order, as far as it can. */
+  run(job: Job): Promise<HostResult>;
+  /** Begins no further suite. */
+  cancel(): Promise<void>;
+  close(): Promise<void>;
+}
+
+/**
+ * A part is over before what V8 optimizes has paid for itself: with six times its budget a campaign of 200 runs takes a third less
+ * processor time, most of which V8's own threads had. Later Nodes have another compiler in between, and no such flag.
+ */
+const laterTiers = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=400000"] : [];
+
+/** What each fork's Node is told. */
+export const forkFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...laterTiers];
+
+/** Removes a run's folder; what cannot be removed stays for the next time. */
+export function removeFolder(folder: string): void {
+  try {
+    // A fork that was just ended may still be writing.
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  } catch {
+    // As said: it stays.
+  }
+}
+
+/** Removes the folders of graders that were killed and could not clean up. */
+export function removeLeftovers(runs: string): void {
+  if (!existsSync(runs)) return;
+  for (const name of readdirSync(runs)) {
+    if (!isAlive(Number.parseInt(name, 10))) removeFolder(join(runs, name));
+  }
+}

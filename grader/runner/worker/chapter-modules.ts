@@ -1,0 +1,45 @@
+import type { NamedExploration } from "#lib/explore";
+import type { Scenario } from "#lib/nemesis";
+import type { Template } from "../../course/question.ts";
+
+/** What a chapter's scenarios.ts has. */
+export interface Runs {
+  readonly scenarios: { readonly [key: string]: Scenario<unknown> };
+  readonly explorations?: { readonly [key: string]: NamedExploration<unknown> };
+}
+
+let load: (id: string) => Promise<unknown> = async (id) => {
+  throw new Error(`${id} is asked for before a suite has begun`);
+};
+
+/** From here on, modules that a fork learns of only when it runs come from there. */
+export function loadWith(next: (id: string) => Promise<unknown>): void {
+  load = next;
+}
+
+/** The work that this fork was given. */
+export async function workOf(slug: string): Promise<unknown> {
+  return await load(`#work/${slug}`);
+}
+
+/** The modules that a piece of work imports, by their names. */
+export async function modulesFor(ids: readonly string[]): Promise<{ [id: string]: unknown }> {
+  return Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await load(id)] as const)));
+}
+
+/** The scenarios of the chapter that this fork was given the suites of. */
+export async function runsOf(_slug: string): Promise<Runs> {
+  return ((await load("scenarios")) ?? { scenarios: {} }) as Runs;
+}
+
+/** The kinds of questions of the same chapter. */
+export async function questionsOf(
+  _slug: string,
+): Promise<{ readonly templates: readonly Template<unknown>[] }> {
+  return ((await load("questions")) ?? { templates: [] }) as { templates: Template<unknown>[] };
+}
+
+/** Brings a built script to life: an example, say. */
+export async function loadScript(path: string): Promise<void> {
+  await load(path);
+}

@@ -1,0 +1,212 @@
+/*
+ * What a fork runs: one suite after another, each with the work and itself brought to life anew. Whatever happens to the fork, what it has
+ * finished is in its journals, and another fork goes on with the next suite.
+ */
+
+import { createRequire } from "node:module";
+import * as exercise from "#lib/exercise";
+import * as sim from "#lib/sim";
+import type { CompiledWork } from "../../compiler/compile-files.ts";
+import * as account from "./test-notes.ts";
+import { inSandboxes } from "./sandbox-proxy.ts";
+import * as binding from "./module-loader.ts";
+import * as learnersConsole from "./console.ts";
+import * as explain from "./explain-error.ts";
+import * as journal from "./journal.ts";
+import { libraries } from "./lib-modules.ts";
+import { startLifeline } from "./heartbeat.ts";
+import * as modules from "./chapter-modules.ts";
+import { beginTest, endTest } from "./test-outcome.ts";
+import * as progress from "./progress.ts";
+import * as realms from "./module-instances.ts";
+import type { Launch } from "./sandbox-pool.ts";
+import { evaluated } from "./load-script.ts";
+import * as settings from "./settings.ts";
+import { languageObjects, Untouched } from "./intrinsics-check.ts";
+
+/** What the grader asks a fork for. */
+export interface Order {
+  /** "05.2", or a task: "retell". */
+  readonly suite: string;
+  readonly work: CompiledWork;
+  readonly settings: settings.RunSettings;
+  /** If given, the work runs in sandboxes, and not in the fork. */
+  readonly launch?: Launch | undefined;
+  /** The paths of built scripts: the chapter's suites and protocol, and the grader's tasks. */
+  readonly scripts: { readonly suites: string; readonly protocol: string; readonly tasks: string };
+}
+
+/** What a fork says when a suite is over. */
+export interface Report {
+  readonly suite: string;
+  /** Errors outside of tests. */
+  readonly errors: readonly explain.Thrown[];
+  readonly passed: readonly string[];
+  readonly skipped: readonly string[];
+  readonly names: readonly string[];
+  /** The exports of the work that the suite has asked for. */
+  readonly used: readonly string[];
+  /** Whether the work has changed what the next suite would find. */
+  readonly isSpoilt: boolean;
+}
+
+interface Test {
+  readonly name: string;
+  run(): unknown;
+}
+type Modules = { readonly [id: string]: unknown };
+type Files = { readonly files: { readonly [name: string]: () => Promise<unknown> } };
+
+// Modules with a state that suites share with the fork.
+const own = {
+  "test-notes": account,
+  "module-loader": binding,
+  console: learnersConsole,
+  "explain-error": explain,
+  journal,
+  "chapter-modules": modules,
+  progress,
+  "module-instances": realms,
+  settings,
+};
+const shared: Modules = {
+  ...libraries,
+  ...Object.fromEntries(Object.entries(own).map(([name, value]) => [`fork:${name}`, value])),
+};
+const node = createRequire(import.meta.url);
+
+async function run(order: Order): Promise<Omit<Report, "isSpoilt">> {
+  const { suite } = order;
+  const writer = begin(order);
+  const tests: Test[] = [];
+  const errors: explain.Thrown[] = [];
+  const used = new Set<string>();
+  try {
+    await load(order, tests, used);
+  } catch (error) {
+    errors.push(plain(error));
+  }
+  const { finished = {}, stopAtFirstLoss = false } = order.settings;
+  const alreadyKnown = new Set(finished[suite]);
+  const passed: string[] = [];
+  const skipped: string[] = [];
+  let isLost = false;
+  for (const { name, run } of errors.length > 0 ? [] : tests) {
+    if (alreadyKnown.has(name) || (stopAtFirstLoss && isLost)) {
+      skipped.push(name);
+      continue;
+    }
+    writer.write({ event: "start", test: name });
+    beginTest();
+    const thrown = await thrownBy(run);
+    const { outcome } = endTest(thrown);
+    if (outcome.status === "passed") passed.push(name);
+    else isLost = true;
+    writer.write({ event: "end", test: name, outcome });
+  }
+  if (errors.length === 0) {
+    const count = learnersConsole.unshownLines();
+    if (count > 0) writer.write({ event: "more-output", count });
+    writer.write({ event: "done" });
+  }
+  writer.close();
+  const names = tests.map(({ name }) => name);
+  return { suite, errors: errors.map(sendable), passed, skipped, names, used: [...used] };
+}
+
+/** Forgets the suite before, and opens a journal. */
+function begin({ suite, settings: given }: Order): journal.JournalWriter {
+  const { journal: folder = "" } = given;
+  settings.useSettings(given);
+  exercise.resetRounds();
+  journal.beginJournal();
+  const writer = new journal.JournalWriter(folder);
+  writer.write({ event: "fork", pid: process.pid, suite });
+  startLifeline(folder);
+  learnersConsole.forgetOutput();
+  learnersConsole.printTo((line) => writer.write({ event: "output", line }));
+  progress.tellProgressTo((soFar) => writer.write({ event: "progress", soFar }));
+  binding.listenToLoading((file) => writer.write({ event: "loading", file }));
+  return writer;
+}
+
+/** Brings the work to life, and then the suite, which names its tests. */
+async function load(
+  { suite, work, scripts, launch }: Order,
+  tests: Test[],
+  used: Set<string>,
+): Promise<void> {
+  const protocol = `#protocol/${work.slug}`;
+  const modulesHere: { [id: string]: unknown } = {
+    ...shared,
+    vitest: { test: (name: string, run: () => unknown) => tests.push({ name, run }) },
+  };
+  const given = (id: string) => (id in modulesHere ? modulesHere[id] : node(id));
+  modulesHere[protocol] = evaluated(scripts.protocol, given);
+  const needed = Object.fromEntries(work.libraries.map((id) => [id, modulesHere[id]]));
+  const exports = launch
+    ? await binding.hold(work.slug, await inSandboxes(work, scripts.protocol, launch))
+    : await binding.bind(work, needed);
+  modulesHere[`#work/${work.slug}`] = noting(exports, used);
+  const filesOf = (path: string) => (evaluated(path, given) as Files).files;
+  modules.loadWith(async (id) => {
+    if (id in modulesHere) return modulesHere[id];
+    return id === "scenarios" || id === "questions"
+      ? await filesOf(scripts.suites)[id]?.()
+      : evaluated(id, given);
+  });
+  const [, part] = /^\d\d\.(\d+)$/.exec(suite) ?? [];
+  const start = part === undefined ? filesOf(scripts.tasks)[suite] : filesOf(scripts.suites)[part];
+  if (!start) throw new Error(`there is no suite ${suite}`);
+  await start();
+}
+
+/** The same exports. Each adds its name to `used` when it is asked for. */
+function noting(exports: Modules, used: Set<string>): Modules {
+  const noted = {};
+  for (const [name, value] of Object.entries(exports)) {
+    const get = () => {
+      used.add(name);
+      return value;
+    };
+    Object.defineProperty(noted, name, { enumerable: true, get });
+  }
+  return noted;
+}
+
+async function thrownBy(run: () => unknown): Promise<explain.Thrown[]> {
+  try {
+    await run();
+    return [];
+  } catch (error) {
+    return [plain(error)];
+  }
+}
+
+function plain(error: unknown): explain.Thrown {
+  return typeof error === "object" && error !== null ? error : { name: "Error", message: String(error) };
+}
+
+/** What crosses to another process of an error. */
+function sendable(error: unknown): explain.Thrown {
+  const { name, message, stack } = plain(error);
+  return { name, message, stack };
+}
+
+const { exit } = process;
+const say = (message: { stray: explain.Thrown } | { report: Report }) => process.send?.(message);
+process.exit = ((code: unknown) => {
+  throw new Error(`process.exit unexpectedly called with "${code}"`);
+}) as never;
+for (const event of ["uncaughtException", "unhandledRejection"])
+  process.on(event, (error) => say({ stray: sendable(error) }));
+process.on("disconnect", () => exit(0));
+
+// They are the simulator's own, and stay.
+sim.installTraps();
+const untouched = new Untouched([...languageObjects(), ...Object.values(libraries)]);
+
+process.on("message", async (order: Order) => {
+  const report = await run(order);
+  say({ report: { ...report, isSpoilt: !untouched.isSo() } });
+});

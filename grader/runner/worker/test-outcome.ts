@@ -1,0 +1,48 @@
+import {
+  forgetTodos,
+  NotImplemented,
+  RunawayLoop,
+  reachedTodos,
+  resetRounds,
+  stoppedAt,
+} from "#lib/exercise";
+import { takeAccounts } from "./test-notes.ts";
+import { explain, type Thrown } from "./explain-error.ts";
+import type { Outcome } from "./journal.ts";
+
+/** What a test that ended has to say. */
+export interface Ended {
+  readonly outcome: Outcome;
+  /** The first part whose `todo` was reached, even if the work caught the error. */
+  readonly todo: string | undefined;
+  /** Where a loop had to be stopped, even if the work caught the error. */
+  readonly runaway: string | undefined;
+}
+
+/** Forgets what earlier tests have left. */
+export function beginTest(): void {
+  forgetTodos();
+  takeAccounts();
+  stoppedAt();
+  resetRounds();
+}
+
+/** Judges a test by what it threw and by what it reached. */
+export function endTest(errors: readonly Thrown[]): Ended {
+  resetRounds();
+  const [todo] = reachedTodos();
+  const runaway = stoppedAt();
+  return { outcome: outcomeOf(errors, todo, runaway), todo, runaway };
+}
+
+/** A test that reached a `todo` is not started, whatever it led to; a loop that was stopped explains what came after it. */
+function outcomeOf(
+  errors: readonly Thrown[],
+  todo: string | undefined,
+  runaway: string | undefined,
+): Outcome {
+  if (todo !== undefined) return explain(new NotImplemented(todo));
+  const first = errors.find((error) => error.name === "Broken") ?? errors[0];
+  if (runaway !== undefined && !first?.message?.includes(runaway)) return explain(new RunawayLoop(runaway));
+  return first === undefined ? { status: "passed", sentence: takeAccounts() } : explain(first);
+}

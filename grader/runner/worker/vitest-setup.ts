@@ -1,0 +1,71 @@
+/*
+ * Runs in every fork before a part's tests: writes each test's beginning and end into the journal, where they survive
+ * whatever becomes of the fork, and sees to it that a `todo` or a runaway loop which was caught still counts.
+ */
+
+import { afterAll, afterEach, beforeEach, expect, inject } from "vitest";
+import { NotImplemented, RunawayLoop, resetRounds } from "#lib/exercise";
+import { listenToLoading } from "./module-loader.ts";
+import { printTo, unshownLines } from "./console.ts";
+import type { Thrown } from "./explain-error.ts";
+import { JournalWriter } from "./journal.ts";
+import { startLifeline } from "./heartbeat.ts";
+import { beginTest, endTest } from "./test-outcome.ts";
+import { tellProgressTo } from "./progress.ts";
+import { type RunSettings, useSettings } from "./settings.ts";
+
+declare module "vitest" {
+  interface ProvidedContext {
+    workbook: RunSettings;
+    /** The names of the suites, by their files. */
+    suites: { readonly [file: string]: string };
+  }
+}
+
+const settings = inject("workbook");
+useSettings(settings);
+resetRounds();
+
+const { journal: folder, finished = {}, stopAtFirstLoss = false } = settings;
+const suite = inject("suites")[expect.getState().testPath ?? ""] ?? "";
+
+if (folder !== undefined) {
+  const journal = new JournalWriter(folder);
+  journal.write({ event: "fork", pid: process.pid, suite });
+  startLifeline(folder);
+  printTo((line) => journal.write({ event: "output", line }));
+
+  tellProgressTo((soFar) => journal.write({ event: "progress", soFar }));
+  listenToLoading((file) => journal.write({ event: "loading", file }));
+
+  const alreadyKnown = new Set(finished[suite]);
+  let isLost = false;
+  let running: string | undefined;
+
+  beforeEach(({ task, skip }) => {
+    if (alreadyKnown.has(task.name) || (stopAtFirstLoss && isLost)) skip();
+    running = task.name;
+    journal.write({ event: "start", test: task.name });
+    beginTest();
+  });
+
+  afterEach(({ task }) => {
+    // vitest comes here for tests that were skipped, too: those have nothing to report.
+    if (running !== task.name) return;
+    running = undefined;
+    const errors = (task.result?.errors ?? []) as Thrown[];
+    const { outcome, todo, runaway } = endTest(errors);
+    if (outcome.status !== "passed") isLost = true;
+    journal.write({ event: "end", test: task.name, outcome });
+    if (errors.length > 0) return;
+    // vitest's own count must agree: work that caught the error does not pass.
+    if (todo !== undefined) throw new NotImplemented(todo);
+    if (runaway !== undefined) throw new RunawayLoop(runaway);
+  });
+
+  afterAll(() => {
+    const count = unshownLines();
+    if (count > 0) journal.write({ event: "more-output", count });
+    journal.write({ event: "done" });
+  });
+}

@@ -1,0 +1,43 @@
+import { test } from "vitest";
+import type { Exercise } from "#protocol/02-why-distribute";
+import * as work from "#work/02-why-distribute";
+import { campaign, stage } from "../../testkit/index.ts";
+import * as latencies from "./unit/2-latencies.ts";
+import * as questions from "./unit/2-questions.ts";
+import { LoadBench } from "./unit/load-harness.ts";
+import { scenarios } from "./scenarios.ts";
+
+const { LoadGenerator }: Exercise = work;
+
+const bench = (connections?: number) => new LoadBench(LoadGenerator, connections);
+
+test("each question is asked when it is due", () => questions.asksWhenDue(bench));
+
+test("a question doesn't wait for the answers to other questions", () => questions.waitsForNoAnswer(bench));
+
+test("no more questions are open than there are connections", () => questions.keepsToItsConnections(bench));
+
+test("an overdue question takes the first connection that is free", () => questions.usesRoomAtOnce(bench));
+
+test("after a pause of its own, the generator asks every overdue question at once", () =>
+  questions.catchesUp(bench));
+
+test("no two questions have the same number, even in two measurements", () => questions.countsOn(bench));
+
+test("a latency counts from the moment at which the question was due", () => latencies.countsFromDue(bench));
+
+test("there is one report, and it comes with the last answer", () => latencies.reportsOnceAtTheEnd(bench));
+
+test("a report has the median, the 99th percentile and the maximum", () => latencies.reportsRanks(bench));
+
+test("an answer that comes twice counts once", () => latencies.countsOnce(bench));
+
+test("a late copy of an answer doesn't change the next measurement", () => latencies.forgetsTheOld(bench));
+
+test("the report shows that the server stood still for a second", () => {
+  stage(scenarios.stall, work);
+});
+
+test("every question is asked in time and counts once, even if answers are late and repeated", async () => {
+  await campaign(scenarios.load, work, { minCompleted: 2 });
+});

@@ -1,0 +1,131 @@
+import { History, SequentialClient } from "#lib/history";
+import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
+import { counted } from "#lib/trace";
+import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
+import { type Logged, PlainLeader, tableOf } from "./reference-nodes.ts";
+
+const followers = ["n2", "n3"];
+const keys = ["a", "", "__proto__", "k1", "k11"];
+
+type Wish = Entry | { readonly key: string };
+type StreamHistory = History<Wish, Position>;
+
+/** The grader's leader with two of the learner's followers. One client writes; one beside each follower reads. */
+export function followerCluster(setting: RunSetting, writes: number, reads: number): Cluster<Exercise> {
+  const history: StreamHistory = new History();
+  const clients = ["n1", ...followers].map((id) =>
+    client(id, id === "n1" ? writes : reads, history, setting),
+  );
+  const copies = new Copies(history);
+  const isSafe = () => true;
+  return {
+    nodes: {
+      n1: () => new PlainLeader({ isSafe, keep: 12 }) as never,
+      ...Object.fromEntries(
+        followers.map((id) => [
+          id,
+          (work: Exercise) => new work.Follower({ leader: "n1", retryMs: 80 }) as never,
+        ]),
+      ),
+    },
+    applications: Object.fromEntries(["n1", ...followers].map((id, i) => [id, clients[i]])) as never,
+    invariants: [copies],
+    eventually: {
+      "every follower catches up with the leader (invariant 14)": () => copies.missing(),
+      "every read is answered at once (invariant 14)": () =>
+        clients.every((it) => it.isDone) || "A client has not asked everything yet.",
+    },
+    history: history as never,
+    completed: () => history.count("ok"),
+  };
+}
+
+function client(
+  id: NodeId,
+  count: number,
+  history: StreamHistory,
+  setting: RunSetting,
+): SequentialClient<Wish, Position, StreamMessage> {
+  return new SequentialClient<Wish, Position, StreamMessage>({
+    process: id,
+    history,
+    random: setting.random(id),
+    thinkMs: id === "n1" ? 50 : 80,
+    timeoutMs: 500,
+    asks: (index) => setting.asks(id, index),
+    next(index, random) {
+      if (index >= count) return undefined;
+      const key = random.pick(keys);
+      if (id !== "n1") return { key };
+      return { key, value: random.chance(0.25) ? null : `v${index}` };
+    },
+    request({ id: request, input }) {
+      if ("value" in input) return { to: id, message: { type: "Write", id: request, ...input } };
+      return { to: id, message: { type: "Read", id: request, key: input.key, after: 0 } };
+    },
+    response(message, operation) {
+      const isReply = message.type === "Written" || message.type === "ReadReply";
+      return isReply && message.id === operation.id ? { outcome: "ok", output: message.at } : undefined;
+    },
+  });
+}
+
+const claims = {
+  table: "a follower's table at a position is the leader's table at that position (invariant 5)",
+  kept: "a crash takes nothing back that a follower has confirmed (invariant 6)",
+};
+
+/** What the followers have said of their tables. */
+class Copies implements Invariant {
+  readonly name = claims.table;
+  readonly #history: StreamHistory;
+  readonly #confirmed = new Map<NodeId, Position>();
+  #end = 0;
+
+  constructor(history: StreamHistory) {
+    this.#history = history;
+  }
+
+  missing(): true | string {
+    const late = followers.find((id) => (this.#confirmed.get(id) ?? 0) < this.#end);
+    if (late === undefined) return true;
+    return `${late} has confirmed ${counted(this.#confirmed.get(late) ?? 0, "entry", "entries")}, and the leader has ${this.#end}.`;
+  }
+
+  onEvent(event: SimEvent, sim: Simulation): Violation | undefined {
+    const log = sim.disk("n1").entries as unknown as readonly Logged[];
+    this.#end = log.length;
+    if (event.inApp || !followers.includes(event.node)) return undefined;
+    for (const effect of event.effects) {
+      if (effect.effect !== "send") continue;
+      const message = effect.message as StreamMessage;
+      const broken =
+        message.type === "ReadReply" ? this.#read(event.node, message, log) : this.#says(event.node, message);
+      if (broken) return broken;
+    }
+    return undefined;
+  }
+
+  #says(node: NodeId, message: StreamMessage): Violation | undefined {
+    const before = this.#confirmed.get(node) ?? 0;
+    if (message.type === "StartReplication" && message.after < before) {
+      const text = `${node} had confirmed ${before === 1 ? "1 entry" : `${before} entries`}. Now it asks again for what comes after entry ${message.after}, because its disk has no more.`;
+      return { text, claim: claims.kept };
+    }
+    const at =
+      message.type === "Status" ? message.flushed : message.type === "StartReplication" ? message.after : 0;
+    if (at > this.#end)
+      return `${node} confirmed ${counted(at, "entry", "entries")}, and the leader has only ${this.#end}.`;
+    this.#confirmed.set(node, Math.max(before, at));
+    return undefined;
+  }
+
+  #read(node: NodeId, { id, value, at }: ReadReply, log: readonly Logged[]): Violation | undefined {
+    const { key } = this.#history.operations.find((it) => it.id === id)!.input;
+    const right = tableOf(log, at).get(key) ?? null;
+    if (at <= log.length && value === right) return undefined;
+    const name = JSON.stringify(key);
+    return `${node} says that ${name} is ${JSON.stringify(value)} after ${at} entries. On the leader it was ${JSON.stringify(right)} then.`;
+  }
+}

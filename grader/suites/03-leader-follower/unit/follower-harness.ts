@@ -1,0 +1,93 @@
+import { type NodeId, Solo } from "#lib/sim";
+import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
+import { Broken, type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { tableOf } from "../cluster/reference-nodes.ts";
+
+export type FollowerClass = Exercise["Follower"];
+type Sent = readonly { readonly to: NodeId; readonly message: StreamMessage }[];
+
+export const retryMs = 100;
+
+/** Entries 1, 2, … of a leader's log. They write the same few keys again and again, and delete some. */
+export const log: readonly Entry[] = Array.from({ length: 40 }, (_, i) => {
+  const key = ["a", "", "constructor", "__proto__", "k1", "k11", "at"][(i * 3) % 7]!;
+  return { key, value: i % 5 === 4 ? null : i % 11 === 3 ? "" : `${i + 1}` };
+});
+export const keys = [...new Set(log.map(({ key }) => key))];
+
+/** The follower n2 alone; the test plays the leader n1 and the clients. */
+export class FollowerBench {
+  readonly solo: Solo<StreamMessage, unknown>;
+  readonly #make: () => InstanceType<FollowerClass>;
+
+  constructor(Follower: FollowerClass) {
+    this.#make = () => new Follower({ leader: "n1", retryMs });
+    this.solo = new Solo(this.#make(), { self: "n2", peers: ["n1", "c1", "c11"] });
+  }
+
+  /** The entries from one position to another. */
+  append(after: Position, to: Position, end = to): Sent {
+    return this.solo.receive("n1", entries(after, to, end));
+  }
+
+  replace(at: Position): Sent {
+    return this.solo.receive("n1", snapshot(at));
+  }
+
+  read(key: string, after = 0, client = "c1"): ReadReply {
+    const sent = this.solo.receive(client, { type: "Read", id: 0, key, after });
+    const reply = sent.find(({ to, message }) => to === client && message.type === "ReadReply");
+    if (!reply)
+      throw new Broken(`${client} reads ${JSON.stringify(key)} from n2, and gets no ReadReply at once`);
+    return reply.message as ReadReply;
+  }
+
+  /** Where its table is. Fails if the table is not the leader's at that position. */
+  position(sentence: string): Position {
+    const { at } = this.read("a");
+    const right = tableOf(log, at);
+    for (const key of keys) {
+      const { value } = this.read(key);
+      if (value === (right.get(key) ?? null)) continue;
+      throw new Broken(
+        `${sentence}. n2 says that its table is at position ${at}, and that ${JSON.stringify(key)} is ${JSON.stringify(value)}. On the leader it was ${JSON.stringify(right.get(key) ?? null)} then (invariant 5)`,
+      );
+    }
+    return at;
+  }
+
+  crash(): Sent {
+    this.solo.crash("none");
+    return this.solo.restart(this.#make());
+  }
+
+  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
+  crashesAt(message: StreamMessage): Crash[] {
+    this.solo.receive("n1", message);
+    return crashesAmong("n2", this.solo.effects);
+  }
+
+  /** What it sent before the crash, and at its next start. */
+  receiveAndCrash(message: StreamMessage, { count, kept }: Crash): { before: Sent; after: Sent } {
+    const before = this.solo.receiveAndCrash("n1", message, count, kept);
+    return { before, after: this.solo.restart(this.#make()) };
+  }
+}
+
+export function entries(after: Position, to: Position, end = to): StreamMessage {
+  return { type: "Entries", after, entries: log.slice(after, to), end };
+}
+
+export function snapshot(at: Position): StreamMessage {
+  const rows = [...tableOf(log, at)].map(([key, value]) => ({ key, value }));
+  return { type: "Snapshot", at, rows };
+}
+
+/** What n2 tells the leader: "asks after 5", "has 7". */
+export function saidIn(sent: Sent): string[] {
+  return sent.flatMap(({ to, message }) => {
+    if (to !== "n1") return [];
+    if (message.type === "Status") return [`has ${message.flushed}`];
+    return message.type === "StartReplication" ? [`asks after ${message.after}`] : [];
+  });
+}

@@ -1,0 +1,117 @@
+import { type NodeId, Solo } from "#lib/sim";
+import type {
+  Entry,
+  Exercise,
+  LeaderConfig,
+  Position,
+  StreamMessage,
+  Written,
+} from "#protocol/03-leader-follower";
+import { type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { tableOf } from "../cluster/reference-nodes.ts";
+
+export type LeaderClass = Exercise["Leader"];
+export type Sent = readonly { readonly to: NodeId; readonly message: StreamMessage }[];
+
+/** Names that begin alike, and one that every object knows. */
+export const followers = ["n2", "n22", "constructor"];
+export const clients = ["c1", "c11"];
+
+export const shown = ({ key, value }: Entry): string =>
+  value === null ? `delete ${JSON.stringify(key)}` : `${JSON.stringify(key)} = ${JSON.stringify(value)}`;
+
+/** A leader alone; the test plays its clients and its followers. */
+export class LeaderBench {
+  readonly solo: Solo<StreamMessage, unknown>;
+  readonly #make: () => InstanceType<LeaderClass>;
+  #id = 0;
+
+  constructor(Leader: LeaderClass, config: Partial<LeaderConfig> = {}) {
+    this.#make = () => new Leader({ waitFor: 1, keep: 100, entriesPerMessage: 4, ...config });
+    this.solo = new Solo(this.#make(), { self: "n1", peers: [...followers, ...clients] });
+  }
+
+  write(key: string, value: string | null = "v", client = "c1", id = ++this.#id): Sent {
+    return this.solo.receive(client, { type: "Write", id, key, value });
+  }
+
+  /** Writes the entries k1 = 1, k2 = 2, … */
+  writeMany(count: number): void {
+    for (let i = 1; i <= count; i++) this.write(`k${i}`, `${i}`);
+  }
+
+  start(follower: NodeId, after: Position): Sent {
+    return this.solo.receive(follower, { type: "StartReplication", after });
+  }
+
+  confirm(follower: NodeId, flushed: Position): Sent {
+    return this.solo.receive(follower, { type: "Status", flushed });
+  }
+
+  restart(): void {
+    this.solo.restart(this.#make());
+  }
+
+  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
+  crashesAt(from: NodeId, message: StreamMessage): Crash[] {
+    this.solo.receive(from, message);
+    return crashesAmong("n1", this.solo.effects);
+  }
+
+  receiveAndCrash(from: NodeId, message: StreamMessage, { count, kept }: Crash): Sent {
+    const sent = this.solo.receiveAndCrash(from, message, count, kept);
+    this.restart();
+    return sent;
+  }
+
+  /** What an honest follower has when it has asked for everything after a position, and confirmed all that came. */
+  copy(follower: NodeId, from: Position = 0): { at: Position; table: Map<string, string> } {
+    let at = from;
+    let rows: Entry[] = [];
+    let sent = this.start(follower, at);
+    for (let round = 0; round < 200; round++) {
+      const message = newsIn(sent, follower, at);
+      if (!message) break;
+      if (message.type === "Snapshot") {
+        rows = [...message.rows];
+        at = message.at;
+      } else {
+        rows.push(...message.entries.slice(at - message.after));
+        at = message.after + message.entries.length;
+      }
+      sent = this.confirm(follower, at);
+      if (!newsIn(sent, follower, at)) sent = this.start(follower, at);
+    }
+    return { at, table: tableOf(rows, rows.length) };
+  }
+}
+
+function newsIn(sent: Sent, to: NodeId, at: Position) {
+  for (const it of sent) {
+    const { message } = it;
+    if (it.to !== to) continue;
+    if (message.type === "Snapshot" && message.at > at) return message;
+    if (message.type === "Entries" && message.after <= at && message.after + message.entries.length > at)
+      return message;
+  }
+  return undefined;
+}
+
+/** Each entry that a follower is sent: its position, and what it says. */
+export function entriesTo(sent: Sent, follower: NodeId): string[] {
+  return sent.flatMap(({ to, message }) => {
+    if (to !== follower || message.type !== "Entries") return [];
+    return message.entries.map((entry, i) => `${message.after + i + 1}: ${shown(entry)}`);
+  });
+}
+
+/** "c1 was told that its write 7 is entry 1" */
+export function writtenIn(sent: Sent): string[] {
+  const all = sent.flatMap(({ to, message }) => (message.type === "Written" ? [{ to, message }] : []));
+  return all
+    .map(
+      ({ to, message }: { to: NodeId; message: Written }) =>
+        `${to}: write ${message.id} is entry ${message.at}`,
+    )
+    .sort();
+}

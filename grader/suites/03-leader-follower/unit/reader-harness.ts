@@ -1,0 +1,63 @@
+import { app, type NodeId, Solo } from "#lib/sim";
+import type { Exercise, Position, Read, ReaderMessage } from "#protocol/03-leader-follower";
+import { Broken } from "../../../testkit/index.ts";
+
+export type ReaderClass = Exercise["Reader"];
+export type Sent = readonly { readonly to: NodeId; readonly message: ReaderMessage }[];
+
+export const retryMs = 100;
+/** The nearest follower is not the first by name. */
+export const followers = ["n22", "n2", "constructor"];
+export const leader = "n1";
+
+/** A reader alone; the test plays its application and all servers. */
+export class ReaderBench {
+  readonly solo: Solo<ReaderMessage, unknown>;
+
+  constructor(Reader: ReaderClass, nearest: readonly NodeId[] = followers) {
+    const node = new Reader({ leader, followers: nearest, retryMs });
+    this.solo = new Solo(node, { self: "r", peers: [leader, ...followers] });
+  }
+
+  write(id: number, key = "x"): Sent {
+    return this.solo.receive(app, { type: "Write", id, key, value: `v${id}` });
+  }
+
+  written(id: number, at: Position): Sent {
+    return this.solo.receive(leader, { type: "Written", id, at });
+  }
+
+  get(id: number, mostBehind: number | null = null, key = "x"): Sent {
+    return this.solo.receive(app, { type: "Get", id, key, mostBehind });
+  }
+
+  reply(from: NodeId, id: number, at: Position, value: string | null = `at ${at}`, end = at): Sent {
+    return this.solo.receive(from, { type: "ReadReply", id, behind: false, value, at, end });
+  }
+
+  /** The server does not have as many entries as the read wants. */
+  behind(from: NodeId, id: number, at: Position, end = at): Sent {
+    return this.solo.receive(from, { type: "ReadReply", id, behind: true, value: null, at, end });
+  }
+
+  /** The one Read in what was sent, and who gets it. */
+  asked(sent: Sent, sentence: string): { to: NodeId; read: Read } {
+    const reads = sent.flatMap(({ to, message }) => (message.type === "Read" ? [{ to, read: message }] : []));
+    if (reads.length === 1) return reads[0]!;
+    const found = reads.map(({ to }) => to).join(", ");
+    throw new Broken(
+      `${sentence}. r should send one Read, and it sends ${reads.length === 0 ? "none" : `${reads.length}, to ${found}`}`,
+    );
+  }
+}
+
+/** What the application is told: "write 1 is at 5", "read 2 found at 7 at position 7". */
+export function toldIn(sent: Sent): string[] {
+  return sent.flatMap(({ to, message }) => {
+    if (to !== app) return [];
+    if (message.type === "Written") return [`write ${message.id} is entry ${message.at}`];
+    return message.type === "Got"
+      ? [`read ${message.id} found ${JSON.stringify(message.value)} at position ${message.at}`]
+      : [];
+  });
+}

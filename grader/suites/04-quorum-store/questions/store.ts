@@ -1,0 +1,45 @@
+import type { AnyNode, NodeId } from "#lib/sim";
+import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
+import { Play, type PlayOptions } from "../../../practice/quiz/question-run.ts";
+import type { Draw } from "../../../course/question.ts";
+
+type Store = Play<Message>;
+
+export const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
+
+/** Replicas, and j and k, which only coordinate. `old` brings rows from before. */
+export function store(
+  work: Exercise,
+  draw: Draw,
+  config: ReplicaConfig,
+  options: Partial<PlayOptions> = {},
+): Store {
+  const node = () => new work.Replica(config) as AnyNode;
+  return new Play<Message>(draw, {
+    nodes: Object.fromEntries([...config.replicas, "j", "k"].map((id) => [id, node])),
+    clients: ["old"],
+    show: ["value", "outcome"],
+    hide: /timer|old|Fetch/,
+    ...options,
+  });
+}
+
+export type Rows = ReadonlyMap<NodeId, Row | null>;
+
+export function bring(play: Store, rows: Rows): void {
+  for (const [id, it] of rows) if (it) play.say("old", { type: "Store", ...it }, id);
+  play.pass(30);
+}
+
+/** What k's client reads if only these replicas answer in time. */
+export function read(play: Store, id: number, answering: readonly NodeId[]): string {
+  play.loses = (_from, to, { type }) => type === "Fetch" && !answering.includes(to);
+  play.say("k", { type: "Get", id, key: "x" });
+  const answer = () =>
+    play.heard("k").find(({ message }) => message.type === "ReadReply" && message.id === id)?.message;
+  play.until(() => answer() !== undefined, 1_000);
+  play.loses = undefined;
+  const reply = answer();
+  if (reply?.type !== "ReadReply" || reply.outcome === "fail") return "fail";
+  return reply.value === null ? "no value" : reply.value;
+}

@@ -1,0 +1,291 @@
+import { test } from "vitest";
+import { app, Solo } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { DirectoryMessage, Exercise, RouterMessage, ShardMap } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
+import { campaign, claim, stage } from "../../testkit/index.ts";
+import {
+  alike,
+  answerOf,
+  ask,
+  lookupsIn,
+  map9,
+  map10,
+  map11,
+  request,
+  requestsIn,
+  to,
+} from "./unit/4-harness.ts";
+import { keepsVersions } from "./unit/4-directory.ts";
+import { shown } from "./unit/keys.ts";
+import { scenarios } from "./scenarios.ts";
+
+const { Directory, Router }: Exercise = work;
+
+const inS1 = "";
+const alsoInS1 = "toString";
+const inS3 = "constructor";
+
+const newDirectory = () => new Directory({ map: map9 });
+
+function directory(): Solo<DirectoryMessage, unknown> {
+  return new Solo(newDirectory(), { self: "d", peers: ["a1", "a2", "r1", "r2"] });
+}
+
+test("the directory answers with the newest map", () => {
+  const d = directory();
+  alike(
+    to(d.receive("r1", { type: "GetMap" }), "r1"),
+    [{ type: "MapReply", map: map9 }],
+    "The answer to GetMap before any change",
+  );
+  d.receive("a1", { type: "Assign", shard: "s1", to: "n3", expectedVersion: 9 });
+  const replies = to(d.receive("r2", { type: "GetMap" }), "r2");
+  alike(replies.at(-1), { type: "MapReply", map: map10 }, "The answer to GetMap after s1 was assigned to n3");
+});
+
+test("an Assign for the present version makes the next one", () => {
+  const d = directory();
+  const first = to(d.receive("a1", { type: "Assign", shard: "s1", to: "n3", expectedVersion: 9 }), "a1");
+  alike(
+    answerOf(first),
+    { type: "AssignReply", done: true, version: 10 },
+    "The answer to an Assign that expects version 9, when the map has it",
+  );
+  const second = to(d.receive("a1", { type: "Assign", shard: "s1", to: "n2", expectedVersion: 10 }), "a1");
+  alike(
+    answerOf(second),
+    { type: "AssignReply", done: true, version: 11 },
+    "The answer to an Assign that expects version 10, when the map has it",
+  );
+  alike(
+    to(d.receive("r1", { type: "GetMap" }), "r1").at(-1),
+    { type: "MapReply", map: map11 },
+    "The map after both",
+  );
+  const third = to(d.receive("a2", { type: "Assign", shard: "s1", to: "n2", expectedVersion: 11 }), "a2");
+  alike(
+    answerOf(third),
+    { type: "AssignReply", done: true, version: 12 },
+    "The answer to an Assign of s1 to n2, where it is already: who plans on version 11 now must be refused",
+  );
+});
+
+test("an Assign for another version changes nothing", () => {
+  const d = directory();
+  d.receive("a1", { type: "Assign", shard: "s1", to: "n3", expectedVersion: 9 });
+  for (const expectedVersion of [9, 11]) {
+    const answer = answerOf(
+      to(d.receive("a2", { type: "Assign", shard: "s1", to: "n2", expectedVersion }), "a2"),
+    );
+    claim(
+      answer?.type === "AssignReply" && !answer.done && answer.version === 10,
+      `The map has version 10. a2 planned to give s1 to n2 on version ${expectedVersion}, and was answered ${answer ? formatMessage(answer) : "nothing"}: a plan on another version is refused (invariant 6)`,
+    );
+    alike(
+      to(d.receive("r1", { type: "GetMap" }), "r1").at(-1),
+      { type: "MapReply", map: map10 },
+      `The map after an Assign that expected version ${expectedVersion}, not 2 (invariant 6)`,
+    );
+  }
+});
+
+test("the directory tells no version that a crash could take back", () =>
+  keepsVersions(directory, newDirectory));
+
+function router(map?: ShardMap): Solo<RouterMessage, unknown> {
+  const r = new Solo(new Router({ directory: "d", retryMs: 100 }), {
+    self: "r1",
+    peers: ["d", "n1", "n2", "n3"],
+  });
+  if (map) {
+    // It gets the map as it does in life: because it needs it, or unasked.
+    r.receive(app, ask(999, inS3));
+    r.receive("d", { type: "MapReply", map });
+    r.receive("n3", { type: "Done", seq: 999, value: null });
+    r.clearSent();
+  }
+  return r;
+}
+
+test("a router without a map asks for it, and then sends the requests that wait", () => {
+  const r = router();
+  const first = [...r.sent, ...r.receive(app, ask(1, inS1)), ...r.receive(app, ask(2, inS3))];
+  alike(lookupsIn(first), 1, "The number of GetMaps of a router without a map, for two Asks");
+  alike(requestsIn(first), [], "The requests of a router that has no map");
+  const sent = requestsIn(r.receive("d", { type: "MapReply", map: map9 }));
+  const expected = [
+    { to: "n1", message: request(1, inS1, 9) },
+    { to: "n3", message: request(2, inS3, 9) },
+  ];
+  alike(
+    sent,
+    expected,
+    `The requests when the map comes (${shown(inS1)} is in s1, on n1; ${shown(inS3)} is in s3, on n3)`,
+  );
+});
+
+test("a router with a map uses it, and doesn't ask", () => {
+  const r = router(map9);
+  const sent = r.receive(app, ask(0, inS1));
+  alike(
+    requestsIn(sent),
+    [{ to: "n1", message: request(0, inS1, 9) }],
+    `The requests for an Ask of ${shown(inS1)}, in s1, on n1`,
+  );
+  alike(lookupsIn(sent), 0, "The number of GetMaps of a router that has a map");
+});
+
+test("the application gets each Done, once", () => {
+  const r = router(map9);
+  r.receive(app, ask(0, inS1));
+  r.receive(app, ask(2, inS3));
+  alike(
+    to(r.receive("n3", { type: "Done", seq: 2, value: "old" }), app),
+    [{ type: "Done", seq: 2, value: "old" }],
+    "What the application gets for a Done with seq 2",
+  );
+  alike(
+    to(r.receive("n3", { type: "Done", seq: 2, value: "old" }), app),
+    [],
+    "What the application gets for the same Done again",
+  );
+  alike(
+    to(r.receive("n1", { type: "Done", seq: 0, value: "" }), app),
+    [{ type: "Done", seq: 0, value: "" }],
+    "What the application gets for a Done with seq 0",
+  );
+});
+
+test("WrongShard sends a router to the directory, and then to the new owner", () => {
+  const r = router(map9);
+  r.receive(app, ask(1, inS1));
+  const asked = r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
+  claim(
+    lookupsIn(asked) === 1,
+    `n1 does not serve ${shown(inS1)}, which it should by map version 9, the newest that the router has; the router sent ${lookupsIn(asked)} GetMaps: the cache is out of date, so it must be refreshed`,
+  );
+  alike(
+    requestsIn(r.receive("d", { type: "MapReply", map: map10 })),
+    [{ to: "n3", message: request(1, inS1, 10) }],
+    "The requests when map version 10 comes, with s1 on n3",
+  );
+  alike(
+    requestsIn(r.receive(app, ask(2, alsoInS1))),
+    [{ to: "n3", message: request(2, alsoInS1, 10) }],
+    "The requests of the next Ask in s1: the new map is remembered",
+  );
+});
+
+test("one GetMap is enough for all requests that were on their way", () => {
+  const r = router(map9);
+  for (let seq = 1; seq <= 20; seq++) r.receive(app, ask(seq, inS1));
+  r.clearSent();
+  for (let seq = 1; seq <= 20; seq++) r.receive("n1", { type: "WrongShard", seq, version: 9 });
+  claim(
+    lookupsIn(r.sent) === 1,
+    `Twenty WrongShards came back, and the router sent ${lookupsIn(r.sent)} GetMaps: one is enough while its answer is on the way`,
+  );
+  const sent = requestsIn(r.receive("d", { type: "MapReply", map: map10 }));
+  alike(
+    sent.map((it) => it.to),
+    new Array(20).fill("n3"),
+    "Where the twenty go when map version 10 comes, with s1 on n3",
+  );
+});
+
+test("after a WrongShard for an older map, a router doesn't ask again", () => {
+  const r = router(map9);
+  r.receive(app, ask(1, inS1));
+  r.receive(app, ask(2, inS1));
+  r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
+  r.receive("d", { type: "MapReply", map: map10 });
+  r.clearSent();
+  const sent = r.receive("n1", { type: "WrongShard", seq: 2, version: 9 });
+  alike(
+    lookupsIn(sent),
+    0,
+    "The number of GetMaps for a WrongShard with version 9, when the router has version 10",
+  );
+  r.advance(150);
+  const again = requestsIn(r.sent).filter(({ message }) => message.type === "Request" && message.seq === 2);
+  claim(
+    again.length > 0 && again.every((it) => it.to === "n3"),
+    `seq 2 went to ${again.map((it) => it.to).join(", ") || "no server"} after the WrongShard: by map version 10 it is n3's`,
+  );
+});
+
+test("an older map never replaces a newer one", () => {
+  const r = router(map9);
+  r.receive(app, ask(1, inS1));
+  r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
+  r.receive("d", { type: "MapReply", map: map11 });
+  r.receive("d", { type: "MapReply", map: map10 });
+  r.clearSent();
+  const sent = requestsIn(r.receive(app, ask(2, inS1)));
+  claim(
+    sent.length === 1 && sent[0]?.to === "n2",
+    `The router had map version 11, in which s1 is on n2; a late MapReply brought version 10, and the next request went to ${sent.map((it) => it.to).join(", ") || "no server"}: a router goes by the newest map that it has (invariant 6)`,
+  );
+});
+
+test("a message without an answer is sent again", () => {
+  for (const clockErrorMs of [0, -3_600_000]) {
+    const r = router(map9);
+    r.receive(app, ask(0, inS1));
+    r.clockErrorMs = clockErrorMs; // A timer runs all the same.
+    const clock = clockErrorMs === 0 ? "" : ", in which the clock of r1 was set back by an hour";
+    const again = requestsIn(r.advance(149));
+    claim(
+      again.length === 1 && again[0]?.to === "n1",
+      `The request with seq 0 had no answer for 149 ms${clock}, and it went to ${again.map((it) => it.to).join(", ") || "no server"}: it should go out once more, to n1`,
+    );
+    claim(
+      requestsIn(r.advance(150)).length === 1,
+      "The second try had no answer either: the router goes on trying, once each retryMs",
+    );
+    r.receive("n1", { type: "Done", seq: 0, value: null });
+    alike(requestsIn(r.advance(500)), [], "The requests after the answer has come");
+  }
+  const fresh = router();
+  fresh.receive(app, ask(1, inS1));
+  claim(
+    lookupsIn(fresh.advance(250)) >= 1,
+    "A router without a map had no answer to its GetMap for 250 ms, and did not ask again",
+  );
+});
+
+test("if a router gets the same map again, it waits, and then asks again", () => {
+  const r = router(map9);
+  r.receive(app, ask(1, inS1));
+  for (let round = 1; round <= 3; round++) {
+    r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
+    const atOnce = r.receive("d", { type: "MapReply", map: map9 });
+    claim(
+      requestsIn(atOnce).length === 0,
+      "n1 refused a request that was sent by map version 9. The directory still has version 9, and the router sent the request to n1 once more at once: until the two agree, router and n1 would send each other messages without a pause. It should wait until retryMs is over",
+    );
+    r.clearSent();
+    r.advance(150);
+    claim(
+      r.sent.length > 0,
+      `n1 refused the request ${round === 1 ? "once" : `${round} times`}, the map said nothing new, and then the router was silent`,
+    );
+  }
+  r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
+  r.receive("d", { type: "MapReply", map: map10 });
+  r.advance(150);
+  const last = requestsIn(r.sent).at(-1);
+  claim(
+    last?.to === "n3",
+    `Map version 10 came at last, with s1 on n3, and the request went to ${last?.to ?? "no server"}`,
+  );
+});
+
+test("while six shards move, two routers answer 1,000 operations once each, and hardly ask the directory", () => {
+  stage(scenarios.lookups, work, { minCompleted: 1_000 });
+});
+
+test("every Ask is answered, by the right server, whatever goes wrong", async () => {
+  await campaign(scenarios.directory, work, { minCompleted: 60 });
+});

@@ -1,0 +1,160 @@
+import { judged, linearizable, type Model } from "#lib/check";
+import { History, type Operation as Seen } from "#lib/history";
+import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Application, Invariant, NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
+import { Caller } from "./client.ts";
+import { shards } from "./orders.ts";
+import { answeredOnce, missingOf } from "./scatter.ts";
+import { Store } from "./store.ts";
+
+/** What the clients saw of one user: that the email is this from now on, or whether it is this. */
+export type EmailInput =
+  | { readonly user: string; readonly becomes: string }
+  | { readonly user: string; readonly has: string };
+
+/** The email of each user is a register. A Find asks every user: is this your email? */
+const emails: Model<EmailInput, boolean, string | null> = {
+  name: "row",
+  initial: null,
+  keyOf: ({ user }) => user,
+  step: (email, input) =>
+    "becomes" in input ? { state: input.becomes } : { state: email, output: email === input.has },
+  isReadOnly: (input) => "has" in input,
+  words: {
+    input: (input) =>
+      "becomes" in input
+        ? `Save ${input.user}: ${input.becomes}`
+        : `Find ${input.has}, which asks about ${input.user},`,
+    output: (isNamed) => (isNamed ? "yes" : "no"),
+    state: (email, user) => `${user} has ${email === null ? "no email" : `the email ${email}`}`,
+  },
+};
+
+type IndexHistory = History<EmailInput, boolean>;
+
+export interface IndexPlan {
+  readonly users: readonly string[];
+  readonly emails: readonly string[];
+  readonly indexers: readonly NodeId[];
+  readonly count: number;
+}
+
+/** Four shards with users and index entries, and indexers of the work under test. */
+export function indexCluster(setting: RunSetting, plan: IndexPlan): Cluster<Exercise> {
+  const history: IndexHistory = new History();
+  const store = new Store();
+  const saves = new SavedRows(store);
+  const callers = plan.indexers.map((self) => callerOf(self, plan, history, saves, setting));
+  const config = { shards, retryMs: 60 };
+  return {
+    nodes: Object.fromEntries(
+      plan.indexers.map((id) => [id, ({ Indexer }: Exercise) => new Indexer(config) as never]),
+    ),
+    applications: {
+      ...Object.fromEntries(shards.map((id) => [id, shardOver(store)])),
+      ...Object.fromEntries(plan.indexers.map((id, i) => [id, callers[i]])),
+    } as never,
+    history: history as never,
+    invariants: [hasEntries(store), saves, answeredOnce(callers), foundRight(history)],
+    eventually: {
+      "each request to an indexer is answered (invariant 8)": () => missingOf(callers),
+    },
+    script: (_sim, event) => {
+      for (const caller of callers) caller.see(event);
+    },
+    completed: () => callers.reduce((sum, { answeredCount }) => sum + answeredCount, 0),
+  };
+}
+
+function callerOf(
+  self: NodeId,
+  { users, emails, count }: IndexPlan,
+  history: IndexHistory,
+  saves: SavedRows,
+  setting: RunSetting,
+): Caller<IndexMessage> {
+  const random = setting.random(`${self}'s requests`);
+  const open = new Map<number, Seen<EmailInput, boolean>[]>();
+  return new Caller<IndexMessage>(
+    {
+      self,
+      count,
+      thinkMs: 40,
+      ask(seq, ms) {
+        const [user, email] = [random.pick(users), random.pick(emails)];
+        const isSave = random.int(2) === 0;
+        const inputs: EmailInput[] = isSave
+          ? [{ user, becomes: email }]
+          : users.map((it) => ({ user: it, has: email }));
+        open.set(
+          seq,
+          inputs.map((input) => history.invoke(self, input, ms)),
+        );
+        if (isSave) saves.asked(self, seq, user, email);
+        return isSave ? { type: "Save", seq, user, email } : { type: "Find", seq, email };
+      },
+      ended(seq, ms, answer) {
+        if (answer?.type === "Saved") saves.saved(self, seq);
+        for (const seen of open.get(seq)!) {
+          const isNamed = answer?.type === "Found" ? answer.users.includes(seen.input.user) : undefined;
+          history.complete(seen, answer ? "ok" : "info", ms, isNamed);
+        }
+      },
+    },
+    setting,
+  );
+}
+
+/** Without this claim, the next Find would get the blame for a Save that hasn't written the row. */
+class SavedRows implements Invariant {
+  readonly name = "after Saved, the user has had the new email (invariant 6)";
+  readonly #store: Store;
+  readonly #objections = new Map<string, () => string | undefined>();
+  #broken: string | undefined;
+
+  constructor(store: Store) {
+    this.#store = store;
+  }
+
+  asked(self: NodeId, seq: number, user: string, email: string): void {
+    const wasThere = this.#store.watch(user, email);
+    this.#objections.set(`${self} ${seq}`, () =>
+      wasThere()
+        ? undefined
+        : `${self} answered its Save ${seq} with Saved. But since the Save came, ${user}'s row has never had the email ${formatValue(email)}.`,
+    );
+  }
+
+  saved(self: NodeId, seq: number): void {
+    this.#broken ??= this.#objections.get(`${self} ${seq}`)?.();
+  }
+
+  onEvent(): string | undefined {
+    return this.#broken;
+  }
+}
+
+/** All shards are one store, since a shard is asked for what it has, and for nothing else. */
+export function shardOver(store: Store): Application<IndexMessage> {
+  return {
+    onMessage(ctx, from, message) {
+      const reply = store.handle(from, ctx.self, message);
+      if (reply) ctx.send(from, reply);
+    },
+  };
+}
+
+function hasEntries(store: Store): Invariant {
+  return {
+    name: "while a row has an email, the index has an entry for it (invariant 5)",
+    onEvent: () => store.missing(),
+  };
+}
+
+function foundRight(history: IndexHistory): Invariant {
+  return judged("a Find gives exactly the users who have this email (invariant 6)", () =>
+    linearizable(history.operations, emails),
+  );
+}

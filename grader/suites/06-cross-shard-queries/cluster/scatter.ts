@@ -1,0 +1,97 @@
+import type { Cluster, RunSetting } from "#lib/nemesis";
+import { type Query, type Row, select, sqlOf } from "#lib/query";
+import type { Random } from "#lib/random";
+import { type Application, canonical, type Invariant, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
+import { Caller } from "./client.ts";
+import { orders, shards, spread } from "./orders.ts";
+
+export interface ScatterPlan {
+  readonly rows: readonly Row[];
+  readonly routers: readonly NodeId[];
+  /** How many queries each router's application asks. */
+  readonly count: number;
+  readonly deadlineMs: number;
+  /** The shards that an Ask names; all of them unless told. */
+  readonly asked?: readonly NodeId[];
+  next(random: Random, seq: number): Query;
+}
+
+/** Four shards with their rows, and routers of the work under test. */
+export function scatterCluster(setting: RunSetting, plan: ScatterPlan): Cluster<Exercise> {
+  const { rows, routers, count, deadlineMs, asked = shards, next } = plan;
+  let wrong: string | undefined;
+  const callers = routers.map((self) => {
+    const random = setting.random(`${self}'s queries`);
+    const queries = new Map<number, Query>();
+    return new Caller<RouterMessage>(
+      {
+        self,
+        count,
+        thinkMs: 40,
+        ask(seq) {
+          const query = next(random, seq);
+          queries.set(seq, query);
+          return { type: "Ask", seq, query, shards: asked };
+        },
+        ended(seq, _ms, answer) {
+          if (answer?.type === "Answer") wrong ??= objection(rows, queries.get(seq)!, answer.rows);
+        },
+      },
+      setting,
+    );
+  });
+  const config = { table: orders, retryMs: 60, deadlineMs };
+  const parts = spread(rows);
+  return {
+    nodes: Object.fromEntries(
+      routers.map((id) => [id, ({ Router }: Exercise) => new Router(config) as never]),
+    ),
+    applications: {
+      ...Object.fromEntries(shards.map((id, i) => [id, shardWith(parts[i]!)])),
+      ...Object.fromEntries(routers.map((id, i) => [id, callers[i]])),
+    } as never,
+    invariants: [
+      {
+        name: "an answer is what one table with all the rows would give (invariant 2)",
+        onEvent: () => wrong,
+      },
+      answeredOnce(callers),
+    ],
+    eventually: {
+      "each query is answered, or has failed (invariant 4)": () => missingOf(callers),
+    },
+    script: (_sim, event) => {
+      for (const caller of callers) caller.see(event);
+    },
+    completed: () => callers.reduce((sum, { answeredCount }) => sum + answeredCount, 0),
+  };
+}
+
+/** A shard answers a query on its own rows. */
+function shardWith(rows: readonly Row[]): Application<RouterMessage> {
+  return {
+    onMessage(ctx, from, message) {
+      if (message.type !== "Select") return;
+      ctx.send(from, { type: "Rows", seq: message.seq, rows: select(rows, message.query) });
+    },
+  };
+}
+
+function objection(rows: readonly Row[], query: Query, answer: readonly Row[]): string | undefined {
+  const expected = select(rows, query);
+  if (canonical(answer) === canonical(expected)) return undefined;
+  return `${sqlOf(query)} was answered ${formatValue(answer, 200)}, but on one table with all the rows it gives ${formatValue(expected, 200)}.`;
+}
+
+export function answeredOnce(callers: readonly { readonly extra: string | undefined }[]): Invariant {
+  return {
+    name: "each request is answered once (invariants 4 and 8)",
+    onEvent: () => callers.find(({ extra }) => extra)?.extra,
+  };
+}
+
+export function missingOf(callers: readonly { missing(): true | string }[]): true | string {
+  return callers.map((caller) => caller.missing()).find((it) => it !== true) ?? true;
+}

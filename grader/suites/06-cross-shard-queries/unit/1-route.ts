@@ -1,0 +1,88 @@
+import { type Cell, type Condition, type Query, select, sqlOf } from "#lib/query";
+import type { NodeId } from "#lib/sim";
+import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
+import { claim, same } from "../../../testkit/index.ts";
+import { orders, randomCase, shards } from "../cluster/orders.ts";
+
+type ShardsFor = Exercise["shardsFor"];
+
+function ordersWhere(...where: Condition[]): Query {
+  return { from: "orders", columns: ["id"], where };
+}
+
+/** leo is on s0, ann and anna are on s1, bob is on s2, and kim is on s3. */
+function asks(shardsFor: ShardsFor, query: Query, expected: readonly NodeId[]): void {
+  same(
+    [...shardsFor(query, orders, shards)].sort(),
+    expected,
+    `${sqlOf(query)}, where orders is cut by customer. The shards to ask (invariant 1)`,
+  );
+}
+
+export function asksOneShard({ shardsFor }: Exercise): void {
+  for (const [customer, shard] of [
+    ["leo", "s0"],
+    ["ann", "s1"],
+    ["bob", "s2"],
+    ["", "s3"],
+  ] as const) {
+    asks(shardsFor, ordersWhere({ column: "customer", is: "=", to: customer }), [shard]);
+  }
+  const items = { name: "items", shardKey: "id" };
+  const query: Query = { from: "items", columns: ["id"], where: [{ column: "id", is: "=", to: 0 }] };
+  same(
+    shardsFor(query, items, shards),
+    [shardOf(0, shards)],
+    `${sqlOf(query)}, where items is cut by id. The shards to ask (invariant 1)`,
+  );
+}
+
+export function asksAllForOtherColumns({ shardsFor }: Exercise): void {
+  asks(shardsFor, { from: "orders", columns: ["id"] }, shards);
+  asks(shardsFor, ordersWhere({ column: "city", is: "=", to: "ann" }), shards);
+  asks(shardsFor, ordersWhere({ column: "city", is: "in", to: ["ann", "bob"] }), shards);
+}
+
+export function asksAllForRanges({ shardsFor }: Exercise): void {
+  asks(shardsFor, ordersWhere({ column: "customer", is: "<", to: "bob" }), shards);
+  asks(shardsFor, ordersWhere({ column: "customer", is: ">=", to: "bob" }), shards);
+}
+
+export function asksForEachOfAList({ shardsFor }: Exercise): void {
+  const among = (...to: Cell[]) => ordersWhere({ column: "customer", is: "in", to });
+  asks(shardsFor, among("bob", "leo"), ["s0", "s2"]);
+  asks(shardsFor, among("ann", "anna", "ann"), ["s1"]);
+  asks(shardsFor, among(null, "kim"), ["s3"]);
+  asks(shardsFor, among(), []);
+}
+
+export function needsAllConditions({ shardsFor }: Exercise): void {
+  const [ann, bob] = ["ann", "bob"].map((to): Condition => ({ column: "customer", is: "=", to })) as [
+    Condition,
+    Condition,
+  ];
+  const list: Condition = { column: "customer", is: "in", to: ["bob", "kim"] };
+  asks(shardsFor, ordersWhere(bob, list), ["s2"]);
+  asks(shardsFor, ordersWhere(list, { column: "customer", is: ">=", to: "a" }), ["s2", "s3"]);
+  asks(shardsFor, ordersWhere({ column: "city", is: "=", to: "Bern" }, ann), ["s1"]);
+  asks(shardsFor, ordersWhere(ann, bob), []);
+  asks(shardsFor, ordersWhere({ column: "customer", is: "=", to: null }), []);
+}
+
+/** Every shard that has a row of the answer, whatever the query is. */
+export function leavesNoneOut({ shardsFor }: Exercise): void {
+  for (let seed = 1; seed <= 1_000; seed++) {
+    const { rows, query } = randomCase("rows", seed);
+    const asked = shardsFor(query, orders, shards);
+    const { limit, offset, ...whole } = query;
+    const [lost] = select(rows, { ...whole, columns: ["customer"] }).filter(
+      ({ customer }) => !asked.includes(shardOf(customer as Cell, shards)),
+    );
+    if (!lost) continue;
+    const shard = shardOf(lost.customer as Cell, shards);
+    claim(
+      false,
+      `${sqlOf(query)} finds an order of ${JSON.stringify(lost.customer)} on ${shard}, but shardsFor names ${asked.join(", ") || "no shard"} (invariant 1)`,
+    );
+  }
+}

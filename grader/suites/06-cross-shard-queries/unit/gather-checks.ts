@@ -1,0 +1,74 @@
+import { type Query, type Row, select, sqlOf } from "#lib/query";
+import { canonical } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import { Broken, claim } from "../../../testkit/index.ts";
+import { type Kind, orders, randomCase, shards, spread } from "../cluster/orders.ts";
+
+/** What the work makes of a query for the shards, and of their answers. */
+export interface Plan {
+  partOf(query: Query): Query;
+  gather(query: Query, parts: readonly (readonly Row[])[]): Row[];
+}
+
+/** What each of four shards has to send. */
+export function partsOf(plan: Plan, query: Query, rows: readonly Row[]): Row[][] {
+  const part = plan.partOf(query);
+  return spread(rows).map((own, i) => {
+    try {
+      return select(own, part);
+    } catch (error) {
+      throw new Broken(`${asked(query, part)} ${shards[i]} refuses that: ${(error as Error).message}`);
+    }
+  });
+}
+
+/** Fails unless the rows of four shards make the answer that one table gives. */
+export function answersLikeOneTable(plan: Plan, query: Query, rows: readonly Row[]): void {
+  const parts = partsOf(plan, query, rows);
+  const expected = select(rows, query);
+  // The shards reply in any order.
+  for (const order of [parts, [...parts].reverse()]) {
+    const answer = plan.gather(query, order);
+    if (textOf(answer, query) === textOf(expected, query)) continue;
+    const sent = order.map((part) => formatValue(part, 120)).join(" and ");
+    throw new Broken(
+      `${asked(query, plan.partOf(query))} The shards sent ${sent}. The answer (invariant 2) should be ${formatValue(expected, 300)}, but it is ${formatValue(answer, 300)}`,
+    );
+  }
+}
+
+function asked(query: Query, part: Query): string {
+  return `The query is ${sqlOf(query)}. Each shard was asked ${sqlOf(part)}.`;
+}
+
+/** Without an order, any order is right. */
+function textOf(rows: readonly Row[], { orderBy }: Query): string {
+  return orderBy ? canonical(rows) : rows.map(canonical).sort().join("\n");
+}
+
+export function answersAnyQuery(plan: Plan, kind: Kind): void {
+  for (let seed = 1; seed <= 1_500; seed++) {
+    const { rows, query } = randomCase(kind, seed);
+    answersLikeOneTable(plan, query, rows);
+  }
+}
+
+/** Fails if a shard sends more rows than this. */
+export function sendsAtMost(plan: Plan, query: Query, rows: readonly Row[], most: number): void {
+  const counts = partsOf(plan, query, rows).map((part) => part.length);
+  const largest = Math.max(...counts);
+  claim(
+    largest <= most,
+    `${asked(query, plan.partOf(query))} ${shards[counts.indexOf(largest)]} sent ${largest} rows, and ${most} would be enough (invariant 3)`,
+  );
+}
+
+/** 200 orders of eight customers, on all shards. */
+export const manyOrders: readonly Row[] = Array.from({ length: 200 }, (_, id) => ({
+  id,
+  customer: ["leo", "mia", "ann", "anna", "bob", "constructor", "kim", ""][id % 8]!,
+  city: ["Bern", "Oslo", "Rome"][id % 3]!,
+  amount: (id * 37) % 50,
+}));
+
+export { orders };

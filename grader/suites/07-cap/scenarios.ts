@@ -1,0 +1,130 @@
+import { faultKinds, scenario } from "#lib/nemesis";
+import type { Exercise } from "#protocol/07-cap";
+import { answeringCluster, mixed } from "./cluster/answering.ts";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
+import { cutCluster, refusingCluster } from "./cluster/refusing.ts";
+import { ticketCluster } from "./cluster/tickets.ts";
+
+const faultsMs = 1_500;
+const all = ["n1", "n2", "n3", "n4", "n5"];
+
+export const scenarios = {
+  refuses: scenario<Exercise>({
+    name: "07/refuses",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build(setting) {
+      // Three nodes hide two mistakes: half of them is no whole number, and two answers are always a majority.
+      const nodes = all.slice(0, 3 + setting.random("size").int(3));
+      return refusingCluster(setting, { nodes, operations: 8, thinkMs: 60, healedMs: faultsMs + 1_000 });
+    },
+  }),
+  islands: scenario<Exercise>({
+    name: "07/islands",
+    faultsMs: 0,
+    healMs: 20_000,
+    build: (setting) =>
+      cutCluster(
+        setting,
+        [
+          { fromMs: 1_000, groups: [["n1", "n2"], ["n3"], ["n4", "n5"]] },
+          { fromMs: 4_000, groups: [all] },
+        ],
+        20,
+      ),
+  }),
+  movingCut: scenario<Exercise>({
+    name: "07/moving-cut",
+    faultsMs: 0,
+    healMs: 20_000,
+    build: (setting) =>
+      cutCluster(
+        setting,
+        [
+          {
+            fromMs: 500,
+            groups: [
+              ["n1", "n2"],
+              ["n3", "n4", "n5"],
+            ],
+          },
+          {
+            fromMs: 2_500,
+            groups: [
+              ["n1", "n4", "n5"],
+              ["n2", "n3"],
+            ],
+          },
+          { fromMs: 4_500, groups: [all] },
+        ],
+        24,
+      ),
+  }),
+  cupAndTea: scenario<Exercise>({
+    name: "07/cup-and-tea",
+    faultsMs: 0,
+    healMs: 5_000,
+    build(setting) {
+      const cluster = answeringCluster(
+        setting,
+        {
+          n1: [
+            { op: "write", value: "tea" },
+            { op: "write", value: "tea, cup", atMs: 600 },
+          ],
+          n2: [
+            { op: "read", atMs: 300 },
+            { op: "write", value: "nothing", atMs: 700 },
+          ],
+        },
+        0,
+      );
+      let isPlaced = false;
+      return {
+        ...cluster,
+        script(sim) {
+          if (isPlaced) return;
+          isPlaced = true;
+          for (const [from, to] of [
+            ["n1", "n2"],
+            ["n2", "n1"],
+          ] as const) {
+            sim.at(500, () => sim.cut(from, to));
+            sim.at(1_000, () => sim.mend(from, to));
+          }
+        },
+      };
+    },
+  }),
+  answers: scenario<Exercise>({
+    name: "07/answers",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build: (setting) => answeringCluster(setting, mixed(setting, all.slice(0, 3), 10), 120),
+  }),
+  lastTicket: scenario<Exercise>({
+    name: "07/last-ticket",
+    faultsMs: 0,
+    healMs: 10_000,
+    build: (setting) =>
+      ticketCluster(setting, { tickets: { n1: 5 }, customers: { n1: 3, n2: 3, n3: 3 }, thinkMs: 100 }),
+  }),
+  tickets: scenario<Exercise>({
+    name: "07/tickets",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build(setting) {
+      // If n1 has customers, they buy what n1 never hands over. So in every second run it has none.
+      const n1 = setting.random("customers").int(2) * 14;
+      return ticketCluster(setting, {
+        tickets: { n1: 12 },
+        customers: { n1, n2: 14, n3: 14 },
+        thinkMs: 250,
+      });
+    },
+  }),
+  ...playgrounds,
+};

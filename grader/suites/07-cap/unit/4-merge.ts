@@ -1,0 +1,135 @@
+import type { Json } from "#lib/sim";
+import type { Exercise } from "#protocol/07-cap";
+import { claim, same } from "../../../testkit/index.ts";
+import { brokenStory, type Done, frozen, type Kind } from "./4-merge-histories.ts";
+
+const items = ["cup", "cups", "", "constructor", "__proto__"];
+/** A locale sorts these differently, and the last one has all the signs that a work may put between two names. */
+const oddItems = ["cup", "Cup", "cup: n1/2, n2|3 #4 > 5 - 6.7_8"];
+
+function counters({ emptyCounter, add, totalOf, mergeCounters }: Exercise): Kind<number> {
+  return {
+    empty: emptyCounter,
+    merge: mergeCounters,
+    change: add,
+    show: totalOf,
+    expected: (seen) => seen.reduce((sum, { change }) => sum + change, 0),
+    draw: (random) => random.int(21) - 10,
+    text: (amount) => `adds ${amount}`,
+  };
+}
+
+interface CartChange {
+  readonly op: "puts" | "takes";
+  readonly item: string;
+}
+
+function carts({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): Kind<CartChange> {
+  const isThere = (seen: readonly Done<CartChange>[], { id, change }: Done<CartChange>) =>
+    change.op === "puts" &&
+    !seen.some(
+      (other) => other.change.op === "takes" && other.change.item === change.item && other.after.has(id),
+    );
+  return {
+    empty: emptyCart,
+    merge: mergeCarts,
+    change: (cart, node, { op, item }) => (op === "puts" ? put : take)(cart, node, item),
+    show: itemsOf,
+    expected: (seen) =>
+      [...new Set(seen.filter((done) => isThere(seen, done)).map(({ change }) => change.item))].sort(),
+    draw: (random) => ({
+      op: random.next() < 0.55 ? "puts" : "takes",
+      item: random.next() < 0.8 ? "cup" : random.pick(items),
+    }),
+    text: ({ op, item }) => `${op} ${item === "" ? "an item without a name" : item}`,
+  };
+}
+
+export function countsAlone({ emptyCounter, add, totalOf }: Exercise): void {
+  same(totalOf(frozen(emptyCounter())), 0, "The total of an empty counter");
+  let counter = frozen(emptyCounter());
+  for (const amount of [5, -2, 0, -4]) counter = frozen(add(counter, "n1", amount));
+  same(totalOf(counter), -1, "n1 added 5, −2, 0 and −4 to a counter. Its total (invariant 9)");
+}
+
+export function countsTogether(work: Exercise): void {
+  const { emptyCounter, add, totalOf, mergeCounters } = work;
+  const start = frozen(add(emptyCounter(), "n1", 10));
+  const [one, other] = [frozen(add(start, "n1", 1)), frozen(add(start, "n2", -3))];
+  const both = frozen(mergeCounters(one, other));
+  same(
+    totalOf(both),
+    8,
+    "n1 and n2 have a counter with 10. At the same time, n1 adds 1 and n2 adds −3. The total after they merge (invariant 9)",
+  );
+  same(
+    totalOf(mergeCounters(both, frozen(mergeCounters(other, both)))),
+    8,
+    "The two merged once more, with copies that they had merged before. The total (invariant 8)",
+  );
+  const broken = brokenStory(counters(work));
+  claim(broken === undefined, `${broken} (invariants 8 and 9)`);
+}
+
+export function cartsAlone({ emptyCart, put, take, itemsOf }: Exercise): void {
+  same(itemsOf(frozen(emptyCart())), [], "The items of an empty cart");
+  let cart = frozen(emptyCart());
+  for (const item of [...items, "cup"]) cart = frozen(put(cart, "n1", item));
+  same(
+    itemsOf(cart),
+    [...items].sort(),
+    `n1 put ${JSON.stringify([...items, "cup"])} into a cart. Its items`,
+  );
+  for (const item of ["cup", "__proto__", "saucer"]) cart = frozen(take(cart, "n1", item));
+  same(
+    itemsOf(cart),
+    ["", "constructor", "cups"],
+    'Then n1 took out "cup", "__proto__" and "saucer", which was never there. The items',
+  );
+  const odd = oddItems.reduce((cart, item) => frozen(put(cart, "n1", item)), frozen(emptyCart()));
+  same(itemsOf(odd), [...oddItems].sort(), `n1 put ${JSON.stringify(oddItems)} into a cart. Its items`);
+}
+
+export function putWinsIfUnseen({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): void {
+  const merged = (a: Json, b: Json, text: string, expected: readonly string[]) => {
+    for (const both of [mergeCarts(a, b), mergeCarts(b, a)]) same(itemsOf(frozen(both)), expected, text);
+  };
+  const start = frozen(put(emptyCart(), "n1", "tea"));
+  merged(
+    frozen(put(start, "n1", "cup")),
+    frozen(take(start, "n2", "tea")),
+    "Both carts had tea. At the same time, n1 put in a cup and n2 took out the tea. The items after they merge (invariant 9)",
+    ["cup"],
+  );
+  merged(
+    frozen(put(start, "n1", "tea")),
+    frozen(take(start, "n2", "tea")),
+    "Both carts had tea. At the same time, n1 put in tea again and n2 took out the tea. n2 has not seen the second put, so the items after they merge (invariant 9)",
+    ["tea"],
+  );
+}
+
+export function mergesInAnyOrder(work: Exercise): void {
+  const broken = brokenStory(carts(work));
+  claim(broken === undefined, `${broken} (invariants 8 and 9)`);
+}
+
+const mostCharacters = 200;
+
+export function forgetsWhatIsGone({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): void {
+  let [one, other] = [frozen(emptyCart()), frozen(emptyCart())];
+  for (let round = 0; round < 1_000; round++) {
+    one = frozen(take(frozen(put(one, "n1", "cup")), "n1", "cup"));
+    if (round % 100 === 0) other = frozen(mergeCarts(other, one));
+  }
+  same(
+    itemsOf(mergeCarts(other, put(one, "n1", "cup"))),
+    ["cup"],
+    "n1 put a cup into a cart and took it out again, 1,000 times, and n2 had merged an older copy. Then n1 put in a cup once more. The items after they merge (invariant 9)",
+  );
+  const size = Math.max(...[one, mergeCarts(one, other)].map((cart) => JSON.stringify(cart).length));
+  claim(
+    size <= mostCharacters,
+    `n1 put a cup into a cart and took it out again, 1,000 times. The cart is empty, and as JSON it has ${size} characters: at most ${mostCharacters} are allowed`,
+  );
+}

@@ -1,0 +1,177 @@
+import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import {
+  type Copy,
+  type Exercise,
+  isNewer,
+  type RefusingMessage,
+  type RegisterConfig,
+  type Reply,
+  type Version,
+} from "#protocol/07-cap";
+import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+
+export type RefusingClass = Exercise["RefusingRegister"];
+export type Sent = { readonly to: NodeId; readonly message: RefusingMessage };
+type Of<T extends RefusingMessage["type"]> = Sent & { message: Extract<RefusingMessage, { type: T }> };
+
+export const five: RegisterConfig = {
+  nodes: ["n1", "n2", "n3", "n4", "n5"],
+  retryMs: 100,
+  deadlineMs: 1_000,
+};
+export const four: RegisterConfig = { ...five, nodes: ["n1", "n2", "n3", "n4"] };
+export const three: RegisterConfig = { ...five, nodes: ["n1", "n2", "n3"] };
+
+/**
+ * n1 is of the work, and the test plays all others: honest nodes, each with a copy of its own. A test says which of them answer, and
+ * when. What n1 sends to itself arrives at once.
+ */
+export class RegisterBench {
+  readonly solo: Solo<RefusingMessage, unknown>;
+  readonly copies = new Map<NodeId, Copy>();
+  /** Everything that n1 has sent to others, in all its lives. */
+  readonly everSent: Sent[] = [];
+  /** What no test has delivered yet. */
+  #waiting: Sent[] = [];
+  #replies: Reply[] = [];
+  #id = 0;
+  readonly #make: () => InstanceType<RefusingClass>;
+
+  constructor(Register: RefusingClass, config: RegisterConfig) {
+    this.#make = () => new Register(config);
+    const peers = config.nodes.filter((node) => node !== "n1");
+    this.solo = new Solo(this.#make(), { self: "n1", peers, nowMs: 2 * hourMs });
+    this.#take(this.solo.sent);
+  }
+
+  /** The application writes. Gives the request's id. */
+  write(value: Json): number {
+    this.receive(app, { type: "Write", id: ++this.#id, value });
+    return this.#id;
+  }
+
+  read(): number {
+    this.receive(app, { type: "Read", id: ++this.#id });
+    return this.#id;
+  }
+
+  receive(from: NodeId, message: RefusingMessage): void {
+    this.#take(this.solo.receive(from, message));
+  }
+
+  advance(ms: number): void {
+    this.#take(this.solo.advance(ms));
+  }
+
+  crash(): void {
+    this.solo.crash();
+    this.restart();
+  }
+
+  restart(): void {
+    this.#replies = [];
+    this.#waiting = [];
+    this.#take(this.solo.restart(this.#make()));
+  }
+
+  /** These nodes get what was sent to them, and answer. Only those in `asked` answer a Fetch. What goes to others is lost. */
+  answer(nodes: readonly NodeId[], asked = nodes): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const { to, message } of waiting) {
+      const reply = (message.type === "Fetch" ? asked : nodes).includes(to) && this.answerOf(to, message);
+      if (reply) this.receive(to, reply);
+    }
+  }
+
+  /** For so long, these nodes answer at once. */
+  run(nodes: readonly NodeId[], ms = 1, asked = nodes): void {
+    const untilMs = this.solo.nowMs + ms;
+    for (;;) {
+      for (let calm = 0; this.#waiting.length > 0 && calm < 100; calm++) this.answer(nodes, asked);
+      if (this.solo.nowMs >= untilMs) return;
+      this.advance(Math.min(10, untilMs - this.solo.nowMs));
+    }
+  }
+
+  answerOf(node: NodeId, message: RefusingMessage): RefusingMessage | undefined {
+    const mine = this.copies.get(node);
+    if (message.type === "Fetch") return { type: "FetchReply", op: message.op, copy: mine ?? null };
+    if (message.type !== "Store") return undefined;
+    const { version, value } = message;
+    if (isNewer(version, mine?.version)) this.copies.set(node, { version, value });
+    return { type: "StoreReply", version };
+  }
+
+  /** The copy that n1 answers with. */
+  fetch(): Copy | null {
+    const before = this.everSent.length;
+    this.receive("n2", { type: "Fetch", op: "probe" });
+    const reply = this.everSent.slice(before).find((it) => it.message.type === "FetchReply")?.message;
+    claim(reply?.type === "FetchReply", "n2 sent Fetch to n1, and n1 sent no FetchReply");
+    return reply.copy;
+  }
+
+  repliesTo(id: number): readonly Reply[] {
+    return this.#replies.filter((reply) => reply.id === id);
+  }
+
+  /** "ok, value = a" */
+  told(id: number): string {
+    return this.repliesTo(id).map(replyText).join(", then ") || "no reply";
+  }
+
+  sent<T extends RefusingMessage["type"]>(type: T, to?: NodeId): Of<T>[] {
+    return this.everSent.filter(
+      (it): it is Of<T> => it.message.type === type && (to === undefined || it.to === to),
+    );
+  }
+
+  /** Every way in which n1 can crash when this message comes. n1 takes the message, so this bench is of no use after that. */
+  crashesAt(from: NodeId, message: RefusingMessage): Crash[] {
+    this.solo.receive(from, message);
+    return crashesAmong("n1", this.solo.effects);
+  }
+
+  /** A message comes, n1 crashes in its handler, and starts again. Gives what it had sent before. */
+  receiveAndCrash(from: NodeId, message: RefusingMessage, { count, kept }: Crash): readonly Sent[] {
+    const sent = this.solo.receiveAndCrash(from, message, count, kept);
+    this.everSent.push(...sent.filter(({ to }) => to !== "n1" && to !== app));
+    this.restart();
+    return sent;
+  }
+
+  #take(sent: readonly Sent[]): void {
+    for (const it of sent) {
+      if (it.to === app) this.#replies.push(it.message as Reply);
+      else if (it.to !== "n1") {
+        this.#waiting.push(it);
+        this.everSent.push(it);
+      }
+    }
+    for (const it of sent) if (it.to === "n1") this.#take(this.solo.receive("n1", it.message));
+  }
+}
+
+export const hourMs = 3_600_000;
+
+export function replyText({ outcome, value }: Reply): string {
+  return outcome === "ok" && value !== null ? `ok, value = ${formatValue(value)}` : outcome;
+}
+
+export function copyOf(counter: number, node: NodeId, value: Json): Copy {
+  return { version: { counter, node }, value };
+}
+
+export function copyText(copy: Copy | null | undefined): string {
+  return copy ? `${formatValue(copy.value)} ${versionText(copy.version)}` : "no copy";
+}
+
+export function versionText({ counter, node }: Version): string {
+  return `(${counter}, ${node})`;
+}
+
+export function isSame(a: Version | undefined, b: Version | undefined): boolean {
+  return a?.counter === b?.counter && a?.node === b?.node;
+}

@@ -1,0 +1,111 @@
+import { type NodeId, Solo } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Exercise, GetReply, Share, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
+import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+
+export const shareMs = 100;
+/** The other servers. */
+export const peers = ["n2", "n3", "n11"];
+
+type Sent = readonly { readonly to: NodeId; readonly message: StoreMessage }[];
+
+/** One server alone, n1; the test is its clients, and the other servers. */
+export class StoreBench {
+  readonly solo: Solo<StoreMessage, unknown>;
+  readonly #make: () => InstanceType<Exercise["Store"]>;
+  /** The last request of each client: they count by themselves, so two clients have the same numbers. */
+  readonly #requests = new Map<NodeId, number>();
+  #putCount = 0;
+
+  constructor(Store: Exercise["Store"]) {
+    this.#make = () => new Store({ peers, shareMs });
+    this.solo = new Solo(this.#make(), { self: "n1", peers: [...peers, "c1", "c2", "c3"] });
+  }
+
+  get(key: string): GetReply {
+    const request = this.#nextRequest("c3");
+    const sent = this.solo.receive("c3", { type: "Get", request, key });
+    const replies = sent.flatMap(({ to, message }) =>
+      to === "c3" && message.type === "GetReply" && message.request === request ? [message] : [],
+    );
+    claim(
+      replies.length === 1,
+      `A Get of ${formatValue(key)} with request ${request} got ${replies.length} GetReplies with that number: it should get one`,
+    );
+    return replies[0] as GetReply;
+  }
+
+  values(key: string): string[] {
+    return [...new Set(this.get(key).values)].sort();
+  }
+
+  /** Puts, each time from the other client, and demands the answer. */
+  put(key: string, value: string, context: Vector = {}): void {
+    const client = this.#putCount++ % 2 === 0 ? "c1" : "c2";
+    const request = this.#nextRequest(client);
+    const sent = this.solo.receive(client, { type: "Put", request, key, value, context });
+    claim(
+      isAnswered(sent, client, request),
+      `A Put of ${formatValue(key)} = ${formatValue(value)} by ${client} with request ${request} got no PutReply with that number`,
+    );
+  }
+
+  share(from: NodeId, key: string, siblings: Siblings): void {
+    this.solo.receive(from, { type: "Share", key, siblings });
+  }
+
+  /** Every way in which the server can crash in a Put of this. It takes the Put, so it is of no use after that. */
+  crashesAt(key: string, value: string, context: Vector): Crash[] {
+    this.solo.receive("c1", { type: "Put", request: this.#nextRequest("c1"), key, value, context });
+    return crashesAmong("n1", this.solo.effects);
+  }
+
+  /** A Put comes, the server crashes in its handler, and starts again. */
+  putAndCrash(key: string, value: string, context: Vector, { count, kept }: Crash) {
+    const request = this.#nextRequest("c1");
+    const sent = this.solo.receiveAndCrash("c1", { type: "Put", request, key, value, context }, count, kept);
+    this.restart();
+    return { isAnswered: isAnswered(sent, "c1", request), shares: sharesIn(sent) };
+  }
+
+  crash(): void {
+    this.solo.crash("none");
+    this.restart();
+  }
+
+  restart(): void {
+    this.solo.restart(this.#make());
+  }
+
+  /** What it sends its peers in this time, without being asked. */
+  sharesWithin(ms: number): { readonly to: NodeId; readonly message: Share }[] {
+    this.solo.clearSent();
+    this.solo.advance(ms);
+    return sharesIn(this.solo.sent);
+  }
+
+  /** What it knows of a key, as it tells n2. */
+  told(key: string): Siblings {
+    const share = this.sharesWithin(shareMs + 1).findLast(
+      ({ to, message }) => to === "n2" && message.key === key,
+    );
+    claim(share !== undefined, `n1 has ${key}, and sent n2 no Share of it for ${shareMs + 1} ms`);
+    return share.message.siblings;
+  }
+
+  #nextRequest(client: NodeId): number {
+    const request = (this.#requests.get(client) ?? 0) + 1;
+    this.#requests.set(client, request);
+    return request;
+  }
+}
+
+function isAnswered(sent: Sent, client: NodeId, request: number): boolean {
+  return sent.some(
+    ({ to, message }) => to === client && message.type === "PutReply" && message.request === request,
+  );
+}
+
+function sharesIn(sent: Sent): { readonly to: NodeId; readonly message: Share }[] {
+  return sent.flatMap(({ to, message }) => (message.type === "Share" ? [{ to, message }] : []));
+}

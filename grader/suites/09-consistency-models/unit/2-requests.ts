@@ -1,0 +1,165 @@
+import type { Json } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import { claim, same } from "../../../testkit/index.ts";
+import { guarantees } from "../cluster/users.ts";
+import { config, GatewayBench, type GatewayClass, hourMs, tokenAfter } from "./gateway-harness.ts";
+
+const { retryMs, deadlineMs } = config;
+
+export function passesOnValues(Gateway: GatewayClass): void {
+  for (const [i, value] of ["a", 0, "", false, null].entries()) {
+    const gateway = new GatewayBench(Gateway, guarantees);
+    const key = ["x", "", "constructor", "x y", "__proto__"][i] as string;
+    const id = gateway.ask(key, null);
+    const [question] = gateway.take();
+    same(question?.message.key, key, `A browser reads the key ${JSON.stringify(key)}. The key in the Get`);
+    gateway.reply(question!, value === null ? null : { node: "n1", count: 1 }, value as Json);
+    const answers = gateway.answersTo(id);
+    claim(
+      answers.length === 1 && answers[0]?.outcome === "ok" && answers[0].value === value,
+      `A replica found ${formatValue(value as Json)}, and the browser got ${answers.map((it) => `${it.outcome}, ${formatValue(it.value)}`).join(", then ") || "no answer"} (invariant 7)`,
+    );
+  }
+}
+
+/** The replica may have written already, and only its reply was lost. */
+export function writesOnce(Gateway: GatewayClass): void {
+  const gateway = new GatewayBench(Gateway, guarantees);
+  const id = gateway.ask("x", null, "a");
+  gateway.solo.advance(5 * retryMs + 10);
+  const puts = gateway.take();
+  claim(
+    puts.length > 2,
+    `A browser writes, and no replica replies for ${5 * retryMs} ms. g1 asked ${puts.length === 1 ? "once" : `${puts.length} times`}: it should ask again each ${retryMs} ms (invariant 7)`,
+  );
+  const [first] = puts;
+  const other = puts.find(({ to, message }) => to !== first?.to || message.op !== first.message.op);
+  claim(
+    other === undefined,
+    `A browser writes once. g1 sent Put ${first?.message.op} to ${first?.to} and Put ${other?.message.op} to ${other?.to}. If both arrive, x is written twice, and the second write may replace what another user wrote in between (invariant 6)`,
+  );
+  gateway.reply(puts.at(-1)!, { node: puts.at(-1)!.to, count: 1 });
+  same(gateway.answersTo(id)[0]?.outcome, "ok", "Then the replica replied Stored. The outcome of the write");
+}
+
+export function readsElsewhere(Gateway: GatewayClass): void {
+  const gateway = new GatewayBench(Gateway, guarantees);
+  const id = gateway.ask("x", null);
+  gateway.solo.advance(3 * retryMs);
+  const gets = gateway.take();
+  claim(
+    gets.length > 1,
+    `A browser reads, and no replica replies for ${3 * retryMs} ms. g1 asked once: it should ask again each ${retryMs} ms (invariant 7)`,
+  );
+  for (const get of gets) gateway.reply(get, { node: "n2", count: 3 }, "a");
+  claim(
+    gateway.answersTo(id).length === 1,
+    `All Gets of a read were answered in the end, and the browser got ${gateway.answersTo(id).length} answers (invariant 7)`,
+  );
+}
+
+/** Three browsers ask one gateway, one soon after another, and no replica replies for a while. */
+export function keepsRequestsApart(Gateway: GatewayClass): void {
+  const gateway = new GatewayBench(Gateway, guarantees);
+  const asked = (["x", "y", "z"] as const).map((key) => {
+    const id = gateway.ask(key, null, key === "y" ? "b" : undefined);
+    gateway.solo.advance(10);
+    return { id, key, what: `the ${key === "y" ? "Write" : "Read"} of ${key}` };
+  });
+  gateway.solo.advance(3 * retryMs);
+  const questions = gateway.take();
+  const text = "A Read of x, a Write of y and a Read of z are open at g1 at the same time";
+  for (const { key, what } of asked) {
+    const count = questions.filter(({ message }) => message.key === key).length;
+    claim(
+      count > 1,
+      `${text}, and no replica replies for ${3 * retryMs} ms. g1 sent ${what} ${count === 1 ? "once, and never again" : "to no replica"}: it should ask again for each of the three (invariant 7)`,
+    );
+  }
+  // The last is served first, and the first never.
+  for (const { id, key, what } of asked.slice(1).reverse()) {
+    const question = questions.findLast(({ message }) => message.key === key)!;
+    gateway.reply(question, { node: question.to, count: 1 }, `value of ${key}`);
+    const answer = gateway.answersTo(id)[0];
+    same(
+      [answer?.outcome, answer?.value],
+      ["ok", key === "y" ? null : `value of ${key}`],
+      `${text}. A replica replied to ${what}. The outcome and the value that its browser got (invariant 7)`,
+    );
+  }
+  gateway.solo.advance(deadlineMs);
+  for (const [i, { id, what }] of asked.entries()) {
+    const outcomes = gateway.answersTo(id).map(({ outcome }) => outcome);
+    const expected = i === 0 ? "fail" : "ok";
+    claim(
+      outcomes.length === 1 && outcomes[0] === expected,
+      `${text}. Replicas replied to the last two, and never to the first. After its deadline, ${what} should have one answer, ${expected}, and it has ${outcomes.join(" and ") || "none"} (invariant 7)`,
+    );
+  }
+}
+
+/** The names of requests, over crashes and gateways: a replica takes a name that it knows for a copy. */
+export function namesRequestsOnce(Gateway: GatewayClass): void {
+  const seen = new Map<string, string>();
+  for (const self of ["g1", "g11", "g2"]) {
+    const gateway = new GatewayBench(Gateway, guarantees, self);
+    for (let life = 1; life <= 12; life++) {
+      for (let i = 1; i <= 12; i++) {
+        gateway.ask("x", null, `${self}.${life}.${i}`);
+        const op = gateway.take()[0]?.message.op ?? "";
+        const now = `request ${i} of ${self}'s life ${life}`;
+        claim(
+          !seen.has(op),
+          `The op ${JSON.stringify(op)} is used for ${seen.get(op)} and for ${now}. A replica that knows this op doesn't write again (invariant 6)`,
+        );
+        seen.set(op, now);
+      }
+      gateway.crash();
+    }
+  }
+}
+
+export function endsInTime(Gateway: GatewayClass): void {
+  for (const [jumpMs, clock] of [
+    [0, ""],
+    [hourMs, " Meanwhile the clock of g1 was set forward by an hour."],
+    [-hourMs, " Meanwhile the clock of g1 was set back by an hour."],
+  ] as const) {
+    const token = tokenAfter(Gateway, guarantees, [["wrote", "n1", 4]]);
+    for (const [type, outcome] of [
+      ["Read", "fail"],
+      ["Write", "info"],
+    ] as const) {
+      const gateway = new GatewayBench(Gateway, guarantees);
+      const id = gateway.ask("x", token, type === "Write" ? "a" : undefined);
+      gateway.solo.clockErrorMs = jumpMs;
+      gateway.solo.advance(deadlineMs - 10);
+      const text = `No replica replies to a ${type}.${clock}`;
+      const early = gateway.answersTo(id)[0];
+      claim(
+        early === undefined,
+        `${text} After ${deadlineMs - 10} ms g1 has already given up, and answered ${early?.outcome}: a request has ${deadlineMs} ms, measured with a timer (invariant 7)`,
+      );
+      gateway.solo.advance(20);
+      const [answer] = gateway.answersTo(id);
+      claim(
+        answer?.outcome === outcome,
+        `${text} After ${deadlineMs} ms its outcome should be ${outcome}, and ${answer ? `it is ${answer.outcome}` : "there is no answer"} (invariants 6 and 7)`,
+      );
+      const questions = gateway.take();
+      gateway.reply(questions[0]!, { node: "n1", count: 5 }, "late");
+      gateway.solo.advance(5 * retryMs);
+      claim(
+        gateway.answersTo(id).length === 1 && gateway.take().length === 0,
+        `${text} It was answered with ${outcome}. Then a late reply came, and g1 sent another message for this request (invariant 7)`,
+      );
+      const next = new GatewayBench(Gateway, guarantees, "g2");
+      next.ask("x", answer.token);
+      const after = next.take()[0]?.message.after ?? {};
+      claim(
+        (after.n1 ?? 0) >= 4,
+        `A session had written write 4 of n1. Then a ${type} got ${outcome}, and the session's next Read waits only for ${JSON.stringify(after)}: the token has been lost (invariant 1)`,
+      );
+    }
+  }
+}

@@ -1,0 +1,184 @@
+import { app, type NodeId, Solo } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Exercise,
+  Outcome,
+  ParticipantMessage,
+  Seen,
+  TransactionId,
+  Vote,
+  Work,
+} from "#protocol/10-two-phase-commit";
+import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+
+export type ParticipantClass = Exercise["Participant"];
+export type Sent = readonly { readonly to: NodeId; readonly message: ParticipantMessage }[];
+
+export const retryMs = 200;
+/** Names that begin alike, one that every object knows, and none at all. */
+export const accounts = { ann: 100, anna: 50, constructor: 0, "": 7 };
+export const everybody = ["p1", "p2", "p3"];
+
+export const add = (account: string, amount: number, ref: string) =>
+  ({ op: "add", account, amount, ref }) as const;
+export const read = (account: string) => ({ op: "read", account }) as const;
+
+export function prepare(id: TransactionId, work: Work, participants = everybody): ParticipantMessage {
+  return { type: "Prepare", id, work, participants };
+}
+
+/** What d finds if it may not read an account. */
+export const refusal = "nothing: p1 votes no";
+
+export interface BenchOptions {
+  readonly asksOthers?: boolean;
+  readonly kept?: { readonly [account: string]: number };
+  /** Its first start ends in this crash, and then it starts again. */
+  readonly firstStart?: Crash;
+}
+
+/** The participant p1 alone; the test is everyone else: the coordinators c and d, the participants p2 and p3. */
+export class ParticipantBench {
+  readonly solo: Solo<ParticipantMessage, unknown>;
+  readonly #make: () => InstanceType<ParticipantClass>;
+  #looks = 0;
+
+  constructor(Participant: ParticipantClass, options: BenchOptions = {}) {
+    const { asksOthers = false, kept = accounts, firstStart } = options;
+    this.#make = () => new Participant({ accounts: kept, retryMs, asksOthers });
+    const isDown = firstStart !== undefined;
+    this.solo = new Solo(this.#make(), { self: "p1", peers: ["c", "d", "p2", "p3"], isDown });
+    if (!firstStart) return;
+    this.solo.restartAndCrash(this.#make(), firstStart.count, firstStart.kept);
+    this.#restart();
+  }
+
+  /** c asks for a vote. */
+  prepare(id: TransactionId, work: Work, from = "c"): Vote<readonly Seen[]> | undefined {
+    return votesIn(this.solo.receive(from, prepare(id, work)), from, id).at(-1);
+  }
+
+  /** The same, and the vote is a yes. */
+  prepared(id: TransactionId, work: Work, when = ""): Vote<readonly Seen[]> {
+    const vote = this.prepare(id, work);
+    const text = `p1 keeps ann = 100, anna = 50, constructor = 0 and "" = 7.${when} c asked it to prepare ${id}, with ${workText(work)}: it should vote yes, and it ${voteText(vote)}`;
+    claim(vote?.yes === true, text);
+    return vote;
+  }
+
+  tell(id: TransactionId, outcome: Outcome, from = "c"): Sent {
+    return this.solo.receive(from, { type: outcome === "commit" ? "Commit" : "Abort", id });
+  }
+
+  crash(): void {
+    this.solo.crash("none");
+    this.#restart();
+  }
+
+  /** What d only looked at it has aborted; but an abort need not be safe, so p1 may be in doubt about it again. */
+  #restart(): void {
+    this.solo.restart(this.#make());
+    for (let i = 1; i <= this.#looks; i++) this.solo.receive("d", { type: "Abort", id: `d-look-${i}` });
+  }
+
+  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
+  crashesAt(from: NodeId, message: ParticipantMessage): Crash[] {
+    this.solo.receive(from, message);
+    return crashesAmong("p1", this.solo.effects);
+  }
+
+  /** A message comes, p1 crashes in its handler and starts again. Gives what it sent before the crash. */
+  receiveAndCrash(from: NodeId, message: ParticipantMessage, { count, kept }: Crash): Sent {
+    const sent = this.solo.receiveAndCrash(from, message, count, kept);
+    this.#restart();
+    return sent;
+  }
+
+  /** What d can read of an account, in a transaction that it ends at once: "ann = 90 by t1", or that p1 refuses. */
+  look(account: string): string {
+    const id = `d-look-${++this.#looks}`;
+    const vote = votesIn(this.solo.receive("d", prepare(id, [read(account)], ["p1"])), "d", id).at(-1);
+    this.solo.receive("d", { type: "Abort", id });
+    if (!vote) return "no vote";
+    const seen = vote.result?.[0];
+    if (!vote.yes) return refusal;
+    return seen ? accountText(seen) : "a yes without a result";
+  }
+
+  /** Fails unless d can read this of an account. */
+  holds(account: string, balance: number, ref: string | null, sentence: string): void {
+    const found = this.look(account);
+    const right = accountText({ account, balance, ref });
+    claim(
+      found === right,
+      `${sentence}. Then d reads ${nameText(account)}: it should find ${right}, and it finds ${found}`,
+    );
+  }
+
+  /** Fails if d can add to an account. (Two that only read it need not keep each other out.) */
+  isLocked(account: string, sentence: string): void {
+    const vote = this.#addOne(account);
+    claim(
+      vote?.yes === false,
+      `${sentence}. Then d asks to add 1 to ${nameText(account)}: p1 is in doubt about ${nameText(account)} and should vote no, and it ${voteText(vote)}`,
+    );
+  }
+
+  /** Fails unless d can add to an account. */
+  isFree(account: string, sentence: string): void {
+    const vote = this.#addOne(account);
+    claim(
+      vote?.yes === true,
+      `${sentence}. Then d asks to add 1 to ${nameText(account)}: nothing is in doubt about it, so p1 should vote yes, and it ${voteText(vote)}`,
+    );
+  }
+
+  #addOne(account: string): Vote<readonly Seen[]> | undefined {
+    const id = `d-look-${++this.#looks}`;
+    const vote = votesIn(this.solo.receive("d", prepare(id, [add(account, 1, id)], ["p1"])), "d", id).at(-1);
+    this.solo.receive("d", { type: "Abort", id });
+    return vote;
+  }
+}
+
+const nameText = (account: string): string => account || '""';
+
+function accountText({ account, balance, ref }: Seen): string {
+  return `${nameText(account)} = ${balance}${ref === null ? "" : ` by ${ref || '""'}`}`;
+}
+
+export function workText(work: Work): string {
+  const actions = work.map((action) =>
+    action.op === "read"
+      ? `read ${nameText(action.account)}`
+      : `add ${action.amount} to ${nameText(action.account)}`,
+  );
+  return actions.join(" and ") || "do nothing";
+}
+
+export function votesIn(sent: Sent, to: NodeId, id: TransactionId): Vote<readonly Seen[]>[] {
+  return sent.flatMap((it) => {
+    const { message } = it;
+    return it.to === to && message.type === "Vote" && message.id === id ? [message] : [];
+  });
+}
+
+export function voteText(vote: Vote<readonly Seen[]> | undefined): string {
+  if (!vote) return "does not vote";
+  return vote.yes ? `votes yes with ${formatValue(vote.result)}` : "votes no";
+}
+
+/** "Ack of c-1", for each message. */
+export function saidTo(sent: Sent, to: NodeId): string[] {
+  return sent.flatMap((it) => {
+    if (it.to !== to) return [];
+    const { message } = it;
+    const yes = message.type === "Vote" ? (message.yes ? " yes" : " no") : "";
+    const outcome = message.type === "Decided" ? ` ${message.outcome}` : "";
+    return [`${message.type}${yes}${outcome} of ${message.id}`];
+  });
+}
+
+export function decidedIn(sent: Sent): string[] {
+  return saidTo(sent, app).filter((text) => text.startsWith("Decided"));
+}

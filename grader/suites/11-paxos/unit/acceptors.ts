@@ -1,0 +1,152 @@
+import { app, type Json, type Node, type NodeId, Solo } from "#lib/sim";
+import type { AcceptorMessage, Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
+import { type Crash, crashesAmong } from "../../../testkit/index.ts";
+
+type Sent = { readonly to: NodeId; readonly message: LeaderMessage };
+type Of<T extends LeaderMessage["type"]> = Sent & { message: Extract<LeaderMessage, { type: T }> };
+
+function isOlder(a: Ballot, b: Ballot | undefined): boolean {
+  return b !== undefined && (a.round < b.round || (a.round === b.round && a.proposer < b.proposer));
+}
+
+/** An acceptor that keeps every rule. */
+export class HonestAcceptor {
+  promised: Ballot | undefined;
+  readonly accepted = new Map<number, Proposal>();
+
+  answer(message: LeaderMessage): AcceptorMessage | undefined {
+    if (message.type !== "Prepare" && message.type !== "Accept") return undefined;
+    const { ballot } = message;
+    if (isOlder(ballot, this.promised)) return { type: "Refused", ballot, promised: this.promised! };
+    this.promised = ballot;
+    if (message.type === "Prepare") {
+      const accepted = [...this.accepted.values()].filter(({ slot }) => slot >= message.from);
+      return { type: "Promised", ballot, accepted };
+    }
+    const { slot, value } = message;
+    this.accepted.set(slot, { slot, ballot, value });
+    return { type: "Accepted", ballot, slot };
+  }
+}
+
+/** One proposer or leader of the work, and honest acceptors. A test says which of them can be reached. */
+export class ProposerBench {
+  readonly solo: Solo<LeaderMessage, unknown>;
+  readonly acceptors = new Map<NodeId, HonestAcceptor>();
+  /** Everything that was sent to other nodes, in all lives. */
+  readonly everSent: Sent[] = [];
+  /** What the application was told in this life. */
+  told: LeaderMessage[] = [];
+  #waiting: Sent[] = [];
+  readonly #promises = new Map<string, Set<NodeId>>();
+  readonly #make: () => Node<LeaderMessage, unknown>;
+
+  constructor(
+    make: () => Node<never, unknown>,
+    options: {
+      readonly self?: NodeId;
+      readonly acceptors: readonly NodeId[];
+      readonly peers?: readonly NodeId[];
+    },
+  ) {
+    this.#make = make as never;
+    for (const id of options.acceptors) this.acceptors.set(id, new HonestAcceptor());
+    const self = options.self ?? "p1";
+    this.solo = new Solo(this.#make(), { self, peers: [...options.acceptors, ...(options.peers ?? [])] });
+    this.#take(this.solo.sent);
+  }
+
+  /** The application asks for something. */
+  ask(message: LeaderMessage): void {
+    this.receive(app, message);
+  }
+
+  receive(from: NodeId, message: LeaderMessage): void {
+    if (message.type === "Promised") {
+      const by = `${message.ballot.round} ${message.ballot.proposer}`;
+      this.#promises.set(by, (this.#promises.get(by) ?? new Set()).add(from));
+    }
+    this.#take(this.solo.receive(from, message));
+  }
+
+  advance(ms: number): void {
+    this.#take(this.solo.advance(ms));
+  }
+
+  /** These acceptors get what was sent to them, and answer. What goes to others is lost. */
+  answer(nodes: readonly NodeId[], times = 1): void {
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const { to, message } of waiting) {
+      const reply = nodes.includes(to) ? this.acceptors.get(to)?.answer(message) : undefined;
+      for (let i = 0; reply && i < times; i++) this.receive(to, reply);
+    }
+  }
+
+  /** For so long, these acceptors answer at once. */
+  run(nodes: readonly NodeId[], ms = 1): void {
+    const untilMs = this.solo.nowMs + ms;
+    for (;;) {
+      for (let calm = 0; this.#waiting.length > 0 && calm < 100; calm++) this.answer(nodes);
+      if (this.solo.nowMs >= untilMs) return;
+      this.advance(Math.min(10, untilMs - this.solo.nowMs));
+    }
+  }
+
+  sent<T extends LeaderMessage["type"]>(type: T, to?: NodeId): Of<T>[] {
+    return this.everSent.filter(
+      (it): it is Of<T> => it.message.type === type && (to === undefined || it.to === to),
+    );
+  }
+
+  /** The ballots of all Prepares, in their order, each once. */
+  ballots(): Ballot[] {
+    const all = this.sent("Prepare").map(({ message }) => message.ballot);
+    return [...new Map(all.map((ballot) => [JSON.stringify(ballot), ballot])).values()];
+  }
+
+  /** The acceptors whose promise of this ballot has arrived. */
+  promisedBy({ round, proposer }: Ballot): NodeId[] {
+    return [...(this.#promises.get(`${round} ${proposer}`) ?? [])];
+  }
+
+  /** The values that were proposed for a slot, each once. */
+  proposed(slot: number): Json[] {
+    const all = this.sent("Accept").filter(({ message }) => message.slot === slot);
+    return [...new Map(all.map(({ message: { value } }) => [JSON.stringify(value), value])).values()];
+  }
+
+  crash(): void {
+    this.solo.crash();
+    this.#restart();
+  }
+
+  crashesAt(from: NodeId, message: LeaderMessage): Crash[] {
+    this.solo.receive(from, message);
+    return crashesAmong(this.solo.self, this.solo.effects);
+  }
+
+  /** Gives what it sent to other nodes before the crash. */
+  receiveAndCrash(from: NodeId, message: LeaderMessage, { count, kept }: Crash): Sent[] {
+    const sent = this.solo.receiveAndCrash(from, message, count, kept).filter(({ to }) => to !== app);
+    this.everSent.push(...sent);
+    this.#restart();
+    return sent;
+  }
+
+  #restart(): void {
+    this.told = [];
+    this.#waiting = [];
+    this.#take(this.solo.restart(this.#make()));
+  }
+
+  #take(sent: readonly Sent[]): void {
+    for (const it of sent) {
+      if (it.to === app) this.told.push(it.message);
+      else {
+        this.#waiting.push(it);
+        this.everSent.push(it);
+      }
+    }
+  }
+}

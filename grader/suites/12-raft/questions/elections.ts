@@ -1,0 +1,172 @@
+import type { NodeId } from "#lib/sim";
+import type { Exercise } from "#protocol/12-raft";
+import { listed } from "../../../practice/quiz/choices.ts";
+import type { Template } from "../../../course/question.ts";
+import { numbered } from "../cluster/config.ts";
+import { alone, cluster, hurry, leave, type Raft, someTerms } from "./servers.ts";
+
+/** A server that has seen a few requests is asked for its vote. It may have crashed in between. */
+export function vote(part: string, crashes: boolean): Template<Exercise> {
+  return {
+    name: `${part}/vote`,
+    make(work, draw) {
+      const { random } = draw;
+      const play = alone(work, draw, "n2", numbered(crashes ? 3 : 5), { show: ["term", "voteGranted"] });
+      const others = crashes ? ["n1", "n3"] : ["n1", "n3", "n4"];
+      let term = random.between(2, 6);
+      const ask = (from: NodeId, of: number) =>
+        play.say(from, { type: "RequestVote", term: of, lastLogIndex: 0, lastLogTerm: 0 }, "n2");
+      for (let i = random.between(1, 2); i >= 0; i--) {
+        ask(random.pick(others), term);
+        play.pass(25);
+        if (random.chance(0.3)) term++;
+      }
+      if (crashes) {
+        play.sim.crash("n2");
+        play.pass(20);
+        play.sim.restart("n2");
+        play.pass(10);
+      }
+      const candidate = random.pick(others);
+      const asked = Math.max(1, term - (random.chance(0.2) ? 1 : 0));
+      play.stop();
+      const before = play.heard(candidate).length;
+      ask(candidate, asked);
+      if (!play.until(() => play.heard(candidate).length > before, 100)) return undefined;
+      const reply = play.heard(candidate).at(-1)?.message;
+      if (reply?.type !== "RequestVoteReply") return undefined;
+      const said = (yes: boolean, of: number) => `${yes ? "yes" : "no"}, and it is in term ${of}`;
+      return {
+        setting: `n2 is one of ${crashes ? "three" : "five"} servers. All logs are empty.`,
+        run: play.run,
+        question: `Now ${candidate} asks n2 for its vote in term ${asked}. What does n2 answer?`,
+        answer: said(reply.voteGranted, reply.term),
+        others: [said(!reply.voteGranted, reply.term), said(false, reply.term + 1), said(true, asked)],
+        next: play.next(2),
+        because: reply.voteGranted
+          ? `n2 has not voted for another server in term ${asked}${crashes ? ", and its disk says so" : ""}.`
+          : asked < reply.term
+            ? `Term ${asked} is over: n2 has seen term ${reply.term}.`
+            : `n2 has given its vote of term ${asked} to another server${crashes ? ", and a crash doesn't change that, because the vote is on its disk" : ""}.`,
+      };
+    },
+  };
+}
+
+/** Servers with different logs. Which of them can lead? */
+export const whoCanWin: Template<Exercise> = {
+  name: "12.2/who-can-win",
+  make(work, draw) {
+    const { random } = draw;
+    const ids = numbered(random.chance(0.3) ? 3 : 5);
+    const latest = random.between(2, 4);
+    // Logs of one cluster: each is a leader's log up to some point, and may have an end of its own.
+    const trunk = someTerms(random, 5, latest);
+    const logs = ids.map(() => {
+      const shared = trunk.slice(0, random.between(2, 5));
+      const own = random.chance(0.4)
+        ? Array.from({ length: random.between(1, 3) }, () => shared.at(-1) as number)
+        : [];
+      return [...shared, ...own].slice(0, 7);
+    });
+    const down = ids.length === 5 && random.chance(0.6) ? random.pick(ids) : undefined;
+    const up = ids.filter((id) => id !== down);
+    const term = latest + 1;
+    const tries = up.map((candidate) => {
+      const play = cluster(work, draw, ids);
+      return { candidate, ...candidacy(play, candidate, ids, logs, term, down) };
+    });
+    const winners = tries.filter(({ isLeader }) => isLeader).map(({ candidate }) => candidate);
+    const alike = up.filter(
+      (_, i) => logs[ids.indexOf(up[i] as NodeId)]?.length === Math.max(...logs.map((log) => log.length)),
+    );
+    return {
+      setting: `Each line is the log of a server: the terms of its entries. ${down ? `${down} is down. ` : ""}There is no leader, and the next term is ${term + 1}.`,
+      run: ids.map((id, i) => `${id}  ${logs[i]?.join(" ")}${id === down ? "   (down)" : ""}`),
+      question: "Which servers can win the next election, if they are the first to ask for votes?",
+      answer: listed(winners),
+      others: [
+        listed(alike),
+        listed(up),
+        listed(winners.slice(1)),
+        listed([...winners, ...up.filter((id) => !winners.includes(id)).slice(0, 1)].sort()),
+      ],
+      next: tries.map(
+        ({ candidate, voters, isLeader }) =>
+          `${candidate} gets the votes of ${listed([candidate, ...voters].sort())}: ${isLeader ? "it leads" : "no majority"}`,
+      ),
+      because:
+        "A server votes only for a log that is at least as up to date as its own: first the last terms count, then the lengths.",
+    };
+  },
+};
+
+/** Lets one server be the first whose election timeout runs out. */
+function candidacy(
+  play: Raft,
+  candidate: NodeId,
+  ids: readonly NodeId[],
+  logs: readonly (readonly number[])[],
+  term: number,
+  down: NodeId | undefined,
+) {
+  for (const [i, id] of ids.entries()) leave(play, "old", id, term, logs[i] ?? []);
+  play.pass(20);
+  if (down) play.sim.crash(down);
+  play.stop();
+  hurry(play, candidate, ids, term);
+  const isLeader = () => play.heard(candidate).some(({ message }) => message.type === "BecameLeader");
+  play.until(isLeader, 150);
+  const voters = play.arrived.flatMap(({ from, to, message }) =>
+    to === candidate && message.type === "RequestVoteReply" && message.voteGranted ? [from] : [],
+  );
+  return { isLeader: isLeader(), voters: [...new Set(voters)] };
+}
+
+/** A server comes back after it has heard nothing for a while. */
+export const comesBack: Template<Exercise> = {
+  name: "12.7/comes-back",
+  make(work, draw) {
+    const { random } = draw;
+    const preVote = random.chance(0.5);
+    const ids = numbered(random.chance(0.5) ? 3 : 5);
+    const leader = random.pick(ids);
+    const away = random.pick(ids.filter((id) => id !== leader));
+    const awayMs = random.pick([50, 700, 1000, 1500, 2000]);
+    const play = cluster(work, draw, ids, { preVote });
+    const led = () =>
+      ids.flatMap((id) =>
+        play
+          .heard(id)
+          .flatMap(({ message }) => (message.type === "BecameLeader" ? [`${id} ${message.term}`] : [])),
+      );
+    hurry(play, leader, ids, 0);
+    if (!play.until(() => led().length > 0, 160)) return undefined;
+    play.sim.clock(leader).correct(play.sim.now);
+    play.pass(200);
+    play.part([away]);
+    play.stop();
+    play.pass(awayMs);
+    play.part([away], false);
+    play.pass(1_000);
+    const isSame = led().length === 1;
+    const [stays, falls] = [`${leader} leads on in term 1.`, "There is a new election, in a later term."];
+    return {
+      setting: `${leader} leads term 1 of ${ids.length} servers. Election timeouts are from 150 to 300 ms. Servers ${preVote ? "ask with PreVote before they begin" : "don't ask with PreVote before they begin"} a new term.`,
+      run: [],
+      question: `${away} is cut off from all others for ${awayMs} ms, and then comes back. What happens within the next second?`,
+      answer: isSame ? stays : falls,
+      others: [stays, falls],
+      next: isSame
+        ? [`${leader} is still the leader of term 1`]
+        : led()
+            .filter((it) => it !== `${leader} 1`)
+            .map((it) => it.replace(" ", " becomes the leader of term ")),
+      because: isSame
+        ? preVote && awayMs > 300
+          ? `${away} may not begin a term without a majority of PreVotes, so it comes back with term 1.`
+          : `${away} was away for less than an election timeout.`
+        : `${away} has begun one term after another while it was alone, and ${leader} steps down when it hears of a later term.`,
+    };
+  },
+};

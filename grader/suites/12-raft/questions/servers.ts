@@ -1,0 +1,80 @@
+import type { Random } from "#lib/random";
+import type { AnyNode, NodeId } from "#lib/sim";
+import type { Entry, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
+import { Play, type PlayOptions } from "../../../practice/quiz/question-run.ts";
+import type { Draw } from "../../../course/question.ts";
+import { config } from "../cluster/config.ts";
+
+export type Raft = Play<RaftMessage>;
+
+/** Hides what an application says to its own server, and the reverse. */
+const quiet = { hide: /'s app/ };
+
+export function cluster(
+  work: Exercise,
+  draw: Draw,
+  members: readonly NodeId[],
+  options: Partial<PlayOptions & RaftConfig> = {},
+) {
+  const node = () => new work.Raft({ ...config, ...options, members }) as AnyNode;
+  return new Play<RaftMessage>(draw, {
+    nodes: Object.fromEntries(members.map((id) => [id, node])),
+    // A leader of earlier terms.
+    clients: ["old"],
+    trustsClocks: true,
+    ...quiet,
+    ...options,
+  });
+}
+
+/** One real server. The others are played. */
+export function alone(
+  work: Exercise,
+  draw: Draw,
+  self: NodeId,
+  members: readonly NodeId[],
+  options: Partial<PlayOptions> = {},
+): Raft {
+  return new Play<RaftMessage>(draw, {
+    nodes: { [self]: () => new work.Raft({ ...config, members }) as AnyNode },
+    clients: members.filter((id) => id !== self),
+    ...quiet,
+    ...options,
+  });
+}
+
+export const command = (term: number, text: string): Entry => ({ type: "Command", term, command: text });
+
+/** The terms of a log that grows with each leader: 1 1 2 4. */
+export function someTerms(random: Random, length: number, latest: number): number[] {
+  return Array.from({ length }, () => random.between(1, latest)).sort((a, b) => a - b);
+}
+
+/** What a leader of an earlier term left in a server's log. */
+export function leave(play: Raft, from: NodeId, to: NodeId, term: number, terms: readonly number[]): void {
+  const entries = terms.map((it, i) => command(it, `put x ${i + 1}`));
+  play.say(
+    from,
+    { type: "AppendEntries", term, prevLogIndex: 0, prevLogTerm: 0, entries, leaderCommit: 0 },
+    to,
+  );
+}
+
+/** The entries in the log of a server. Index 0 isn't used. */
+export const logOf = (play: Raft, id: NodeId) =>
+  play.sim.disk(id).entries.filter((it) => it !== null) as unknown as Entry[];
+
+/** This server's election timeout runs out first. */
+export function hurry(play: Raft, id: NodeId, ids: readonly NodeId[], term: number): void {
+  play.sim.clock(id).drift(play.sim.now, 3);
+  // A timer is as long as the clock makes it when it is set, so the servers have to hear a leader once more.
+  const heartbeat = {
+    type: "AppendEntries",
+    term,
+    prevLogIndex: 0,
+    prevLogTerm: 0,
+    entries: [],
+    leaderCommit: 0,
+  } as const;
+  for (const to of ids) play.say("old", heartbeat, to);
+}

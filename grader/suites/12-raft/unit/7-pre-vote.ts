@@ -1,0 +1,290 @@
+import { claim, same } from "../../../testkit/index.ts";
+import { answer } from "./7-quorum.ts";
+import { askVote, doesNotLead, giveVote, leads, voteText } from "./election-harness.ts";
+import {
+  asksAbout,
+  asksAgainAbout,
+  candidate,
+  doesNotStand,
+  hasTerm,
+  isLeading,
+  leader,
+  promise,
+  says,
+  stands,
+  undisturbed,
+} from "./pre-vote-harness.ts";
+import {
+  five,
+  gatherMs,
+  logOf,
+  messagesIn,
+  type RaftClass,
+  type ServerBench,
+  three,
+} from "./server-harness.ts";
+
+export function asksFirst(Raft: RaftClass): void {
+  for (const members of [three, five, ["n10", "n1"]]) {
+    const n1 = undisturbed(Raft, { members });
+    const when = `The members are ${members.join(", ")}. n1 has started and heard no leader`;
+    const { lastLogIndex, lastLogTerm } = asksAbout(n1, 1, when);
+    same([lastLogIndex, lastLogTerm], [0, 0], `${when}. lastLogIndex and lastLogTerm in its PreVote`);
+    hasTerm(n1, 0, `${when}, and sends PreVote of term 1`);
+  }
+  const n1 = undisturbed(Raft);
+  n1.append({ term: 7, entries: logOf(2, 7, 7) });
+  let when = "n1 has heard the leader of term 7, and then nothing";
+  let asked = asksAbout(n1, 8, when, n1.solo.nowMs - gatherMs);
+  for (let times = 1; times <= 4; times++) {
+    const last = [asked.lastLogIndex, asked.lastLogTerm];
+    same(
+      last,
+      [3, 7],
+      `${when}. The terms of its log are 2 7 7. lastLogIndex and lastLogTerm in its PreVote`,
+    );
+    when = "n1, in term 7, sends PreVote of term 8 again and again, and no server answers";
+    hasTerm(n1, 7, when);
+    asked = asksAgainAbout(n1, 8, when);
+  }
+  const voter = undisturbed(Raft);
+  asksAbout(voter, 1, "n1 has heard no leader");
+  const vote = voteText(askVote(voter, "n2", 1));
+  same(
+    vote,
+    "yes in term 1",
+    "n1 has sent PreVote of term 1, but it hasn't voted in that term. n2 asks for n1's vote. n1's answer",
+  );
+}
+
+export function standsWithAQuorum(Raft: RaftClass): void {
+  for (const members of [["n1", "n10"], three, [...three, "n20"], five]) {
+    const n1 = undisturbed(Raft, { members });
+    asksAbout(n1, 1, "n1 has heard no leader");
+    const needed = Math.floor(members.length / 2);
+    const voters = members.filter((id) => id !== "n1").slice(0, needed);
+    for (const [i, from] of voters.entries()) {
+      const count = i + 1;
+      const sent = promise(n1, from, 1);
+      const when = `There are ${members.length} members. n1 has sent PreVote of term 1, and ${count === 1 ? "one other member" : `${count} other members`} said yes`;
+      doesNotLead(sent, `${when}, which isn't a vote yet`);
+      if (count < needed) doesNotStand(sent, when);
+      else stands(n1, sent, 1, when);
+    }
+    const sent = voters.flatMap((id) => giveVote(n1, id, 1));
+    leads(
+      sent,
+      1,
+      `There are ${members.length} members. n1 is a candidate in term 1, and ${needed === 1 ? "one other member votes" : `${needed} other members vote`} for it`,
+    );
+  }
+  const alone = undisturbed(Raft, { members: ["n1"] });
+  alone.solo.advance(2 * alone.config.electionMaxMs);
+  leads(alone.solo.sent, 1, "n1 is the only member, and started 600 ms ago");
+  const waiting = undisturbed(Raft, { members: [] });
+  waiting.solo.advance(2 * waiting.config.electionMaxMs);
+  same(
+    messagesIn(waiting.solo.sent, "PreVote"),
+    [],
+    "n1 was started with an empty list of members, so it waits to be added. The PreVote messages that it sends",
+  );
+}
+
+export function countsPromisesOnce(Raft: RaftClass): void {
+  const n1 = undisturbed(Raft, { members: five });
+  asksAbout(n1, 1, "n1 has heard no leader");
+  for (const times of ["once", "twice", "three times"]) {
+    doesNotStand(
+      promise(n1, "n20", 1),
+      `There are five members. n20 said yes to n1's PreVote, and this answer arrived ${times}`,
+    );
+  }
+  for (const from of ["n3", "n30", "n1"]) {
+    doesNotStand(
+      promise(n1, from, 1),
+      `There are five members. n20 said yes to n1's PreVote, and a yes from ${from} arrives, which ${from === "n1" ? "is n1 itself" : "isn't a member"}`,
+    );
+  }
+  const no = n1.hear("n10", { type: "PreVoteReply", term: 0, voteGranted: false });
+  doesNotStand(no, "There are five members. n20 said yes to n1's PreVote, and n10 said no");
+  stands(n1, promise(n1, "n2", 1), 1, "There are five members. n20 and n2 said yes to n1's PreVote");
+}
+
+export function asksEachTime(Raft: RaftClass): void {
+  const n1 = candidate(undisturbed(Raft), 4);
+  for (let term = 5; term <= 7; term++) {
+    const since = n1.solo.nowMs;
+    const lost = giveVote(n1, "n10", term - 1, false);
+    doesNotLead(lost, `n1 is a candidate in term ${term - 1}, and n10 says no`);
+    const before = n1.solo.sent.length;
+    n1.solo.advance(n1.config.electionMaxMs);
+    const sent = n1.solo.sent.slice(before);
+    const when = `n1 was a candidate in term ${term - 1} and has not won for ${n1.solo.nowMs - since} ms`;
+    doesNotStand(sent, `${when}. No server has said yes to the next term yet`, term - 1);
+    const asked = messagesIn(sent, "PreVote").map(({ message }) => message.term);
+    same([...new Set(asked)], [term], `${when}. The term that it asks about by PreVote`);
+    stands(n1, promise(n1, "n10", term), term, `${when}. It sends PreVote, and n10 says yes`);
+  }
+}
+
+export function countsThisQuestion(Raft: RaftClass): void {
+  const n1 = undisturbed(Raft);
+  asksAbout(n1, 1, "n1 has heard no leader");
+  const vote = voteText(askVote(n1, "n2", 5));
+  same(vote, "yes in term 5", "n1 has sent PreVote of term 1. n2 asks for n1's vote in term 5. n1's answer");
+  const voted = "n1 sent PreVote of term 1. Now it is in term 5, where it has voted for n2";
+  doesNotStand(promise(n1, "n10", 1), `${voted}. n10's yes to term 1 arrives late`);
+  asksAbout(n1, 6, voted, n1.solo.nowMs - 2 * gatherMs);
+  doesNotStand(
+    promise(n1, "n10", 1),
+    "n1, in term 5, has sent PreVote of term 6. n10's yes to term 1 arrives late",
+  );
+  stands(n1, promise(n1, "n10", 6), 6, "n1, in term 5, has sent PreVote of term 6, and n10 says yes");
+  const late = [...promise(n1, "n2", 6), ...promise(n1, "n10", 6)];
+  doesNotStand(late, "n1 is a candidate in term 6, and further yeses to its PreVote arrive", 6);
+  leads(giveVote(n1, "n10", 6), 6, "n1 is a candidate in term 6, and n10 votes for it");
+  const idle = [...promise(n1, "n2", 6), ...promise(n1, "n10", 6)];
+  doesNotStand(idle, "n1 leads term 6, and further yeses to its PreVote arrive");
+  const loser = candidate(undisturbed(Raft), 4);
+  loser.append({ term: 4 });
+  const lost = "n1 was a candidate in term 4, and n10 has won this election";
+  doesNotStand(
+    [...promise(loser, "n2", 4), ...promise(loser, "n10", 4)],
+    `${lost}. Further yeses to n1's PreVote arrive`,
+  );
+}
+
+export function hearsALeaderMeanwhile(Raft: RaftClass): void {
+  for (const term of [3, 4]) {
+    const n1 = undisturbed(Raft);
+    n1.append({ term: 3 });
+    asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.solo.nowMs - gatherMs);
+    n1.append({ term });
+    const when = `n1 has sent PreVote of term 4. Then it gets a heartbeat of term ${term}, and after it n10 and n2 say yes`;
+    doesNotStand([...promise(n1, "n10", 4), ...promise(n1, "n2", 4)], when);
+    hasTerm(n1, term, when);
+  }
+}
+
+export function learnsFromANo(Raft: RaftClass): void {
+  const n1 = undisturbed(Raft);
+  n1.append({ term: 3 });
+  asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.solo.nowMs - gatherMs);
+  for (const term of [2, 3]) {
+    doesNotStand(
+      promise(n1, "n10", term, false),
+      `n1, in term 3, has sent PreVote of term 4. n10 says no in term ${term}`,
+    );
+    hasTerm(n1, 3, `n1, in term 3, has sent PreVote of term 4. n10 said no in term ${term}`);
+  }
+  doesNotStand(
+    promise(n1, "n10", 9, false),
+    "n1, in term 3, has sent PreVote of term 4. n10 says no in term 9",
+  );
+  hasTerm(n1, 9, "n1, in term 3, has sent PreVote of term 4. n10 said no in term 9");
+  const since = n1.solo.nowMs;
+  while (messagesIn(n1.solo.sent, "PreVote").every(({ message }) => message.term < 10)) {
+    const when = "n1 has heard of term 9, and then nothing";
+    claim(
+      n1.solo.nowMs - since <= 300,
+      `${when}: n1 should send PreVote of term 10 within 300 ms, but it sends none`,
+    );
+    n1.solo.advance(1);
+  }
+  for (const term of [2, 3]) {
+    const n1 = leader(undisturbed(Raft), 3);
+    promise(n1, "n2", term, false);
+    claim(
+      isLeading(n1),
+      `n1 leads term 3, and n2's no in term ${term} arrives late, which says nothing new: n1 should lead on, but it sends no AppendEntries any more`,
+    );
+  }
+  const old = leader(undisturbed(Raft), 3);
+  const sent = promise(old, "n2", 8, false);
+  doesNotLead(sent, "n1 led term 3, and then got a late no to its PreVote, in term 8");
+  hasTerm(old, 8, "n1 led term 3, and then got a late no to its PreVote, in term 8");
+  claim(
+    !isLeading(old),
+    "n1 led term 3, and then got a late no to its PreVote, in term 8: n1 should step down, but it still sends AppendEntries",
+  );
+}
+
+export function changesNothing(Raft: RaftClass): void {
+  const voter = undisturbed(Raft);
+  says(voter, "n10", 6, "yes to term 6", "n1, in term 0, has heard no leader");
+  says(voter, "n2", 6, "yes to term 6", "n1, in term 0, has said yes to n10's PreVote of term 6");
+  hasTerm(voter, 0, "n1, in term 0, has said yes to PreVote of term 6, to n10 and to n2");
+  const vote = voteText(askVote(voter, "n20", 2));
+  same(
+    vote,
+    "yes in term 2",
+    "n1 has said yes to PreVote of term 6, to n10 and to n2. n20 asks for n1's vote in term 2. n1's answer",
+  );
+  says(voter, "n2", 3, "yes to term 3", "n1 has voted for n20 in term 2");
+  same(
+    voteText(askVote(voter, "n20", 2)),
+    "yes in term 2",
+    "n1 has voted for n20 in term 2, and said yes to n2's PreVote of term 3. n20 asks for its vote again. n1's answer",
+  );
+  const stander = candidate(undisturbed(Raft), 4);
+  says(stander, "n2", 5, "yes to term 5", "n1 is a candidate in term 4, and has heard no leader for a while");
+  leads(
+    giveVote(stander, "n10", 4),
+    4,
+    "n1 is a candidate in term 4, and has said yes to n2's PreVote of term 5. Now n10 votes for n1",
+  );
+  for (const seed of [1, 2, 3, 4]) {
+    const n1 = undisturbed(Raft, {}, seed);
+    const asked = () => messagesIn(n1.solo.sent, "PreVote").length > 0;
+    while (!asked() && n1.solo.nowMs < n1.config.electionMaxMs) {
+      says(n1, "n2", 1, "yes to term 1", "n1, in term 0, has heard no leader");
+    }
+    claim(
+      asked(),
+      `n2 sends PreVote every 10 ms. This should not delay n1's own election: n1 should send PreVote after 300 ms at the latest, but it sent none in ${n1.solo.nowMs} ms`,
+    );
+  }
+}
+
+export function refusesToPromise(Raft: RaftClass): void {
+  const n1 = undisturbed(Raft);
+  n1.append({ term: 5, entries: logOf(1, 1, 4) });
+  n1.solo.advance(n1.config.electionMinMs);
+  const last = (lastLogIndex: number, lastLogTerm: number) => ({ lastLogIndex, lastLogTerm });
+  const when = "n1 is in term 5, the terms of its log are 1 1 4, and it has heard no leader for 160 ms";
+  says(n1, "n2", 6, "yes to term 6", when, last(3, 4));
+  says(n1, "n2", 9, "yes to term 9", when, last(1, 5));
+  says(n1, "n10", 6, "no in term 5", `${when}. n10's last entry is entry 2, of term 4`, last(2, 4));
+  says(n1, "n10", 9, "no in term 5", `${when}. n10's last entry is entry 8, of term 3`, last(8, 3));
+  says(n1, "n2", 5, "no in term 5", when, last(3, 4));
+  says(n1, "n2", 4, "no in term 5", when, last(9, 9));
+  says(
+    undisturbed(Raft),
+    "n30",
+    1,
+    "yes to term 1",
+    "n1 has heard no leader. n30 isn't on n1's list, but that list may be out of date",
+  );
+}
+
+/** n1 has led before, and the vote that it needs comes 1 ms before its next election timeout. */
+export function winsWithALateVote(Raft: RaftClass): void {
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    const again = (): ServerBench => {
+      const n1 = leader(undisturbed(Raft, {}, seed), 3);
+      n1.hear("n10", answer(3));
+      return candidate(n1, 5);
+    };
+    const silent = again();
+    let ms = 0;
+    while (ms < silent.config.electionMaxMs && messagesIn(silent.solo.advance(1), "PreVote").length === 0)
+      ms++;
+    const n1 = again();
+    n1.solo.advance(ms);
+    leads(
+      giveVote(n1, "n10", 5),
+      5,
+      `n1 led term 3, and then followed n10 in term 4. Now it is a candidate in term 5, and n10 votes for it after ${ms} ms, before n1's next election timeout`,
+    );
+  }
+}

@@ -1,0 +1,92 @@
+import type { Json } from "#lib/sim";
+import type { Command, Entry, Exercise, Operation } from "#protocol/13-replicated-kv";
+import type { Template } from "../../course/question.ts";
+import { moves, reads, retry } from "./questions/runs.ts";
+
+const valueText = (value: Json) => (value === null ? "nothing" : String(value));
+
+/** Values that are gone after a while. */
+const expires: Template<Exercise> = {
+  name: "13.5/expires",
+  make(work, { random }) {
+    const store = work.newStore();
+    const run: string[] = [];
+    let seq = 0;
+    let value = "";
+    const revisions: number[] = [];
+    for (let i = random.between(2, 4); i > 0; i--) {
+      const key = random.chance(0.7) ? "x" : "y";
+      value = String(random.between(1, 99));
+      const ttlMs = random.chance(0.6) ? 1_000 : undefined;
+      store.apply({
+        type: "Command",
+        client: "c",
+        seq: ++seq,
+        operation: { op: "put", key, value, ...(ttlMs === undefined ? {} : { ttlMs }) },
+      });
+      run.push(`put ${key} = ${value}${ttlMs === undefined ? "" : ", for one second"}   → revision ${seq}`);
+      if (key === "x" && ttlMs !== undefined) revisions.push(seq);
+    }
+    if (revisions.length === 0) return undefined;
+    const revision = random.pick(revisions);
+    const before = valueText(store.get("x"));
+    const expire: Entry = { type: "Expire", key: "x", revision };
+    store.apply(expire);
+    const after = valueText(store.get("x"));
+    return {
+      setting:
+        "A server applies these entries. Each change gets the next number, its revision. Some values may stay for one second only.",
+      run: [...run, `the time is up for revision ${revision}`],
+      question: "What is the value of x in the end?",
+      answer: after,
+      others: [before, "nothing", value],
+      next: [`Before the last entry, x was ${before}.`],
+      because:
+        after === "nothing"
+          ? `x still had the value of revision ${revision}, so the server deletes the value.`
+          : `x has a newer value than that of revision ${revision}, and the newer value stays.`,
+    };
+  },
+};
+
+/** Who is told which changes? */
+const watches: Template<Exercise> = {
+  name: "13.5/watches",
+  make(work, { random }) {
+    const store = work.newStore();
+    const entries = Array.from({ length: random.between(4, 6) }, (_, i): Command => {
+      const key = random.pick(["a", "b"]);
+      const operation: Operation =
+        i > 0 && random.chance(0.3)
+          ? { op: "delete", key }
+          : i > 0 && random.chance(0.3)
+            ? { op: "get", key }
+            : { op: "put", key, value: i + 1 };
+      return { type: "Command", client: "c", seq: i + 1, operation };
+    });
+    for (const entry of entries) store.apply(entry);
+    const changes = store.changesFrom(1);
+    if (changes.length === entries.length) return undefined;
+    const from = random.between(1, 4);
+    const told = store.changesFrom(from);
+    const said = (count: number) => (count === 0 ? "none" : String(count));
+    return {
+      setting:
+        "A server has applied these entries, and has numbered the changes that they made: 1, 2, 3, and so on. Such a number is called a revision. At first, no key has a value.",
+      run: entries.map(
+        ({ operation }, i) =>
+          `entry ${i + 1}:  ${operation.op} ${operation.key}${operation.op === "put" ? ` = ${operation.value}` : ""}`,
+      ),
+      question: `A client watches all keys from revision ${from} on. How many changes does the client hear about?`,
+      answer: said(told.length),
+      others: [entries.length, entries.length - from + 1, changes.length, told.length + 1, 0]
+        .filter((it) => it >= 0)
+        .map(said),
+      next: changes.map(({ revision, key, value }) => `revision ${revision}:  ${key} is ${valueText(value)}`),
+      because:
+        "Only what changes the store gets a revision: neither a get, nor the deletion of a key that has no value.",
+    };
+  },
+};
+
+export const templates: readonly Template<Exercise>[] = [retry, reads, expires, watches, moves];

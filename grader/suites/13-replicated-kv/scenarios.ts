@@ -1,0 +1,75 @@
+import { type FaultKind, faultKinds, scenario } from "#lib/nemesis";
+import type { Exercise, ServerConfig } from "#protocol/13-replicated-kv";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
+import { shardsCluster } from "./cluster/shards.ts";
+import { lostReply, storeCluster } from "./cluster/store.ts";
+import { watchCluster } from "./cluster/watch.ts";
+
+const untilMs = 1_500;
+const throughTheLog: ServerConfig = { reads: "log", driftPerMille: 50 };
+/** A clock that is set right at the end of the faults makes a jump, and no lease survives that. So leases meet clocks that drift. */
+const withoutJumps: readonly FaultKind[] = faultKinds.filter((kind) => kind !== "jump" && kind !== "skew");
+
+export const scenarios = {
+  calm: scenario<Exercise>({
+    name: "13/calm",
+    faultsMs: 0,
+    healMs: 20_000,
+    build: (setting) => storeCluster(setting, { config: throughTheLog, operations: 8, untilMs: 0 }),
+  }),
+  lostReply: scenario<Exercise>({
+    name: "13/lost-reply",
+    faultsMs: 0,
+    healMs: 20_000,
+    build: (setting) => lostReply(setting, throughTheLog),
+  }),
+  log: scenario<Exercise>({
+    name: "13/log",
+    faults: faultKinds,
+    faultsMs: untilMs,
+    healMs: 20_000,
+    build: (setting) => storeCluster(setting, { config: throughTheLog, operations: 16, untilMs }),
+  }),
+  index: scenario<Exercise>({
+    name: "13/index",
+    faults: faultKinds,
+    faultsMs: untilMs,
+    healMs: 20_000,
+    build: (setting) =>
+      storeCluster(setting, { config: { ...throughTheLog, reads: "index" }, operations: 20, untilMs }),
+  }),
+  lease: scenario<Exercise>({
+    name: "13/lease",
+    faults: withoutJumps,
+    faultsMs: untilMs,
+    healMs: 20_000,
+    build: (setting) =>
+      storeCluster(setting, {
+        config: { ...throughTheLog, reads: "lease" },
+        operations: 20,
+        untilMs,
+        leaseMs: 150,
+      }),
+  }),
+  watch: scenario<Exercise>({
+    name: "13/watch",
+    faults: withoutJumps,
+    faultsMs: untilMs,
+    healMs: 20_000,
+    build: (setting) => watchCluster(setting, throughTheLog, untilMs),
+  }),
+  moveUnderLoad: scenario<Exercise>({
+    name: "13/move-under-load",
+    faultsMs: 0,
+    healMs: 30_000,
+    build: (setting) => shardsCluster(setting, { operations: 24, moveCount: 20, untilMs: 0 }),
+  }),
+  shards: scenario<Exercise>({
+    name: "13/shards",
+    faults: faultKinds,
+    faultsMs: untilMs,
+    healMs: 20_000,
+    build: (setting) => shardsCluster(setting, { operations: 10, moveCount: 7, untilMs }),
+  }),
+  ...playgrounds,
+};

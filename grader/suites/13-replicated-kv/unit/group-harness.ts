@@ -1,0 +1,180 @@
+import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import {
+  directory,
+  type Exercise,
+  type MoveMessage,
+  type Operation,
+  type ShardEntry,
+  type ShardMessage,
+  type ShardMove,
+} from "#protocol/13-replicated-kv";
+import { claim, same } from "../../../testkit/index.ts";
+
+export type ShardClass = Exercise["ShardServer"];
+
+const groups = { A: ["a1", "a2", "a3"], B: ["b1", "b2", "b3"], C: ["e1", "e2", "e3"] };
+const firstShards = { A: [0, 1, 11], B: [2], C: [] };
+const peers = [...Object.values(groups).flat(), directory, "c1", "c11", "c2", "__proto__"];
+
+/** The leader of one group. The test plays its log, and carries the messages between the groups. */
+export class GroupBench {
+  readonly name: keyof typeof groups;
+  readonly servers: readonly NodeId[];
+  readonly log: ShardEntry[] = [];
+  readonly #ShardServer: ShardClass;
+  /** All groups of a test count c2's requests together. */
+  readonly #nextSeq: () => number;
+  #solo: Solo<ShardMessage, unknown>;
+  #proposed: ShardEntry[] = [];
+  #term = 0;
+
+  constructor(ShardServer: ShardClass, name: keyof typeof groups, nextSeq: () => number) {
+    this.#ShardServer = ShardServer;
+    this.name = name;
+    this.servers = groups[name];
+    this.#nextSeq = nextSeq;
+    this.#solo = this.#nextServer();
+    this.lead();
+  }
+
+  lead(leader = this.#solo.self): void {
+    this.hear(app, { type: "Leads", term: ++this.#term, leader });
+  }
+
+  /** A message arrives. What the leader proposes waits for `commit`. */
+  hear(from: NodeId, message: ShardMessage): this {
+    if (from !== app) this.#solo.clearSent();
+    for (const { message: sent } of this.#solo.receive(from, message)) {
+      if (sent.type === "Propose") this.#proposed.push(sent.entry);
+    }
+    return this;
+  }
+
+  /** Commits what the leader has proposed, or these entries of an earlier leader. */
+  commit(entries: readonly ShardEntry[] = this.#proposed.splice(0)): this {
+    for (const entry of entries) this.hear(app, { type: "Apply", index: this.log.push(entry), entry });
+    return this;
+  }
+
+  /** The log refuses what the leader has proposed. */
+  refuse(): this {
+    for (const entry of this.#proposed.splice(0)) this.hear(app, { type: "Refused", entry });
+    return this;
+  }
+
+  order(move: ShardMove): this {
+    return this.hear(directory, { type: "Move", move });
+  }
+
+  /** What the leader has sent to a node since the last message from outside the group. */
+  told(node: NodeId): ShardMessage[] {
+    return this.#solo.sent.filter(({ to }) => to === node).map(({ message }) => message);
+  }
+
+  hasSent(type: ShardMessage["type"]): boolean {
+    return this.#solo.sent.some(({ message }) => message.type === type);
+  }
+
+  /** The message about a move that each of these nodes must have got. */
+  mustTell(nodes: readonly NodeId[], type: MoveMessage["type"], move: ShardMove, story: string): MoveMessage {
+    const copies = nodes.map((node) => {
+      const copy = this.told(node).find((it): it is MoveMessage => it.type === type);
+      claim(
+        copy !== undefined,
+        `${story} The leader of ${this.name} should send ${type} to ${nodes.join(", ")}, but ${node} got none (invariant 9)`,
+      );
+      same(copy.move, move, `${story} The move in the ${type} of group ${this.name} (invariant 9)`);
+      return copy;
+    });
+    return copies[0]!;
+  }
+
+  /** Takes a request through the log. Gives the result of the Reply, or the type of another answer. */
+  ask(operation: Operation, client = "c2", seq = this.#nextSeq()): Json {
+    this.hear(client, { type: "Request", client, seq, operation }).commit();
+    const answer = this.told(client).findLast((it) => "seq" in it && it.seq === seq);
+    claim(
+      answer !== undefined,
+      `${client} sent group ${this.name} a ${operation.op} of "${operation.key}" with seq = ${seq}, and got neither Reply nor WrongGroup with this seq (invariant 7)`,
+    );
+    return answer.type === "Reply" ? answer.result : answer.type;
+  }
+
+  save(): Json {
+    const saved = this.#solo
+      .receive(app, { type: "Save" })
+      .map(({ message }) => message)
+      .find((it) => it.type === "Saved");
+    claim(saved !== undefined, `The log of group ${this.name} sent Save, and got no Saved (invariant 3)`);
+    same(saved.index, this.log.length, `The index in the Saved of group ${this.name} (invariant 3)`);
+    return saved.state;
+  }
+
+  /** The leader crashes, and another server takes over. It has applied so many entries as a follower, and gets the rest as a saved state. */
+  failOver(appliedCount: number): void {
+    const restore =
+      appliedCount < this.log.length &&
+      ({ type: "Restore", index: this.log.length, state: this.save() } as const);
+    this.#solo = this.#nextServer();
+    for (const [i, entry] of this.log.slice(0, appliedCount).entries())
+      this.hear(app, { type: "Apply", index: i + 1, entry });
+    if (restore) this.hear(app, restore);
+    this.#proposed = [];
+    this.lead();
+  }
+
+  #nextServer(): Solo<ShardMessage, unknown> {
+    const server = new this.#ShardServer({ group: this.name, groups, firstShards: firstShards[this.name] });
+    return new Solo(server, { self: this.servers[this.#term % this.servers.length]!, peers });
+  }
+}
+
+/** A has the shards 0, 1 and 11, B has shard 2, and C has none. */
+export function threeGroups(ShardServer: ShardClass): [GroupBench, GroupBench, GroupBench] {
+  let seq = 0;
+  const group = (name: GroupBench["name"]) => new GroupBench(ShardServer, name, () => ++seq);
+  return [group("A"), group("B"), group("C")];
+}
+
+/** One move, which a test takes step by step. Each step can be repeated, and checks the message that the next step needs. */
+export class Moving {
+  readonly move: ShardMove;
+  handover!: MoveMessage;
+  readonly #from: GroupBench;
+  readonly #to: GroupBench;
+
+  constructor(from: GroupBench, to: GroupBench, version: number, shard = 0) {
+    this.move = { shard, version, from: from.name, to: to.name };
+    this.#from = from;
+    this.#to = to;
+  }
+
+  freeze(story = this.#after("Freeze")): this {
+    this.handover = this.#from
+      .order(this.move)
+      .commit()
+      .mustTell(this.#to.servers, "Handover", this.move, story);
+    return this;
+  }
+
+  install(story = this.#after("Install")): this {
+    this.#to.hear(this.#from.servers[0]!, this.handover).commit();
+    this.#to.mustTell(this.#from.servers, "HandoverOk", this.move, story);
+    return this;
+  }
+
+  drop(story = this.#after("Drop")): this {
+    this.#from.hear(this.#to.servers[0]!, { type: "HandoverOk", move: this.move }).commit();
+    this.#from.mustTell([directory], "Moved", this.move, story);
+    return this;
+  }
+
+  whole(): this {
+    return this.freeze().install().drop();
+  }
+
+  #after(entry: ShardEntry["type"]): string {
+    const { shard, version, from, to } = this.move;
+    return `Shard ${shard} moves from group ${from} to group ${to} with version ${version}, and the ${entry} is committed.`;
+  }
+}

@@ -1,0 +1,46 @@
+import { claim, same } from "../../../testkit/index.ts";
+import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
+
+export function keepsSinceInEachTry(Gateway: GatewayClass): void {
+  const g1 = new GatewayBench(Gateway);
+  g1.execute("UPDATE accounts SET balance = 0 WHERE id = 'C'");
+  const attempts: number[] = [];
+  for (let count = 1; count <= 3; count++) {
+    const [prewrite] = g1.play(isA("Prewrite"));
+    claim(
+      prewrite?.type === "Prewrite",
+      `A transaction updates C, but attempt ${count} sent no Prewrite for it (invariant 7)`,
+    );
+    attempts.push(prewrite.startTs);
+    same(
+      prewrite.priorityTs,
+      attempts[0],
+      `A transaction's attempts started at ${attempts.join(", ")}. The priorityTs of attempt ${count} (invariant 8)`,
+    );
+    g1.ts += 20;
+    g1.answer(prewrite, { type: "WriteConflict", conflictTs: g1.ts });
+  }
+}
+
+/** The second try changes fewer rows than the first, so it doesn't overwrite all that the first has computed. */
+export function forgetsTheLastTry(Gateway: GatewayClass): void {
+  const g1 = new GatewayBench(Gateway);
+  g1.execute(
+    "INSERT INTO accounts (id, balance) VALUES ('E', 1); UPDATE accounts SET balance = 0 WHERE id = 'A'",
+  );
+  const [first] = g1.play(isA("Prewrite"));
+  claim(
+    first?.type === "Prewrite",
+    "A transaction inserts E and updates A, but the gateway sent no Prewrite",
+  );
+  const theirs = { id: "E", balance: 500 };
+  g1.rows.set("/accounts", { ids: ["A", "B", "C", "D", "E"] });
+  g1.rows.set("accounts/E", theirs);
+  g1.ts = 90;
+  g1.answer(first, { type: "WriteConflict", conflictTs: 90 });
+  g1.play();
+  const story =
+    "A transaction inserts E with balance 1 and updates A, but another inserts E with 500 first. On the retry, its INSERT should have no effect.";
+  same(g1.rows.get("accounts/E"), theirs, `${story} Row E afterward (invariant 2)`);
+  same(g1.results(), [0, 1], `${story} The list of results sent to the client (invariant 2)`);
+}

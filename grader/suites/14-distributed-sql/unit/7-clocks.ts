@@ -1,0 +1,170 @@
+import type { Timestamp } from "#protocol/14-distributed-sql";
+import { claim, same } from "../../../testkit/index.ts";
+import { uncertaintyMs } from "../cluster/clocks.ts";
+import { times } from "../cluster/reference-nodes.ts";
+import { ClockBench, limitMs, type OnClocks } from "./clock-harness.ts";
+
+/** Clocks that are as wrong as they may be, and clocks that are right. */
+const pairs = [
+  [uncertaintyMs, -uncertaintyMs],
+  [-uncertaintyMs, uncertaintyMs],
+  [0, 0],
+] as const;
+
+function clocksText([k1, k2]: readonly [number, number]): string {
+  const side = (ms: number) => `${Math.abs(ms)} ms ${ms > 0 ? "ahead" : "behind"}`;
+  return k1 === 0 ? "The clocks are accurate." : `k1's clock is ${side(k1)}, and k2's clock is ${side(k2)}.`;
+}
+
+export function givesEachOnce(work: OnClocks): void {
+  const bench = new ClockBench(work, [0, 0, 0]);
+  const given = new Map<Timestamp, string>();
+  const note = (i: number, requestId: string, when: string) => {
+    const ts = bench.reply(i, requestId);
+    claim(ts !== undefined, `k${i + 1} didn't answer a timestamp request within ${limitMs} ms (invariant 7)`);
+    const before = given.get(ts);
+    claim(
+      before === undefined,
+      `${when}, k${i + 1} issued the timestamp ${ts}, which k${before} had already issued. Timestamps must be unique (invariant 2)`,
+    );
+    given.set(ts, `${i + 1}`);
+  };
+  const asked = [0, 1, 2].flatMap((i) => Array.from({ length: 12 }, () => [i, bench.ask(i)] as const));
+  bench.advance(limitMs);
+  for (const [i, requestId] of asked) note(i, requestId, "With 36 requests in the same millisecond");
+  const last = bench.ask(0);
+  bench.waitFor(0, last);
+  note(0, last, "After a burst of requests");
+  bench.crash(0);
+  const next = bench.ask(0);
+  bench.advance(limitMs);
+  note(0, next, "Right after a crash");
+  survivesAClockSetBack(work);
+}
+
+function survivesAClockSetBack(work: OnClocks): void {
+  for (const backMs of [10, 20, 30]) {
+    const bench = new ClockBench(work, [0]);
+    const before = bench.stampMany(0);
+    bench.crash(0);
+    bench.setClockBack(0, backMs);
+    const twice = bench.stampMany(0).find((ts) => before.includes(ts));
+    claim(
+      twice === undefined,
+      `k1 issued the timestamp ${twice}, crashed, and issued it again after its clock stepped back by ${backMs} ms (invariant 2)`,
+    );
+  }
+}
+
+/** A gateway asks again and again until there is an answer, and has several transactions. */
+export function answersSoon(work: OnClocks): void {
+  const bench = new ClockBench(work, [uncertaintyMs]);
+  const requests = ["t1/1", "t11/1", "constructor/1"];
+  for (let passedMs = 0; passedMs < limitMs; passedMs += 10) {
+    if (passedMs % times.retryMs === 0) for (const requestId of requests) bench.ask(0, requestId);
+    bench.advance(10);
+  }
+  for (const requestId of requests) {
+    claim(
+      bench.reply(0, requestId) !== undefined,
+      `Three transactions each requested a timestamp, retransmitting every ${times.retryMs} ms. Request ${requestId} was still unanswered after ${limitMs} ms (invariant 7)`,
+    );
+  }
+}
+
+export function findsWhatIsCommitted(work: OnClocks): void {
+  for (const pair of pairs) {
+    const bench = new ClockBench(work, pair);
+    for (let balance = 1; balance <= 12; balance++) {
+      const writer = balance % 2;
+      bench.write(writer, balance);
+      same(
+        bench.read(1 - writer).balance,
+        balance,
+        `${clocksText(pair)} A write of ${balance} to A was acknowledged at g${writer + 1}. The balance that a client at g${2 - writer} then read (invariant 10)`,
+      );
+    }
+  }
+  findsItBehindANewerVersion(work);
+}
+
+function findsItBehindANewerVersion(work: OnClocks): void {
+  const bench = new ClockBench(work, pairs[0]);
+  bench.write(0, 100);
+  const startTs = bench.stamp(1);
+  bench.advance(limitMs);
+  bench.write(0, 40);
+  const reply = bench.get(startTs);
+  claim(
+    reply.type !== "Value" || reply.row?.balance === 100,
+    `${clocksText(pairs[0])} g1 set A to 100, and then a reader at g2 started at ${startTs}. By the time its Get arrived, g1 had written A again. The reader should see 100 or restart, but did neither (invariant 10)`,
+  );
+}
+
+/** The client hears of a commit when the primary row is committed. At that moment, the other rows are still locked. */
+export function findsWhatIsLocked(work: OnClocks): void {
+  for (const pair of pairs) {
+    const bench = new ClockBench(work, pair);
+    bench.write(0, 100);
+    for (const writer of [0, 1, 0]) {
+      const startTs = bench.lock(writer, 40);
+      const commitTs = bench.stamp(writer);
+      const reply = bench.get(bench.stamp(1 - writer));
+      claim(
+        reply.type !== "Value",
+        `${clocksText(pair)} A transaction at g${writer + 1} has committed its primary and been acknowledged, but its intent on A is unresolved. A later reader at g${2 - writer} got the stale row, when it should have waited or restarted (invariant 10)`,
+      );
+      bench.commit(startTs, commitTs);
+    }
+  }
+}
+
+export function keepsSnapshots(work: OnClocks): void {
+  for (const pair of pairs) {
+    const bench = new ClockBench(work, pair);
+    // At first, there is no such row, and that's a part of the snapshot, too.
+    for (let balance = 101; balance <= 112; balance++) {
+      const reader = balance % 2;
+      const before = bench.read(reader);
+      bench.write(1 - reader, balance);
+      const reply = bench.get(before.startTs);
+      claim(
+        reply.type !== "Value" || reply.row?.balance === before.balance,
+        `${clocksText(pair)} g${reader + 1} read A at ${before.startTs} and found ${before.balance ?? "no row"}. Then g${2 - reader} set A to ${balance}, and the write committed into that snapshot, so an audit could count money twice (invariant 5)`,
+      );
+    }
+  }
+}
+
+/** Otherwise a third transaction could see the change, and miss what the first one wrote elsewhere. */
+export function keepsWhatWasRead(work: OnClocks): void {
+  for (const pair of pairs) {
+    const bench = new ClockBench(work, pair);
+    bench.write(0, 100);
+    for (const reader of [0, 1, 0]) {
+      const startTs = bench.lock(reader, null);
+      // Its other rows take a while.
+      bench.advance(uncertaintyMs);
+      const readTs = bench.stamp(reader);
+      bench.commit(startTs, readTs);
+      const writeTs = bench.write(1 - reader, 40);
+      claim(
+        writeTs > readTs,
+        `${clocksText(pair)} A transaction at g${reader + 1} committed a read lock on A at ${readTs}. A transaction at g${2 - reader} then wrote A, so it must commit later, but it committed at ${writeTs} (invariant 2)`,
+      );
+    }
+  }
+}
+
+/** An oracle that increments its last timestamp runs ahead of its own clock. */
+export function findsItAfterManyQuestions(work: OnClocks): void {
+  const bench = new ClockBench(work, pairs[0]);
+  const startTs = bench.lock(0, 100);
+  const commitTs = Math.max(...bench.stampMany(0));
+  bench.commit(startTs, commitTs);
+  const found = bench.read(1);
+  claim(
+    found.balance === 100,
+    `${clocksText(pairs[0])} k1 got twelve requests at once, and a transaction committed A at the largest of the timestamps, ${commitTs}. g2 then read A at ${found.startTs} and missed the commit. Did k1 reveal that timestamp before it was in the past? (invariant 10)`,
+  );
+}

@@ -1,0 +1,147 @@
+import { type Cell, type Condition, type Query, sqlOf } from "#lib/query";
+import type { Random } from "#lib/random";
+import type { Chunk, Exercise } from "#protocol/15-htap";
+import { listed } from "../../practice/quiz/choices.ts";
+import type { Template } from "../../course/question.ts";
+import { fresh, gaps } from "./questions/runs.ts";
+
+const kinds = {
+  plain: "plain: every cell as it is",
+  dictionary: "dictionary: each value once, and a number for each cell",
+  runs: "runs: each value, and how many times in a row it comes",
+  steps: "steps: the first number, and then the differences",
+} as const;
+
+function someCells(random: Random): Cell[] {
+  const count = random.between(8, 12);
+  const words = ["Bern", "Oslo", "Lima", "Copenhagen", "Reykjavik"];
+  switch (random.int(4)) {
+    case 0:
+      return Array.from({ length: count }, () => random.pick(words.slice(3)));
+    case 1: {
+      const value = random.pick(words);
+      const other = random.pick(words);
+      const at = random.between(2, count - 2);
+      return Array.from({ length: count }, (_, i) => (i < at ? value : other));
+    }
+    case 2: {
+      let at = random.between(100_000, 900_000);
+      return Array.from({ length: count }, () => {
+        at += random.between(1, 9);
+        return at;
+      });
+    }
+    default:
+      return Array.from({ length: count }, () => random.between(1, 9));
+  }
+}
+
+/** Which form of a column is the smallest? */
+const smallest: Template<Exercise> = {
+  name: "15.1/smallest",
+  make(work, { random }) {
+    const cells = someCells(random);
+    const column = work.encode(cells);
+    return {
+      setting:
+        "A column store keeps the cells of a column together, in the form that takes the fewest bytes.",
+      run: [cells.slice(0, 6).join("  "), ...(cells.length > 6 ? [cells.slice(6).join("  ")] : [])],
+      question: "How does it keep these cells?",
+      answer: kinds[column.as],
+      others: Object.values(kinds),
+      next: [JSON.stringify(column)],
+      because: {
+        plain: "The values are short, so no other form would save anything.",
+        dictionary: "There are few values, which are long, and come again and again in any order.",
+        runs: "Equal values stand together.",
+        steps: "The numbers are long, and lie close together.",
+      }[column.as],
+    };
+  },
+};
+
+/** What a query needn't read. */
+const chunks: Template<Exercise> = {
+  name: "15.2/chunks",
+  make(work, { random }) {
+    const count = random.between(3, 5);
+    const range = (low: number, high: number) => {
+      const [least, greatest] = [random.between(low, high), random.between(low, high)].sort((a, b) => a - b);
+      return { least: least as number, greatest: greatest as number };
+    };
+    const all: Chunk[] = Array.from({ length: count }, (_, i) => ({
+      rowCount: 1_000,
+      columns: { day: range(10 * i, 10 * i + 12), amount: range(1, 99) },
+    }));
+    const condition = (column: string, most: number): Condition => ({
+      column,
+      is: random.pick(["=", "<", ">="] as const),
+      to: random.between(1, most),
+    });
+    const where = random.chance(0.5)
+      ? [condition("day", 10 * count)]
+      : [condition("day", 10 * count), condition("amount", 99)];
+    const found = work.chunksFor(where, all).map((it) => String(it + 1));
+    const alone = work.chunksFor(where.slice(0, 1), all).map((it) => String(it + 1));
+    const query: Query = { from: "orders", columns: ["id"], where };
+    return {
+      setting:
+        "The rows of a table are in chunks. Of each chunk, the store knows the least and the greatest value of each column.",
+      run: [
+        ...all.map(
+          ({ columns: { day, amount } }, i) =>
+            `chunk ${i + 1}   day ${`${day?.least} to ${day?.greatest}`.padEnd(10)}  amount ${amount?.least} to ${amount?.greatest}`,
+        ),
+        "",
+        sqlOf(query),
+      ],
+      question: "Which chunks does the store have to read?",
+      answer: listed(found),
+      others: [alone, all.map((_, i) => String(i + 1)), found.slice(1), found.slice(0, -1)].map(listed),
+      next: [],
+      because:
+        "A chunk can be left out if one condition can't hold for any value between its least and its greatest one.",
+    };
+  },
+};
+
+/** Rows or columns? */
+const engine: Template<Exercise> = {
+  name: "15.5/engine",
+  make(work, { random }) {
+    const rowCount = 1_000 * random.between(1, 50);
+    const columnCount = random.between(4, 30);
+    const perCustomer = random.pick([1, 5, 50, 500, 2_000]);
+    const where: Condition[] = random.chance(0.7) ? [{ column: "customer", is: "=", to: "ann" }] : [];
+    const query: Query = random.chance(0.5)
+      ? { from: "orders", columns: [], aggregates: [{ take: "sum", of: "amount", as: "total" }], where }
+      : { from: "orders", columns: ["id", "day", "amount"], where };
+    const columns = {
+      id: { least: "a", greatest: "z" },
+      customer: { least: "a", greatest: "z" },
+      day: { least: 1, greatest: 99 },
+      amount: { least: 1, greatest: 99 },
+    };
+    const statistics = {
+      rowCount,
+      columnCount,
+      indexes: { customer: perCustomer },
+      chunks: [{ rowCount, columns }],
+      waitingCount: 0,
+    };
+    const choice = work.chooseEngine(query, statistics);
+    const said = { rows: "the rows", columns: "the columns" };
+    return {
+      setting: `A table has ${rowCount} rows with ${columnCount} columns. It is kept by rows, with an index on the customer, and also by columns, where no chunk can be skipped. Each customer has ${perCustomer} ${perCustomer === 1 ? "row" : "rows"}.`,
+      run: [sqlOf(query)],
+      question: "Which copy has to read fewer cells?",
+      answer: said[choice.engine],
+      others: Object.values(said),
+      next: [`This copy reads ${choice.cells} cells.`],
+      because:
+        "By rows, a query reads all columns, but with an index only the rows that it needs. By columns, it reads all rows, but only the columns that it names.",
+    };
+  },
+};
+
+export const templates: readonly Template<Exercise>[] = [smallest, chunks, gaps, fresh, engine];

@@ -1,0 +1,32 @@
+import { faultKinds, scenario } from "#lib/nemesis";
+import type { Exercise } from "#protocol/15-htap";
+import { bankCluster } from "./cluster/bank.ts";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
+
+const faultsMs = 1_500;
+
+export const scenarios = {
+  copies: scenario<Exercise>({
+    name: "15/copies",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build: (setting) => bankCluster(setting, { transfers: 30, asked: "column stores", questions: 12 }),
+  }),
+  fresh: scenario<Exercise>({
+    name: "15/fresh",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build: (setting) => bankCluster(setting, { transfers: 30, asked: "readers", questions: 12 }),
+  }),
+  byColumn: scenario<Exercise>({
+    name: "15/by-column",
+    faults: faultKinds,
+    faultsMs,
+    healMs: 20_000,
+    build: (setting) =>
+      bankCluster(setting, { transfers: 20, asked: "column stores", questions: 8, byColumn: true }),
+  }),
+  ...playgrounds,
+};

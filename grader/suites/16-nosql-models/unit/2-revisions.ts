@@ -1,0 +1,105 @@
+import type { Exercise, Revision, RevisionId } from "#protocol/16-nosql-models";
+import { claim, same } from "../../../testkit/index.ts";
+
+/** "3-c 2-b 1-a" is a revision with its line, and "† 2-b 1-a" is a deletion. */
+export function revision(text: string): Revision {
+  const isDeleted = text.startsWith("†");
+  const line = text.replace("† ", "").split(" ");
+  return { line, isDeleted, body: isDeleted ? null : line[0]! };
+}
+
+/** The ids of the leaves, in an order of their own. */
+export function idsOf(leaves: readonly Revision[]): RevisionId[] {
+  return leaves.map(({ line }) => line[0]!).sort();
+}
+
+export function longestWins({ winner }: Exercise): void {
+  same(winner([]), null, "A document has no leaves. The winner");
+  for (const [leaves, best] of [
+    [["1-a"], "1-a"],
+    [["2-b 1-a", "3-a 2-c 1-a"], "3-a"],
+    [["2-b 1-a", "2-c 1-a"], "2-c"],
+    [["2-B 1-a", "2-a 1-a"], "2-a"],
+    [["1-aa", "1-ab", "1-a"], "1-ab"],
+    [["9-f 8-a", "10-a 9-a 8-a", "10-0 9-b"], "10-a"],
+    [["99-f", "100-0", "11-f"], "100-0"],
+  ] as const)
+    expectWinner(winner, leaves, best);
+}
+
+export function deletedLoses({ winner }: Exercise): void {
+  for (const [leaves, best] of [
+    [["† 3-f 2-b 1-a", "2-c 1-a"], "2-c"],
+    [["† 2-f 1-a", "2-c 1-a", "† 11-a"], "2-c"],
+    [["† 2-f 1-a"], "2-f"],
+    [["† 2-f 1-a", "† 10-c 9-a", "† 9-f"], "10-c"],
+  ] as const)
+    expectWinner(winner, leaves, best);
+}
+
+/** In every order, because messages arrive in any. */
+function expectWinner(winner: Exercise["winner"], leaves: readonly string[], best: RevisionId): void {
+  for (const [i] of leaves.entries()) {
+    const turned = [...leaves.slice(i), ...leaves.slice(0, i)];
+    for (const order of [turned, turned.toReversed()])
+      same(
+        winner(order.map(revision))?.line[0] ?? null,
+        best,
+        `The leaves are ${order.map((it) => it.split(" ", it.startsWith("†") ? 2 : 1).join(" ")).join(", ")}, where † is a deletion. The winner (invariant 3)`,
+      );
+  }
+}
+
+export function followsItsLine({ merge }: Exercise): void {
+  expectMerged(merge, [
+    [[], "1-a", ["1-a"]],
+    [["1-a"], "2-b 1-a", ["2-b"]],
+    [["1-a"], "† 2-b 1-a", ["2-b"]],
+    [["1-a"], "11-k 10-j 9-i 1-a", ["11-k"]],
+    [["2-b 1-a", "2-c 1-a"], "3-d 2-c 1-a", ["2-b", "3-d"]],
+  ]);
+}
+
+export function keepsConflicts({ merge }: Exercise): void {
+  expectMerged(merge, [
+    [["2-b 1-a"], "2-c 1-a", ["2-b", "2-c"]],
+    [["3-d 2-c 1-a"], "2-b 1-a", ["2-b", "3-d"]],
+    [["† 3-d 2-c 1-a"], "2-b 1-a", ["2-b", "3-d"]],
+    [["1-a"], "1-b", ["1-a", "1-b"]],
+    [["† 2-b 1-a"], "† 2-c 1-a", ["2-b", "2-c"]],
+    [["2-b 1-a", "2-c 1-a"], "2-d 1-a", ["2-b", "2-c", "2-d"]],
+    // The text 11-a ends with the text 1-a.
+    [["1-a"], "12-c 11-a 10-b", ["1-a", "12-c"]],
+    [["12-c 11-a 10-b"], "1-a", ["1-a", "12-c"]],
+  ]);
+}
+
+export function knowsOldRevisions({ merge }: Exercise): void {
+  expectMerged(merge, [
+    [["2-b 1-a"], "2-b 1-a", ["2-b"]],
+    [["3-c 2-b 1-a"], "1-a", ["3-c"]],
+    [["† 3-c 2-b 1-a", "2-d 1-a"], "2-b 1-a", ["2-d", "3-c"]],
+  ]);
+}
+
+function expectMerged(
+  merge: Exercise["merge"],
+  rows: readonly (readonly [leaves: readonly string[], news: string, expected: readonly RevisionId[]])[],
+): void {
+  for (const [texts, news, expected] of rows) {
+    const leaves = texts.map(revision);
+    const before = JSON.stringify(leaves);
+    const merged = merge(leaves, revision(news));
+    const text = `The leaves have the lines ${texts.join(" and ") || "of no revision"}. Then ${news} arrives`;
+    same(idsOf(merged), expected, `${text}. The ids of the leaves (invariant 4)`);
+    for (const leaf of merged)
+      claim(
+        [...texts, news].some((it) => JSON.stringify(revision(it)) === JSON.stringify(leaf)),
+        `${text}, and merge has changed the revision ${leaf.line[0]}: but revisions never change`,
+      );
+    claim(
+      JSON.stringify(leaves) === before,
+      `${text}. merge has changed the list that it was given, but it should return a new list`,
+    );
+  }
+}

@@ -1,0 +1,130 @@
+import { app } from "#lib/sim";
+import { counted } from "#lib/trace";
+import type { StoreMessage } from "#protocol/16-nosql-models";
+import { claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { mark, StoreBench, type StoreClass, timesIn, valuePattern } from "../cluster/store-harness.ts";
+
+/** Nothing is merged. */
+const manySegments = { memtableSize: 4, mostSegments: 1_000 };
+
+function expectValue(n1: StoreBench, key: string, expected: string | null, text: string): void {
+  const { value } = n1.get(key);
+  same(value ?? null, expected, `${text}. The value of ${JSON.stringify(key)} (invariant 9)`);
+}
+
+export function findsWhatIsStored(Store: StoreClass): void {
+  const n1 = new StoreBench(Store, manySegments);
+  const keys = ["", "constructor", "__proto__", "k1", "k11", "K1", "k"];
+  expectValue(n1, "k1", null, "The store is new");
+  for (let round = 1; round <= 3; round++)
+    for (const [i, key] of keys.entries()) {
+      const value = round === 2 && i % 2 === 0 ? "" : `${key} ${round}`;
+      claim(n1.put(key, value), `${JSON.stringify(key)} was put, but the store didn't answer Stored`);
+      expectValue(n1, key, value, `${JSON.stringify(key)} was put to ${JSON.stringify(value)}`);
+    }
+  for (const key of keys)
+    expectValue(n1, key, `${key} 3`, "Each of seven keys was put three times, and the memtable holds four");
+  expectValue(n1, "k111", null, "k1 and k11 were put, and k111 wasn't");
+  for (const key of keys) {
+    n1.put(key, "");
+    // The disk loses nothing here. A missing sync is the matter of other rules.
+    n1.solo.crash("all");
+    n1.restart();
+    const text = `${JSON.stringify(key)} was put to "", which is no tombstone, and the machine started again`;
+    expectValue(n1, key, "", text);
+  }
+}
+
+/** The tombstone is in memory, or in a newer segment than the value. */
+export function deletedStaysDeleted(Store: StoreClass, mostSegments = manySegments.mostSegments): void {
+  for (let others = 0; others <= 12; others++) {
+    const n1 = new StoreBench(Store, { memtableSize: 2, mostSegments });
+    n1.put("phone", "555");
+    for (let i = 0; i < others; i++) n1.put(`a${i}`, "x");
+    n1.put("phone", null);
+    const text = `phone = "555" was put, then ${counted(others, "other key")}, and then phone was deleted`;
+    expectValue(n1, "phone", null, text);
+    for (let i = 1; i <= 12; i++) {
+      n1.put(`b${i}`, "x");
+      expectValue(n1, "phone", null, `${text}. ${i} other keys followed`);
+    }
+    n1.put("phone", "556");
+    expectValue(n1, "phone", "556", `${text}. Later, phone = 556 was put`);
+  }
+}
+
+export function writesTwice(Store: StoreClass): void {
+  const n1 = new StoreBench(Store, manySegments);
+  for (let i = 0; i < 80; i++) n1.put(`k${i}`, mark(i));
+  const times = timesIn(n1.written, valuePattern);
+  const most = [...times].reduce((a, b) => (b[1] > a[1] ? b : a), ["", 0]);
+  const text = "80 keys were put, with memtableSize = 4, and nothing had to be merged";
+  claim(
+    most[1] <= 2,
+    `${text}. The store wrote the value ${most[0]} ${most[1]} times, but it should write each value twice, to the log and to one segment (invariant 10)`,
+  );
+  const writeCount = n1.written.filter((it) => it.includes("«")).length;
+  claim(
+    writeCount <= 100,
+    `${text}. The store wrote values ${writeCount} times. It should append 80 times to the log, and write 20 segments (invariant 10)`,
+  );
+}
+
+/** There are more than ten segments, and one key is in most of them. */
+export function startsWithoutSegments(Store: StoreClass): void {
+  const n1 = new StoreBench(Store, manySegments);
+  for (let i = 0; i < 50; i++) n1.put(i % 3 === 0 && i < 45 ? "often" : `k${i}`, mark(i));
+  n1.solo.crash();
+  const read = timesIn([n1.restart()], valuePattern);
+  const text = "50 pairs were put, 15 of them with the key often, and the machine crashed";
+  for (const [key, last] of [
+    ["k1", 1],
+    ["k17", 17],
+    ["k46", 46],
+    ["k49", 49],
+    ["often", 42],
+  ] as const)
+    expectValue(n1, key, mark(last), `${text}. After the restart`);
+  claim(
+    read.size <= manySegments.memtableSize,
+    `${text}. At its start, the store read ${read.size} values from the cells of its disk, but it should read no segment (invariant 11)`,
+  );
+}
+
+type Pairs = readonly (readonly [key: string, value: string | null])[];
+
+/** Crashes at each moment of the last put, and asks for every key after the restart. */
+export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: Pairs): void {
+  const config = { memtableSize: 2, mostSegments };
+  const begin = () => {
+    const n1 = new StoreBench(Store, config);
+    for (const [key, value] of puts.slice(0, -1)) n1.put(key, value);
+    return n1;
+  };
+  const [key, value] = puts.at(-1)!;
+  const message: StoreMessage = { type: "Put", seq: 1_000, key, value };
+  const calm = begin();
+  calm.solo.receive(app, message);
+  for (const { count, kept, text } of crashesAmong("n1", calm.solo.effects)) {
+    const n1 = begin();
+    const sent = n1.solo.receiveAndCrash(app, message, count, kept);
+    n1.restart();
+    const isStored = sent.some((it) => it.message.type === "Stored");
+    const told = `${puts.map(([name, it]) => (it === null ? `delete ${name}` : `put ${name} = ${it}`)).join(", ")}. During the last of these, ${text}. After the restart`;
+    const before = new Map(puts.slice(0, -1));
+    const after = new Map(puts);
+    for (const again of ["", ", and three more puts"]) {
+      for (const name of after.keys()) {
+        const found = n1.get(name).value;
+        const isOld = !isStored && found === (before.get(name) ?? null);
+        if (!isOld) same(found, after.get(name), `${told}${again}, the value of ${name} (invariant 9)`);
+      }
+      for (let i = 0; i < 3; i++) n1.put(`later${i}`, "x");
+    }
+    const logLength = n1.solo.written.entries.length;
+    claim(
+      logLength <= config.memtableSize,
+      `${told}, six more pairs were put, and the log has ${logLength} pairs. With ${config.memtableSize} keys or more in the memtable, the store should write a segment and empty the log (invariant 10)`,
+    );
+  }
+}

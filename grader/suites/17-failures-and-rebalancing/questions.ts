@@ -1,0 +1,104 @@
+import type { Random } from "#lib/random";
+import type { Centers, Exercise, Level, Operation } from "#protocol/17-failures-and-rebalancing";
+import type { Template } from "../../course/question.ts";
+import { around, rumors } from "./questions/runs.ts";
+
+/** How patient should a detector be? */
+const alarms: Template<Exercise> = {
+  name: "17.1/alarms",
+  make(work, { random }) {
+    const gaps = Array.from(
+      { length: random.between(8, 12) },
+      () => 10 * (random.chance(0.3) ? random.between(12, 40) : random.between(8, 12)),
+    );
+    const most = random.between(0, 3);
+    const asksTimeout = random.chance(0.5);
+    const timeout = 10 * random.between(10, 35);
+    const answer = asksTimeout ? work.shortestTimeout(gaps, most) : work.falseAlarms(gaps, timeout);
+    const sorted = [...gaps].sort((a, b) => b - a);
+    const alarmsAt = (it: number) => gaps.filter((gap) => gap >= it).length;
+    return {
+      setting: "A node was never down. These are the times between its heartbeats, in ms:",
+      run: [gaps.join("  ")],
+      question: asksTimeout
+        ? `What is the shortest timeout that would have given ${most === 0 ? "no false alarm" : `at most ${most} false ${most === 1 ? "alarm" : "alarms"}`}?`
+        : `A detector declares the node dead if it is silent for more than ${timeout} ms. How many false alarms does it give?`,
+      answer: asksTimeout ? `${answer} ms` : String(answer),
+      others: asksTimeout
+        ? [...sorted.slice(0, 5), 100].map((it) => `${it} ms`)
+        : [0, 1, 2, 3, 4, alarmsAt(timeout)].map(String),
+      next: [`The longest first: ${sorted.slice(0, 6).join("  ")} …`],
+      because: asksTimeout
+        ? "The longest gaps are the alarms that we accept. The timeout has to be as long as the longest of the other gaps."
+        : "Each gap that is longer than the timeout is an alarm, although the node is alive. Slow and dead look alike.",
+    };
+  },
+};
+
+const aboutLevels =
+  "A row has copies in several data centers. ONE waits for any copy, LOCAL_QUORUM for a majority in the client's own data center, QUORUM for a majority of all copies, EACH_QUORUM for a majority in each data center, and ALL for every copy.";
+const levels: readonly Level[] = ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"];
+
+function someCopies(random: Random): Centers {
+  const names = ["frankfurt", "oregon", "tokyo"].slice(0, random.between(2, 3));
+  return Object.fromEntries(names.map((name) => [name, random.pick([1, 2, 3, 3, 3, 5])]));
+}
+
+const copiesText = (copies: Centers) =>
+  Object.entries(copies).map(
+    ([name, count]) => `${name.padEnd(10)} ${count} ${count === 1 ? "copy" : "copies"}`,
+  );
+
+/** A whole data center is gone. */
+const lost: Template<Exercise> = {
+  name: "17.6/lost",
+  make(work, { random }) {
+    const copies = someCopies(random);
+    const places = Object.keys(copies);
+    const [at = "", gone = ""] = random.shuffle(places);
+    const working = levels.filter((level) => work.survives({ level, at }, gone, copies));
+    const list = (some: readonly Level[]) => (some.length === 0 ? "none" : some.join(", "));
+    return {
+      setting: aboutLevels,
+      run: copiesText(copies),
+      question: `The whole data center in ${gone} is lost. At which levels can a client in ${at} still write?`,
+      answer: list(working),
+      others: [
+        list(["ONE"]),
+        list(["ONE", "LOCAL_QUORUM"]),
+        list(["ONE", "QUORUM"]),
+        list(["ONE", "LOCAL_QUORUM", "QUORUM"]),
+        "none",
+      ],
+      next: [],
+      because: `The copies in ${at} are enough for ONE and LOCAL_QUORUM, but EACH_QUORUM and ALL need ${gone}. ${working.includes("QUORUM") ? "More than half of all copies are left, so QUORUM works" : "At least half of all copies are gone, so QUORUM fails"}.`,
+    };
+  },
+};
+
+/** Does a read always find what was written? */
+const finds: Template<Exercise> = {
+  name: "17.6/finds",
+  make(work, { random }) {
+    const copies = someCopies(random);
+    const places = Object.keys(copies);
+    const some = (): Operation => ({ level: random.pick(levels), at: random.pick(places) });
+    const [write, read] = [some(), some()];
+    // With ALL, there is little to think about.
+    if ([write.level, read.level].includes("ALL") && random.chance(0.8)) return undefined;
+    const always = work.alwaysFinds(read, write, copies);
+    return {
+      setting: aboutLevels,
+      run: copiesText(copies),
+      question: `A client in ${write.at} writes with ${write.level}, and is told that it is done. Then a client in ${read.at} reads with ${read.level}. Does the read always find this write?`,
+      answer: always ? "always" : "not always",
+      others: ["always", "not always"],
+      next: [],
+      because: always
+        ? "Whichever copies answer, at least one of them has the write."
+        : "The copies that the write has not reached can be enough for the read.",
+    };
+  },
+};
+
+export const templates: readonly Template<Exercise>[] = [alarms, around, rumors, lost, finds];

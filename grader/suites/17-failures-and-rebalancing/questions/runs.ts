@@ -1,0 +1,136 @@
+import type { AnyNode, NodeId } from "#lib/sim";
+import type { Exercise, MemberMessage, News } from "#protocol/17-failures-and-rebalancing";
+import { Play } from "../../../practice/quiz/question-run.ts";
+import type { Template } from "../../../course/question.ts";
+
+const members = ["n1", "n2", "n3", "n4"];
+const config = {
+  members,
+  periodMs: 300,
+  ackMs: 50,
+  helperCount: 2,
+  suspectMs: 1_000,
+  newsLimit: 0,
+  tellCount: 20,
+};
+
+/** A member asks for help, and another member crashes in the middle of it. */
+export const around: Template<Exercise> = {
+  name: "17.3/around",
+  make(work, draw) {
+    const { random } = draw;
+    const play = new Play<MemberMessage>(draw, {
+      nodes: Object.fromEntries(members.map((id) => [id, () => new work.Member(config) as AnyNode])),
+      show: ["target", "node", "asker"],
+      hide: /timer|asker = n[234]|^n[234].*(PingReq|Silent)/,
+      trustsClocks: true,
+    });
+    const [hopCount, gone] = [random.pick([1, 1, 2, 2, 3]), random.pick(members.slice(1))];
+    // The messages about n1's question are counted. The first one, n1's own Ping, is always lost.
+    const lost = [0, random.between(1, 2 * hopCount + 3)];
+    const sent: { readonly to: NodeId; readonly type: string }[] = [];
+    play.loses = (from, to, message) =>
+      ("asker" in message ? message.asker : from) === "n1" &&
+      lost.includes(sent.push({ to, type: message.type }) - 1);
+    if (!play.until(() => sent.length > 0)) return undefined;
+    const [target, endMs] = [sent[0]!.to, play.sim.now + config.periodMs];
+    play.pass(config.ackMs + 10 * hopCount + 5);
+    play.sim.crash(gone);
+    play.stop();
+    play.loses = undefined;
+    play.sim.runUntil(endMs);
+    const helpers = members.filter((id) => id !== "n1" && id !== target);
+    const through = helpers.filter((id) =>
+      play.arrived.some(
+        ({ from, to, message }) =>
+          from === id && to === "n1" && message.type === "Ack" && message.asker === to,
+      ),
+    );
+    const isSilent = play.heard("n1").some(({ message }) => message.type === "Silent");
+    if (!isSilent && through.length === 0) return undefined;
+    const said = (some: readonly NodeId[]) =>
+      some.length === 0
+        ? "yes"
+        : `no, an Ack comes through ${some.length > 1 ? "both helpers" : `${some[0]} only`}`;
+    return {
+      setting:
+        "Four members watch each other, and no member repeats a lost message. You see only the messages about one question of n1.",
+      run: play.run,
+      question: `${gone} stays down, but the network delivers what is on its way, and loses nothing more. Does n1 call ${target} silent at the end of this period?`,
+      answer: said(isSilent ? [] : through),
+      others: [[], helpers, helpers.slice(0, 1), helpers.slice(1)].map(said),
+      next: play.next().filter((line) => !line.includes("on its way")),
+      because: isSilent
+        ? gone === target
+          ? `${target} crashed before a Ping reached it, so the helpers have no Ack to pass on.`
+          : `One helper has crashed, and the way through the other helper has lost a message. ${target} is alive, but n1 can't tell.`
+        : gone === target
+          ? `${target} answered before it crashed, and a single Ack is enough. An Ack says only that a member was alive.`
+          : `A single Ack is enough. ${through.includes(gone) ? `${gone} had passed its Ack on before it crashed.` : `${gone} is down, but ${through[0]} passes ${target}'s Ack on to n1.`}`,
+    };
+  },
+};
+
+const text = ({ status, incarnation }: News) => `${status}, incarnation ${incarnation}`;
+
+/** Rumors race with each other, and with the time that a suspect has. */
+export const rumors: Template<Exercise> = {
+  name: "17.4/rumors",
+  make(work, draw) {
+    const { random } = draw;
+    // With so long a period, n1 asks no questions of its own.
+    const listens = { ...config, members: [...members, "n5"], periodMs: 1e9, newsLimit: 1 };
+    const play = new Play<MemberMessage>(draw, {
+      nodes: { n1: () => new work.Member(listens) as AnyNode },
+      clients: listens.members.slice(1),
+      show: ["status", "incarnation"],
+      hide: /timer|n1 . n[234]/,
+      trustsClocks: true,
+    });
+    const first = random.between(1, 5);
+    const about = (status: News["status"], more: number): News => ({
+      node: "n3",
+      status,
+      incarnation: first + more,
+    });
+    const last = random.pick([about("suspect", 1), about("suspect", 0), about("dead", 0)]);
+    const contradiction = about("alive", 1);
+    const all = random.shuffle([about("alive", 0), about("suspect", 0), contradiction, last]);
+    const lost = random.chance(0.5) ? contradiction : random.pick(all);
+    play.pass(85);
+    for (const [seq, news] of all.entries()) {
+      const asker = random.pick(["n2", "n4"]);
+      play.loses = () => news === lost;
+      play.say(asker, { type: "Ping", seq, asker, news: [news] }, "n1");
+      play.pass(200);
+    }
+    play.stop();
+    play.loses = undefined;
+    const atMs = 200 * random.between(5, 9);
+    play.sim.runUntil(atMs - 15);
+    play.say("n5", { type: "Ping", seq: 0, asker: "n5", news: [] }, "n1");
+    play.pass(50);
+    const ack = play.heard("n5")[0]?.message;
+    const belief = ack?.type === "Ack" && ack.news.find(({ node }) => node === "n3");
+    if (!belief) return undefined;
+    const line = 1 + all.findIndex((it) => it !== lost && text(it) === text(belief));
+    const suspected =
+      1 + all.findIndex((it) => it !== lost && text(it) === text({ ...belief, status: "suspect" }));
+    const winner = all[(line || suspected) - 1] ?? belief;
+    const heardMs = 200 * suspected - 100;
+    return {
+      setting: `These Pings bring n1 rumors about n3. A suspect has ${config.suspectMs} ms to contradict. n1 doesn't ask n3 itself in this time.`,
+      run: play.run,
+      question: `No more news reaches n1. At ${atMs} ms, n1 answers a Ping of n5. What does n1 say about n3?`,
+      answer: text(belief),
+      others: [
+        about("alive", 1),
+        { ...belief, status: "dead" as const },
+        { ...belief, status: "suspect" as const },
+        ...all,
+      ].map(text),
+      next: play.next(),
+      because: `The larger incarnation wins, and with equal incarnations the worse news. Of the rumors that have arrived, the winner is “${text(winner)}”.${winner.status === "suspect" ? ` n1 first heard this rumor at ${heardMs} ms, so n1 ${line ? "won't declare n3 dead before" : "declared n3 dead at"} ${heardMs + config.suspectMs} ms.` : ""}`,
+    };
+  },
+};

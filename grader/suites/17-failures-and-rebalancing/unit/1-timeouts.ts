@@ -1,0 +1,66 @@
+import type { Exercise } from "#protocol/17-failures-and-rebalancing";
+import { same } from "../../../testkit/index.ts";
+import { gapsOf } from "../cluster/heartbeats.ts";
+
+type Functions = Pick<Exercise, "falseAlarms" | "shortestTimeout">;
+
+const gaps = [100, 90, 400, 100, 250, 0, 100, 1_000];
+
+export function countsAlarms({ falseAlarms }: Functions): void {
+  for (const [timeoutMs, alarms] of [
+    [95, 6],
+    [100, 3],
+    [399, 2],
+    [400, 1],
+    [1_000, 0],
+    [0, 7],
+  ] as const) {
+    same(
+      falseAlarms(gaps, timeoutMs),
+      alarms,
+      `The gaps were ${gaps.join(", ")} ms. The false alarms with a timeout of ${timeoutMs} ms`,
+    );
+  }
+  same(falseAlarms([], 100), 0, "There were no gaps yet. The false alarms with a timeout of 100 ms");
+}
+
+export function findsTheTimeout({ shortestTimeout }: Functions): void {
+  const before = [...gaps];
+  for (const [mostAlarms, timeoutMs] of [
+    [0, 1_000],
+    [1, 400],
+    [2, 250],
+    [3, 100],
+    [5, 100],
+    [6, 90],
+    [8, 0],
+    [99, 0],
+  ] as const) {
+    same(
+      shortestTimeout(gaps, mostAlarms),
+      timeoutMs,
+      `The gaps were ${gaps.join(", ")} ms. The shortest timeout with ${mostAlarms} false alarms or fewer`,
+    );
+  }
+  same(shortestTimeout([], 0), 0, "There were no gaps yet. The shortest timeout without a false alarm");
+  same(gaps, before, "shortestTimeout was given some gaps. The same gaps afterwards");
+}
+
+/** On links with thousands of gaps, both functions have to agree. */
+export function agree({ falseAlarms, shortestTimeout }: Functions): void {
+  for (const link of ["quiet", "busy"] as const) {
+    const many = gapsOf(link, 2_000);
+    for (const mostAlarms of [0, 9, 10, 100]) {
+      const timeoutMs = shortestTimeout(many, mostAlarms);
+      const at = (ms: number) => many.filter((gap) => gap > ms).length;
+      const about = `A ${link} link has had 2,000 heartbeats. For ${mostAlarms} false alarms or fewer, shortestTimeout gave ${timeoutMs} ms.`;
+      same(at(timeoutMs) <= mostAlarms, true, `${about} Whether that timeout causes so few`);
+      same(
+        at(timeoutMs - 1) > mostAlarms,
+        true,
+        `${about} Whether a timeout that is 1 ms shorter causes more`,
+      );
+      same(falseAlarms(many, timeoutMs), at(timeoutMs), `${about} The false alarms that falseAlarms counts`);
+    }
+  }
+}

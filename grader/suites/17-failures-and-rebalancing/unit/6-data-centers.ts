@@ -1,0 +1,88 @@
+import type { Centers, Exercise, Level } from "#protocol/17-failures-and-rebalancing";
+import { same } from "../../../testkit/index.ts";
+
+type Functions = Pick<Exercise, "isEnough" | "survives" | "alwaysFinds">;
+
+const levels = ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"] as const;
+
+/** "east 3, west 3" */
+const shown = (counts: Centers) =>
+  Object.entries(counts)
+    .map(([center, count]) => `${center} ${count}`)
+    .join(", ");
+
+export function countsAnswers({ isEnough }: Functions): void {
+  const copies = { east: 3, west: 3, constructor: 2 };
+  for (const [answers, enough] of [
+    [{ east: 0, west: 0, constructor: 0 }, []],
+    [{ east: 0, west: 1, constructor: 0 }, ["ONE"]],
+    [{ east: 1, west: 3, constructor: 0 }, ["ONE"]],
+    [{ east: 0, west: 3, constructor: 2 }, ["ONE", "QUORUM"]],
+    [{ east: 2, west: 0, constructor: 0 }, ["ONE", "LOCAL_QUORUM"]],
+    [{ east: 3, west: 1, constructor: 1 }, ["ONE", "LOCAL_QUORUM", "QUORUM"]],
+    [{ east: 2, west: 2, constructor: 1 }, ["ONE", "LOCAL_QUORUM", "QUORUM"]],
+    [{ east: 2, west: 2, constructor: 2 }, ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"]],
+    [{ east: 3, west: 3, constructor: 2 }, levels],
+  ] as const) {
+    same(
+      levels.filter((level) => isEnough({ level, at: "east" }, answers, copies)),
+      enough,
+      `The copies are ${shown(copies)}, and the client is in east. These have answered: ${shown(answers)}. The levels for which that's enough`,
+    );
+  }
+}
+
+export function survivesALoss({ survives }: Functions): void {
+  for (const [copies, lost, able] of [
+    [{ east: 3, west: 3 }, "west", ["ONE", "LOCAL_QUORUM"]],
+    [{ east: 3, west: 2 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
+    [{ east: 2, west: 3 }, "west", ["ONE", "LOCAL_QUORUM"]],
+    [{ east: 3, west: 3, constructor: 3 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
+    [{ east: 2, west: 2, constructor: 1 }, "west", ["ONE", "LOCAL_QUORUM", "QUORUM"]],
+    [{ east: 1, west: 1, constructor: 3 }, "constructor", ["ONE", "LOCAL_QUORUM"]],
+    [{ east: 2, west: 3 }, "east", ["ONE", "QUORUM"]],
+  ] as const) {
+    const before = shown(copies);
+    same(
+      levels.filter((level) => survives({ level, at: "east" }, lost, copies)),
+      able,
+      `The copies are ${before}. ${lost} is lost, and a client is in east. The levels at which it can go on`,
+    );
+    same(shown(copies), before, "survives was given these copies. The same copies afterwards");
+  }
+}
+
+export function findsWrites({ alwaysFinds }: Functions): void {
+  const far = (level: Level) => ({ level, at: "west" });
+  const near = (level: Level) => ({ level, at: "east" });
+  for (const [copies, write, sure, sureFar] of [
+    [{ east: 3, west: 3 }, "ONE", ["ALL"], ["ALL"]],
+    [{ east: 3, west: 3 }, "LOCAL_QUORUM", ["LOCAL_QUORUM", "EACH_QUORUM", "ALL"], ["EACH_QUORUM", "ALL"]],
+    [{ east: 3, west: 3 }, "QUORUM", ["QUORUM", "EACH_QUORUM", "ALL"], ["QUORUM", "EACH_QUORUM", "ALL"]],
+    [
+      { east: 3, west: 3 },
+      "EACH_QUORUM",
+      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
+      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
+    ],
+    [{ east: 3, west: 3 }, "ALL", levels, levels],
+    [
+      { east: 3, west: 1 },
+      "QUORUM",
+      ["LOCAL_QUORUM", "QUORUM", "EACH_QUORUM", "ALL"],
+      ["QUORUM", "EACH_QUORUM", "ALL"],
+    ],
+  ] as const) {
+    for (const [at, found] of [
+      ["east", sure],
+      ["west", sureFar],
+    ] as const) {
+      const read = at === "east" ? near : far;
+      same(
+        levels.filter((level) => alwaysFinds(read(level), near(write), copies)),
+        found,
+        `The copies are ${shown(copies)}. A client in east has written with ${write}. The levels at which a client in ${at} always finds this write`,
+      );
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { type NodeId, Solo } from "#lib/sim";
+import type {
+  Exercise,
+  MemberConfig,
+  MemberMessage,
+  News,
+  Ping,
+} from "#protocol/17-failures-and-rebalancing";
+import { claim } from "../../../testkit/index.ts";
+import { times } from "../cluster/members.ts";
+
+export type MemberClass = Exercise["Member"];
+type Message<Type extends MemberMessage["type"]> = Extract<MemberMessage, { readonly type: Type }>;
+type Sent = { readonly to: NodeId; readonly message: MemberMessage };
+
+/** n1 alone. The test plays all the others. */
+export class MemberBench {
+  readonly solo: Solo<MemberMessage, unknown>;
+  readonly config: MemberConfig;
+  readonly #Member: MemberClass;
+
+  constructor(Member: MemberClass, members: readonly NodeId[], more: Partial<MemberConfig> = {}) {
+    this.config = { ...times, newsLimit: 0, members, ...more };
+    this.#Member = Member;
+    this.solo = new Solo(new Member(this.config), { self: "n1", peers: members });
+  }
+
+  /** Time passes until n1 asks a member by itself. */
+  nextQuestion(): { readonly to: NodeId; readonly ping: Ping; readonly sent: readonly Sent[] } {
+    const sent: Sent[] = [];
+    for (let ms = 0; ms <= this.config.periodMs; ms++) {
+      sent.push(...this.solo.advance(1));
+      const [question] = only(sent, "Ping").filter(({ message }) => message.asker === "n1");
+      if (question) return { to: question.to, ping: question.message, sent };
+    }
+    claim(false, `n1 should ask one member in each period of ${this.config.periodMs} ms. It asked none`);
+  }
+
+  /** A member answers this question, or a helper passes its answer on. */
+  answer(
+    from: NodeId,
+    { seq, asker }: Pick<Ping, "seq" | "asker">,
+    news: readonly News[] = [],
+  ): readonly Sent[] {
+    return this.solo.receive(from, { type: "Ack", seq, asker, news });
+  }
+
+  hear(...news: readonly News[]): readonly Sent[] {
+    return this.solo.receive("n2", { type: "Ping", seq: 1, asker: "n2", news });
+  }
+
+  crash(): void {
+    this.solo.crash();
+    this.solo.restart(new this.#Member(this.config));
+  }
+}
+
+/** A member in a sentence, where "constructor" alone would read like a word. */
+export const named = (id: NodeId): string => (/^n\d+$/.test(id) ? id : `the member "${id}"`);
+
+/** The messages of one type. */
+export function only<Type extends MemberMessage["type"]>(
+  sent: readonly Sent[],
+  type: Type,
+): { readonly to: NodeId; readonly message: Message<Type> }[] {
+  return sent.filter(
+    (it): it is { readonly to: NodeId; readonly message: Message<Type> } => it.message.type === type,
+  );
+}
+
+/** What the application was told: "n3 silent", "n3 down". */
+export function told(sent: readonly Sent[]): string[] {
+  return sent
+    .filter(({ to }) => to === "app")
+    .map(({ message }) =>
+      "node" in message ? `${message.node} ${message.type.toLowerCase()}` : message.type,
+    );
+}

@@ -1,0 +1,166 @@
+import { isSame } from "#lib/check";
+import { counted } from "#lib/trace";
+import { claim, same } from "../../../testkit/index.ts";
+import {
+  type Asked,
+  config,
+  GatewayBench,
+  type GatewayClass,
+  retryMs,
+  sameQuestions,
+} from "./gateway-harness.ts";
+
+const keys = ["x", "", "constructor", "__proto__", "k1", "k11"];
+
+export function servesFromTheOldStore(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway);
+  for (const key of keys) {
+    const first = bench.get(key);
+    sameQuestions(
+      bench.settle(),
+      [{ to: "old", type: "Read", key }],
+      `The application sent Get for the key ${JSON.stringify(key)}. What g1 asked (invariant 10)`,
+    );
+    same(
+      bench.done(first),
+      null,
+      `No client has written ${JSON.stringify(key)}. The value in Done (invariant 5)`,
+    );
+    for (const value of [`of ${key}`, "", "0", null]) {
+      const put = bench.put(key, value);
+      const asked = bench.settle();
+      claim(
+        asked.length === 1 && asked[0]?.question.type === "Write" && asked[0].store === "old",
+        `The application sent Put. g1 should ask one question, a Write to the old store, but it asked ${asked.length} (invariant 10)`,
+      );
+      same(bench.done(put), null, "The Write is done. The value in the Done for a Put");
+      const get = bench.get(key);
+      bench.settle();
+      same(
+        bench.done(get),
+        value,
+        `The application put ${JSON.stringify(value)}. The value that a Get found afterwards (invariant 5)`,
+      );
+    }
+  }
+}
+
+export function waitsForTheStore(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway);
+  const seq = bench.put("x", "a");
+  claim(
+    bench.done(seq) === undefined,
+    "g1 sent Done before the store had replied to the Write (invariant 5)",
+  );
+  bench.settle();
+  claim(
+    bench.done(seq) !== undefined,
+    "The store has replied to the Write, but g1 didn't send Done (invariant 8)",
+  );
+}
+
+export function asksUntilItHasAReply(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway);
+  const seq = bench.put("x", "a");
+  const [first] = bench.asked();
+  claim(first !== undefined, "The application sent Put, but g1 asked the old store nothing");
+  let clock = "";
+  for (let tries = 2; tries <= 12; tries++) {
+    if (tries === 8) {
+      bench.solo.clockErrorMs = -600_000;
+      clock =
+        ". Its clock had been set back by ten minutes, and ctx.now with it. A timer doesn't go by the clock";
+    }
+    bench.solo.advance(2 * retryMs);
+    const again = bench.asked();
+    claim(
+      again.length > 0,
+      `g1 has sent a Write ${counted(tries - 1, "time")}, and got no reply. Then ${2 * retryMs} ms passed, but g1 didn't send the Write again (invariant 8)${clock}`,
+    );
+    for (const it of again) {
+      same(
+        it,
+        first,
+        "A Write got no reply, so g1 sent it again. This should be the same message (invariant 6)",
+      );
+    }
+  }
+  const reply = bench.replyTo(first);
+  for (let copy = 1; copy <= 3; copy++) bench.solo.receive(config.old, reply);
+  claim(
+    bench.done(seq) !== undefined,
+    "The reply to a repeated Write came, but g1 didn't send Done (invariant 8)",
+  );
+  bench.solo.advance(20 * retryMs);
+  same(bench.asked(), [], "The Write has its reply. What g1 still sent afterwards (invariant 10)");
+}
+
+/** Other requests come and go all the time, each sooner than `retryMs` after the one before. */
+export function asksAgainAmongOthers(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway);
+  bench.put("x", "a");
+  bench.asked();
+  let copies = 0;
+  for (let i = 0; i < 12; i++) {
+    bench.solo.advance(retryMs / 3);
+    bench.get("y");
+    const asked = bench.asked();
+    copies += asked.filter(({ question }) => question.type === "Write").length;
+    bench.answer(asked.filter(({ question }) => question.type === "Read"));
+  }
+  claim(
+    copies > 0,
+    `g1 has sent a Write, and got no reply. For ${4 * retryMs} ms the application sent a Get every ${retryMs / 3} ms, but g1 didn't send the Write again (invariant 8). If you set a timer that is set already, its time begins anew`,
+  );
+}
+
+export function tellsRepliesApart(Gateway: GatewayClass): void {
+  const rows = Array.from({ length: 12 }, (_, i) => ({ key: `k${i}`, version: i + 1, value: `v${i}` }));
+  const bench = new GatewayBench(Gateway, rows);
+  const late = bench.get("k0");
+  const [old] = bench.asked();
+  claim(old !== undefined, "The application sent Get, but g1 asked the old store nothing");
+  bench.answer([old]);
+  bench.done(late);
+  const open = rows.map(({ key }) => bench.get(key));
+  const replies = bench.asked().map((it) => bench.replyTo(it));
+  bench.solo.receive(config.old, bench.replyTo(old));
+  bench.solo.receive(config.old, { type: "Reply", id: "", rows });
+  same(
+    open.map((seq) => bench.done(seq) === undefined),
+    open.map(() => true),
+    "Twelve requests are open. Then came a copy of an old reply, and a reply to a question that g1 never asked. Which requests are still open (invariant 5)",
+  );
+  for (const reply of replies.reverse()) bench.solo.receive(config.old, reply);
+  same(
+    open.map((seq) => bench.done(seq)),
+    rows.map(({ value }) => value),
+    "Twelve requests were open, and the replies came in reverse order. What each request was told (invariant 5)",
+  );
+}
+
+export function namesEachQuestionOnce(Gateway: GatewayClass): void {
+  const askedBy = new Map<string, { readonly self: string; readonly life: number; readonly asked: Asked }>();
+  for (const self of ["g1", "g11", "g2", "g111"]) {
+    const bench = new GatewayBench(Gateway, [], self);
+    for (let life = 1; life <= 12; life++) {
+      // Two Puts of one life are equal, and Puts of two lives never are.
+      for (let i = 0; i < 12; i++) bench.put("x", `life ${life}`);
+      for (const asked of bench.asked()) {
+        const { id } = asked.question;
+        const before = askedBy.get(id);
+        // A gateway may save its open questions, and send them again after a crash.
+        const isRepeated = before?.self === self && before.life < life && isSame(before.asked, asked);
+        claim(
+          before === undefined || isRepeated,
+          `Two questions have the id ${JSON.stringify(id)}: a question of ${before?.self} in its life ${before?.life}, and a question of ${self} in its life ${life}. The store takes the second question for a copy, and doesn't write (invariant 6)`,
+        );
+        if (!before) askedBy.set(id, { self, life, asked });
+      }
+      bench.solo.crash();
+      // A crash can also fall into the start.
+      for (let count = 0; count < 3; count++) bench.solo.restartAndCrash(new Gateway(config), count);
+      bench.restart();
+    }
+  }
+}

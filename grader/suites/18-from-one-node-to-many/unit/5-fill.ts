@@ -1,0 +1,243 @@
+import { counted } from "#lib/trace";
+import type { Row } from "#protocol/18-from-one-node-to-many";
+import { claim, same } from "../../../testkit/index.ts";
+import { GatewayBench, type GatewayClass, retryMs } from "./gateway-harness.ts";
+
+const oddKeys = ["", "constructor", "__proto__", "k1", "k11", "K1"];
+
+function rowsOf(count: number): Row[] {
+  const keys = [...oddKeys, ...Array.from({ length: count }, (_, i) => `row ${i}`)].slice(0, count);
+  return keys.map((key, i) => ({ key, version: i + 1, value: i % 4 === 3 ? null : `v${i}` }));
+}
+
+const byKey = (rows: readonly Row[]) => [...rows].sort((a, b) => (a.key < b.key ? -1 : 1));
+
+export function copiesEveryRow(Gateway: GatewayClass): void {
+  for (const count of [0, 1, 6, 9, 10, 11, 20, 95]) {
+    const rows = rowsOf(count);
+    const bench = new GatewayBench(Gateway, rows);
+    bench.fill(2);
+    const asked = bench.settle();
+    const { new: next } = bench.stores;
+    const missing = byKey(rows).find(({ key }) => !next.rows.some((it) => it.key === key));
+    claim(
+      !missing,
+      `The old store has ${counted(count, "row")}. g1 has copied ${next.rows.length}, but the row with the key ${JSON.stringify(missing?.key)} is missing (invariant 9)`,
+    );
+    same(byKey(next.rows), byKey(rows), "The rows in the new store after the Fill (invariant 9)");
+    claim(
+      bench.confirmed("Filled").includes(2),
+      `The new store has all rows, ${count} in number, but g1 didn't send Filled (invariant 8)`,
+    );
+    const most = count + Math.ceil(count / 10) + 1;
+    claim(
+      asked.length <= most,
+      `g1 asked ${counted(asked.length, "question")} to copy ${counted(count, "row")}. At most ${most} are allowed: one Install for each row, one Scan for each ten rows, and one more Scan (invariant 10)`,
+    );
+  }
+}
+
+export function waitsForTheNewStore(Gateway: GatewayClass): void {
+  for (const lost of [0, 9, 10, 24]) {
+    const bench = new GatewayBench(Gateway, rowsOf(25));
+    bench.fill(2);
+    let installs = 0;
+    let held = false;
+    for (let round = 0; round < 60; round++) {
+      const asked = bench.asked();
+      bench.answer(
+        asked.filter(({ question }) => {
+          const isHeld = question.type === "Install" && installs++ === lost;
+          held ||= isHeld;
+          return !isHeld;
+        }),
+      );
+    }
+    claim(
+      held && !bench.confirmed("Filled").includes(2),
+      `The new store hasn't got row ${lost + 1} of 25 yet, because the Install was lost. But g1 sent Filled (invariant 9)`,
+    );
+    bench.solo.advance(2 * retryMs);
+    bench.settle();
+    claim(
+      bench.confirmed("Filled").includes(2),
+      "An Install was lost. When it was sent again and had a reply, g1 didn't send Filled (invariant 8)",
+    );
+  }
+}
+
+export function copiesAgainAfterACrash(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway, rowsOf(25));
+  bench.fill(2);
+  bench.answer(bench.asked());
+  bench.crash();
+  bench.asked();
+  bench.fill(2);
+  claim(
+    !bench.confirmed("Filled").includes(2),
+    "g1 crashed while it was copying. Then the same Fill came again, and g1 sent Filled at once. The new store hasn't got all rows (invariant 9)",
+  );
+  bench.settle();
+  claim(
+    bench.confirmed("Filled").includes(2),
+    "g1 crashed while it was copying. Then the same Fill came again, but g1 never sent Filled (invariant 8)",
+  );
+}
+
+export function confirmsAgain(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway, rowsOf(25));
+  bench.fill(2);
+  let questions = 0;
+  for (let asked = bench.asked(); asked.length > 0; asked = bench.asked()) {
+    questions += asked.length;
+    bench.answer(asked);
+    if (bench.confirmed("Filled").includes(2)) continue;
+    bench.fill(2);
+    claim(
+      !bench.confirmed("Filled").includes(2) || bench.stores.new.rows.length === 25,
+      `The operator repeated its Fill while g1 was copying, and g1 sent Filled. The new store had ${counted(bench.stores.new.rows.length, "row")} of 25 (invariant 9)`,
+    );
+  }
+  claim(
+    questions <= 29,
+    `The operator repeated its Fill while g1 was copying 25 rows. g1 should ask 29 questions at most, but it asked ${questions} (invariant 10)`,
+  );
+  bench.solo.clearSent();
+  bench.fill(2);
+  bench.settle();
+  same(
+    bench.confirmed("Filled"),
+    [2],
+    "The operator didn't get Filled, and sent Fill again. What g1 confirmed then (invariant 8)",
+  );
+}
+
+export function copiesAgainInALaterStep(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway, rowsOf(12));
+  bench.fill(2);
+  bench.settle();
+  for (const step of [7, 12]) {
+    const row = { key: "row 3", version: 100 + step, value: `new in ${step}` };
+    bench.stores.old.install(row);
+    bench.fill(step);
+    bench.settle();
+    claim(
+      bench.confirmed("Filled").includes(step),
+      `g1 didn't confirm the Fill of step ${step} (invariant 8)`,
+    );
+    same(
+      bench.stores.new.rows.find(({ key }) => key === row.key),
+      row,
+      `The old store got a new version of a row, and then came the Fill of step ${step}. The row in the new store (invariant 9)`,
+    );
+  }
+}
+
+/** After a crash, a late copy of an old Fill can begin its work once more, and then comes a new one. */
+export function tellsFillsApart(Gateway: GatewayClass): void {
+  const rows = rowsOf(12);
+  const { key } = byKey(rows).at(-1)!;
+  const bench = new GatewayBench(Gateway, rows);
+  const held: ReturnType<GatewayBench["asked"]> = [];
+  bench.fill(2);
+  for (let asked = bench.asked(); asked.length > 0; asked = bench.asked()) {
+    const isLast = asked.map(({ question }) => question.type === "Install" && question.row.key === key);
+    held.push(...asked.filter((_, i) => isLast[i]));
+    bench.answer(asked.filter((_, i) => !isLast[i]));
+  }
+  const row = { key, version: 100, value: "new" };
+  bench.stores.old.install(row);
+  bench.fill(7);
+  const begun = bench.asked();
+  bench.answer(held);
+  bench.settle();
+  bench.fill(7);
+  const has = () => bench.stores.new.rows.some(({ version }) => version === row.version);
+  claim(
+    has() || !bench.confirmed("Filled").includes(7),
+    "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. g1 finished the first Fill, and then also sent Filled for step 7. But the new store hasn't got the changed row (invariant 9)",
+  );
+  bench.answer(begun);
+  bench.settle();
+  bench.fill(7);
+  claim(
+    has() && bench.confirmed("Filled").includes(7),
+    "The Fill of step 7 came while g1 worked on the Fill of step 2. g1 never finished the second Fill (invariant 8)",
+  );
+}
+
+/** A gateway may ignore a late Fill, or copy the rows for it. Either way, the present Fill has to go on. */
+export function goesOnAfterALateFill(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway, rowsOf(25));
+  bench.fill(2);
+  bench.settle();
+  bench.fill(7);
+  bench.answer(bench.asked());
+  bench.fill(2);
+  const open = bench.asked();
+  bench.fill(7);
+  const next = bench.asked();
+  const fresh = next.filter(({ question }) => !open.some((it) => it.question.id === question.id));
+  claim(
+    !fresh.some(({ question }) => question.type === "Scan" && question.after === null),
+    "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Then the operator repeated the Fill of step 7, and g1 began again with the first row (invariant 10)",
+  );
+  bench.answer([...open, ...fresh]);
+  bench.settle();
+  bench.fill(7);
+  bench.settle();
+  claim(
+    bench.confirmed("Filled").includes(7),
+    "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Each question has a reply, and the operator has repeated its Fill, but g1 didn't send Filled for step 7 (invariant 8)",
+  );
+}
+
+/** Both Fills copy the same rows at the same time, and the replies for the first one come while the second one waits for its own. */
+export function countsRepliesApart(Gateway: GatewayClass): void {
+  const rows = rowsOf(12);
+  const bench = new GatewayBench(Gateway, rows);
+  bench.fill(2);
+  bench.answer(bench.asked());
+  const first = bench.asked();
+  const row = { ...byKey(rows)[0]!, version: 100, value: "new" };
+  bench.stores.old.install(row);
+  bench.fill(7);
+  bench.answer(bench.asked());
+  const held: ReturnType<GatewayBench["asked"]> = [];
+  for (let asked = [...bench.asked(), ...first]; asked.length > 0; asked = bench.asked()) {
+    const isNew = asked.map(({ question }) => question.type === "Install" && question.row.version === 100);
+    held.push(...asked.filter((_, i) => isNew[i]));
+    bench.answer(asked.filter((_, i) => !isNew[i]));
+  }
+  bench.fill(7);
+  claim(
+    held.length > 0 && !bench.confirmed("Filled").includes(7),
+    "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. The new store has replied to each Install except the one with the changed row, and g1 sent Filled for step 7 (invariant 9)",
+  );
+  bench.answer(held);
+  bench.settle();
+  bench.fill(7);
+  claim(
+    bench.confirmed("Filled").includes(7),
+    "The Fill of step 7 came while g1 worked on the Fill of step 2. The new store has replied to each Install, but g1 didn't send Filled for step 7 (invariant 8)",
+  );
+}
+
+export function servesMeanwhile(Gateway: GatewayClass): void {
+  const bench = new GatewayBench(Gateway, rowsOf(25));
+  bench.fill(2);
+  const copying = bench.asked();
+  const seq = bench.get("row 3");
+  bench.answer(bench.asked());
+  same(
+    bench.done(seq),
+    "v9",
+    "While g1 copies the rows, the application sent Get. The value in Done (invariant 8)",
+  );
+  bench.answer(copying);
+  bench.settle();
+  claim(
+    bench.confirmed("Filled").includes(2),
+    "g1 served a Get while it was copying, but then g1 never sent Filled (invariant 8)",
+  );
+}

@@ -1,0 +1,40 @@
+/*
+ * Runs where there are no suites: loads the work, and runs the examples that its chapter prints.
+ */
+
+import { format } from "node:util";
+import { test } from "vitest";
+import { misprint } from "../course/doc-example.ts";
+import { faultsOf } from "../runner/worker/module-loader.ts";
+import { loadScript } from "../runner/worker/chapter-modules.ts";
+import { settings } from "../runner/worker/settings.ts";
+import { Broken } from "./index.ts";
+
+const { tried } = settings();
+
+test("load", async () => {
+  const [fault] = faultsOf(tried?.slug ?? "");
+  if (fault !== undefined) throw new Broken(fault);
+});
+
+for (const { place, file, prints } of tried?.examples ?? []) {
+  test(place, async () => {
+    const wrong = misprint({ prints }, await printedBy(file));
+    if (wrong !== undefined) throw new Broken(wrong);
+  });
+}
+
+/** The lines that a module prints as it is loaded. The work has a console of its own. */
+async function printedBy(file: string): Promise<string[]> {
+  const printed: string[] = [];
+  const before = console.log;
+  console.log = (...values) => {
+    printed.push(...format(...values).split("\n"));
+  };
+  try {
+    await loadScript(file);
+  } finally {
+    console.log = before;
+  }
+  return printed;
+}

@@ -1,0 +1,162 @@
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { Usage } from "../course/chapters.ts";
+import { type Change, edited, readChanges } from "./patch.ts";
+import { fault, together } from "./authoring-error.ts";
+import { filesOf, findFile, isFolder, type Layers, shown } from "../compiler/overlay.ts";
+import { list, parse } from "../compiler/ast.ts";
+
+/** A solution that is wrong in one way, or right in a second way. */
+export interface Answer {
+  readonly kind: "wrong" | "right";
+  readonly slug: string;
+  readonly name: string;
+  /** For a wrong answer: the part that it must lose, and a piece of the message that it must get. */
+  readonly expect?: { readonly part: string; readonly message: string };
+}
+
+/** A chapter's wrong and right answers, in order of their names. */
+export function answersOf(root: string, slug: string): Answer[] {
+  const changed = changesOf(root, slug).map(({ part, name, message }): Answer => {
+    return part === undefined
+      ? { kind: "right", slug, name }
+      : { kind: "wrong", slug, name, expect: { part, message } };
+  });
+  const folder = join(root, "grader", "suites", slug, "right");
+  const names = isFolder(folder) ? readdirSync(folder).filter((name) => isFolder(join(folder, name))) : [];
+  return [...changed, ...names.map((name) => readRight(root, slug, name))].sort(
+    (a, b) => Number(a.kind === "right") - Number(b.kind === "right") || (a.name < b.name ? -1 : 1),
+  );
+}
+
+/** A change of the solution. If it makes the solution wrong, it has the part that must notice. */
+type PlacedChange = Change & { readonly part?: string };
+
+function changesOf(root: string, slug: string): PlacedChange[] {
+  const folder = join(root, "grader", "suites", slug);
+  const wrong = isFolder(join(folder, "wrong")) ? readdirSync(join(folder, "wrong")) : [];
+  const paths = wrong.filter((name) => name.endsWith(".md")).map((name) => join(folder, "wrong", name));
+  const suites = paths.length > 0 ? suiteNames(root, slug) : [];
+  const found = together(paths, (path): PlacedChange[] => {
+    const part = partOfFile(suites, slug, path);
+    return changesIn(path).map((change) => ({ ...change, part }));
+  }).flat();
+  const right = join(folder, "right", "changes.md");
+  if (existsSync(right)) found.push(...changesIn(right));
+  const first = new Map<string, PlacedChange>();
+  return together(found, (change) => {
+    const other = first.get(change.name);
+    if (other)
+      throw fault(
+        change.at,
+        `${change.name} is already an answer of this chapter, at ${other.at}: choose another name.`,
+      );
+    first.set(change.name, change);
+    return change;
+  });
+}
+
+/** A file has up to a hundred answers, and each of them asks for it. */
+const known = new Map<string, { readonly bytes: Buffer; readonly changes: readonly Change[] }>();
+
+function changesIn(path: string): readonly Change[] {
+  const bytes = readFileSync(path);
+  const before = known.get(path);
+  if (before?.bytes.equals(bytes)) return before.changes;
+  const changes = readChanges(bytes.toString("utf8"), shown(path));
+  known.set(path, { bytes, changes });
+  return changes;
+}
+
+/** The wrong answer of a part that changes the same lines in the same way, if there is one. */
+export function twinOf(root: string, slug: string, part: string, own: Change): Change | undefined {
+  const linesOf = ({ edits }: Change) =>
+    edits.map(({ file, places }) => [
+      file,
+      places.map(({ before, after }) => [before.map(({ text }) => text), after]),
+    ]);
+  const wanted = JSON.stringify(linesOf(own));
+  return changesOf(root, slug).find(
+    (other) => other.part === part && JSON.stringify(linesOf(other)) === wanted,
+  );
+}
+
+/** Wrong answers lie in a file that is called as the suite which must catch them. */
+function partOfFile(suites: readonly string[], slug: string, path: string): string {
+  const name = basename(path, ".md");
+  if (suites.includes(name)) return `${slug.slice(0, 2)}.${Number.parseInt(name, 10)}`;
+  throw fault(shown(path), `No suite has this name: call the file ${suites.join(".md, ")}.md.`);
+}
+
+function suiteNames(root: string, slug: string): string[] {
+  return readdirSync(join(root, "grader", "suites", slug)).flatMap(
+    (file) => /^(\d+-.*)\.test\.(?:ts|sealed)$/.exec(file)?.[1] ?? [],
+  );
+}
+
+/** Where the wrong answers of a part are, or will be. */
+export function wrongFile(root: string, slug: string, part: string): string {
+  const name = suiteNames(root, slug).find((suite) => suite.startsWith(`${part.slice(3)}-`));
+  if (name === undefined)
+    throw new Usage(`Part ${part} has no suite: write grader/suites/${slug}/${part.slice(3)}-name.test.ts.`);
+  return join(root, "grader", "suites", slug, "wrong", `${name}.md`);
+}
+
+function readRight(root: string, slug: string, name: string): Answer {
+  const folder = join(root, "grader", "suites", slug, "right", name);
+  const known = filesOf([join(root, "solutions", slug)]);
+  const own = filesOf([folder]);
+  const text = own.map((file) => readFileSync(join(folder, file), "utf8")).join("");
+  // Another design may need another file; one that nothing asks for is a slip of the pen.
+  const strange = own.find((file) => !known.includes(file) && !text.includes(`"./${file}"`));
+  if (strange) throw new Usage(`right/${name} of ${slug} has ${strange}, and the solution has no such file.`);
+  const index = join(folder, "index.ts");
+  if (own.includes("index.ts") && !onlyExports(readFileSync(index, "utf8")))
+    throw fault(
+      shown(index),
+      "The grader never runs this file: move its code to another file, and export it from there.",
+    );
+  return { kind: "right", slug, name };
+}
+
+/** Whether a text has nothing but lines such as `export { a } from "./a.ts"`. */
+function onlyExports(text: string): boolean {
+  return list(parse(text), "body").every(({ type, source }) => type === "ExportNamedDeclaration" && source);
+}
+
+/** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/answers`. */
+export function answerLayers(root: string, slug: string, name: string): Layers {
+  const design = join(root, "grader", "suites", slug, "right", name);
+  if (isFolder(design)) return [design, join(root, "solutions", slug)];
+  const change = changesOf(root, slug).find((one) => one.name === name);
+  if (!change) throw new Usage(`${slug} has no answer ${name}.`);
+  return changedLayers(root, slug, change);
+}
+
+function changedLayers(root: string, slug: string, change: Change): Layers {
+  const { name } = change;
+  const solution = join(root, "solutions", slug);
+  const base = change.base === undefined ? [solution] : [join(root, "grader", "suites", slug, change.base), solution];
+  if (!base.every(isFolder)) throw fault(change.at, `${slug} has no right answer ${change.base}.`);
+  const folder = join(root, ".workbook", "answers", slug, name);
+  mkdirSync(folder, { recursive: true });
+  const files = change.edits.map(({ file }) => file);
+  for (const file of readdirSync(folder))
+    if (file.endsWith(".ts") && !files.includes(file)) rmSync(join(folder, file), { force: true });
+  together(change.edits, (edit) => {
+    const from = findFile(base, edit.file);
+    if (from === undefined)
+      throw fault(edit.at, `The solution has no ${edit.file}: it has ${filesOf(base).join(", ")}.`);
+    const text = edited(readFileSync(from, "utf8"), edit, shown(from));
+    const to = join(folder, edit.file);
+    // Others may be reading it.
+    if (!existsSync(to) || readFileSync(to, "utf8") !== text) writeAtOnce(to, text);
+  });
+  return [folder, ...base];
+}
+
+function writeAtOnce(path: string, text: string): void {
+  const draft = `${path}.${process.pid}`;
+  writeFileSync(draft, text);
+  renameSync(draft, path);
+}

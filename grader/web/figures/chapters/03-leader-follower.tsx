@@ -1,0 +1,136 @@
+import type { Rule } from "#protocol/03-leader-follower";
+import { askFigure } from "../computed-figure.tsx";
+import { Bars } from "../charts/bars.tsx";
+import type { Film } from "../timeline.ts";
+import { type Figure, range, Slider } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { type LogsFace, logOf } from "../logs.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { asLogs, onLanes } from "../run-views.tsx";
+
+const write: LanesFace = {
+  lanes: ["c", "n1", "n2", "n3"],
+  message({ message: { type, entries, flushed } }) {
+    if (type === "Write") return { text: "a = 1" };
+    if (type === "Written") return { text: "done", look: "commit" };
+    if (type === "Entries") return (entries as unknown[]).length > 0 ? { text: "entry 1" } : undefined;
+    return type === "Status" && flushed !== 0 ? { text: "have it" } : undefined;
+  },
+};
+
+/** Where the write is when its client is told that it is done. */
+function copies({ run }: Film): string {
+  const done = run.flights.find(({ message, isLost }) => message.type === "Written" && !isLost);
+  const has = ["n2", "n3"].filter((id) =>
+    run.flights.some(({ to, message, isLost, endMs }) => {
+      const entries = message.type === "Entries" ? (message.entries as unknown[]) : [];
+      return to === id && entries.length > 0 && !isLost && endMs <= run.endMs;
+    }),
+  );
+  const where = `n1${has.length > 0 ? ` and on ${has.join(" and ")}` : " alone"}`;
+  return done
+    ? `c is told that its write is done. It is on ${where}.`
+    : "c isn't told anything, and will ask again.";
+}
+
+const epochOf = (text = "") => Number(/epoch: (\d+)/.exec(text)?.[1] ?? 1);
+const servers = ["n1", "n2", "n3"];
+
+const orderOf = (entry: string) => /order: (\d+)/.exec(entry)?.[1] ?? "–";
+
+/** The orders that a server has accepted by then. */
+const acceptedBy = ({ run }: Film, node: string, ms: number) =>
+  run.flights
+    .filter(({ from, message, sentMs }) => from === node && message.type === "Accepted" && sentMs <= ms)
+    .map(({ message }) => String(message.id));
+
+const orders: LogsFace = {
+  nodes: () => servers,
+  entry: (text) => ({ term: epochOf(text), text: orderOf(text) }),
+  leads(film, id, ms) {
+    const part = film.field(id, "part", ms);
+    if (part === undefined) return id === "n1" ? 1 : undefined;
+    return part.includes("leads") ? epochOf(part) : undefined;
+  },
+  // An entry is full here if the shop was told that its order is accepted.
+  sureOf(film, id, ms) {
+    const accepted = acceptedBy(film, "n1", ms);
+    return logOf(film, id, ms).filter((entry) => accepted.includes(orderOf(entry))).length;
+  },
+};
+const colorOf = (film: Film, id: string, ms: number) => {
+  const epoch = orders.leads(film, id, ms);
+  return epoch === undefined || !servers.includes(id) ? "" : `t${epoch}`;
+};
+
+function whereOrdersAre(film: Film, ms: number): string {
+  const accepted = acceptedBy(film, "n1", ms);
+  const has = (id: string, order: string) => logOf(film, id, ms).some((entry) => orderOf(entry) === order);
+  const alone = accepted.filter((order) => !has("n2", order) && !has("n3", order));
+  const gone = alone.filter((order) => !has("n1", order));
+  const told = `n1 has accepted ${accepted.length} orders.`;
+  if (gone.length > 0) return `${told} ${gone.length} of them are gone.`;
+  return alone.length > 0
+    ? `${told} ${alone.length} of them are on no other server.`
+    : `${told} Other servers have them all.`;
+}
+
+const rules: readonly (readonly [string, Rule])[] = [
+  ["none", { wait: "none" }],
+  ...[1, 2, 3].map(
+    (count) => [`ANY ${count}`, { wait: "any", count, of: ["n2", "n3", "n4"], until: "flushed" }] as const,
+  ),
+  ["FIRST 1", { wait: "first", count: 1, of: ["n2", "n3", "n4"], until: "flushed" }],
+];
+
+type Trips = { readonly [follower: string]: number };
+const near: Trips = { n2: 120, n3: 50, n4: 200 };
+
+/** How long a write takes by each rule, with followers that the reader moves. */
+const distance = askFigure<{ readonly rules: readonly Rule[]; readonly tripsMs: Trips }, readonly number[]>({
+  ask: "latencies",
+  first: { rules: rules.map(([, rule]) => rule), tripsMs: near },
+  orders: [],
+  controls: (order, change) =>
+    Object.entries(order.tripsMs).map(([id, ms]) => (
+      <Slider
+        key={id}
+        label={`n1 to ${id} and back`}
+        value={ms}
+        values={range(10, 250, 10)}
+        text={`${ms} ms`}
+        change={(next) => change({ ...order, tripsMs: { ...order.tripsMs, [id]: next } })}
+      />
+    )),
+  draw: (times) => (
+    <Bars
+      bars={times.map((value, i) => ({ name: rules[i]?.[0] ?? "", value, look: "t1" }))}
+      line={{ at: 250, text: "250 ms" }}
+      most={280}
+    />
+  ),
+  says: (times) => `If n1 waits for any two followers, a write takes ${times[2]} ms.`,
+});
+
+export const figures: { readonly [name: string]: Figure } = {
+  "one-write": runFigure({
+    runs: {
+      "n1 waits for no follower": { replay: "03/write-waits-for-none:1:calm" },
+      "n1 waits for one": { replay: "03/write-waits-for-one:1:calm" },
+    },
+    untilMs: 200,
+    says: copies,
+    stage: onLanes(write, ["crash", "lose"]),
+  }),
+  distance,
+  "lost-orders": runFigure({
+    runs: {
+      "n1 waits for no follower": { replay: "03/orders-wait-for-none:1:cut(n1,200)=700" },
+      "n1 waits for one": { replay: "03/orders-wait-for-one:1:cut(n1,200)=700" },
+    },
+    fromMs: 180,
+    untilMs: 1_300,
+    says: whereOrdersAre,
+    stage: asLogs(orders, colorOf),
+  }),
+};

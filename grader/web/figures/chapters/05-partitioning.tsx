@@ -1,0 +1,171 @@
+import { askFigure } from "../computed-figure.tsx";
+import { Bars } from "../charts/bars.tsx";
+import { Choices, type Figure, range, Slider } from "../frame.tsx";
+import type { RingView, Shards, Way } from "./05-partitioning-compute.ts";
+
+const colorOf = (node = "") => `t${Number(node.slice(1)) % 10}`;
+const percent = (share: number) => `${Math.round(100 * share)} %`;
+const ways: readonly Way[] = ["hash mod N", "slots", "ring"];
+const mostMachines = 9;
+
+interface Move {
+  readonly way: Way;
+  /** How many machines there were, and how many there are. */
+  readonly counts: readonly [before: number, now: number];
+}
+
+/** A square for each key, in the color of its machine. Those that have just moved stand out. */
+const machines = askFigure<Move, readonly (readonly string[])[]>({
+  ask: "places",
+  first: { way: "hash mod N", counts: [7, 8] },
+  orders: ways.flatMap((way) =>
+    range(1, mostMachines - 1).flatMap((count): Move[] => [
+      { way, counts: [count, count + 1] },
+      { way, counts: [count + 1, count] },
+    ]),
+  ),
+  controls: ({ way, counts }, change) => (
+    <Choices names={ways} chosen={way} choose={(it) => change({ way: it, counts })} />
+  ),
+  draw: ([old = [], now = []], { way, counts: [, count] }, change) => (
+    <>
+      <div class="keys" role="img" aria-label={`${now.length} keys on ${count} machines`}>
+        {now.map((node, i) => (
+          <i
+            key={i}
+            class={`${colorOf(node)}${node === old[i] ? "" : " moved"}`}
+            title={`user:${i + 1} is on ${node}`}
+          />
+        ))}
+      </div>
+      <div class="choices">
+        <button
+          type="button"
+          disabled={count === mostMachines}
+          onClick={() => change({ way, counts: [count, count + 1] })}
+        >
+          Add a machine
+        </button>
+        <button
+          type="button"
+          disabled={count === 1}
+          onClick={() => change({ way, counts: [count, count - 1] })}
+        >
+          Remove a machine
+        </button>
+      </div>
+    </>
+  ),
+  says([old = [], now = []], { counts: [before, count] }) {
+    const moved = now.filter((node, i) => node !== old[i]).length;
+    const enough = Math.abs(count - before) / Math.max(count, before);
+    const from = `From ${before} to ${count} ${count === 1 ? "machine" : "machines"}`;
+    return `${from}: ${percent(moved / now.length)} of the keys moved. ${percent(enough)} would be enough. The pale keys stayed.`;
+  },
+});
+
+const everyNode = range(1, 8).map((i) => `n${i}`);
+const pointCounts = [1, 2, 4, 8, 16, 32, 64, 128];
+
+/** The circle of hashes, each piece in its node's color, and how many keys each node has. */
+const balance = askFigure<{ readonly nodes: readonly string[]; readonly points: number }, RingView>({
+  ask: "ring",
+  first: { nodes: everyNode.slice(0, 5), points: 1 },
+  orders: pointCounts.map((points) => ({ nodes: everyNode.slice(0, 5), points })),
+  controls: ({ nodes, points }, change) => (
+    <Slider
+      label="Points a node"
+      value={points}
+      values={pointCounts}
+      change={(it) => change({ nodes, points: it })}
+    />
+  ),
+  draw: ({ pieces, shares }, { nodes, points }, change) => (
+    <div class="beside">
+      <svg
+        class="circle"
+        viewBox="-100 -100 200 200"
+        role="img"
+        aria-label="Who owns each piece of the circle"
+      >
+        {piecesOf(pieces).map(({ node, from, to }) => (
+          <path key={from} class={colorOf(node)} d={arc(from / pieces.length, to / pieces.length)} />
+        ))}
+      </svg>
+      <Bars
+        bars={everyNode.map((node) => ({
+          name: node,
+          value: shares[node] ?? 0,
+          look: colorOf(node),
+          press: () =>
+            change({ nodes: everyNode.filter((it) => nodes.includes(it) !== (it === node)), points }),
+        }))}
+        line={{ at: 1, text: "the fair share" }}
+        most={2.4}
+      />
+    </div>
+  ),
+  says({ shares }) {
+    const [fullest] = Object.entries(shares).sort(([, a], [, b]) => b - a);
+    if (!fullest) return "There is no node, so no key has a place.";
+    return `${fullest[0]} has ${fullest[1].toFixed(1)} times its fair share of the keys.`;
+  },
+});
+
+/** Neighbors with one owner are one piece. A piece in which no key lies belongs to the one before. */
+function piecesOf(owners: readonly string[]): { node: string; from: number; to: number }[] {
+  const found: { node: string; from: number; to: number }[] = [];
+  for (const [i, owner] of owners.entries()) {
+    const last = found.at(-1);
+    if (last && (owner === "" || last.node === owner)) last.to = i + 1;
+    else found.push({ node: owner, from: i, to: i + 1 });
+  }
+  return found;
+}
+
+function arc(from: number, to: number): string {
+  const at = (turn: number, radius: number) =>
+    `${(radius * Math.sin(2 * Math.PI * turn)).toFixed(2)} ${(-radius * Math.cos(2 * Math.PI * turn)).toFixed(2)}`;
+  // A whole circle would begin and end at one place, and be nothing.
+  const end = Math.min(to, from + 0.9999);
+  const isLarge = end - from > 0.5 ? 1 : 0;
+  return `M${at(from, 96)}A96 96 0 ${isLarge} 1 ${at(end, 96)}L${at(end, 66)}A66 66 0 ${isLarge} 0 ${at(from, 66)}z`;
+}
+
+const orderCounts = range(100, 4_100, 250);
+const kinds = ["plain keys", "salted keys"] as const;
+
+/** The shards in the order of their keys. The last 100 orders are red. */
+const hotSpot = askFigure<{ readonly count: number; readonly isSalted: boolean }, Shards>({
+  ask: "orders",
+  first: { count: 1_100, isSalted: false },
+  orders: [false, true].flatMap((isSalted) => orderCounts.map((count) => ({ count, isSalted }))),
+  controls: ({ count, isSalted }, change) => (
+    <>
+      <Choices
+        names={kinds}
+        chosen={kinds[isSalted ? 1 : 0]}
+        choose={(name) => change({ count, isSalted: name === kinds[1] })}
+      />
+      <Slider
+        label="Orders"
+        value={count}
+        values={orderCounts}
+        change={(it) => change({ count: it, isSalted })}
+      />
+    </>
+  ),
+  draw: (shards) => (
+    <Bars
+      bars={shards.map(({ rows, hot: part }, i) => ({ name: `s${i + 1}`, value: rows, part, look: "t1" }))}
+      line={{ at: 500, text: "500 rows: split" }}
+      most={620}
+    />
+  ),
+  says(shards) {
+    const hot = shards.filter((it) => it.hot > 0).length;
+    return `The last 100 orders went to ${hot} of ${shards.length} ${shards.length === 1 ? "shard" : "shards"}.`;
+  },
+});
+
+export const figures: { readonly [name: string]: Figure } = { machines, ring: balance, "hot-spot": hotSpot };

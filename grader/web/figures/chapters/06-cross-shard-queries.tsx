@@ -1,0 +1,164 @@
+import type { Row } from "#lib/query";
+import type { JoinPlan } from "#protocol/06-cross-shard-queries";
+import type { Flight } from "../worker-protocol.ts";
+import { askFigure } from "../computed-figure.tsx";
+import { Bars, Lengths } from "../charts/bars.tsx";
+import type { Film } from "../timeline.ts";
+import { type Figure, range, Slider } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { onLanes } from "../run-views.tsx";
+import type { Page, Seller } from "./06-cross-shard-queries-compute.ts";
+
+const pages = range(1, 16);
+
+/** The rows that each shard sends for a page of ten. */
+const page = askFigure<{ readonly number: number }, Page>({
+  ask: "page",
+  first: { number: 5 },
+  orders: pages.map((number) => ({ number })),
+  controls: ({ number }, change) => (
+    <Slider label="Page" value={number} values={pages} change={(it) => change({ number: it })} />
+  ),
+  draw: ({ sent, has }) => (
+    <Bars
+      bars={sent.map((count, i) => ({
+        name: `s${i}`,
+        about: `s${i} sends ${count} of its ${has[i]} rows`,
+        value: count,
+        look: "t1",
+      }))}
+      line={{ at: 10, text: "the page has 10 rows" }}
+      most={Math.max(...has) + 10}
+    />
+  ),
+  says({ sent, has }) {
+    const sum = (counts: readonly number[]) => counts.reduce((a, b) => a + b, 0);
+    return `The shards send ${sum(sent)} rows of ${sum(has)}, and the reader sees 10 of them.`;
+  },
+});
+
+const counts = [1, 2, 3];
+
+/** What the router knows of each item, if each shard sends only some of its own. */
+const bestSellers = askFigure<{ readonly count: number }, readonly Seller[]>({
+  ask: "sellers",
+  first: { count: 2 },
+  orders: counts.map((count) => ({ count })),
+  controls: ({ count }, change) => (
+    <Slider
+      label="Items from each shard"
+      value={count}
+      values={counts}
+      change={(it) => change({ count: it })}
+    />
+  ),
+  draw: (sellers) => (
+    <Bars
+      bars={sellers.map(({ item, sold }, i) => ({ name: item, value: sold, look: i < 2 ? "t1" : "plain" }))}
+      line={{ at: 240, text: "240 cups were sold" }}
+      most={270}
+    />
+  ),
+  says([first, second]) {
+    const answer = `The router answers: ${first?.item} ${first?.sold}, ${second?.item} ${second?.sold}.`;
+    return first?.item === "cup" ? `${answer} That's right.` : `${answer} No shard has told it of the cups.`;
+  },
+});
+
+const itemCounts = [10, 100, 500, 1_000, 1_100, 2_000, 4_000, 8_000];
+const ways: { readonly [way in JoinPlan["left"]]: string } = {
+  stay: "stay",
+  "to all": "go to all shards",
+  "by join key": "move to the shard of their item",
+};
+
+/** The plan of the work, with the rows that it moves. */
+const join = askFigure<{ readonly itemCount: number }, JoinPlan>({
+  ask: "plan",
+  first: { itemCount: 100 },
+  orders: itemCounts.map((itemCount) => ({ itemCount })),
+  controls: ({ itemCount }, change) => (
+    <Slider label="Items" value={itemCount} values={itemCounts} change={(it) => change({ itemCount: it })} />
+  ),
+  draw: ({ rowsMoved }, { itemCount }) => (
+    <Lengths
+      bars={[
+        { name: "send all items to all", value: 3 * itemCount, look: "plain" },
+        { name: "move the orders by item", value: 3_000, look: "plain" },
+        { name: "your plan", value: rowsMoved, look: "t1" },
+      ]}
+      most={Math.max(6_000, 3 * itemCount)}
+    />
+  ),
+  says: ({ left, right, rowsMoved }) =>
+    `The orders ${ways[left]}, and the items ${ways[right]}: ${rowsMoved} rows travel.`,
+});
+
+/** "jam 90, tea 65": what a list of orders is about. */
+function orderText(rows: unknown): string {
+  return (rows as readonly Row[]).map(({ item, pieces }) => `${item} ${pieces}`).join(", ");
+}
+
+const scattered: LanesFace = {
+  lanes: ["r1", "s0", "s1", "s2", "s3"],
+  message({ message: { type, rows } }) {
+    if (type === "Select") return { text: "the first 2?", look: "plain" };
+    return type === "Rows" ? { text: orderText(rows), look: "first" } : undefined;
+  },
+};
+
+/** What the application was told. */
+function answer({ run }: Film): string {
+  const told = run.flights.find(({ to }) => to === "r1's app")?.message;
+  if (told?.type === "Failed")
+    return `The application hears: no answer, because ${(told.missing as string[]).join(", ")} is silent.`;
+  return told ? `The application hears: ${orderText(told.rows)}.` : "The application hears nothing.";
+}
+
+function indexMessage({ message: { type, email, users } }: Flight) {
+  const look = email === "b@x" ? "second" : "first";
+  if (type === "Enter") return { text: "index: b@x", look: "second" };
+  if (type === "Remove") return { text: "index: not a@x", look: "first" };
+  if (type === "Write") return { text: "row: b@x", look: "second" };
+  if (type === "Search") return { text: `${email}?`, look };
+  if (type === "User") return { text: `ann has ${email}`, look };
+  if (type === "Entries") return { text: (users as string[]).join() || "no user", look: "plain" };
+  return { text: "", look: "plain" };
+}
+
+/** Whom n2 has found. */
+function finds({ run }: Film): string {
+  const found = run.flights.filter(({ message }) => message.type === "Found");
+  const said = found.map(({ message }, i) => {
+    const isFound = (message.users as string[]).length > 0;
+    return `${["a@x", "b@x"][i]} ${isFound ? "finds ann" : "finds no user"}`;
+  });
+  return said.length > 0 ? `n2 looks twice: ${said.join(", and ")}.` : "n2 has found no user.";
+}
+
+const changing: LanesFace = { lanes: ["n1", "s1", "s3", "s0", "n2"], message: indexMessage };
+
+export const figures: { readonly [name: string]: Figure } = {
+  page,
+  silent: runFigure({
+    runs: {
+      "a router that always answers": { replay: "06/largest:1:calm", wrong: "half-an-answer" },
+      "a router that can fail": { replay: "06/largest:1:calm" },
+    },
+    untilMs: 100,
+    says: answer,
+    stage: onLanes(scattered, ["lose"]),
+  }),
+  "best-sellers": bestSellers,
+  "change-email": runFigure({
+    runs: {
+      "the row first": { replay: "06/change-email:1:calm", wrong: "row-first" },
+      "the index first": { replay: "06/change-email:1:calm" },
+    },
+    untilMs: 260,
+    says: finds,
+    stage: onLanes(changing, ["lose", "delay"]),
+  }),
+  join,
+};

@@ -1,0 +1,96 @@
+import type { Film } from "../timeline.ts";
+import type { Figure } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { withSkew } from "../skew.tsx";
+import { onLanes } from "../run-views.tsx";
+
+/** A number, or the numbers of a vector in the order of the nodes. */
+function stampOf(film: Film, node: string, ms: number): string {
+  const text = film.field(node, "stamp", ms) ?? "";
+  // Before its first event, a node has none.
+  if (!text.startsWith("{")) return /^\d+$/.test(text) ? text : "";
+  return film.run.nodes.map((id) => new RegExp(`${id}: (\\d+)`).exec(text)?.[1] ?? "0").join(" ");
+}
+
+const letters: LanesFace = {
+  lanes: ["n1", "n2", "n3"],
+  message: () => ({ text: "" }),
+  event: (film, { node, ms }) => stampOf(film, node, ms),
+};
+
+function lastStamp(film: Film): string {
+  const { nodes, endMs } = film.run;
+  const stamp = stampOf(film, "n1", endMs);
+  const counts = stamp.split(" ");
+  if (counts.length === 1) return `n1 ends at ${stamp}. That doesn't say which events led to it.`;
+  const known = nodes.map((id, i) => `${counts[i]} of ${id}`);
+  return `n1 ends at ${stamp}: it knows of the first ${known.join(", ")}.`;
+}
+
+const writes: LanesFace = {
+  lanes: ["c1", "n1", "n2", "c2"],
+  message({ message: { type = "", value } }) {
+    if (type === "Call") return { text: "call" };
+    if (type === "Written") return { text: "done" };
+    return { text: value === undefined ? type.toLowerCase() : String(value) };
+  },
+};
+
+function whatIsRead({ run }: Film): string {
+  const read = run.flights.findLast(({ message, to }) => message.type === "Value" && to === "c2");
+  return `c2 wrote "final" last, and then reads "${read?.message.value}".`;
+}
+
+const call: LanesFace = {
+  lanes: ["c1", "n1", "n2", "c2"],
+  // While a server waits for its clock.
+  bands: ({ run: { flights } }) =>
+    flights.flatMap(({ to: node, endMs: fromMs, message: { type, txn } }) => {
+      const answer = flights.find(({ message }) => message.type === "Committed" && message.txn === txn);
+      return type === "Transact" && answer ? [{ node, fromMs, toMs: answer.sentMs, look: "in-doubt" }] : [];
+    }),
+  message({ message: { type, txn, timestamp } }) {
+    if (type === "Call") return { text: "call" };
+    return { text: timestamp === undefined ? String(txn) : `${txn} at ${timestamp}` };
+  },
+};
+
+function timestamps({ run }: Film): string {
+  const [first, second] = ["T1", "T2"].map(
+    (txn) =>
+      run.flights.find(({ message }) => message.type === "Committed" && message.txn === txn)?.message
+        .timestamp,
+  );
+  return `T1 has the timestamp ${first}, and T2, which began after T1 had ended, has ${second}.`;
+}
+
+export const figures: { readonly [name: string]: Figure } = {
+  letters: runFigure({
+    runs: {
+      "a number": { replay: "08/letters-by-number:1:calm" },
+      "a vector": { replay: "08/letters-by-vector:1:calm" },
+    },
+    untilMs: 200,
+    says: lastStamp,
+    stage: onLanes(letters, ["delay"]),
+  }),
+  "last-writer": runFigure({
+    runs: {
+      "the machine's clock": { replay: "08/writes-by-clock:1:skew(n1,0)=100" },
+      "a hybrid clock": { replay: "08/writes-by-hlc:1:skew(n1,0)=100" },
+    },
+    untilMs: 300,
+    says: whatIsRead,
+    stage: withSkew(writes, "n1", 200),
+  }),
+  "commit-wait": runFigure({
+    runs: {
+      "answer at once": { replay: "08/call:1:skew(n1,0)=50", wrong: "no-commit-wait" },
+      "wait it out": { replay: "08/call:1:skew(n1,0)=50" },
+    },
+    untilMs: 900,
+    says: timestamps,
+    stage: withSkew(call, "n1", 50),
+  }),
+};

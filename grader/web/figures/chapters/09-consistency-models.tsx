@@ -1,0 +1,161 @@
+import type { Call, Guarantee } from "#protocol/09-consistency-models";
+import { askFigure } from "../computed-figure.tsx";
+import { Bars } from "../charts/bars.tsx";
+import type { Film } from "../timeline.ts";
+import type { Figure } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { onLanes } from "../run-views.tsx";
+import type { Complaints } from "./09-consistency-models-compute.ts";
+
+const replicas = ["n1", "n2", "n3"];
+
+const reload: LanesFace = {
+  lanes: ["g1", ...replicas, "g2"],
+  // A replica has the comment as soon as its log has it.
+  bands: (film) =>
+    film
+      .bands((node, ms) => (replicas.includes(node) && film.field(node, "log[0]", ms) ? "commit" : ""))
+      .filter(({ node }) => replicas.includes(node)),
+  message({ message: { type, value } }) {
+    if (type === "Put") return { text: "write" };
+    if (type === "Stored") return { text: "done" };
+    if (type === "Get") return { text: "read" };
+    return type === "Found" ? { text: value === null ? "nothing" : String(value) } : undefined;
+  },
+};
+
+function whatAnnSees({ run }: Film): string {
+  const found = run.flights.find(({ message }) => message.type === "Found");
+  if (!found) return "Ann waits for the page.";
+  return found.message.value === null
+    ? `Ann reloads, and her comment is gone: ${found.from} hasn't heard of it yet.`
+    : `Ann reloads, and sees her comment. ${found.from} has it.`;
+}
+
+const guarantees: readonly Guarantee[] = [
+  "read your writes",
+  "monotonic reads",
+  "monotonic writes",
+  "writes follow reads",
+];
+/** What a user says if the store breaks one of them. */
+const complaintsOf = [
+  "my write is missing",
+  "a read goes back",
+  "writes out of order",
+  "answer without question",
+];
+const choices = Array.from({ length: 16 }, (_, bits) => guarantees.filter((_, i) => (bits >> i) % 2 === 1));
+
+/** Which complaints are left, if the store promises some of the four guarantees. */
+const promises = askFigure<{ readonly promised: readonly Guarantee[] }, Complaints>({
+  ask: "complaints",
+  first: { promised: [] },
+  orders: choices.map((promised) => ({ promised })),
+  controls: ({ promised }, change) => (
+    <fieldset class="choices" aria-label="What the store promises">
+      {guarantees.map((it) => (
+        <button
+          key={it}
+          type="button"
+          aria-pressed={promised.includes(it)}
+          onClick={() =>
+            change({ promised: guarantees.filter((other) => promised.includes(other) !== (other === it)) })
+          }
+        >
+          {it}
+        </button>
+      ))}
+    </fieldset>
+  ),
+  draw: ({ counts, runCount }) => (
+    <Bars
+      bars={complaintsOf.map((name, i) => ({ name, value: counts[i] ?? 0, look: "t8" }))}
+      line={{ at: runCount, text: `all ${runCount} runs` }}
+      most={runCount * 1.15}
+    />
+  ),
+  says({ counts, runCount, meanMs }) {
+    const most = Math.max(...counts);
+    const who = most === 0 ? "No user can complain." : `In ${most} of ${runCount} runs, a user can complain.`;
+    return `${who} A request takes ${meanMs} ms.`;
+  },
+});
+
+const wholeMs = 100;
+const first: readonly Call[] = [
+  { id: 1, write: 1, read: null, from: 5, to: 55 },
+  { id: 2, write: null, read: 1, from: 10, to: 30 },
+  { id: 3, write: null, read: null, from: 45, to: 70 },
+];
+const nameOf = ({ write, read }: Call) =>
+  write === null ? `reads ${read === null ? "nothing" : read}` : `writes ${write}`;
+
+/** A moment for each call, in this order and within the call. */
+function pointsOf(calls: readonly Call[], order: readonly number[]): ReadonlyMap<number, number> {
+  const points = new Map<number, number>();
+  let last = 0;
+  for (const id of order) {
+    last = Math.max(last + 3, 2 + (calls.find((it) => it.id === id)?.from ?? 0));
+    points.set(id, last);
+  }
+  return points;
+}
+
+const letter = (id: number) => "abc"[id - 1];
+
+/** Three calls that can be moved in time, and the moments at which one machine could have done them. */
+const points = askFigure<readonly Call[], readonly number[] | null>({
+  ask: "order",
+  first,
+  orders: [],
+  draw(order, calls, change) {
+    const found = order ? pointsOf(calls, order) : undefined;
+    return (
+      <div class={`calls${order ? "" : " fallen"}`}>
+        {calls.map((call) => {
+          const lasts = (call.to ?? wholeMs) - call.from;
+          const move = (from: number) =>
+            change(calls.map((it) => (it === call ? { ...call, from, to: from + lasts } : it)));
+          return (
+            <label key={call.id}>
+              <span>
+                {letter(call.id)} {nameOf(call)}
+              </span>
+              <span class="call" style={{ "--lasts": `${lasts}%` }}>
+                <input
+                  type="range"
+                  min={0}
+                  max={wholeMs - lasts}
+                  value={call.from}
+                  aria-valuetext={`from ${call.from} to ${call.to} ms`}
+                  onInput={(event) => move(Number(event.currentTarget.value))}
+                />
+                {found && <i style={{ left: `${found.get(call.id)}%` }} />}
+              </span>
+            </label>
+          );
+        })}
+      </div>
+    );
+  },
+  says: (order) =>
+    order
+      ? `One machine could have given these answers, in the order ${order.map(letter).join(", ")}.`
+      : "No single machine could have given these answers.",
+});
+
+export const figures: { readonly [name: string]: Figure } = {
+  reload: runFigure({
+    runs: {
+      "the store promises nothing": { replay: "09/comment:4:calm", wrong: "writes-not-noted" },
+      "read your writes": { replay: "09/comment:4:calm" },
+    },
+    untilMs: 500,
+    says: whatAnnSees,
+    stage: onLanes(reload, ["delay"]),
+  }),
+  promises,
+  points,
+};

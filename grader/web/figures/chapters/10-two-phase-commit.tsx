@@ -1,0 +1,100 @@
+import { askFigure } from "../computed-figure.tsx";
+import { Bars } from "../charts/bars.tsx";
+import type { Band, Film } from "../timeline.ts";
+import { Choices, type Figure } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { onLanes } from "../run-views.tsx";
+import { awayMs, type Wait } from "./10-two-phase-commit-compute.ts";
+
+/** From its yes on, until it hears the outcome, a participant is in doubt. */
+function doubts({ run }: Film): (Band & { readonly outcome: string | undefined })[] {
+  return run.flights
+    .filter(({ message }) => message.type === "Vote" && message.yes === true)
+    .map(({ from: node, sentMs, message: { id } }) => {
+      // A participant that crashed before it told its application may still have told c.
+      const decided = run.flights.find(
+        (it) => it.from === node && it.message.id === id && /^(Decided|Ack)$/.test(it.message.type ?? ""),
+      );
+      const outcome = decided && String(decided.message.outcome ?? "commit");
+      return { node, fromMs: sentMs, toMs: decided?.sentMs ?? run.endMs, look: "in-doubt", outcome };
+    });
+}
+
+const face: LanesFace = {
+  legend: { "in-doubt": "in doubt", commit: "committed", abort: "aborted" },
+  lanes: ["c", "p1", "p2"],
+  bands: (film) =>
+    doubts(film).flatMap((doubt) => {
+      const { node, toMs, outcome } = doubt;
+      return outcome ? [doubt, { node, fromMs: toMs, toMs: film.run.endMs, look: outcome }] : [doubt];
+    }),
+  message({ message: { type = "", yes } }) {
+    const look = { Commit: "commit", Abort: "abort" }[type] ?? "";
+    return { text: type === "Vote" ? (yes ? "yes" : "no") : type, look };
+  },
+};
+
+function outcomes(film: Film): string {
+  const all = doubts(film);
+  if (all.length === 0) return "No participant has voted yes, so none has to wait.";
+  const longest = all.reduce((a, b) => (b.toMs - b.fromMs > a.toMs - a.fromMs ? b : a));
+  const waits = `${longest.node} is in doubt for ${longest.toMs - longest.fromMs} ms`;
+  return longest.outcome
+    ? `${waits}, and then it hears of the ${longest.outcome}.`
+    : `${waits}, and still waits.`;
+}
+
+const lanes = onLanes(face, ["crash", "lose"]);
+
+const ways = ["they ask c", "they ask each other, too"] as const;
+
+/** A bar for each moment at which c can crash: how long a participant is in doubt then. */
+const termination = askFigure<{ readonly asksOthers: boolean }, readonly Wait[]>({
+  ask: "waits",
+  first: { asksOthers: false },
+  orders: [{ asksOthers: false }, { asksOthers: true }],
+  controls: ({ asksOthers }, change) => (
+    <Choices
+      names={ways}
+      chosen={ways[asksOthers ? 1 : 0]}
+      choose={(name) => change({ asksOthers: name === ways[1] })}
+    />
+  ),
+  draw: (waits) => (
+    <Bars
+      bars={waits.map(({ moment, ms, outcome = "" }) => ({
+        name: moment,
+        about: `c crashes after ${moment}: ${ms} ms in doubt, then ${outcome || "nothing to hear"}`,
+        value: ms,
+        look: outcome,
+      }))}
+      line={{ at: awayMs, text: "c is back" }}
+      legend={{ abort: "ms until the abort", commit: "ms until the commit" }}
+      most={awayMs * 1.15}
+    />
+  ),
+  says(waits) {
+    const long = waits.filter(({ ms }) => ms >= awayMs - 100);
+    return `After ${long.length} of ${waits.length} steps, the participants have to wait until c is back.`;
+  },
+});
+
+export const figures: { readonly [name: string]: Figure } = {
+  crash: runFigure({
+    runs: { transfer: { replay: "10/transfer:1:calm" } },
+    untilMs: 900,
+    says: outcomes,
+    stage: lanes,
+  }),
+  "log-first": runFigure({
+    runs: {
+      "c speaks, then syncs": { replay: "10/transfer:1:calm", wrong: "announced-before-logged" },
+      "c syncs, then speaks": { replay: "10/transfer:1:calm" },
+    },
+    untilMs: 900,
+    says: outcomes,
+    stage: lanes,
+  }),
+  termination,
+};

@@ -1,0 +1,132 @@
+import type { Change, Operation } from "#protocol/13-replicated-kv";
+import type { Flight } from "../worker-protocol.ts";
+import type { Band, Film } from "../timeline.ts";
+import type { Figure } from "../frame.tsx";
+import type { LanesFace } from "../lanes.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { onLanes } from "../run-views.tsx";
+
+const lookOf = (value: unknown) => (value === "a" ? "first" : value === "b" ? "second" : "plain");
+
+function message({ message: { type, operation, result, changes } }: Flight) {
+  if (type === "Request") {
+    const asked = operation as Operation;
+    return asked.op === "put"
+      ? { text: `put ${asked.value}`, look: lookOf(asked.value) }
+      : { text: "get", look: "plain" };
+  }
+  if (type === "Reply") return { text: result === null ? "done" : `x is ${result}`, look: lookOf(result) };
+  if (type === "NotLeader") return { text: "ask others", look: "plain" };
+  const [change] = (changes as readonly Change[] | undefined) ?? [];
+  if (!change) return undefined;
+  const isGone = change.value === null;
+  return {
+    text: isGone ? "x is gone" : `x is ${change.value}`,
+    look: isGone ? "abort" : lookOf(change.value),
+  };
+}
+
+/** What the last read gave. */
+function lastRead({ run }: Film): string {
+  const read = run.flights.findLast(
+    ({ message, isLost }) => message.type === "Reply" && message.result !== null && !isLost,
+  );
+  return read ? `${read.to} reads x = ${read.message.result}.` : "No client has read x.";
+}
+
+/** The time in which a server believes that it leads. */
+function reigns({ run }: Film): Band[] {
+  const heard = run.flights.filter(({ message }) => message.type === "Leads");
+  return heard.flatMap(({ to: node, endMs: fromMs, message: { leader } }) => {
+    if (leader !== node) return [];
+    const next = heard.find((it) => it.to === node && it.endMs > fromMs);
+    return [{ node, fromMs, toMs: next?.endMs ?? run.endMs, look: "commit" }];
+  });
+}
+
+/** The time in which the server has each value, as it tells its client. */
+function values({ run }: Film): Band[] {
+  const news = run.flights.filter(({ message }) => message.type === "Changes");
+  return news.flatMap(({ from: node, sentMs: fromMs, message: { changes } }, i) => {
+    const value = (changes as readonly Change[]).at(-1)?.value;
+    const look = lookOf(value);
+    return value ? [{ node, fromMs, toMs: news[i + 1]?.sentMs ?? run.endMs, look }] : [];
+  });
+}
+
+const clients: LanesFace = { lanes: ["c1", "n1", "c2"], message };
+const leaders: LanesFace = { lanes: ["c1", "n1", "n2", "c2"], message, bands: reigns };
+const watcher: LanesFace = {
+  lanes: ["c1", "n1"],
+  // The news say it already.
+  message: (flight) => (flight.message.type === "Reply" ? undefined : message(flight)),
+  bands: values,
+};
+
+/** The time from a group's Freeze to its Drop. */
+function frozen({ run }: Film): Band[] {
+  const sentMs = (type: string) => run.flights.find(({ message }) => message.type === type)?.sentMs;
+  const fromMs = sentMs("Handover");
+  return fromMs === undefined
+    ? []
+    : [{ node: "a1", fromMs, toMs: sentMs("Moved") ?? run.endMs, look: "abort" }];
+}
+
+const ofMoves: { readonly [type: string]: string } = {
+  Handover: "shard",
+  HandoverOk: "ok",
+  WrongGroup: "not here",
+};
+const groups: LanesFace = {
+  lanes: ["c1", "a1", "b1"],
+  message(flight) {
+    const text = ofMoves[flight.message.type ?? ""];
+    return text ? { text, look: "plain" } : message(flight);
+  },
+  bands: frozen,
+};
+
+export const figures: { readonly [name: string]: Figure } = {
+  "lost-reply": runFigure({
+    runs: {
+      "a store that forgets": { replay: "13/two-puts:1:calm", wrong: "no-sessions" },
+      "a store that remembers": { replay: "13/two-puts:1:calm" },
+    },
+    untilMs: 400,
+    says: lastRead,
+    stage: onLanes(clients, ["lose", "delay"]),
+  }),
+  "old-leader": runFigure({
+    runs: {
+      "n1 answers from memory": { replay: "13/old-leader:6:calm", wrong: "reads-from-memory" },
+      "n1 asks whether it leads": { replay: "13/old-leader:6:calm" },
+    },
+    untilMs: 400,
+    says: lastRead,
+    stage: onLanes(leaders, ["lose", "delay"]),
+  }),
+  "short-life": runFigure({
+    runs: {
+      "delete what is there": { replay: "13/short-life:1:calm", wrong: "looks-up-the-revision-too-late" },
+      "delete what was meant": { replay: "13/short-life:1:calm" },
+    },
+    untilMs: 300,
+    says: ({ run }) => {
+      const [last] =
+        (run.flights.findLast(({ message }) => message.type === "Changes")?.message.changes as
+          | Change[]
+          | undefined) ?? [];
+      return last?.value ? `x is ${last.value}.` : "x is gone.";
+    },
+    stage: onLanes(watcher, ["lose", "delay"]),
+  }),
+  "late-put": runFigure({
+    runs: {
+      "a1 serves until the Drop": { replay: "13/late-put:1:calm", wrong: "serves-until-the-drop" },
+      "a1 stops at the Freeze": { replay: "13/late-put:1:calm" },
+    },
+    untilMs: 400,
+    says: lastRead,
+    stage: onLanes(groups, ["lose", "delay"]),
+  }),
+};

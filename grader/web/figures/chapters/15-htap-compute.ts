@@ -1,0 +1,86 @@
+import type { Cell, Condition, Row } from "#lib/query";
+import { Stream } from "#lib/random";
+import { Solo } from "#lib/sim";
+import { bytesOf, type Choice, type Column, type Engine, type Exercise } from "#protocol/15-htap";
+import { shopOrders, shopStatistics, sumWhere } from "../../../suites/15-htap/cluster/shop.ts";
+
+const cities = ["Bern", "Lima", "Oslo", "Pune", "Rome", "Accra", "Cairo", "Delhi", "Hanoi", "Kyoto"];
+
+/** What a column of 200 cities takes up in the form that the work has chosen, and as it is. */
+export interface Encoded {
+  readonly as: Column["as"];
+  readonly bytes: number;
+  readonly plainBytes: number;
+}
+
+export interface CityOrder {
+  readonly count: number;
+  readonly isSorted: boolean;
+}
+
+function column(work: Exercise, { count, isSorted }: CityOrder): Encoded {
+  const random = new Stream(15, "cities");
+  const cells: Cell[] = Array.from({ length: 200 }, () => {
+    const number = random.int(count);
+    return `${cities[number % 10]}${number < 10 ? "" : ` ${Math.floor(number / 10)}`}`;
+  });
+  if (isSorted) cells.sort();
+  const encoded = work.encode(cells);
+  return { as: encoded.as, bytes: bytesOf(encoded), plainBytes: bytesOf({ as: "plain", cells }) };
+}
+
+/** What each copy reads, and which one the work chooses. */
+export interface Planned {
+  readonly cells: { readonly [engine in Engine]: number };
+  readonly choice: Choice;
+}
+
+function plan(work: Exercise, { customers }: { readonly customers: number }): Planned {
+  const to = Array.from({ length: customers }, (_, i) => `c${i + 1}`);
+  const where: Condition = { column: "customer", is: "in", to };
+  const statistics = shopStatistics(work);
+  return {
+    cells: {
+      rows: Math.min(shopOrders.length, customers * 20) * statistics.columnCount,
+      columns: 2 * shopOrders.length,
+    },
+    choice: work.chooseEngine(sumWhere(where), statistics),
+  };
+}
+
+/** How many bytes a column store writes into its chunks while orders change, one after another. */
+export interface Merged {
+  readonly changedBytes: number;
+  readonly writtenBytes: number;
+}
+
+const changeCount = 64;
+
+function merge(work: Exercise, { mergeAt }: { readonly mergeAt: number }): Merged {
+  const config = { rowStore: "db", fetchMs: 1_000, mergeAt, rowsPerChunk: 50 };
+  const store = new Solo(new work.ColumnStore(config), { self: "col", peers: ["db"] });
+  let position = 0;
+  let writtenBytes = 0;
+  const commit = (rows: readonly Row[]) => {
+    const changes = rows.map((row) => ({ id: String(row.id), row }));
+    store.receive("db", { type: "Entries", entries: [{ position: ++position, changes }] });
+    for (const it of store.effects) {
+      if (it.effect !== "write") continue;
+      if (it.change.write === "set") writtenBytes += bytesOf(it.change.cells);
+      if (it.change.write === "delete") writtenBytes += bytesOf(it.change.set);
+    }
+  };
+  const orders = shopOrders.slice(0, 400);
+  // So many entries that all of them are merged.
+  for (let i = 0; i < mergeAt; i++) commit(orders.filter((_, j) => j % mergeAt === i));
+  writtenBytes = 0;
+  const random = new Stream(15, "changes");
+  const changed = Array.from({ length: changeCount }, () => ({
+    ...random.pick(orders),
+    amount: random.int(500),
+  }));
+  for (const row of changed) commit([row]);
+  return { changedBytes: bytesOf(changed), writtenBytes };
+}
+
+export const answers = { column, plan, merge };

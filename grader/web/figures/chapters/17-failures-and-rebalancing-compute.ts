@@ -1,0 +1,71 @@
+import type { Exercise, Placement } from "#protocol/17-failures-and-rebalancing";
+import { gossip } from "../../../suites/17-failures-and-rebalancing/cluster/gossip.ts";
+import { gapsOf, type links } from "../../../suites/17-failures-and-rebalancing/cluster/heartbeats.ts";
+import { times } from "../../../suites/17-failures-and-rebalancing/cluster/members.ts";
+
+export interface Heartbeats {
+  readonly gapsMs: readonly number[];
+  readonly alarms: number;
+}
+
+export const heartbeatCount = 400;
+
+/** The heartbeats of a node that lives, and how many of them come later than the timeout allows. */
+function heartbeats(
+  { falseAlarms }: Exercise,
+  { link, timeoutMs }: { readonly link: keyof typeof links; readonly timeoutMs: number },
+): Heartbeats {
+  const gapsMs = gapsOf(link, heartbeatCount);
+  return { gapsMs, alarms: falseAlarms(gapsMs, timeoutMs) };
+}
+
+export interface Spreading {
+  /** How many of the others know of the death, after so many periods. */
+  readonly known: readonly number[];
+  /** Messages for each member and period. */
+  readonly perPeriod: number;
+}
+
+export const periodCount = 20;
+
+/** One member dies, and the others tell each other. */
+function news(
+  work: Exercise,
+  { memberCount, tellCount }: { readonly memberCount: number; readonly tellCount: number },
+): Spreading {
+  const forMs = (5 + periodCount) * times.periodMs;
+  const diesMs = 5 * times.periodMs;
+  const { knownMs, sentCount } = gossip(work, { memberCount, tellCount, forMs, diesMs });
+  return {
+    known: Array.from(
+      { length: periodCount + 1 },
+      (_, period) => [...knownMs.values()].filter((ms) => ms <= diesMs + period * times.periodMs).length,
+    ),
+    perPeriod: sentCount / memberCount / (5 + periodCount),
+  };
+}
+
+export interface Moved {
+  /** For each node: how many shards it has, and how many of them are new there. */
+  readonly loads: readonly { readonly node: string; readonly shards: number; readonly fresh: number }[];
+}
+
+export const shardCount = 24;
+
+/** Copies that were evenly spread over some nodes are spread over others. */
+function moves(
+  { spread }: Exercise,
+  { before, after }: { readonly before: readonly string[]; readonly after: readonly string[] },
+): Moved {
+  const empty: Placement = Array.from({ length: shardCount }, () => []);
+  const old = spread(empty, before, 3);
+  const now = spread(old, after, 3);
+  return {
+    loads: after.map((node) => {
+      const shards = [...now.keys()].filter((shard) => now[shard]?.includes(node));
+      return { node, shards: shards.length, fresh: shards.filter((it) => !old[it]?.includes(node)).length };
+    }),
+  };
+}
+
+export const answers = { heartbeats, news, moves };

@@ -1,0 +1,211 @@
+import { counted } from "#lib/trace";
+import { askFigure } from "../computed-figure.tsx";
+import { Bars } from "../charts/bars.tsx";
+import { Curve } from "../charts/curve.tsx";
+import type { Film } from "../timeline.ts";
+import { Choices, type Figure, range, Slider } from "../frame.tsx";
+import { Plot } from "../charts/plot.tsx";
+import type { RingFace } from "../ring.tsx";
+import { runFigure } from "../run-figure.tsx";
+import { onRing } from "../run-views.tsx";
+import {
+  type Heartbeats,
+  heartbeatCount,
+  type Moved,
+  periodCount,
+  type Spreading,
+} from "./17-failures-and-rebalancing-compute.ts";
+
+const linkNames = ["quiet", "busy"] as const;
+const timeouts = [105, 110, 150, 200, 300, 400, 500, 600];
+
+/** Each dot is a heartbeat. Those above the line are false alarms. */
+const timeout = askFigure<
+  { readonly link: (typeof linkNames)[number]; readonly timeoutMs: number },
+  Heartbeats
+>({
+  ask: "heartbeats",
+  first: { link: "busy", timeoutMs: 150 },
+  orders: linkNames.flatMap((link) => timeouts.map((timeoutMs) => ({ link, timeoutMs }))),
+  controls: (order, change) => (
+    <>
+      <Choices names={linkNames} chosen={order.link} choose={(link) => change({ ...order, link })} />
+      <Slider
+        label="Timeout"
+        value={order.timeoutMs}
+        values={timeouts}
+        text={`${order.timeoutMs} ms`}
+        change={(timeoutMs) => change({ ...order, timeoutMs })}
+      />
+    </>
+  ),
+  draw({ gapsMs }, { timeoutMs }) {
+    const points = gapsMs.map((gap, i) => [i, gap] as const);
+    return (
+      <Plot
+        series={[
+          { name: "in time", points: points.filter(([, gap]) => gap <= timeoutMs) },
+          { name: "false alarm", points: points.filter(([, gap]) => gap > timeoutMs) },
+        ]}
+        ticks={[
+          [0, ""],
+          [heartbeatCount, `${heartbeatCount} heartbeats`],
+        ]}
+        heights={[
+          [timeoutMs, `the timeout, ${timeoutMs} ms`],
+          [650, ""],
+        ]}
+        label="The gap before each heartbeat"
+      />
+    );
+  },
+  says: ({ alarms }, { timeoutMs }) =>
+    `This timeout gives ${counted(alarms, "false alarm")}. When the node really dies, you find out after ${timeoutMs} ms.`,
+});
+
+const sizes = [5, 10, 20, 40, 80];
+const tellings = [1, 2, 3, 5, 9];
+
+/** How many members know of a death, over time. */
+const gossip = askFigure<{ readonly memberCount: number; readonly tellCount: number }, Spreading>({
+  ask: "news",
+  first: { memberCount: 20, tellCount: 9 },
+  orders: sizes.flatMap((memberCount) => tellings.map((tellCount) => ({ memberCount, tellCount }))),
+  controls: (order, change) => (
+    <>
+      <Slider
+        label="Members"
+        value={order.memberCount}
+        values={sizes}
+        change={(memberCount) => change({ ...order, memberCount })}
+      />
+      <Slider
+        label="Each tells the news"
+        value={order.tellCount}
+        values={tellings}
+        text={order.tellCount === 1 ? "once" : `${order.tellCount} times`}
+        change={(tellCount) => change({ ...order, tellCount })}
+      />
+    </>
+  ),
+  draw: ({ known }, { memberCount }) => (
+    <Curve
+      points={known.map((count, at) => ({ at, share: count / (memberCount - 1) }))}
+      look="good"
+      whole="all members know"
+      label="How many members know of a death, by the number of periods"
+      ticks={[
+        [0, "a member dies"],
+        [5, "5"],
+        [10, "10"],
+        [15, "15"],
+        [periodCount, `${periodCount} periods`],
+      ]}
+    />
+  ),
+  says({ known, perPeriod }, { memberCount }) {
+    const after = known.indexOf(memberCount - 1);
+    const when =
+      after < 0
+        ? `After ${periodCount} periods, ${known.at(-1)} of ${memberCount - 1} members know of the death`
+        : `After ${after} periods, all members know of the death`;
+    return `${when}. Each member has sent ${perPeriod.toFixed(1)} messages a period.`;
+  },
+});
+
+const listed = (ids: readonly string[]) =>
+  ids.length === 1 ? `${ids[0]}` : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
+
+/** The members that believe that a member is down. */
+function believers({ run }: Film, id: string, ms: number): string[] {
+  return run.nodes.filter((other) => {
+    const last = run.flights.findLast(
+      ({ from, sentMs, message: { type, node } }) =>
+        from === other && sentMs <= ms && node === id && (type === "Down" || type === "Up"),
+    );
+    return last?.message.type === "Down";
+  });
+}
+
+const face: RingFace = {
+  node(film, id, ms) {
+    const count = believers(film, id, ms).length;
+    return { look: count > 0 ? "candidate t2" : "held t1", text: count > 0 ? `dead (${count})` : "alive" };
+  },
+  message({ message: { type, news } }) {
+    const look = type === "Ack" ? "append reply" : type === "PingReq" ? "vote" : "append";
+    return Array.isArray(news) && news.length > 0 ? `${look} big` : look;
+  },
+};
+
+/** A member that is cut off believes that the others are dead, and the others believe that this member is dead. */
+const obituary = runFigure({
+  runs: { five: { replay: "17/five:1:calm" } },
+  fromMs: 300,
+  untilMs: 6_000,
+  says(film, ms) {
+    const { nodes } = film.run;
+    // Members that believe the same are named together.
+    const groups = new Map<string, string[]>();
+    for (const id of nodes) {
+      const dead = nodes.filter((other) => believers(film, other, ms).includes(id));
+      if (dead.length > 0) groups.set(listed(dead), [...(groups.get(listed(dead)) ?? []), id]);
+    }
+    if (groups.size === 0) return "All members believe that every member is alive.";
+    return [...groups]
+      .map(([dead, ids]) => {
+        const believe = ids.length === 1 ? "believes" : "believe";
+        return `${listed(ids)} ${believe} that ${dead} ${dead.includes(" ") ? "are" : "is"} dead.`;
+      })
+      .join(" ");
+  },
+  stage: onRing(face, "cut", (film, id, ms) => (believers(film, id, ms).length > 0 ? "t2" : "")),
+});
+
+const names = (count: number) => range(1, count).map((i) => `n${i}`);
+const events = ["a node joins", "a node dies"] as const;
+const nodeCounts = range(4, 9);
+const change = (count: number, event: (typeof events)[number]) => ({
+  before: names(count),
+  after: event === events[0] ? names(count + 1) : names(count).slice(1),
+});
+
+/** The copies that each node has, and those that are new there. */
+const spread = askFigure<ReturnType<typeof change>, Moved>({
+  ask: "moves",
+  first: change(5, events[0]),
+  orders: nodeCounts.flatMap((count) => events.map((event) => change(count, event))),
+  controls({ before, after }, choose) {
+    const event = after.length > before.length ? events[0] : events[1];
+    return (
+      <>
+        <Choices names={events} chosen={event} choose={(it) => choose(change(before.length, it))} />
+        <Slider
+          label="Nodes before"
+          value={before.length}
+          values={nodeCounts}
+          change={(count) => choose(change(count, event))}
+        />
+      </>
+    );
+  },
+  draw: ({ loads }) => (
+    <Bars
+      bars={loads.map(({ node, shards, fresh }) => ({
+        name: node,
+        about: `${node} has ${shards} shards, and ${fresh} of them are new there`,
+        value: shards,
+        part: fresh,
+        look: "t1",
+      }))}
+      line={{ at: 24, text: "all 24 shards" }}
+      most={26}
+    />
+  ),
+  says({ loads }) {
+    const fresh = loads.reduce((sum, it) => sum + it.fresh, 0);
+    return `Of the 72 copies, ${fresh} are new and have to be made. The new copies are red.`;
+  },
+});
+
+export const figures: { readonly [name: string]: Figure } = { timeout, gossip, obituary, spread };

@@ -1,0 +1,63 @@
+import { Axis, type Tick } from "./axis.tsx";
+import { Legend } from "./legend.tsx";
+import { useWidth } from "../width.ts";
+
+/** Some values, joined by a line or as single dots. */
+interface Series {
+  readonly name: string;
+  readonly isLine?: boolean;
+  readonly points: readonly (readonly [x: number, y: number])[];
+}
+
+interface PlotProps {
+  readonly series: readonly Series[];
+  /** Below, from 0 to the last. */
+  readonly ticks: readonly Tick[];
+  /** On the left. What lies above the last one is cut off. */
+  readonly heights: readonly Tick[];
+  readonly label: string;
+}
+
+const [height, foot, head] = [230, 26, 18];
+
+/** Several series over the same two axes, with their names above. */
+export function Plot({ series, ticks, heights, label }: PlotProps) {
+  const [root, width] = useWidth<SVGSVGElement>();
+  const [right, top] = [ticks, heights].map((all) => all.at(-1)?.[0] ?? 1) as [number, number];
+  const x = (value: number) => 10 + (value / right) * (width - 20);
+  const y = (value: number) => height - foot - (value / top) * (height - foot - head);
+  return (
+    <>
+      <Legend names={Object.fromEntries(series.map(({ name }, i) => [`t${i + 1}`, name]))} />
+      <svg
+        ref={root}
+        class="plot"
+        height={height}
+        viewBox={`0 0 ${width} ${height}`}
+        role="img"
+        aria-label={label}
+      >
+        <Axis ticks={ticks} width={width} y={height - foot} />
+        {heights.map(([value, text]) => (
+          <line key={text} class="grid" x1={0} x2={width} y1={y(value)} y2={y(value)} />
+        ))}
+        {series.map(({ name, isLine, points }, i) => (
+          <g key={name} class={`t${i + 1}`}>
+            {isLine ? (
+              <path class="line" d={`M${points.map((it) => `${x(it[0])} ${y(it[1])}`).join("L")}`} />
+            ) : (
+              points.map((it, j) => (
+                <circle key={j} class="point" cx={x(it[0])} cy={y(it[1])} r={points.length > 50 ? 2.5 : 4} />
+              ))
+            )}
+          </g>
+        ))}
+        {heights.map(([value, text]) => (
+          <text key={text} class="amount" x={2} y={y(value) - 4}>
+            {text}
+          </text>
+        ))}
+      </svg>
+    </>
+  );
+}

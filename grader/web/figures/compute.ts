@@ -1,0 +1,56 @@
+import { forgetTodos, reachedTodos, resetRounds } from "#lib/exercise";
+import { bind } from "../../runner/worker/module-loader.ts";
+import type { CompiledWork } from "../../compiler/compile-files.ts";
+import type { Question, RunOrder } from "./worker-protocol.ts";
+import { record, type Scenarios } from "./record-run.ts";
+
+/** What a chapter computes for its figures beside runs: functions of the work and of what the reader chose. */
+export type Answers = { readonly [name: string]: (work: never, order: never) => unknown };
+
+type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
+const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
+const chapters = import.meta.glob("../../../grader/[0-9][0-9]-*/scenarios.ts") as Modules<{
+  scenarios: Scenarios;
+}>;
+const computed = import.meta.glob("./chapters/*-answers.ts") as Modules<{ answers: Answers }>;
+
+/** Brings a piece of work to life, as the grader does. */
+export async function bringToLife(work: CompiledWork): Promise<object> {
+  const needed = work.libraries.map(async (id) => {
+    const [, kind, name] = /^#(lib|protocol)\/(.*)$/.exec(id) ?? [];
+    const path = kind === "lib" ? `lib/${name}/index.ts` : `exercises/${name}/protocol.ts`;
+    return [id, await libraries[`../../../${path}`]?.()] as const;
+  });
+  return await bind(work, Object.fromEntries(await Promise.all(needed)));
+}
+
+/** Answers with this piece of work. Rejects with `Unwritten` if the work lacks a part that the answer needs. */
+export async function answerWith(work: object, { slug, name, order }: Question): Promise<unknown> {
+  const compute =
+    name === "run"
+      ? await runsOf(slug)
+      : (await computed[`./chapters/${slug}-answers.ts`]?.())?.answers[name];
+  if (!compute) throw new Error(`${slug}-answers.ts has no ${name}`);
+  forgetTodos();
+  resetRounds();
+  try {
+    return compute(work as never, order as never);
+  } finally {
+    const [part] = reachedTodos();
+    // biome-ignore lint/correctness/noUnsafeFinally: whatever came of it, it came of a missing part.
+    if (part !== undefined) throw new Unwritten(part);
+  }
+}
+
+async function runsOf(slug: string) {
+  const { scenarios = {} } = (await chapters[`../../../grader/suites/${slug}/scenarios.ts`]?.()) ?? {};
+  return (work: object, order: RunOrder) => record(scenarios, work, order);
+}
+
+/** A body that the answer needs is still to be written. */
+export class Unwritten extends Error {
+  override readonly name = "Unwritten";
+  constructor(part: string) {
+    super(`your ${part} is not written yet`);
+  }
+}

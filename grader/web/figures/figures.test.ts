@@ -1,0 +1,92 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, inject, test } from "vitest";
+import { layersOf } from "../server/local-api.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import type { Question, Run, RunOrder } from "./worker-protocol.ts";
+import { answerWith, bringToLife } from "./compute.ts";
+import type { Figure } from "./frame.tsx";
+
+const root = join(import.meta.dirname, "../../..");
+const chapters = import.meta.glob("./chapters/*.tsx") as {
+  readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
+};
+
+async function answer(question: Question): Promise<unknown> {
+  const { slug, wrong } = question;
+  const layers = layersOf(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
+  return await answerWith(await bringToLife(compile(slug, layers)), question);
+}
+
+describe.each(chaptersIn(root))("%s", async (slug) => {
+  const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
+
+  test("the text has a place for each figure, and no other", () => {
+    const text = readFileSync(join(root, "chapters", `${slug}.md`), "utf8");
+    const named = [...text.matchAll(/^```text live=(\d\d)\/([\w-]+)$/gm)].map(([, number, name]) => [
+      number,
+      name,
+    ]);
+    expect(named.map(([, name]) => name).sort()).toEqual(Object.keys(figures).sort());
+    expect(named.every(([number]) => number === slug.slice(0, 2))).toBe(true);
+  });
+
+  test.each(Object.keys(figures))("%s asks what the solution can answer", async (name) => {
+    const questions = figures[name]?.questions ?? [];
+    expect(questions.length).toBeGreaterThan(0);
+    for (const question of inject("thorough") ? questions : questions.slice(0, 2)) {
+      const value = await answer({ ...question, slug, figure: name });
+      // What a worker gives back, and a recording keeps, is plain data.
+      expect(JSON.parse(JSON.stringify(value))).toEqual(JSON.parse(JSON.stringify(structuredClone(value))));
+      if (question.name !== "run" || question.wrong !== undefined) continue;
+      // The terminal tells a run to its end, where nothing may be missing either.
+      const { replay } = question.order as RunOrder;
+      const whole = { ...question, slug, figure: name, order: { replay, untilMs: 1e6 } };
+      expect(((await answer(whole)) as Run).failure?.message).toBeUndefined();
+    }
+  });
+});
+
+/** What a reader finds out: with the same faults, one of a figure's two runs breaks a claim, and the other one does not. */
+test.each([
+  ["01-first-node", "seats:1:drop(s1>c1,1)", undefined, "at most once"],
+  ["01-first-node", "seats-once:1:drop(s1>c1,1)", undefined, undefined],
+  ["04-quorum-store", "deleted:1:stop(n3,200)=500", "delete-removes-the-row", "stays deleted"],
+  ["04-quorum-store", "deleted:1:stop(n3,200)=500", undefined, undefined],
+  ["06-cross-shard-queries", "largest:1:drop(s1>r1,0)", "half-an-answer", "one table with all"],
+  ["06-cross-shard-queries", "largest:1:drop(s1>r1,0)", undefined, undefined],
+  ["06-cross-shard-queries", "change-email:1:drop(n1>s3,0)", "row-first", "exactly the users"],
+  ["06-cross-shard-queries", "change-email:1:drop(n1>s3,0)", undefined, undefined],
+  ["08-clocks", "call:1:skew(n1,0)=50", "no-commit-wait", "timestamps are in the order"],
+  ["08-clocks", "call:1:skew(n1,0)=50", undefined, undefined],
+  ["10-two-phase-commit", "transfer:1:crash(c,3)=2", "announced-before-logged", "one outcome"],
+  ["10-two-phase-commit", "transfer:1:crash(c,3)=2", undefined, undefined],
+  ["12-raft", "four:3:cut(n1&n2,0)=700", "half-is-a-majority", "at most one leader"],
+  ["12-raft", "four:3:cut(n1&n2,0)=700", undefined, undefined],
+  ["12-raft", "figure-8:1:calm", "commits-old-terms-by-counting", "committed"],
+  ["13-replicated-kv", "two-puts:1:drop(n1>c1,0)", "no-sessions", "one store"],
+  ["13-replicated-kv", "two-puts:1:drop(n1>c1,0)", undefined, undefined],
+  ["13-replicated-kv", "old-leader:6:calm", "reads-from-memory", "one store"],
+  ["13-replicated-kv", "old-leader:6:calm", undefined, undefined],
+  ["13-replicated-kv", "short-life:1:calm", "looks-up-the-revision-too-late", "before its time"],
+  ["13-replicated-kv", "short-life:1:calm", undefined, undefined],
+  ["13-replicated-kv", "late-put:1:calm", "serves-until-the-drop", "one store"],
+  ["13-replicated-kv", "late-put:1:calm", undefined, undefined],
+  ["14-distributed-sql", "deposits:1:calm", "no-look-at-newer-versions", "serializable"],
+  ["14-distributed-sql", "transfer:1:crash(g1,7)=1", "lock-removed-unasked", "all the money"],
+  ["14-distributed-sql", "transfer:1:crash(g1,7)=1", undefined, undefined],
+  ["15-htap", "transfer:1:drop(db>col,1)", "never-asks", "older than its question"],
+  ["15-htap", "transfer:1:drop(db>col,1)", undefined, undefined],
+  ["16-nosql-models", "card:1:calm", "only-the-winner-is-kept", "reaches every replica"],
+  ["16-nosql-models", "card:1:calm", undefined, undefined],
+  ["16-nosql-models", "deleted:1:calm", "tombstones-dropped-early", "what was stored last"],
+  ["16-nosql-models", "deleted:1:calm", undefined, undefined],
+  ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", "reads-install-nothing", "one store"],
+  ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", undefined, undefined],
+])("%s/%s with the mistake %s: %s", async (slug, run, wrong, claim) => {
+  const order = { replay: `${slug.slice(0, 2)}/${run}`, untilMs: 1_200 };
+  const { failure } = (await answer({ slug, figure: "", name: "run", order, wrong })) as Run;
+  if (claim === undefined) expect(failure).toBeUndefined();
+  else expect(failure?.claim ?? "").toContain(claim);
+});

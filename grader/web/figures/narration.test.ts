@@ -1,0 +1,41 @@
+import { expect, test } from "vitest";
+import { layersOf } from "../server/local-api.ts";
+import { project } from "../../course/chapters.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import type { Run } from "./worker-protocol.ts";
+import { answerWith, bringToLife } from "./compute.ts";
+import { narrate } from "./narration.ts";
+
+const slug = "10-two-phase-commit";
+const work = await bringToLife(compile(slug, layersOf(project, slug, "solutions") ?? []));
+
+async function told(faults: string): Promise<string[]> {
+  const order = { replay: `10/transfer:1:${faults}`, untilMs: 900 };
+  const run = (await answerWith(work, { slug, figure: "", name: "run", order })) as Run;
+  const scenes = narrate(run, { ...run, labelOf: ({ message }) => (message.yes ? "yes" : undefined) });
+  return scenes.map(({ text }) => text);
+}
+
+test("a step says what a node gets and what it does, in the figure's own words", async () => {
+  const texts = await told("calm");
+  expect(texts).toContain("p1 gets “Prepare” from c. p1 writes to its disk, syncs, and sends “yes” to c.");
+  expect(texts.join(" ")).toContain("sends “Prepare” to p1 and p2");
+  expect(texts).not.toContain("p1 starts.");
+});
+
+test("a lost message is told after its sending, and before the timer that follows", async () => {
+  expect((await told("drop(p1>c,0)")).join(" ")).toMatch(
+    /sends “yes” to c.*The network loses “yes” on its way from p1 to c\..*A timer of c runs out\./,
+  );
+});
+
+test("a crash cuts a step short, and says whether a write is in danger", async () => {
+  expect((await told("crash(p1,1)=1")).join(" ")).toMatch(
+    /p1 writes to its disk\. p1 crashes before it can sync\..*p1 starts again\./,
+  );
+  expect((await told("crash(p1,1)=2")).join(" ")).toContain("its disk and syncs. p1 crashes, and loses");
+});
+
+test("the network isn't blamed for a message to a node that is down", async () => {
+  expect(await told("crash(p1,1)=4")).toContain("p1 is down, so “Commit” from c is lost.");
+});

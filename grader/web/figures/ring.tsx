@@ -1,0 +1,231 @@
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import type { Flight, Run } from "./worker-protocol.ts";
+import type { Film } from "./timeline.ts";
+import type { Spot } from "./labels.ts";
+import { useReading } from "./playhead.ts";
+import { press, roving } from "./roving-focus.ts";
+import type { StageProps } from "./run-views.tsx";
+
+/** How a chapter's nodes and messages look on the ring. */
+export interface RingFace {
+  /** A class for its color, and a word below its name. */
+  node(film: Film, id: string, ms: number): { readonly look: string; readonly text: string };
+  /** The timer whose rest is drawn around a node. */
+  readonly timer?: string;
+  /** Classes of a message: `vote`, `reply`, `big`. */
+  message(flight: Flight): string;
+}
+
+interface RingProps extends StageProps {
+  readonly face: RingFace;
+  /** What a click on a node does. A click on a link cuts it, and a click on a message loses it. */
+  readonly click: "stop" | "cut";
+}
+
+/** Which pairs of nodes can't reach each other at this moment: "n1|n2". */
+function cutsAt({ deviations, nodes }: Run, ms: number): string[] {
+  const open = deviations.filter(
+    ({ kind, count, value }) => kind === "cut" && count <= ms && ms < count + value,
+  );
+  return open.flatMap(({ entity }) => {
+    const [one = "", other] = entity.split("|");
+    const group = one.split("&");
+    const others = other === undefined ? nodes.filter((id) => !group.includes(id)) : [other];
+    return group.flatMap((a) => others.map((b) => pairOf(a, b)));
+  });
+}
+
+const pairOf = (a: string, b: string) => (a < b ? `${a}|${b}` : `${b}|${a}`);
+
+const [width, radius, size] = [340, 122, 29];
+
+function spotsOf(nodes: readonly string[]): ReadonlyMap<string, Spot> {
+  return new Map(
+    nodes.map((id, i) => {
+      // Two halves of an even number stand above each other.
+      const angle = (2 * Math.PI * (i + (nodes.length % 2 === 0 ? -0.5 : 0))) / nodes.length - Math.PI / 2;
+      return [id, { x: width / 2 + radius * Math.cos(angle), y: radius * Math.sin(angle) }];
+    }),
+  );
+}
+
+/** The nodes in a ring, and what flies between them. */
+export function Ring(props: RingProps) {
+  const { film, playhead, acts } = props;
+  const { nodes } = film.run;
+  const spots = useMemo(() => spotsOf(nodes), [nodes.join()]);
+  const ys = [...spots.values()].map(({ y }) => y);
+  const top = Math.min(...ys) - size - 8;
+  const height = Math.max(...ys) + size + 8 - top;
+  const pairs = nodes.flatMap((a, i) => nodes.slice(i + 1).map((b) => [a, b] as const));
+  const cut = new Set(useReading(playhead, ({ ms }) => cutsAt(film.run, ms).join(" ")).split(" "));
+  return (
+    <svg
+      class="ring"
+      viewBox={`0 ${top} ${width} ${height}`}
+      role="group"
+      aria-label="Nodes and messages; the arrow keys choose one"
+      {...roving}
+    >
+      {pairs.map(([a, b]) => {
+        const [from, to] = [spots.get(a) as Spot, spots.get(b) as Spot];
+        const isCut = cut.has(pairOf(a, b));
+        const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
+        const act = () => acts.toggle("cut", pairOf(a, b));
+        return (
+          <g key={a + b} class={isCut ? "link cut" : "link"} {...press(`Cut the link of ${a} and ${b}`, act)}>
+            <line class="hit" x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+            <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
+            {isCut && <path d={`M${middle.x - 5} ${middle.y - 5}l10 10m0-10l-10 10`} />}
+          </g>
+        );
+      })}
+      {nodes.map((id) => (
+        <NodeMark key={id} {...props} id={id} spot={spots.get(id) as Spot} />
+      ))}
+      <Flights {...props} spots={spots} />
+    </svg>
+  );
+}
+
+/** Says what the dots on the ring are at this moment. */
+export function OnTheWay({ film, playhead }: StageProps) {
+  const { nodes, flights } = film.run;
+  const text = useReading(playhead, ({ ms }) => {
+    const counts = new Map<string | undefined, number>();
+    for (const number of film.flying(ms)) {
+      const {
+        from,
+        to,
+        message: { type },
+      } = flights[number] as Flight;
+      if (nodes.includes(from) && nodes.includes(to)) counts.set(type, (counts.get(type) ?? 0) + 1);
+    }
+    return [...counts].map(([type, count]) => `${count} × ${type}`).join(", ");
+  });
+  return <div class="on-the-way">On the way: {text || "nothing"}</div>;
+}
+
+function NodeMark({
+  film,
+  playhead,
+  face,
+  id,
+  spot,
+  acts,
+  click,
+}: RingProps & { readonly id: string; readonly spot: Spot }) {
+  const seen = useReading(playhead, ({ ms }) => {
+    const { look, text } = film.isUp(id, ms) ? face.node(film, id, ms) : { look: "down", text: "down" };
+    return `${look}|${text}`;
+  });
+  const [look = "", text = ""] = seen.split("|");
+  const arc = useRef<SVGCircleElement>(null);
+  const around = 2 * Math.PI * (size + 5);
+  useLayoutEffect(() => {
+    const draw = () => {
+      const left = face.timer && look !== "leader" ? film.patience(id, face.timer, playhead.ms) : 0;
+      arc.current?.setAttribute("stroke-dasharray", `${(around * left).toFixed(1)} ${around}`);
+    };
+    draw();
+    return playhead.listen(draw);
+  });
+  return (
+    <g
+      class={`node ${look}`}
+      transform={`translate(${spot.x} ${spot.y})`}
+      {...press(`${id}, ${look}, ${text}. ${click === "stop" ? "Stop it" : "Cut it off"}`, () =>
+        acts.toggle(click, id),
+      )}
+    >
+      <circle class="patience" ref={arc} r={size + 5} transform="rotate(-90)" />
+      <circle class="body" r={size} />
+      <text class="name" y={-2}>
+        {id}
+      </text>
+      <text y={13}>{text}</text>
+    </g>
+  );
+}
+
+const shapes = { dot: "M-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0-9 0z", big: "M-7-5h14v10h-14z" };
+const diamond = "M0-6.5L6.5 0L0 6.5L-6.5 0z";
+
+/** Messages are moved without drawing anything anew: there may be hundreds, in every frame. */
+function Flights({
+  film,
+  playhead,
+  face,
+  spots,
+  acts,
+}: RingProps & { readonly spots: ReadonlyMap<string, Spot> }) {
+  const layer = useRef<SVGGElement>(null);
+  useLayoutEffect(() => {
+    const root = layer.current as SVGGElement;
+    root.replaceChildren();
+    const marks = new Map<number, SVGGElement>();
+    const draw = () => {
+      const flying = film.flying(playhead.ms);
+      const now = new Set(flying);
+      for (const [number, mark] of marks) {
+        if (now.has(number)) continue;
+        mark.remove();
+        marks.delete(number);
+      }
+      for (const number of flying) {
+        const flight = film.run.flights[number] as Flight;
+        const [from, to] = [spots.get(flight.from), spots.get(flight.to)];
+        if (!from || !to) continue;
+        let mark = marks.get(number);
+        if (!mark) {
+          mark = markOf(flight, face.message(flight), number);
+          marks.set(number, mark);
+          root.append(mark);
+        }
+        place(mark, flight, from, to, playhead.ms);
+      }
+    };
+    draw();
+    return playhead.listen(draw);
+  }, [film, playhead, face, spots]);
+  const onClick = (event: MouseEvent) => {
+    const number = (event.target as Element).closest("[data-flight]")?.getAttribute("data-flight");
+    const flight = film.run.flights[Number(number ?? -1)];
+    if (flight) acts.decide("drop", `${flight.from}>${flight.to}`, flight.count, 1);
+  };
+  // biome-ignore lint/a11y/noStaticElementInteractions: each message in it is a button.
+  return <g ref={layer} onClick={onClick} />;
+}
+
+function markOf(flight: Flight, look: string, number: number): SVGGElement {
+  const make = <E extends SVGElement>(name: string) =>
+    document.createElementNS("http://www.w3.org/2000/svg", name) as E;
+  const mark = make<SVGGElement>("g");
+  mark.setAttribute("class", `flight ${look}${flight.isLost ? " lost" : ""}`);
+  mark.setAttribute("data-flight", String(number));
+  mark.setAttribute("data-press", "");
+  mark.setAttribute("role", "button");
+  mark.setAttribute("tabindex", "-1");
+  mark.setAttribute("aria-label", `Lose ${flight.message.type} from ${flight.from} to ${flight.to}`);
+  const hit = make("circle");
+  hit.setAttribute("class", "hit");
+  hit.setAttribute("r", "13");
+  mark.append(hit);
+  const shape = make("path");
+  shape.setAttribute("d", look.includes("big") ? shapes.big : look.includes("vote") ? diamond : shapes.dot);
+  mark.append(shape);
+  return mark;
+}
+
+function place(mark: SVGGElement, { sentMs, endMs, isLost }: Flight, from: Spot, to: Spot, ms: number): void {
+  const share = ((ms - sentMs) / (endMs - sentMs)) * (isLost ? 0.5 : 1);
+  const [dx, dy] = [to.x - from.x, to.y - from.y];
+  const length = Math.hypot(dx, dy);
+  // From edge to edge, and beside the line, so that what goes and what comes do not meet.
+  const along = (size + share * (length - 2 * size)) / length;
+  const aside = 6 / length;
+  const x = from.x + along * dx - dy * aside;
+  const y = from.y + along * dy + dx * aside;
+  mark.setAttribute("transform", `translate(${x.toFixed(1)} ${y.toFixed(1)})`);
+  if (isLost) mark.setAttribute("opacity", Math.max(0, 2 - 4 * share).toFixed(2));
+}

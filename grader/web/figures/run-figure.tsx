@@ -1,0 +1,174 @@
+import { useMemo, useState } from "preact/hooks";
+import { type Deviation, parseReplay, replayString } from "#lib/nemesis";
+import type { Ask, Run, RunOrder } from "./worker-protocol.ts";
+import { useAnswer } from "./worker-client.ts";
+import { Film } from "./timeline.ts";
+import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
+import { Playhead, useReading } from "./playhead.ts";
+import { Replay } from "./replay.tsx";
+import type { Acts, Stage, StageProps } from "./run-views.tsx";
+
+interface RunChoice {
+  readonly replay: string;
+  /** One of the chapter's wrong answers. */
+  readonly wrong?: string;
+}
+
+export interface RunFigureOptions {
+  /** The runs that buttons offer, by the buttons' names. The first is shown first. */
+  readonly runs: { readonly [name: string]: RunChoice };
+  readonly untilMs: number;
+  /** The moment that is shown first; the last one unless told. */
+  readonly fromMs?: number;
+  /** The figure's point, said of this moment. */
+  says(film: Film, ms: number): string;
+  readonly stage: Stage;
+}
+
+/** A run that the reader changes: the chapter says which one, and draws it. */
+export function runFigure(options: RunFigureOptions): Figure {
+  const { untilMs, fromMs = 0, runs, stage } = options;
+  return {
+    questions: Object.values(runs).map(({ replay, wrong }) => askFor(replay, wrong, untilMs)),
+    next({ order, wrong }, value) {
+      const { replay } = order as RunOrder;
+      const given = parseReplay(replay).deviations ?? [];
+      const others = [
+        ...given.map((it) => given.filter((other) => other !== it)),
+        ...stage.acts(value as Run, fromMs).map((act) => withAct(given, act)),
+      ];
+      return others.map((deviations) => askFor(withFaults(replay, deviations), wrong, untilMs));
+    },
+    View: (props) => <RunView {...options} {...props} />,
+  };
+}
+
+function askFor(replay: string, wrong: string | undefined, untilMs: number): Ask {
+  return { name: "run", order: { replay, untilMs } satisfies RunOrder, wrong };
+}
+
+function withFaults(replay: string, deviations: readonly Deviation[]): string {
+  return replayString({ ...parseReplay(replay), deviations });
+}
+
+const isSame = (a: Deviation, b: Deviation) =>
+  a.kind === b.kind && a.entity === b.entity && a.count === b.count;
+
+/** Of two decisions about one thing, the later one counts. */
+function withAct(deviations: readonly Deviation[], act: Deviation): Deviation[] {
+  return [...deviations.filter((it) => !isSame(it, act)), act];
+}
+
+function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigureOptions & FigureProps) {
+  const [choice, setChoice] = useState(Object.values(runs)[0] as RunChoice);
+  const { replay, wrong } = choice;
+  const { answer, trouble } = useAnswer<Run>({ slug, figure, ...askFor(replay, wrong, untilMs) });
+  const film = useMemo(() => answer && new Film(answer.value), [answer]);
+  const [playhead] = useState(() => new Playhead(fromMs ?? untilMs));
+  const run = film?.run;
+  const deviations = run?.deviations ?? [];
+  const change = (next: readonly Deviation[]) => setChoice({ ...choice, replay: withFaults(replay, next) });
+  const names = Object.keys(runs);
+  const chosen = names.find((name) => {
+    const other = runs[name];
+    return other?.wrong === wrong && other?.replay.split(":")[0] === replay.split(":")[0];
+  });
+  const first = () => {
+    playhead.stop();
+    playhead.set(fromMs ?? untilMs);
+  };
+  const acts: Acts = {
+    toggle(kind, entity) {
+      // Recordings know only what happens from the first moment on.
+      if (answer?.by === "recording") first();
+      const ms = Math.round(playhead.ms);
+      const open = deviations.find(
+        (it) => it.kind === kind && it.entity === entity && it.count <= ms && ms < it.count + it.value,
+      );
+      const others = deviations.filter((it) => it !== open);
+      if (!open) acts.decide(kind, entity, ms, untilMs - ms);
+      else change(ms > open.count ? [...others, { ...open, value: ms - open.count }] : others);
+    },
+    decide(kind, entity, count, value) {
+      // And they know one act at a time.
+      const given =
+        answer?.by === "recording"
+          ? (parseReplay(runs[chosen ?? ""]?.replay ?? replay).deviations ?? [])
+          : deviations;
+      const act = { kind, entity, count, value: value ?? 0 };
+      change(value === undefined ? given.filter((it) => !isSame(it, act)) : withAct(given, act));
+    },
+  };
+  return (
+    <Frame
+      answer={answer}
+      hasMistake={wrong !== undefined}
+      trouble={trouble}
+      foot={<Replay value={replay} change={(it) => setChoice({ ...choice, replay: it })} />}
+    >
+      {names.length > 1 && (
+        <Choices
+          names={names}
+          chosen={chosen}
+          choose={(name) => {
+            first();
+            // The same faults, so that the two can be compared.
+            setChoice({ ...runs[name], replay: withFaults(runs[name]?.replay ?? "", deviations) });
+          }}
+        />
+      )}
+      {film && <stage.View film={film} playhead={playhead} untilMs={untilMs} acts={acts} />}
+      {film && <Says film={film} playhead={playhead} says={says} />}
+      {run && deviations.length > 0 && (
+        <ul class="acts" aria-label="What goes wrong">
+          {deviations.map((it) => (
+            <li key={JSON.stringify(it)}>
+              {wordsOf(it, run)}
+              <button
+                type="button"
+                aria-label={`Undo: ${wordsOf(it, run)}`}
+                onClick={() => change(deviations.filter((other) => other !== it))}
+              >
+                ×
+              </button>
+            </li>
+          ))}
+        </ul>
+      )}
+    </Frame>
+  );
+}
+
+function Says({
+  film,
+  playhead,
+  says,
+}: Pick<RunFigureOptions, "says"> & Pick<StageProps, "film" | "playhead">) {
+  const { failure } = film.run;
+  const text = useReading(playhead, ({ ms }) => (failure && ms >= failure.ms ? "" : says(film, ms)));
+  return text === "" && failure ? (
+    <p class="fallen" role="alert">
+      Broken: {failure.claim}. <span>{failure.message}</span>
+    </p>
+  ) : (
+    <p class="says" role="status">
+      {text}
+    </p>
+  );
+}
+
+function wordsOf({ kind, entity, count, value }: Deviation, { flights }: Run): string {
+  const who = entity.replace(/[|&]/g, " and ");
+  const [from, to] = entity.split(">");
+  const flight = flights.find((it) => it.from === from && it.to === to && it.count === count);
+  const message = `${flight?.message.type ?? "A message"} from ${from} to ${to}`;
+  const time = `from ${count} to ${count + value} ms`;
+  if (kind === "stop") return `${who} is down ${time}`;
+  if (kind === "cut" && entity.includes("|")) return `${who} can't talk ${time}`;
+  if (kind === "cut") return `${who} ${entity.includes("&") ? "are" : "is"} cut off ${time}`;
+  if (kind === "drop") return `${message} is lost`;
+  if (kind === "delay") return `${message} is ${value} ms late`;
+  if (kind === "skew") return `${who}'s clock is ${value} ms ahead`;
+  if (kind === "crash") return `${who} crashes`;
+  return `${kind} ${entity} ${count}`;
+}

@@ -1,0 +1,28 @@
+import { range, Slider } from "./frame.tsx";
+import type { LanesFace } from "./lanes.tsx";
+import { onLanes, type Stage } from "./run-views.tsx";
+
+/** The whole run, and a slider that sets the clock of one node wrong. */
+export function withSkew(face: LanesFace, node: string, mostMs: number): Stage {
+  const lanes = onLanes(face, []);
+  const values = range(0, mostMs, 10);
+  return {
+    View(props) {
+      const { film, acts } = props;
+      const skew = film.run.deviations.find(({ kind }) => kind === "skew");
+      return (
+        <>
+          <Slider
+            label={`${node}'s clock is ahead by`}
+            value={skew?.value ?? 0}
+            values={values}
+            text={`${skew?.value ?? 0} ms`}
+            change={(ms) => acts.decide("skew", node, 0, ms === 0 ? undefined : ms)}
+          />
+          <lanes.View {...props} />
+        </>
+      );
+    },
+    acts: () => values.slice(1).map((value) => ({ kind: "skew", entity: node, count: 0, value })),
+  };
+}

@@ -1,0 +1,67 @@
+import { expect, test } from "vitest";
+import type { Run } from "./worker-protocol.ts";
+import { Film } from "./timeline.ts";
+
+const flight = { message: { type: "Note" }, count: 0, isLost: false, sentBy: [0, 0], takenBy: 0 } as const;
+const run: Run = {
+  nodes: ["a", "b"],
+  endMs: 100,
+  hash: "",
+  eventCount: 3,
+  deviations: [],
+  steps: [
+    { node: "a", ms: 0, count: 0, kind: "start", effects: [] },
+    { node: "a", ms: 30, count: 1, kind: "message", effects: [] },
+    { node: "a", ms: 40, count: 1, kind: "crash", effects: [] },
+    { node: "a", ms: 70, count: 2, kind: "restart", effects: [] },
+  ],
+  flights: [
+    { ...flight, from: "a", to: "b", sentMs: 0, endMs: 50 },
+    { ...flight, from: "b", to: "a", sentMs: 20, endMs: 30 },
+  ],
+  changes: [
+    { ms: 0, node: "a", field: "role", text: "follower" },
+    { ms: 30, node: "a", field: "role", text: "leader" },
+    { ms: 40, node: "a", field: "role", text: undefined },
+  ],
+  timers: [{ node: "a", name: "election", fromMs: 0, dueMs: 60, endMs: 30 }],
+  claims: [],
+  failure: undefined,
+};
+const film = new Film(run);
+
+test("a field has the value that it was given last", () => {
+  expect([-1, 0, 29, 30, 40].map((ms) => film.field("a", "role", ms))).toEqual([
+    undefined,
+    "follower",
+    "follower",
+    "leader",
+    undefined,
+  ]);
+});
+
+test("a node is down from its crash until its restart", () => {
+  expect([39, 40, 69, 70].map((ms) => film.isUp("a", ms))).toEqual([true, false, false, true]);
+});
+
+test("a message flies from its sending until just before it arrives", () => {
+  expect([0, 20, 30, 49, 50].map((ms) => film.flying(ms))).toEqual([[0], [0, 1], [0], [0], []]);
+});
+
+test("what is left of a wait goes from 1 to 0, and is 0 once the wait was ended", () => {
+  expect([0, 15, 30].map((ms) => film.patience("a", "election", ms))).toEqual([1, 0.75, 0]);
+});
+
+test("a step leads to the next event, or to the one before", () => {
+  expect(film.next(0, 1)).toBe(30);
+  expect(film.next(50, -1)).toBe(40);
+  expect(film.next(40, -1)).toBe(30);
+  expect(film.next(70, 1)).toBe(100);
+});
+
+test("bands say from when to when a node looked how", () => {
+  const bands = film.bands((node, ms) =>
+    node === "a" && film.field(node, "role", ms) === "leader" ? "t1" : "",
+  );
+  expect(bands).toEqual([{ node: "a", fromMs: 30, toMs: 40, look: "t1" }]);
+});

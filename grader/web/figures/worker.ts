@@ -1,0 +1,81 @@
+import type { CompiledWork, Written } from "../../compiler/compile-files.ts";
+import { type Answer, keyOf, type Question } from "./worker-protocol.ts";
+import { answerWith, bringToLife, Unwritten } from "./compute.ts";
+
+/** A question with a number, where the book lies, whether the reader's files are there too, and what the reader has written in the page. */
+export type Asked = Question & {
+  readonly id: number;
+  readonly book: string;
+  readonly isHome: boolean;
+  readonly written?: Written | undefined;
+};
+/** First `running`, because loading may take long and is no fault of the reader's code; then the answer, or what went wrong. */
+export type Said = { readonly id: number } & (
+  | { readonly running: true }
+  | { readonly answer: Answer }
+  | { readonly trouble: string }
+);
+
+const scope = globalThis as unknown as {
+  onmessage: (event: { data: Asked }) => void;
+  postMessage(said: Said): void;
+};
+
+scope.onmessage = async ({ data }) => {
+  const { id } = data;
+  try {
+    scope.postMessage({ id, answer: await answer(data) });
+  } catch (error) {
+    scope.postMessage({ id, trouble: (error as Error).message });
+  }
+};
+
+const works = new Map<string, Promise<object | undefined>>();
+
+/** The reader's own work answers if it can, then the solution. A book without either has recordings. */
+async function answer(asked: Asked): Promise<Answer> {
+  const { id, figure, wrong } = asked;
+  let why = "";
+  for (const whose of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
+    const work = await workOf(asked, whose);
+    if (!work) continue;
+    scope.postMessage({ id, running: true });
+    try {
+      const by = whose === "exercises" ? "yours" : "solution";
+      return { value: await answerWith(work, asked), by, why };
+    } catch (error) {
+      if (!(error instanceof Unwritten) || whose !== "exercises") throw error;
+      why = error.message;
+    }
+  }
+  const recordings = await (await fetch(new URL(`figures/${figure}.json`, asked.book))).json();
+  const value = recordings[keyOf(asked)];
+  if (value === undefined)
+    throw new Error("This was not recorded. Start the workbook on your machine to try it.");
+  return { value, by: "recording", why };
+}
+
+/** What was written in the page comes first. Only `npm start` has files besides. */
+function workOf({ slug, book, isHome, written }: Asked, whose: string): Promise<object | undefined> {
+  const key = `${slug} ${whose}`;
+  const work = works.get(key) ?? load(slug, whose, isHome ? book : undefined, written);
+  works.set(key, work);
+  return work;
+}
+
+async function load(
+  slug: string,
+  whose: string,
+  home: string | undefined,
+  written?: Written,
+): Promise<object | undefined> {
+  if (written && whose === "exercises") {
+    const { prepare } = await import("../../compiler/compile-files.ts");
+    return await bringToLife(prepare(written));
+  }
+  if (home === undefined) return undefined;
+  const work = (await (
+    await fetch(new URL(`compiled/${slug}/${whose}.json`, home))
+  ).json()) as CompiledWork | null;
+  return work ? await bringToLife(work) : undefined;
+}

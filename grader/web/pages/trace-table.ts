@@ -1,0 +1,75 @@
+import type { ToldLine } from "#lib/trace";
+import { readRun } from "../../replay/trace-text.ts";
+import {
+  type Lane,
+  lanesOf,
+  marksOf,
+  piecesOf,
+  type Row,
+  rowsOf,
+  widthOf,
+} from "../../docgen/trace-layout.ts";
+
+/**
+ * A run as people read it: a lane for each machine with an arrow a line, the message's name, its fields, and below them what the receiver
+ * did. It has the signs of a failing run's page (grader/picture), and needs no script. `id=` lets the text lead to a line.
+ */
+export function runTable(text: string, given: ReadonlyMap<string, string>, shows = ""): string {
+  const lines = readRun(text);
+  const lanes = lanesOf(lines);
+  const id = given.get("id") ?? "run";
+  const items = rowsOf(lines).map((row, i) => item(row, lines[i - 1], lanes, id));
+  const heads = lanes.map(({ name, at }) => {
+    const [node = "", isApp] = name.split("'s ");
+    return `<span style="left:${at}%">${escaped(node)}${isApp ? "<small>app</small>" : ""}</span>`;
+  });
+  const below = hasRoomBeside(lines, widthOf(lanes)) ? "" : " below";
+  const label = shows && ` aria-label="${escaped(shows)}"`;
+  return `<figure class="run${below}"${label} style="--lanes:${widthOf(lanes)}"><div class="lane-names" aria-hidden="true"><div>${heads.join("")}</div></div>
+<ol>${items.join("\n")}</ol>
+<figcaption>${caption(given)}</figcaption></figure>\n`;
+}
+
+/** Whether what was done can stand beside the messages on a wide screen in one line. */
+function hasRoomBeside(lines: readonly (ToldLine | undefined)[], laneCount: number): boolean {
+  const noted = lines.filter((line) => line?.note);
+  const longest = (key: "what" | "note") => Math.max(0, ...noted.map((line) => line?.[key].length ?? 0));
+  // A figure has room for about 100 characters, and a lane takes the place of six.
+  const room = 100 - 6 * laneCount - Math.min(54, longest("what"));
+  return longest("note") <= room;
+}
+
+function item(row: Row, before: ToldLine | undefined, lanes: readonly Lane[], id: string): string {
+  const { line } = row;
+  const drawn = `<svg class="lanes" aria-hidden="true">${marksOf(row, lanes)}</svg>`;
+  if (!line) return `<li class="gap"><span class="number">⋯</span><span></span>${drawn}<span></span></li>`;
+  const { number, ms, who, what, note } = line;
+  const isFall = (who === "" && what.startsWith("✗")) || note.includes("← promise broken");
+  const time = `${String(ms).replace(/\B(?=(\d{3})+$)/g, ",")} ms`;
+  // A time that stands above already need not be seen again.
+  const isSame = before?.ms === ms;
+  const said = who === "" ? "" : `<span class="unseen">${escaped(who.replace("⇢", "to"))}: </span>`;
+  const noted = note && `<span class="note${note.startsWith("✗") ? " fault" : ""}">${escaped(note)}</span>`;
+  const kind = isFall ? ' class="falls"' : what.startsWith("✗") ? ' class="fault"' : "";
+  return `<li id="${id}-${number}"${kind}><span class="number">${number}</span><span class="time"${isSame ? " data-same" : ""}>${time}</span>${drawn}<span class="what">${said}${words(what)}</span>${noted}</li>`;
+}
+
+const tags = { name: "b", label: "i", value: "span" } as const;
+
+function words(what: string): string {
+  return piecesOf(what)
+    .map(({ text, kind }) => `<${tags[kind]}>${escaped(text)}</${tags[kind]}>`)
+    .join(" ");
+}
+
+function caption(given: ReadonlyMap<string, string>): string {
+  const trace = given.get("trace") ?? "";
+  const replay = given.has("seed") ? `${trace}:${given.get("seed")}` : trace;
+  const [, kind, answer] = /\/(wrong|right)\/([\w-]+)$/.exec(given.get("work") ?? "") ?? [];
+  const whose = kind === "wrong" ? `, by code with a mistake: ${answer?.replaceAll("-", " ")}` : "";
+  return `Run <code>${escaped(replay)}</code>${escaped(whose)}`;
+}
+
+function escaped(text: string): string {
+  return text.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+}

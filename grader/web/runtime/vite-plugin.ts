@@ -1,0 +1,55 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import type { Plugin } from "vite";
+
+/** What Node has and a browser has not, and what stands for it there. */
+const standIns: { readonly [id: string]: string } = {
+  vitest: "tests.ts",
+  "rolldown/parseAst": "parser.ts",
+  "node:util": "words.ts",
+  "fork/engine.ts": "engine.ts",
+  "fork/modules.ts": "modules.ts",
+  "fork/site.ts": "site.ts",
+};
+
+/** Lets the suites and what runs them be bundled for a browser's worker. */
+export function inTab(root: string): Plugin {
+  const grader = join(root, "grader");
+  const here = join(grader, "tab");
+  return {
+    name: "workbook:tab",
+    enforce: "pre",
+    resolveId(id, importer = "") {
+      if (id === "virtual:picture") return "\0picture";
+      if (!importer.startsWith(grader) || importer.startsWith(here)) return undefined;
+      const name = id.startsWith(".") ? relative(grader, join(dirname(importer), id)) : id;
+      const standIn = standIns[name.replaceAll("\\", "/")];
+      if (standIn !== undefined) return join(here, standIn);
+      return id.startsWith("#work/") ? `\0tab:${id.slice(6)}` : undefined;
+    },
+    async load(id) {
+      if (id === "\0picture") {
+        const { pageParts } = await import("../../replay/viewer/assets.ts");
+        return `export const parts = ${JSON.stringify(await pageParts())};`;
+      }
+      if (!id.startsWith("\0tab:")) return undefined;
+      // The names that a chapter's work has are those of its index.
+      const index = readFileSync(join(root, "exercises", id.slice(5), "index.ts"), "utf8");
+      const names = [...index.matchAll(/^export \{([^}]*)\} from/gm)]
+        .flatMap(([, list = ""]) => list.split(","))
+        .map((name) => name.trim())
+        .filter((name) => name !== "" && !name.startsWith("type "));
+      const lines = [...new Set(names)].map((name) => `export const ${name} = work.${name};`);
+      return [
+        `import { workOf } from ${JSON.stringify(join(here, "work.ts"))};`,
+        "const work = workOf();",
+        ...lines,
+      ].join("\n");
+    },
+  };
+}
+
+/** The chapters that have suites: "05-partitioning". */
+export function chaptersOf(root: string): string[] {
+  return readdirSync(join(root, "grader", "suites")).filter((name) => /^\d\d-/.test(name));
+}

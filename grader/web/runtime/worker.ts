@@ -1,0 +1,100 @@
+/* Prepares, runs and judges a piece of work: what a fork is for Node. One worker serves one piece of work, and is ended. */
+import { bind, listenToLoading } from "../../runner/worker/module-loader.ts";
+import { printTo, unshownLines } from "../../runner/worker/console.ts";
+import type { Thrown } from "../../runner/worker/explain-error.ts";
+import type { Entry } from "../../runner/worker/journal.ts";
+import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
+import { tellProgressTo } from "../../runner/worker/progress.ts";
+import { type RunSettings, useSettings } from "../../runner/worker/settings.ts";
+import type { Retold } from "../../replay/failure-report.ts";
+import { tellings } from "../../replay/minimize.ts";
+import { prepare, sitesOf, type Written } from "../../compiler/compile-files.ts";
+import { loadSuite } from "./chapter-modules.ts";
+import type { Heard } from "./last-location.ts";
+import { takeTests } from "./vitest-shim.ts";
+import { setWork } from "./submission.ts";
+
+/** What the page asks for. */
+export type Request =
+  | { readonly ask: "work"; readonly written: Written; readonly settings: RunSettings }
+  | { readonly ask: "part"; readonly part: string; readonly finished: readonly string[] }
+  | { readonly ask: "retell"; readonly replay: string };
+
+/** What it hears: lines of a journal, as a fork writes them; and runs told anew. */
+export type Answer =
+  | Entry
+  | { readonly event: "ready" }
+  | Heard
+  | { readonly event: "prepared"; readonly ms: number; readonly sites: readonly string[] }
+  | { readonly event: "retold"; readonly replay: string; readonly retold: Retold | undefined };
+
+const scope = globalThis as unknown as {
+  onmessage: (event: { data: Request }) => void;
+  postMessage(answer: Answer): void;
+};
+const libraries = import.meta.glob(["../../lib/*/index.ts", "../../exercises/*/protocol.ts"]);
+const say = (answer: Answer) => scope.postMessage(answer);
+
+let slug = "";
+let last: Promise<unknown> = Promise.resolve();
+
+scope.onmessage = ({ data }) => {
+  // An error here is the grader's own: it goes to the page's onerror.
+  last = last
+    .then(() => answer(data))
+    .catch((error) =>
+      setTimeout(() => {
+        throw error;
+      }),
+    );
+};
+say({ event: "ready" });
+
+async function answer(request: Request): Promise<void> {
+  if (request.ask === "work") await take(request.written, request.settings);
+  else if (request.ask === "part") await grade(request.part, new Set(request.finished));
+  else {
+    let retold: Retold | undefined;
+    for await (const telling of tellings(request.replay, slug)) retold = telling;
+    say({ event: "retold", replay: request.replay, retold });
+  }
+}
+
+async function take(written: Written, settings: RunSettings): Promise<void> {
+  const start = performance.now();
+  slug = written.slug;
+  useSettings(settings);
+  printTo((line) => say({ event: "output", line }));
+  tellProgressTo((soFar) => say({ event: "progress", soFar }));
+  listenToLoading((file) => say({ event: "loading", file }));
+  const work = prepare(written);
+  const needed: { [name: string]: unknown } = {};
+  for (const name of work.libraries) needed[name] = await libraries[pathOf(name)]?.();
+  setWork(await bind(work, needed));
+  say({ event: "prepared", ms: performance.now() - start, sites: sitesOf(work) });
+}
+
+/** "#lib/sim" is ../../lib/sim/index.ts. */
+function pathOf(name: string): string {
+  const [, kind, rest] = /^#(\w+)\/(.*)$/.exec(name) ?? [];
+  return kind === "lib" ? `../../lib/${rest}/index.ts` : `../../exercises/${rest}/protocol.ts`;
+}
+
+async function grade(part: string, finished: ReadonlySet<string>): Promise<void> {
+  await loadSuite(slug, part);
+  for (const { title, run } of takeTests()) {
+    if (finished.has(title)) continue;
+    say({ event: "start", test: title });
+    beginTest();
+    const errors: Thrown[] = [];
+    try {
+      await run();
+    } catch (error) {
+      errors.push(error as Thrown);
+    }
+    say({ event: "end", test: title, outcome: endTest(errors).outcome });
+  }
+  const count = unshownLines();
+  if (count > 0) say({ event: "more-output", count });
+  say({ event: "done" });
+}
