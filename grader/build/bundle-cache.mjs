@@ -29,7 +29,10 @@ const programs = {
   reader: "grader/compiler/subprocess-main.ts",
   site: "grader/web/vite.config.ts",
 };
-const inSandboxes = { sandbox: "grader/runner/sandbox/main.ts", probes: "grader/runner/sandbox/escape-probes.ts" };
+const inSandboxes = {
+  sandbox: "grader/runner/sandbox/main.ts",
+  probes: "grader/runner/sandbox/escape-probes.ts",
+};
 
 /** The commands that learners wait for. All others run from their sources. */
 export const builtCommands = [
@@ -152,7 +155,8 @@ const besideWork = {
     if (/^[a-z#]/.test(id)) return { id, external: true };
     if (!id.startsWith(".")) return undefined;
     // Of whichever copy of the project: the branches are made from one.
-    const [, name] = /[\\/]grader[\\/]runner[\\/]worker[\\/]([a-z-]+)\.ts$/.exec(join(dirname(importer), id)) ?? [];
+    const [, name] =
+      /[\\/]grader[\\/]runner[\\/]worker[\\/]([a-z-]+)\.ts$/.exec(join(dirname(importer), id)) ?? [];
     return name ? { id: `fork:${name}`, external: true } : undefined;
   },
 };

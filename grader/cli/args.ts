@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
-import { Usage } from "../course/chapters.ts";
-import { Help, helpOf, type OptionKinds, usageOf } from "../course/commands.ts";
+import { UsageError } from "../course/chapters.ts";
+import { Help, helpOf, type OptionSpecs, usageOf } from "../course/commands.ts";
 
 export interface Arguments {
   readonly positionals: readonly string[];
@@ -14,7 +14,7 @@ export interface Arguments {
 export function readArguments(
   command: string,
   args: readonly string[],
-  kinds: OptionKinds,
+  kinds: OptionSpecs,
   most: number,
 ): Arguments {
   if (asksForHelp(args)) throw new Help(helpOf(command, kinds, args));
@@ -28,12 +28,12 @@ export function readArguments(
     });
     const [extra] = positionals.slice(most);
     if (extra !== undefined)
-      throw new Usage(`"${extra}" is one word too many. ${usageOf(command, kinds, args)}`);
+      throw new UsageError(`"${extra}" is one word too many. ${usageOf(command, kinds, args)}`);
     return { positionals, values: values as Arguments["values"] };
   } catch (error) {
-    if (error instanceof Usage) throw error;
+    if (error instanceof UsageError) throw error;
     const [what] = (error as Error).message.split(". To specify").map((text) => text.replace(/\.$/, ""));
-    throw new Usage(`${what}. ${usageOf(command, kinds, args)}`);
+    throw new UsageError(`${what}. ${usageOf(command, kinds, args)}`);
   }
 }
 
@@ -42,7 +42,7 @@ function asksForHelp([first, ...rest]: readonly string[]): boolean {
   return first === "--help" || first === "-h" || asksForHelp(rest);
 }
 
-function fromNpm(command: string, args: readonly string[], kinds: OptionKinds): string[] {
+function fromNpm(command: string, args: readonly string[], kinds: OptionSpecs): string[] {
   const found: string[] = [];
   if (process.env.npm_lifecycle_event !== command) return found;
   for (const [name, { type }] of Object.entries(kinds)) {
@@ -53,7 +53,7 @@ function fromNpm(command: string, args: readonly string[], kinds: OptionKinds): 
     } else if (value === "true") {
       const [target, strayed] = args.length > 1 ? [args.slice(0, -1), args.at(-1)] : splitLone(args);
       const line = [command, ...target, "--", `--${name}`, strayed ?? kinds[name]?.means].join(" ");
-      throw new Usage(`npm kept --${name} for itself: write \`npm run ${line}\`.`);
+      throw new UsageError(`npm kept --${name} for itself: write \`npm run ${line}\`.`);
     } else {
       found.push(`--${name}=${value}`);
     }
@@ -79,5 +79,5 @@ export function wholeNumber(
   const number = Number(value);
   if (/^\d+$/.test(String(value)) && Number.isSafeInteger(number) && number >= least && number <= 1e9)
     return number;
-  throw new Usage(`--${name} ${value} is not a whole number from ${least} to 1,000,000,000.`);
+  throw new UsageError(`--${name} ${value} is not a whole number from ${least} to 1,000,000,000.`);
 }

@@ -1,21 +1,21 @@
 import { join } from "node:path";
 import type { IsolationLevel } from "#lib/check";
+import { displayPath } from "../compiler/overlay.ts";
 import { chaptersRoot } from "../course/chapters.ts";
-import { Late, type Trial, tried } from "../real/cluster/compare/failover-trial.ts";
 import { Etcd, etcdVersion, howToGetEtcd } from "../real/cluster/compare/etcd.ts";
-import { Own } from "../real/cluster/compare/learner-store.ts";
+import { Late, type Trial, tried } from "../real/cluster/compare/failover-trial.ts";
+import { LearnerStore } from "../real/cluster/compare/learner-store.ts";
 import { scenesOf, sceneTitles } from "../real/cluster/compare/scenarios.ts";
+import { worksFor } from "../real/cluster/load-chapters.ts";
+import { sessionStore } from "../real/cluster/stores/session-store.ts";
 import type { KeeperOptions } from "../real/cluster/supervisor.ts";
 import { logOf, type Row } from "../real/cluster/workload/generator.ts";
-import { sessionStore } from "../real/cluster/stores/session-store.ts";
-import { worksFor } from "../real/cluster/load-chapters.ts";
-import { removeLeftovers } from "../real/suite/temp-folders.ts";
 import { closingLines, printer, sceneLines } from "../real/suite/report.ts";
-import { writeWhole } from "../report/json.ts";
+import { removeLeftovers } from "../real/suite/temp-folders.ts";
+import { writeFileAtomic } from "../report/json.ts";
 import { wrap } from "../report/wrap.ts";
-import { shown } from "../compiler/overlay.ts";
 import { judge } from "./commands/check.ts";
-import { endWith } from "./on-signal.ts";
+import { onTerminationSignal } from "./on-signal.ts";
 
 /** What a cluster of the learner's runs. */
 export type ClusterPlan = Omit<KeeperOptions, "hear">;
@@ -27,9 +27,9 @@ export const electionMs = 500;
  * doesn't get to the end.
  */
 export async function trialsOf(plan: ClusterPlan, withEtcd: boolean): Promise<readonly Trial[] | undefined> {
-  const own = new Own(plan);
+  const own = new LearnerStore(plan);
   const stores = [own, ...(withEtcd ? [new Etcd(plan.count, plan.electionMs)] : [])];
-  const release = endWith(async () => {
+  const release = onTerminationSignal(async () => {
     for (const store of stores) await store.close();
   });
   try {
@@ -46,7 +46,7 @@ export async function trialsOf(plan: ClusterPlan, withEtcd: boolean): Promise<re
 }
 
 /** `npm run real 13`: three scenes with the learner's replicated store, and with etcd if it is on this machine. */
-export async function besideEtcd(against: string | undefined): Promise<number> {
+export async function compareWithEtcd(against: string | undefined): Promise<number> {
   const { slug } = sessionStore;
   const works = await worksFor(chaptersRoot, sessionStore, against);
   await removeLeftovers();
@@ -69,6 +69,6 @@ export async function besideEtcd(against: string | undefined): Promise<number> {
 /** Keeps the answers in a file, and has `npm run check` judge it, so that a person can do the same. */
 export function judgeRows(rows: readonly Row[], level?: IsolationLevel): number {
   const path = join(chaptersRoot, ".workbook", "cluster.jsonl");
-  writeWhole(path, logOf(rows));
-  return judge(shown(path), level);
+  writeFileAtomic(path, logOf(rows));
+  return judge(displayPath(path), level);
 }

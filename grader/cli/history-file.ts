@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { failed, History, type LogRow, type Operation } from "#lib/history";
-import { Usage } from "../course/chapters.ts";
+import { UsageError } from "../course/chapters.ts";
 
 /** What a log is about, told by the types of its inputs. */
 export type LogKind = keyof typeof kinds;
@@ -34,7 +34,7 @@ export function readLog(path: string, text: string): Log {
     return line.trim() === "" ? [] : [{ line: i + 1, row: rowOf(at, line) }];
   });
   if (entries.length === 0)
-    throw new Usage(`${file} is empty: write an operation a line, such as ${example}`);
+    throw new UsageError(`${file} is empty: write an operation a line, such as ${example}`);
   const kind = kindOf(file, entries);
   const { operations } = History.of(entries.map(({ row }) => row));
   const start = operations[0]!.invokedAt;
@@ -55,18 +55,19 @@ function rowOf(at: string, line: string): LogRow<unknown, unknown> {
   try {
     fields = JSON.parse(line);
   } catch {
-    throw new Usage(`${at} is not JSON: write one operation a line, such as ${example}`);
+    throw new UsageError(`${at} is not JSON: write one operation a line, such as ${example}`);
   }
   const { client, input, from, to = null, answer, failed: hasFailed } = Object(fields) as Fields;
-  if (typeof client !== "string") throw new Usage(`${at} has no client: name who asked, as in "client":"c1"`);
+  if (typeof client !== "string")
+    throw new UsageError(`${at} has no client: name who asked, as in "client":"c1"`);
   if (typeof input !== "object" || input === null)
-    throw new Usage(`${at} has no input: say what was asked, as in ${example}`);
+    throw new UsageError(`${at} has no input: say what was asked, as in ${example}`);
   if (typeof from !== "number" || (to !== null && typeof to !== "number"))
-    throw new Usage(
+    throw new UsageError(
       `${at} has no times: give "from" and "to" as numbers, in ms; leave "to" out if no answer came`,
     );
   if (to !== null && to < from)
-    throw new Usage(`${at} ends at ${to}, before it begins at ${from}: swap the two`);
+    throw new UsageError(`${at} ends at ${to}, before it begins at ${from}: swap the two`);
   return [client, input, from, to, hasFailed === true ? failed : answer];
 }
 
@@ -83,13 +84,13 @@ function kindOf(file: string, entries: readonly Entry[]): LogKind {
     );
     if (fitting.length === 0) {
       const wanted = left.map((kind) => `${kind}: ${told(kind)}`).join("; ");
-      throw new Usage(
+      throw new UsageError(
         `${file}:${line} asks ${JSON.stringify(input)}, which does not fit. Known here are ${wanted}.`,
       );
     }
     const isRead = !isTransaction && /^(read|get|cas|dequeue)$/.test(String(steps[0]!.type));
     if (to !== null && answer === undefined && (isRead || isTransaction))
-      throw new Usage(
+      throw new UsageError(
         `${file}:${line} has no answer: add ${isTransaction ? '"answer" with the same steps and what its reads returned' : '"answer" with what was returned, null for nothing'}`,
       );
     left = fitting;

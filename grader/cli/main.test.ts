@@ -4,10 +4,10 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { aroundOf } from "./grade/run.ts";
 import { findTarget, recordPath } from "../course/chapters.ts";
-import { readJournals } from "../runner/worker/journal.ts";
 import { isAlive } from "../runner/is-alive.ts";
+import { readJournals } from "../runner/worker/journal.ts";
+import { terminalContextFor } from "./grade/run.ts";
 
 const here = import.meta.dirname;
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -88,7 +88,8 @@ test("the next step names the folder that was graded", () => {
   const against = join(root, "theirs");
   cpSync(join(root, "exercises"), against, { recursive: true });
   const request = { root, targets: [], seed: 0, seeds: 1, json: undefined };
-  const folderOf = (given?: string) => aroundOf({ ...request, against: given })("90-counter").folder;
+  const folderOf = (given?: string) =>
+    terminalContextFor({ ...request, against: given })("90-counter").folder;
   expect(folderOf(against)).toBe(join(against, "90-counter"));
   expect(folderOf()).toBe(join(root, "exercises/90-counter"));
 });

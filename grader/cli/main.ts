@@ -1,5 +1,5 @@
-import { Usage } from "../course/chapters.ts";
-import { commandsHelp, Help, isHere } from "../course/commands.ts";
+import { UsageError } from "../course/chapters.ts";
+import { commandsHelp, Help, isCommandAvailable } from "../course/commands.ts";
 
 /** Each command, and the module that does it. They load late: a hint needs no vitest. */
 const commands: { readonly [name: string]: () => Promise<{ command: Command }> } = {
@@ -34,14 +34,14 @@ export type Command = (args: string[]) => Promise<number>;
 export async function main([name = "", ...args]: string[]): Promise<number> {
   try {
     if (name === "--help" || name === "-h") throw new Help(commandsHelp());
-    const load = isHere(name) ? commands[name] : undefined;
+    const load = isCommandAvailable(name) ? commands[name] : undefined;
     if (!load && name === "claim")
-      throw new Usage(
+      throw new UsageError(
         "`npm run claim` needs wrong answers, and this handout has none: use a clone of the course.",
       );
     if (!load) {
-      const names = Object.keys(commands).filter(isHere).join(", ");
-      throw new Usage(`There is no command "${name}": there are ${names}.`);
+      const names = Object.keys(commands).filter(isCommandAvailable).join(", ");
+      throw new UsageError(`There is no command "${name}": there are ${names}.`);
     }
     return await (await load()).command(args);
   } catch (error) {

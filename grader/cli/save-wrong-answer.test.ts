@@ -3,10 +3,10 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { checkVariant } from "../dev/check-variant.ts";
 import { Grader } from "../runner/grader.ts";
-import { tryAnswer } from "../dev/check-variant.ts";
-import { answersOf } from "../variants/variants.ts";
-import { keepMistake } from "./save-wrong-answer.ts";
+import { listVariants } from "../variants/variants.ts";
+import { saveWrongAnswer } from "./save-wrong-answer.ts";
 
 const root = mkdtempSync(join(tmpdir(), "workbook-keep-"));
 const [solution, wrong] = ["solutions/90-counter/add.ts", "grader/suites/90-counter/wrong/1-add.md"];
@@ -33,7 +33,7 @@ afterAll(async () => {
 beforeEach(() => git("checkout", "--quiet", "--", "."));
 
 const keep = (name: string, says?: string, part = "90.1") =>
-  keepMistake(grader, { slug: "90-counter", part }, { name, says, seed: 0, seeds: 1 });
+  saveWrongAnswer(grader, { slug: "90-counter", part }, { name, says, seed: 0, seeds: 1 });
 
 test("a mistake moves from the solution to the wrong answers", async () => {
   const right = read(solution);
@@ -45,8 +45,8 @@ test("a mistake moves from the solution to the wrong answers", async () => {
   expect(read(wrong)).toContain(
     "\n## minus\n> sums are right (invariant 1)\n```diff add.ts\n-  return a + b;\n+  return a - b;\n```\n\n## off-by-one\n",
   );
-  const answer = answersOf(root, "90-counter").find(({ name }) => name === "minus");
-  expect((await tryAnswer(grader, answer!, 0)).isAsExpected).toBe(true);
+  const answer = listVariants(root, "90-counter").find(({ name }) => name === "minus");
+  expect((await checkVariant(grader, answer!, 0)).isAsExpected).toBe(true);
 });
 
 test("a mistake that no test catches stays where it is, unless its author says what it should be told", async () => {

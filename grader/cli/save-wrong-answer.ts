@@ -1,14 +1,14 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { loadRubric, partOf, type Target, Usage } from "../course/chapters.ts";
-import { writeWhole } from "../report/json.ts";
+import { displayPath } from "../compiler/overlay.ts";
+import { loadRubric, partOf, type Target, UsageError } from "../course/chapters.ts";
+import { firstFailure, type Loss } from "../dev/check-variant.ts";
+import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
-import { firstLoss, type Loss } from "../dev/check-variant.ts";
-import { answersOf, twinOf, wrongFile } from "../variants/variants.ts";
-import { edited, isName, linesOf, readChanges } from "../variants/patch.ts";
-import { shown } from "../compiler/overlay.ts";
-import { pieceOf, sectionOf, withSection } from "../variants/write-patch.ts";
 import { type ChangedFile, changesIn, restore } from "../variants/git-changes.ts";
+import { applyPatch, isName, linesOf, readChanges } from "../variants/patch.ts";
+import { listVariants, twinOf, wrongFile } from "../variants/variants.ts";
+import { pieceOf, sectionOf, withSection } from "../variants/write-patch.ts";
 
 export interface KeepOptions {
   readonly name: string;
@@ -22,7 +22,11 @@ export interface KeepOptions {
  * Moves the mistake that an author has made in solutions/ to the wrong answers of the part that it loses. It does so as `git stash`
  * would: the solution is right again, and all that was changed in it stands in the section. Gives back what to tell the author.
  */
-export async function keepMistake(grader: Grader, target: Target, options: KeepOptions): Promise<string[]> {
+export async function saveWrongAnswer(
+  grader: Grader,
+  target: Target,
+  options: KeepOptions,
+): Promise<string[]> {
   const { slug } = target;
   const { name, says } = options;
   const { root } = grader;
@@ -30,18 +34,19 @@ export async function keepMistake(grader: Grader, target: Target, options: KeepO
   const folder = `solutions/${slug}`;
   const changes = changesIn(root, folder).filter(({ hunks }) => hunks.length > 0);
   if (changes.length === 0)
-    throw new Usage(`${folder} is as git has it: make the mistake there, then run this again.`);
+    throw new UsageError(`${folder} is as git has it: make the mistake there, then run this again.`);
   const { part, title, loss } = await findLoss(grader, target, options);
   const section = sectionOf(name, says ?? pieceOf(loss?.message ?? ""), changes);
   const [mistake] = readChanges(section, "the section");
   const twin = mistake && twinOf(root, slug, part, mistake);
-  if (twin) throw new Usage(`${twin.at}: ${twin.name} is the same mistake already. Nothing was written.`);
+  if (twin)
+    throw new UsageError(`${twin.at}: ${twin.name} is the same mistake already. Nothing was written.`);
   refuseToForget(join(root, folder), changes, section);
 
   const path = wrongFile(root, slug, part);
   const old = existsSync(path) ? readFileSync(path, "utf8") : `# ${part} ${title}: wrong answers\n`;
   const text = withSection(old, name, section);
-  writeWhole(path, text);
+  writeFileAtomic(path, text);
   const files = changes.map(({ file }) => `${folder}/${file}`);
   restore(root, files);
   const fate = loss
@@ -50,7 +55,7 @@ export async function keepMistake(grader: Grader, target: Target, options: KeepO
   return [
     ...fate,
     "",
-    `The mistake is now in ${shown(path)}:${linesOf(text).indexOf(`## ${name}`) + 1}`,
+    `The mistake is now in ${displayPath(path)}:${linesOf(text).indexOf(`## ${name}`) + 1}`,
     "",
     ...linesOf(section).map((line) => `  ${line}`),
     "",
@@ -60,11 +65,11 @@ export async function keepMistake(grader: Grader, target: Target, options: KeepO
 
 function refuseName(root: string, slug: string, name: string): void {
   if (!isName(name))
-    throw new Usage(
+    throw new UsageError(
       `"${name}" cannot be a name: write small letters and hyphens, as in "half-is-a-majority".`,
     );
-  if (answersOf(root, slug).some((answer) => answer.kind === "wrong" && answer.name === name))
-    throw new Usage(`${slug} already has a wrong answer ${name}: choose another name.`);
+  if (listVariants(root, slug).some((answer) => answer.kind === "wrong" && answer.name === name))
+    throw new UsageError(`${slug} already has a wrong answer ${name}: choose another name.`);
 }
 
 /** The first part that the solution loses as it is now. If the author named a part, no other is tried. */
@@ -85,13 +90,13 @@ async function findLoss(
       seed,
       seeds,
     });
-    const loss = firstLoss(verdict);
-    if (loss?.isOurs) throw new Usage(`Part ${part} could not be graded: ${loss.message}`);
+    const loss = firstFailure(verdict);
+    if (loss?.isOurs) throw new UsageError(`Part ${part} could not be graded: ${loss.message}`);
     if (loss) return { part, title, loss };
     if (asked !== undefined && says !== undefined) return { part, title };
   }
   const chapter = slug.slice(0, 2);
-  throw new Usage(
+  throw new UsageError(
     [
       `No test of ${asked ?? chapter} catches this mistake. Nothing was written, and solutions/${slug} still has it.`,
       ...(asked ? [`To ask the other parts too:  npm run wrong ${chapter} -- --keep ${name}`] : []),
@@ -106,10 +111,10 @@ function refuseToForget(folder: string, changes: readonly ChangedFile[], section
   const edits = readChanges(section, "the section").flatMap((mistake) => mistake.edits);
   for (const { file, before, after } of changes) {
     const edit = edits.find((one) => one.file === file);
-    const again = edit && edited(before, edit, file);
+    const again = edit && applyPatch(before, edit, file);
     const now = readFileSync(join(folder, file), "utf8");
     if (now !== after)
-      throw new Usage(`${file} was changed while it was graded. Nothing was written: run this again.`);
+      throw new UsageError(`${file} was changed while it was graded. Nothing was written: run this again.`);
     if (again === undefined || linesOf(again).join("\n") !== linesOf(after).join("\n"))
       throw new Error(`The edits of ${file} do not give the mistake back:\n${section}`);
   }

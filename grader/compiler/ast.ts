@@ -1,7 +1,7 @@
 import { parseAst } from "rolldown/parseAst";
 
 /** A node of the syntax tree. Its kinds are many, so its fields are asked for by name. */
-export interface Syntax {
+export interface AstNode {
   readonly type: string;
   readonly start: number;
   readonly end: number;
@@ -9,7 +9,7 @@ export interface Syntax {
 }
 
 /** What a parser found, with the line at which it stopped. */
-export class DoesNotParse extends Error {
+export class ParseError extends Error {
   override readonly name = "DoesNotParse";
   readonly line: number;
   constructor(what: string, line: number) {
@@ -18,13 +18,13 @@ export class DoesNotParse extends Error {
   }
 }
 
-export function parse(text: string): Syntax {
+export function parse(text: string): AstNode {
   try {
-    return parseAst(text, { lang: "ts" }) as unknown as Syntax;
+    return parseAst(text, { lang: "ts" }) as unknown as AstNode;
   } catch (error) {
     const { message, pos } = error as { message: string; pos?: number };
     const what = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "it does not parse";
-    throw new DoesNotParse(what, lineAt(text, pos ?? 0));
+    throw new ParseError(what, lineAt(text, pos ?? 0));
   }
 }
 
@@ -40,18 +40,18 @@ export function lineAt(text: string, position: number): number {
   return line;
 }
 
-export function isSyntax(value: unknown): value is Syntax {
-  return typeof value === "object" && value !== null && typeof (value as Syntax).type === "string";
+export function isSyntax(value: unknown): value is AstNode {
+  return typeof value === "object" && value !== null && typeof (value as AstNode).type === "string";
 }
 
 /** The node in a field, if there is one. */
-export function child(node: Syntax, field: string): Syntax | undefined {
+export function child(node: AstNode, field: string): AstNode | undefined {
   const value = node[field];
   return isSyntax(value) ? value : undefined;
 }
 
 /** The nodes in a field that holds a list. */
-export function list(node: Syntax, field: string): Syntax[] {
+export function list(node: AstNode, field: string): AstNode[] {
   const value = node[field];
   return Array.isArray(value) ? value.filter(isSyntax) : [];
 }
@@ -62,9 +62,9 @@ const typeKinds = new Set(["TSInterfaceDeclaration", "TSTypeAliasDeclaration", "
 
 /** Visits every node that exists when the program runs, a parent before its children. */
 export function walk(
-  node: Syntax,
-  visit: (node: Syntax, parent: Syntax | undefined) => void,
-  parent?: Syntax,
+  node: AstNode,
+  visit: (node: AstNode, parent: AstNode | undefined) => void,
+  parent?: AstNode,
 ): void {
   if (typeKinds.has(node.type)) return;
   visit(node, parent);
@@ -87,14 +87,14 @@ const wrappers = new Set([
 ]);
 
 /** An expression without the parentheses and the `as T` around it. */
-export function bare(node: Syntax | undefined): Syntax | undefined {
+export function unwrapExpression(node: AstNode | undefined): AstNode | undefined {
   let inner = node;
   while (inner && wrappers.has(inner.type)) inner = child(inner, "expression");
   return inner;
 }
 
 /** The names that a pattern binds: a, b and c in `{ a, x: [b], ...c }`. */
-export function namesIn(pattern: Syntax | undefined): string[] {
+export function namesIn(pattern: AstNode | undefined): string[] {
   if (!pattern) return [];
   switch (pattern.type) {
     case "Identifier":

@@ -1,10 +1,10 @@
-import { erase, type Import } from "./strip-types.ts";
-import { guarded } from "./instrument.ts";
-import { type RefusalOptions, refusalsIn } from "./restrictions.ts";
-import { child, DoesNotParse, lineAt, list, parse, type Syntax } from "./ast.ts";
+import { type AstNode, child, lineAt, list, ParseError, parse } from "./ast.ts";
+import { instrument } from "./instrument.ts";
+import { findRestrictionViolations, type RefusalOptions } from "./restrictions.ts";
+import { type Import, stripTypes } from "./strip-types.ts";
 
 /** A file of the work as it was written. The caller has read it, from a disk or from an editor. */
-export interface WrittenFile {
+export interface SourceFile {
   /** "hash.ts" */
   readonly file: string;
   /** Where it lies, as a learner would type it. */
@@ -24,7 +24,7 @@ export interface CompiledFile {
 }
 
 /** The work under test: text only, so that it can cross into a fork or a worker. */
-export interface CompiledWork {
+export interface CompiledSubmission {
   readonly slug: string;
   /** Each export of index.ts, and the file that it comes from. */
   readonly exports: { readonly [name: string]: string };
@@ -35,7 +35,7 @@ export interface CompiledWork {
 
 export interface Written {
   readonly slug: string;
-  readonly files: readonly WrittenFile[];
+  readonly files: readonly SourceFile[];
   /** The texts of index.ts, the base layer first: a learner who broke it still has the names of the one below. */
   readonly indexes: readonly string[];
   /** The names of the folders in lib/. */
@@ -46,10 +46,10 @@ export interface Written {
  * Reads, checks and guards each file. It needs no file system and no network: Node and a browser use the same. `known` has the files of
  * earlier works, so that of two works that differ in one file only that file is prepared again.
  */
-export function prepare(
+export function compileFiles(
   { slug, files, indexes, libraries }: Written,
   known: Map<string, CompiledFile> = new Map(),
-): CompiledWork {
+): CompiledSubmission {
   const names = files.map(({ file }) => file);
   const options = {
     slug,
@@ -71,26 +71,32 @@ export function prepare(
   };
 }
 
-function prepareFile({ file, path, text }: WrittenFile, options: RefusalOptions): CompiledFile {
+function prepareFile({ file, path, text }: SourceFile, options: RefusalOptions): CompiledFile {
   const refused = (line: number, what: string): CompiledFile => {
     return { file, path, refusal: `${path}:${line} ${what}.`, code: "", imports: [], sites: [] };
   };
   try {
     const tree = parse(text);
-    const [first] = refusalsIn(text, tree, options);
+    const [first] = findRestrictionViolations(text, tree, options);
     if (first) return refused(first.line, first.sentence);
-    const { text: plain, imports, exports, unerasable } = erase(text, tree);
+    const { text: plain, imports, exports, unerasable } = stripTypes(text, tree);
     if (unerasable) return refused(lineAt(text, unerasable.at), `has ${unerasable.what}`);
     const sites: string[] = [];
-    return { file, path, code: head(imports, exports) + guarded(plain, tree, path, sites), imports, sites };
+    return {
+      file,
+      path,
+      code: head(imports, exports) + instrument(plain, tree, path, sites),
+      imports,
+      sites,
+    };
   } catch (error) {
-    if (error instanceof DoesNotParse) return refused(error.line, `does not parse: ${lower(error.message)}`);
+    if (error instanceof ParseError) return refused(error.line, `does not parse: ${lower(error.message)}`);
     throw error;
   }
 }
 
 /** The places of all files, one after another: a fork says by such a number what ran last. */
-export function sitesOf({ files }: CompiledWork): string[] {
+export function sitesOf({ files }: CompiledSubmission): string[] {
   return files.flatMap(({ sites }) => sites);
 }
 
@@ -130,7 +136,7 @@ function exportsOf(indexes: readonly string[]): { [name: string]: string } {
   return found;
 }
 
-function readExport(statement: Syntax, found: { [name: string]: string }): void {
+function readExport(statement: AstNode, found: { [name: string]: string }): void {
   const from = child(statement, "source")?.value;
   if (typeof from !== "string") return;
   for (const specifier of list(statement, "specifiers")) {

@@ -1,31 +1,31 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project } from "../course/chapters.ts";
-import { filesOf, findFile, type Layers, shown } from "./overlay.ts";
-import { type CompiledFile, type CompiledWork, prepare, type Written } from "./compile-files.ts";
+import { projectRoot } from "../course/chapters.ts";
+import { type CompiledFile, type CompiledSubmission, compileFiles, type Written } from "./compile-files.ts";
+import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
 
-export type { CompiledFile, CompiledWork } from "./compile-files.ts";
+export type { CompiledFile, CompiledSubmission } from "./compile-files.ts";
 
 /** Wrong answers differ from the solution in a file or two. */
 const known = new Map<string, CompiledFile>();
 const mostKnown = 500;
 
 /** Reads a chapter's files through the layers. A file that cannot be used keeps its refusal, and the others are untouched. */
-export function compile(slug: string, layers: Layers): CompiledWork {
+export function compile(slug: string, layers: Overlay): CompiledSubmission {
   if (known.size > mostKnown) known.clear();
-  return prepare(written(slug, layers), known);
+  return compileFiles(written(slug, layers), known);
 }
 
 /** What the layers have of a chapter, as it was written. */
-export function written(slug: string, layers: Layers): Written {
+export function written(slug: string, layers: Overlay): Written {
   const files = filesOf(layers)
     .filter((name) => name !== "index.ts")
     .map((file) => {
       const path = findFile(layers, file) as string;
-      return { file, path: shown(path), text: readFileSync(path, "utf8") };
+      return { file, path: displayPath(path), text: readFileSync(path, "utf8") };
     });
   const indexes = [...layers].reverse().map((layer) => join(layer, "index.ts"));
-  const library = join(project, "lib");
+  const library = join(projectRoot, "lib");
   return {
     slug,
     files,

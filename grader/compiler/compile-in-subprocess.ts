@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { builtProgram } from "../build/bundle-cache.mjs";
-import { type CompiledFile, type CompiledWork, written } from "./compile-folder.ts";
-import type { Layers } from "./overlay.ts";
-import { prepare, type Written } from "./compile-files.ts";
+import { compileFiles, type Written } from "./compile-files.ts";
+import { type CompiledFile, type CompiledSubmission, written } from "./compile-folder.ts";
+import type { Overlay } from "./overlay.ts";
 
 /** So short a text can't be nested deeply enough to do harm. */
 const harmlessLength = 2000;
@@ -14,10 +14,10 @@ const limits = "ulimit -c 0; ulimit -t 10";
  * The same as `compile`, for a stranger's files: it reads them in another process. 10,000 parentheses are enough to crash the parser, and this
  * process has other work to grade.
  */
-export async function compileApart(slug: string, layers: Layers): Promise<CompiledWork> {
+export async function compileInSubprocess(slug: string, layers: Overlay): Promise<CompiledSubmission> {
   const given = written(slug, layers);
   const texts = [...given.files.map(({ text }) => text), ...given.indexes];
-  if (texts.every(({ length }) => length <= harmlessLength)) return prepare(given);
+  if (texts.every(({ length }) => length <= harmlessLength)) return compileFiles(given);
   const whole = await read(given);
   if (whole) return whole;
   const bad = new Set<string>();
@@ -40,7 +40,7 @@ function refused(file: CompiledFile): CompiledFile {
 }
 
 /** Undefined if the process died of it. */
-async function read(given: Written): Promise<CompiledWork | undefined> {
+async function read(given: Written): Promise<CompiledSubmission | undefined> {
   const command = [process.execPath, await builtProgram("reader")];
   const child = spawn("/bin/bash", ["--norc", "-c", `${limits}; exec "$@"`, "reader", ...command], {
     stdio: ["pipe", "pipe", "ignore"],

@@ -1,5 +1,5 @@
 /** How much two texts have in common, from 0 to 1: twice the pairs of letters that both have, over the pairs of each. */
-export function likeness(a: string, b: string): number {
+export function diceSimilarity(a: string, b: string): number {
   const [ours, theirs] = [pairsOf(a), pairsOf(b)];
   const count = ours.length + theirs.length;
   if (count === 0) return a.trim() === b.trim() ? 1 : 0;
@@ -20,9 +20,9 @@ function pairsOf(text: string): string[] {
 }
 
 /** The names that the user may have meant by `name`, the likeliest first. */
-export function namesLike(name: string, names: readonly string[], most = 3): string[] {
+export function suggestNames(name: string, names: readonly string[], most = 3): string[] {
   return names
-    .map((other) => ({ other, score: likeness(name, other) }))
+    .map((other) => ({ other, score: diceSimilarity(name, other) }))
     .filter(({ score }) => score >= 0.5)
     .sort((a, b) => b.score - a.score)
     .slice(0, most)

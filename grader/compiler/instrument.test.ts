@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { guarded } from "./instrument.ts";
 import { parse } from "./ast.ts";
+import { instrument } from "./instrument.ts";
 
 /** Runs guarded text that gives a value, and counts what its guards were called with. */
 function runGuarded(text: string): { value: unknown; counts: { [place: string]: number } } {
@@ -10,7 +10,7 @@ function runGuarded(text: string): { value: unknown; counts: { [place: string]: 
     const place = sites[site] as string;
     counts[place] = (counts[place] ?? 0) + 1;
   };
-  const code = guarded(text, parse(text), "a.ts", sites);
+  const code = instrument(text, parse(text), "a.ts", sites);
   expect(code.split("\n").length).toBe(text.split("\n").length);
   const value = new Function("__round", "__enter", code)(count, count);
   return { value, counts };
@@ -77,7 +77,7 @@ test("a guard names the line, types or not", () => {
   const sites: string[] = [];
   const text =
     "interface A {\n  f(): void;\n}\n\nexport function f<T>(a: T[]): void {\n  for (const b of a as T[])\n    g(b);\n}\n";
-  const code = guarded(text, parse(text), "ring.ts", sites);
+  const code = instrument(text, parse(text), "ring.ts", sites);
   expect(sites).toEqual(["ring.ts:5", "ring.ts:6"]);
   expect(code).toContain("): void {__enter(0);\n");
   expect(code).toContain("{__round(1,++__count1);g(b);}");

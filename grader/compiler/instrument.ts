@@ -1,5 +1,5 @@
 import MagicString from "magic-string";
-import { child, lineAt, list, type Syntax, walk } from "./ast.ts";
+import { type AstNode, child, lineAt, list, walk } from "./ast.ts";
 
 const loops = new Set([
   "ForStatement",
@@ -15,9 +15,9 @@ const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFu
  * stopped and named. `sites` gathers the places; a call says which one by its number. Classes show their private fields.
  * Lines stay where they are.
  */
-export function guarded(text: string, tree: Syntax, file: string, sites: string[]): string {
+export function instrument(text: string, tree: AstNode, file: string, sites: string[]): string {
   const result = new MagicString(text);
-  const site = (node: Syntax) => sites.push(`${file}:${lineAt(text, node.start)}`) - 1;
+  const site = (node: AstNode) => sites.push(`${file}:${lineAt(text, node.start)}`) - 1;
 
   // An opening sticks to the text after it, and a closing to the text before it. So they nest rightly even where two loops touch.
   walk(tree, (node, parent) => {
@@ -52,7 +52,7 @@ export function guarded(text: string, tree: Syntax, file: string, sites: string[
 }
 
 /** A method that gives a class's private fields to pictures of a run and to the explorer, and to no verdict: see `snapshotOf`. */
-function showingPrivate(body: Syntax): string {
+function showingPrivate(body: AstNode): string {
   const names = list(body, "body").flatMap((member) => {
     const key = child(member, "key");
     const isField = member.type === "PropertyDefinition" && member.static !== true;
@@ -64,9 +64,9 @@ function showingPrivate(body: Syntax): string {
 }
 
 /** "use strict" and its like stay the first thing in a body. */
-function afterDirectives(body: Syntax): number {
+function afterDirectives(body: AstNode): number {
   let position = body.start + 1;
-  for (const statement of body.body as Syntax[]) {
+  for (const statement of body.body as AstNode[]) {
     if (typeof statement.directive !== "string") break;
     position = statement.end;
   }

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, statSync } from "node:fs";
 import { isAbsolute, join, relative } from "node:path";
 
 /** Folders laid over one another: a file comes from the first layer that has it. */
-export type Layers = readonly string[];
+export type Overlay = readonly string[];
 
 /** The path of a file in the first layer that has it. */
-export function findFile(layers: Layers, file: string): string | undefined {
+export function findFile(layers: Overlay, file: string): string | undefined {
   return layers.map((layer) => join(layer, file)).find((path) => existsSync(path));
 }
 
@@ -13,7 +13,7 @@ export function findFile(layers: Layers, file: string): string | undefined {
 const beside = new Set(["protocol.ts", "claims.ts"]);
 
 /** The names of the work's files in all layers. */
-export function filesOf(layers: Layers): string[] {
+export function filesOf(layers: Overlay): string[] {
   const names = new Set<string>();
   for (const layer of layers) {
     if (!existsSync(layer)) continue;
@@ -25,7 +25,7 @@ export function filesOf(layers: Layers): string[] {
 }
 
 /** A path as a learner would type it: relative to where the command was started, unless it lies elsewhere. */
-export function shown(path: string): string {
+export function displayPath(path: string): string {
   const fromHere = relative(process.cwd(), path);
   return fromHere.startsWith("..") || isAbsolute(fromHere) ? path : fromHere;
 }

@@ -1,28 +1,28 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { Usage } from "../course/chapters.ts";
-import { filesOf, isFolder, type Layers } from "./overlay.ts";
+import { UsageError } from "../course/chapters.ts";
+import { filesOf, isFolder, type Overlay } from "./overlay.ts";
 
 /** Whose work is graded: the learner's own unless told, `solutions`, or a folder that is laid out like exercises/. */
-export function layersFor(root: string, slug: string, against: string | undefined): Layers {
+export function resolveOverlay(root: string, slug: string, against: string | undefined): Overlay {
   const stubs = join(root, "exercises", slug);
   if (against === undefined || against === "exercises") return [stubs];
   if (against === "solutions") {
     if (isFolder(join(root, "solutions"))) return [join(root, "solutions", slug)];
-    throw new Usage(
+    throw new UsageError(
       "--against solutions: this handout has no solutions. Name a folder that is laid out like exercises/.",
     );
   }
   const folder = resolve(against);
   if (!isFolder(folder)) {
-    throw new Usage(
+    throw new UsageError(
       `--against ${against}: there is no such folder. Write \`solutions\`, or name a folder that is laid out like exercises/.`,
     );
   }
   const inside = join(folder, slug);
   if (isFolder(inside)) return [inside, stubs];
   if (holdsAny(folder, stubs)) return [folder, stubs];
-  throw new Usage(
+  throw new UsageError(
     `--against ${against}: this folder has neither a folder ${slug}/ nor one of the files in exercises/${slug}/.`,
   );
 }

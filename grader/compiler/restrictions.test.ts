@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { refusalsIn } from "./restrictions.ts";
 import { parse } from "./ast.ts";
+import { findRestrictionViolations } from "./restrictions.ts";
 
 function sentences(text: string): string[] {
   const options = {
@@ -8,7 +8,9 @@ function sentences(text: string): string[] {
     has: (file: string) => file === "hash.ts",
     hasLibrary: (name: string) => name === "sim",
   };
-  return refusalsIn(text, parse(text), options).map(({ line, sentence }) => `${line} ${sentence}`);
+  return findRestrictionViolations(text, parse(text), options).map(
+    ({ line, sentence }) => `${line} ${sentence}`,
+  );
 }
 
 test.each([

@@ -1,7 +1,7 @@
-import { bare, child, isSyntax, lineAt, list, namesIn, type Syntax, walk } from "./ast.ts";
+import { type AstNode, child, isSyntax, lineAt, list, namesIn, unwrapExpression, walk } from "./ast.ts";
 
 /** Something that a submission may not do, as a sentence that says what to do instead. */
-export interface Refusal {
+export interface RestrictionViolation {
   readonly line: number;
   readonly sentence: string;
 }
@@ -19,9 +19,13 @@ export interface RefusalOptions {
  * What would make a run that no seed can repeat, or that would join nodes which only messages may join. The simulator
  * refuses the same at run time; here it has a line before anything runs.
  */
-export function refusalsIn(text: string, tree: Syntax, options: RefusalOptions): Refusal[] {
-  const refusals: Refusal[] = [];
-  const refuse = (node: Syntax, sentence: string) =>
+export function findRestrictionViolations(
+  text: string,
+  tree: AstNode,
+  options: RefusalOptions,
+): RestrictionViolation[] {
+  const refusals: RestrictionViolation[] = [];
+  const refuse = (node: AstNode, sentence: string) =>
     refusals.push({ line: lineAt(text, node.start), sentence });
   const declared = new Set<string>();
   walk(tree, (node) => {
@@ -41,12 +45,12 @@ export function refusalsIn(text: string, tree: Syntax, options: RefusalOptions):
   return refusals.sort((a, b) => a.line - b.line);
 }
 
-type Refuse = (node: Syntax, sentence: string) => void;
+type Refuse = (node: AstNode, sentence: string) => void;
 
 /** What guard.ts and prepare.ts add to the text. A work with a variable of such a name could count its own rounds. */
 const ofGuards = /^__(round|enter|count\d*|import|export)$/;
 
-function imports(node: Syntax, { slug, has, hasLibrary }: RefusalOptions, refuse: Refuse): void {
+function imports(node: AstNode, { slug, has, hasLibrary }: RefusalOptions, refuse: Refuse): void {
   if (node.type === "ImportExpression") {
     refuse(node, "imports at run time; write an `import` line at the top of the file instead");
     return;
@@ -75,7 +79,7 @@ function imports(node: Syntax, { slug, has, hasLibrary }: RefusalOptions, refuse
   }
 }
 
-function waits(node: Syntax, refuse: Refuse): void {
+function waits(node: AstNode, refuse: Refuse): void {
   if (node.async === true) {
     refuse(
       node,
@@ -111,7 +115,7 @@ const remedies: { readonly [name: string]: string } = {
   SharedArrayBuffer: "uses SharedArrayBuffer; nodes share nothing but messages",
 };
 
-function globals(name: string, parent: Syntax | undefined): string | undefined {
+function globals(name: string, parent: AstNode | undefined): string | undefined {
   if (name === "Date") return `uses Date, but ${virtualTime}; ${clocks}`;
   if (name === "Math" && parent?.type === "MemberExpression" && propertyOf(parent) === "random") {
     return "uses Math.random; use ctx.random, so that the same seed gives the same run";
@@ -119,14 +123,14 @@ function globals(name: string, parent: Syntax | undefined): string | undefined {
   return Object.hasOwn(remedies, name) ? remedies[name] : undefined;
 }
 
-function propertyOf(member: Syntax): string | undefined {
+function propertyOf(member: AstNode): string | undefined {
   const property = child(member, "property");
   if (!property) return undefined;
   return String(member.computed ? property.value : property.name);
 }
 
 /** Whether an identifier is a name of a field or an export, and no use of a variable. */
-function isLabel(node: Syntax, parent: Syntax | undefined): boolean {
+function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
   if (!parent) return false;
   if (parent.type === "MemberExpression") return parent.property === node && parent.computed !== true;
   if (parent.type === "Property")
@@ -140,7 +144,7 @@ function isLabel(node: Syntax, parent: Syntax | undefined): boolean {
 }
 
 /** The names that a node brings into being. */
-function bindings(node: Syntax): string[] {
+function bindings(node: AstNode): string[] {
   switch (node.type) {
     case "VariableDeclarator":
       return namesIn(child(node, "id"));
@@ -162,7 +166,7 @@ function bindings(node: Syntax): string[] {
 }
 
 /** What to do with state that belongs to the module. A file of plain functions has no node whose field it could be. */
-function stateRemedy(tree: Syntax): string {
+function stateRemedy(tree: AstNode): string {
   let hasNode = false;
   walk(tree, (node) => {
     hasNode ||= /^Class/.test(node.type) || (node.type === "Identifier" && node.name === "ctx");
@@ -173,11 +177,11 @@ function stateRemedy(tree: Syntax): string {
 }
 
 /** State that outlives a node and joins it to others: module variables, and whatever is kept in module constants. */
-function sharedState(tree: Syntax, refuse: Refuse): void {
+function sharedState(tree: AstNode, refuse: Refuse): void {
   const remedy = stateRemedy(tree);
   const constants = new Set<string>();
   const functions = functionsIn(tree);
-  const isAtLoad = (node: Syntax) =>
+  const isAtLoad = (node: AstNode) =>
     !functions.some(({ start, end }) => start < node.start && node.end <= end);
   const filled = new Set<string>();
   walk(tree, (node) => {
@@ -219,8 +223,8 @@ function sharedState(tree: Syntax, refuse: Refuse): void {
   });
 }
 
-function functionsIn(tree: Syntax): Syntax[] {
-  const found: Syntax[] = [];
+function functionsIn(tree: AstNode): AstNode[] {
+  const found: AstNode[] = [];
   walk(tree, (node) => {
     if (/^(ArrowFunctionExpression|Function(Declaration|Expression))$/.test(node.type)) found.push(node);
   });
@@ -228,8 +232,8 @@ function functionsIn(tree: Syntax): Syntax[] {
 }
 
 /** What kind of changeable thing an initial value is; a filled table is a constant until something changes it. */
-function mutable(init: Syntax | undefined): string | undefined {
-  const value = bare(init);
+function mutable(init: AstNode | undefined): string | undefined {
+  const value = unwrapExpression(init);
   if (value?.type === "NewExpression") {
     const callee = child(value, "callee");
     const name = callee?.type === "Identifier" ? String(callee.name) : "class";
@@ -247,30 +251,30 @@ const mutators = new Set(
 );
 
 /** The name of the variable whose contents a node changes: `table` in `table.a[1] = 2`. */
-function changedRoot(node: Syntax): string | undefined {
+function changedRoot(node: AstNode): string | undefined {
   if (node.type === "AssignmentExpression") return rootOf(child(node, "left"));
   if (node.type === "UpdateExpression") return rootOf(child(node, "argument"));
   if (node.type === "UnaryExpression" && node.operator === "delete") return rootOf(child(node, "argument"));
   if (node.type !== "CallExpression") return undefined;
-  const callee = bare(child(node, "callee"));
+  const callee = unwrapExpression(child(node, "callee"));
   if (callee?.type !== "MemberExpression") return undefined;
   if (mutators.has(propertyOf(callee) ?? "")) return rootOf(callee);
-  const target = bare(list(node, "arguments")[0]);
+  const target = unwrapExpression(list(node, "arguments")[0]);
   const isAssign =
     child(callee, "object")?.name === "Object" && /^(assign|define)/.test(propertyOf(callee) ?? "");
   return isAssign && target?.type === "Identifier" ? String(target.name) : undefined;
 }
 
 /** The variable at the left end of a chain of fields; undefined for a variable alone, which a const cannot lose. */
-function rootOf(target: Syntax | undefined): string | undefined {
-  let node = bare(target);
+function rootOf(target: AstNode | undefined): string | undefined {
+  let node = unwrapExpression(target);
   if (node?.type !== "MemberExpression") return undefined;
-  while (node?.type === "MemberExpression") node = bare(child(node, "object"));
+  while (node?.type === "MemberExpression") node = unwrapExpression(child(node, "object"));
   return node?.type === "Identifier" ? String(node.name) : undefined;
 }
 
 /** Whether a function of the file has a variable of its own with this name: then it is not known which one is meant. */
-function isShadowed(tree: Syntax, name: string): boolean {
+function isShadowed(tree: AstNode, name: string): boolean {
   let count = 0;
   walk(tree, (node) => {
     if (isSyntax(node) && bindings(node).includes(name)) count++;

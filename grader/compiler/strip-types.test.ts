@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { erase } from "./strip-types.ts";
 import { parse } from "./ast.ts";
+import { stripTypes } from "./strip-types.ts";
 
 test.each([
   ["a cast to an object of any names", '({ a: 1 } as { [name: string]: number })["a"]', 1],
@@ -28,7 +28,7 @@ test.each([
   ],
   ["a pattern", "(({ a, b: [c] }: { a: number; b: number[] } = { a: 1, b: [2] }) => a + c!)()", 3],
 ])("%s leaves what runs", (_what, text, value) => {
-  const { text: plain } = erase(text, parse(text));
+  const { text: plain } = stripTypes(text, parse(text));
   expect(plain.length).toBe(text.length);
   expect(new Function(`return ${plain.trimStart()}`)()).toBe(value);
 });

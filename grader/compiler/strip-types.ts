@@ -1,7 +1,7 @@
-import { child, isSyntax, list, namesIn, type Syntax, walk } from "./ast.ts";
+import { type AstNode, child, isSyntax, list, namesIn, walk } from "./ast.ts";
 
 /** A file as it runs: no types, no imports and exports. Every sign that is left stands where it stood, so no map is needed. */
-export interface Erased {
+export interface StrippedModule {
   readonly text: string;
   readonly imports: readonly Import[];
   /** Exported names, and what they are called inside. */
@@ -43,14 +43,14 @@ const makesMore: { readonly [type: string]: string } = {
 const modifiers = /\b(?:public|private|protected|readonly|override|abstract|declare)\b/g;
 
 /** Puts blanks where types, imports and exports stood. The length and all positions stay as they were. */
-export function erase(text: string, tree: Syntax): Erased {
+export function stripTypes(text: string, tree: AstNode): StrippedModule {
   const signs = new Blanks(text);
   const imports: Import[] = [];
   const exports: [string, string][] = [];
-  let unerasable: Erased["unerasable"];
+  let unerasable: StrippedModule["unerasable"];
   const used = usedNames(tree);
 
-  const visit = (node: Syntax, parent: Syntax | undefined): void => {
+  const visit = (node: AstNode, parent: AstNode | undefined): void => {
     const more = makesMore[node.type];
     if (more !== undefined) unerasable ??= { at: node.start, what: more };
     if (types.has(node.type)) {
@@ -74,7 +74,7 @@ export function erase(text: string, tree: Syntax): Erased {
     if (node.type === "ClassDeclaration" || node.type === "ClassExpression") {
       const [first] = list(node, "implements");
       if (first)
-        signs.blank(text.lastIndexOf("implements", first.start), (child(node, "body") as Syntax).start);
+        signs.blank(text.lastIndexOf("implements", first.start), (child(node, "body") as AstNode).start);
       if (node.abstract === true) signs.blank(node.start, node.start + "abstract".length);
     }
     if (node.type === "PropertyDefinition" || node.type === "MethodDefinition") member(node, signs, text);
@@ -117,7 +117,7 @@ class Blanks {
     this.blank(at, at + 1);
   }
   /** No line may end between the parameters and the arrow: where a return type had several, the arrow goes up. */
-  liftArrow(type: Syntax | undefined, text: string): void {
+  liftArrow(type: AstNode | undefined, text: string): void {
     if (!type || !text.slice(type.start, type.end).includes("\n")) return;
     const arrow = text.indexOf("=>", type.end);
     this.blank(type.start, arrow + 2);
@@ -127,24 +127,24 @@ class Blanks {
   }
 }
 
-function hasNoBody(node: Syntax): boolean {
+function hasNoBody(node: AstNode): boolean {
   return node.type === "MethodDefinition" && child(node, "value")?.type === "TSEmptyBodyFunctionExpression";
 }
 
 /** `x as T`, `x satisfies T`, `x!`. */
-function cast(node: Syntax, signs: Blanks, text: string): void {
+function cast(node: AstNode, signs: Blanks, text: string): void {
   if (node.type === "TSNonNullExpression") signs.blank(node.end - 1, node.end);
   else if (node.type === "TSAsExpression" || node.type === "TSSatisfiesExpression") {
-    const type = child(node, "typeAnnotation") as Syntax;
+    const type = child(node, "typeAnnotation") as AstNode;
     const word = node.type === "TSAsExpression" ? "as" : "satisfies";
     signs.blank(text.lastIndexOf(word, type.start - 1), node.end);
   } else if (node.type === "TSTypeAssertion") {
-    signs.blank(node.start, (child(node, "expression") as Syntax).start);
+    signs.blank(node.start, (child(node, "expression") as AstNode).start);
   }
 }
 
-function member(node: Syntax, signs: Blanks, text: string): void {
-  const key = child(node, "key") as Syntax;
+function member(node: AstNode, signs: Blanks, text: string): void {
+  const key = child(node, "key") as AstNode;
   for (const { 0: word, index } of text.slice(node.start, key.start).matchAll(modifiers))
     signs.blank(node.start + index, node.start + index + word.length);
   if (node.optional === true) signs.blankSign("?", key.end, text);
@@ -152,7 +152,7 @@ function member(node: Syntax, signs: Blanks, text: string): void {
 }
 
 /** Names that the file uses when it runs. An import of a type without the word `type` is not among them. */
-function usedNames(tree: Syntax): ReadonlySet<string> {
+function usedNames(tree: AstNode): ReadonlySet<string> {
   const names = new Set<string>();
   walk(tree, (node, parent) => {
     if (node.type === "Identifier" && !parent?.type.startsWith("Import")) names.add(String(node.name));
@@ -160,7 +160,7 @@ function usedNames(tree: Syntax): ReadonlySet<string> {
   return names;
 }
 
-function readImport(node: Syntax, used: ReadonlySet<string>): Import {
+function readImport(node: AstNode, used: ReadonlySet<string>): Import {
   const names = list(node, "specifiers").flatMap((specifier): [string, string][] => {
     const inside = String(child(specifier, "local")?.name);
     if (specifier.importKind === "type" || !used.has(inside)) return [];
@@ -171,12 +171,12 @@ function readImport(node: Syntax, used: ReadonlySet<string>): Import {
   return { from: String(child(node, "source")?.value), names };
 }
 
-function nameOf(node: Syntax | undefined): string {
+function nameOf(node: AstNode | undefined): string {
   return String(node?.name ?? node?.value);
 }
 
 /** Reads an export. Gives back whether there is nothing left of it. */
-function exported(node: Syntax, signs: Blanks, imports: Import[], exports: [string, string][]): boolean {
+function exported(node: AstNode, signs: Blanks, imports: Import[], exports: [string, string][]): boolean {
   const declaration = child(node, "declaration");
   if (declaration && node.exportKind !== "type") {
     const names =

@@ -3,6 +3,6 @@
  */
 
 import { readFileSync } from "node:fs";
-import { prepare } from "./compile-files.ts";
+import { compileFiles } from "./compile-files.ts";
 
-process.stdout.write(JSON.stringify(prepare(JSON.parse(readFileSync(0, "utf8")))));
+process.stdout.write(JSON.stringify(compileFiles(JSON.parse(readFileSync(0, "utf8")))));

@@ -2,10 +2,10 @@ import { spawn } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
-import { project } from "../course/chapters.ts";
-import { filesOf, findFile, type Layers, shown } from "./overlay.ts";
+import { projectRoot } from "../course/chapters.ts";
+import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
 
-export interface TypeFault {
+export interface TypeDiagnostic {
   /** "hash.ts" */
   readonly file: string;
   /** "exercises/05-partitioning/hash.ts:12 …" */
@@ -13,12 +13,12 @@ export interface TypeFault {
 }
 
 /** Type-checks the work, or these files, in a process of its own, beside the tests. What it finds is shown and costs nothing. */
-export async function typeFaults(
+export async function typeCheck(
   root: string,
-  layers: Layers,
+  layers: Overlay,
   folder: string,
   files: readonly string[] = filesOf(layers).flatMap((file) => findFile(layers, file) ?? []),
-): Promise<TypeFault[]> {
+): Promise<TypeDiagnostic[]> {
   const compilerOptions = {
     // A submission may lie anywhere: the same rules, and the same names for what is given.
     module: "preserve",
@@ -26,17 +26,17 @@ export async function typeFaults(
     moduleDetection: "force",
     rootDirs: layers,
     paths: {
-      "#lib/*": [join(project, "lib/*/index.ts")],
+      "#lib/*": [join(projectRoot, "lib/*/index.ts")],
       "#protocol/*": [join(root, "exercises/*/protocol.ts")],
     },
   };
-  const config = { extends: join(project, "tsconfig.json"), compilerOptions, files, include: [] };
+  const config = { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
   return readFaults(await runTsc(folder), folder, files);
 }
 
-function readFaults(output: string, folder: string, files: readonly string[]): TypeFault[] {
-  const found: TypeFault[] = [];
+function readFaults(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {
+  const found: TypeDiagnostic[] = [];
   const config = /tsconfig\.json(?:\((\d+),\d+\): error TS\d+: (.*)|'\.)$/m.exec(output);
   if (config) {
     const [, lineNumber = 1, what = "This file cannot be read."] = config;
@@ -48,7 +48,10 @@ function readFaults(output: string, folder: string, files: readonly string[]): T
     if (path === undefined || what === undefined) continue;
     const file = resolve(folder, path);
     if (files.includes(file))
-      found.push({ file: basename(file), sentence: `${shown(file)}:${lineNumber} ${withoutAdvice(what)}` });
+      found.push({
+        file: basename(file),
+        sentence: `${displayPath(file)}:${lineNumber} ${withoutAdvice(what)}`,
+      });
   }
   return found;
 }

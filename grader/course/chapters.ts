@@ -5,15 +5,15 @@ import type { PartRubric, Rubric } from "./rubric.ts";
 import { sealedEnding, unseal } from "./sealed-suites.ts";
 
 /** An ordinary mistake on the command line or in a file: one sentence, no stack. */
-export class Usage extends Error {
+export class UsageError extends Error {
   override readonly name = "Usage";
 }
 
 /** The folder that the grader itself belongs to. */
-export const project = join(import.meta.dirname, "..", "..");
+export const projectRoot = join(import.meta.dirname, "..", "..");
 
 /** Where the chapters are: in the project, unless a test has laid out some of its own. */
-export const chaptersRoot = process.env.WORKBOOK_ROOT ?? project;
+export const chaptersRoot = process.env.WORKBOOK_ROOT ?? projectRoot;
 
 /** Where a handout says what it is. */
 export const recordPath = "handout.json";
@@ -54,12 +54,12 @@ export function findTarget(root: string, asked: string): Target {
   const [, digits, slugRest, part] = /^(\d{1,2})(-[a-z0-9-]+)?(?:\.(\d+))?$/.exec(asked) ?? [];
   const there = `there ${chapters.length === 1 ? "is" : "are"} ${chapters.join(", ") || "none yet"}`;
   if (digits === undefined)
-    throw new Usage(`"${asked}" is not a chapter or a part: write 01 or 01.2; ${there}.`);
+    throw new UsageError(`"${asked}" is not a chapter or a part: write 01 or 01.2; ${there}.`);
   const number = digits.padStart(2, "0");
   const slug = chapters.find((name) => name.startsWith(`${number}-`));
   if (!slug || (slugRest && slug !== number + slugRest)) {
-    if (!existsSync(join(root, recordPath))) throw new Usage(`There is no chapter ${asked}: ${there}.`);
-    throw new Usage(`This handout has no chapter ${asked}, which this command needs: ${there}.`);
+    if (!existsSync(join(root, recordPath))) throw new UsageError(`There is no chapter ${asked}: ${there}.`);
+    throw new UsageError(`This handout has no chapter ${asked}, which this command needs: ${there}.`);
   }
   return part === undefined ? { slug } : { slug, part: `${number}.${part}` };
 }
@@ -71,7 +71,7 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
     case "sealed":
       return JSON.parse(unseal(join(root, "grader", "suites", slug, `rubric${sealedEnding}`))) as Rubric;
     case "none":
-      throw new Usage(
+      throw new UsageError(
         `The suites, runs and hints of ${slug} are not in this handout: \`npm run grade ${slug.slice(0, 2)}\` tries your work, and your instructor grades it.`,
       );
   }
@@ -80,7 +80,7 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
 export function partOf(rubric: Rubric, name: string): PartRubric {
   const found = rubric.parts.find(({ part }) => part === name);
   if (found) return found;
-  throw new Usage(
+  throw new UsageError(
     `Chapter ${rubric.chapter} has no part ${name}: its parts are ${rubric.parts.map(({ part }) => part).join(", ")}.`,
   );
 }
@@ -97,7 +97,8 @@ export function testFileOf(root: string, slug: string, part: string): string | u
 /** The pristine stubs of a chapter, by file name. */
 export function pristineStubs(root: string, slug: string): { [file: string]: string } {
   const path = join(root, "grader", "suites", slug, "stubs.json");
-  if (!existsSync(path)) throw new Usage(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
+  if (!existsSync(path))
+    throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
   return JSON.parse(readFileSync(path, "utf8"));
 }
 
@@ -108,7 +109,7 @@ export function pristineStubs(root: string, slug: string): { [file: string]: str
 export function sourceOf(path: string): string {
   const [, slug, file] = /^exercises\/(\d\d-[a-z0-9-]+)\/(.+)$/.exec(path) ?? [];
   if (slug === undefined || file === undefined || file === "protocol.ts") {
-    return readFileSync(join(project, path), "utf8");
+    return readFileSync(join(projectRoot, path), "utf8");
   }
-  return pristineStubs(project, slug)[file] ?? "";
+  return pristineStubs(projectRoot, slug)[file] ?? "";
 }

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 
-export interface OptionKinds {
+export interface OptionSpecs {
   readonly [name: string]: {
     readonly type: "string" | "boolean";
     /** What stands for its value: "FILE". */
@@ -118,7 +118,7 @@ const forms: { readonly [command: string]: Form } = {
 };
 
 /** One line: how a command is written, for the chapter that was asked for. */
-export function usageOf(command: string, kinds: OptionKinds, args: readonly string[]): string {
+export function usageOf(command: string, kinds: OptionSpecs, args: readonly string[]): string {
   const options = Object.entries(kinds).map(([name, { type, means }]) =>
     type === "boolean" ? `[--${name}]` : `[--${name} ${means}]`,
   );
@@ -131,7 +131,7 @@ export function usageOf(command: string, kinds: OptionKinds, args: readonly stri
   return `Usage: npm run ${line.filter((word) => word !== "").join(" ")}`;
 }
 
-export function helpOf(command: string, kinds: OptionKinds, args: readonly string[]): string {
+export function helpOf(command: string, kinds: OptionSpecs, args: readonly string[]): string {
   const options = Object.entries(kinds).map(([name, { means, says }]) => [`--${name} ${means}`.trim(), says]);
   const width = Math.max(0, ...options.map(([option = ""]) => option.length));
   const { does = "", status } = forms[command] ?? {};
@@ -147,23 +147,23 @@ export function helpOf(command: string, kinds: OptionKinds, args: readonly strin
 
 /** Each command and what it does, for who asks without naming one. */
 export function commandsHelp(): string {
-  const there = Object.entries(forms).filter(([name]) => isHere(name));
+  const there = Object.entries(forms).filter(([name]) => isCommandAvailable(name));
   const lines = there.map(([name, { does }]) => `  ${name.padEnd(8)} ${does}`);
   return ["Usage: npm run COMMAND -- --help", "", ...lines].join("\n");
 }
 
 /** Whether a command is in this tree: a handout has those that learners need. */
-export function isHere(command: string): boolean {
+export function isCommandAvailable(command: string): boolean {
   return existsSync(join(import.meta.dirname, "..", "cli", "commands", `${command.replace(":", "-")}.ts`));
 }
 
 /** The commands that a handout has. */
 export function learnersCommands(): string[] {
-  return Object.keys(forms).filter((command) => !isOfClones(command));
+  return Object.keys(forms).filter((command) => !isMaintainerCommand(command));
 }
 
 /** Whether a handout has no such command: one that needs the solutions, or no learner. */
-export function isOfClones(command: string): boolean {
+export function isMaintainerCommand(command: string): boolean {
   return /^For (authors|instructors|clones):/.test(forms[command]?.does ?? "");
 }
 

@@ -1,5 +1,5 @@
 /** A piece of documentation that claims to run: a `ts example` fence. */
-export interface Example {
+export interface DocExample {
   /** "lib/sim/index.ts:5" */
   readonly place: string;
   readonly code: string;
@@ -8,7 +8,7 @@ export interface Example {
 }
 
 /** The `ts example` fences of a document. */
-export function examplesIn(path: string, text: string): Example[] {
+export function examplesIn(path: string, text: string): DocExample[] {
   return [...text.matchAll(/^```ts example\b.*\n([\s\S]*?)^```$/gm)].map(({ index, 1: code = "" }) => ({
     place: `${path}:${text.slice(0, index).split("\n").length}`,
     code,
@@ -17,8 +17,8 @@ export function examplesIn(path: string, text: string): Example[] {
 }
 
 /** What is wrong with what an example printed: a sentence, or nothing. */
-export function misprint(
-  { prints }: Pick<Example, "prints">,
+export function describeOutputMismatch(
+  { prints }: Pick<DocExample, "prints">,
   printed: readonly string[],
 ): string | undefined {
   const at = prints.findIndex((line, i) => line !== printed[i]);

@@ -1,7 +1,7 @@
 import type { Random } from "#lib/random";
 
 /** What a template makes of one seed. */
-export interface Asked {
+export interface GeneratedQuestion {
   /** One to three sentences: who is there, and what they know. */
   readonly setting: string;
   /** The run up to the moment of the question, a line an event; or a table. It may be empty. */
@@ -33,7 +33,7 @@ export interface Template<Work> {
   /** "12.3/survives": the part whose section explains the answer, and a name. */
   readonly name: string;
   /** Returns undefined if nothing that is worth asking came about. */
-  make(work: Work, draw: Draw): Asked | undefined;
+  make(work: Work, draw: Draw): GeneratedQuestion | undefined;
 }
 
 /** A question as a reader gets it. */
@@ -58,7 +58,7 @@ export interface Question {
  * A question that was found worth asking. The run and the answer aren't kept: they are made again from the seed, so that they are
  * always true.
  */
-export interface Picked {
+export interface QuestionBankEntry {
   /** "12.3/survives:7" */
   readonly id: string;
   /** How many of the chapter's wrong answers foresee something else. */

@@ -1,8 +1,8 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { answersOf } from "../variants/variants.ts";
 import { Grader } from "../runner/grader.ts";
-import { tryAnswer } from "./check-variant.ts";
+import { listVariants } from "../variants/variants.ts";
+import { checkVariant } from "./check-variant.ts";
 
 const root = join(import.meta.dirname, "fixture");
 let grader: Grader;
@@ -13,14 +13,14 @@ beforeAll(async () => {
 afterAll(() => grader.close());
 
 test("an answer is tried on its part up to the first loss, and its message compared", async () => {
-  const answers = answersOf(root, "90-counter");
+  const answers = listVariants(root, "90-counter");
   expect(answers.map(({ kind, name }) => `${kind}/${name}`)).toEqual([
     "wrong/harmless",
     "wrong/off-by-one",
     "right/by-hand",
   ]);
   const results = [];
-  for (const answer of answers) results.push(await tryAnswer(grader, answer, 1));
+  for (const answer of answers) results.push(await checkVariant(grader, answer, 1));
   expect(results.map(({ isAsExpected, complaint, lostTest }) => [isAsExpected, complaint, lostTest])).toEqual(
     [
       [false, "it keeps part 90.1", ""],

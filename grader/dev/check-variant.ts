@@ -1,10 +1,10 @@
 import { messageOf } from "../report/json.ts";
-import type { ChapterVerdict } from "../runner/score.ts";
-import { type Answer, answerLayers } from "../variants/variants.ts";
 import type { Grader } from "../runner/grader.ts";
+import type { ChapterVerdict } from "../runner/score.ts";
+import { answerLayers, type Variant } from "../variants/variants.ts";
 
 export interface AnswerResult {
-  readonly answer: Answer;
+  readonly answer: Variant;
   /** Whether the suites treat it as they should. */
   readonly isAsExpected: boolean;
   /** Why not, if not. */
@@ -16,9 +16,9 @@ export interface AnswerResult {
 }
 
 /** Grades one answer: a wrong one only on its part and up to the first loss, a right one on every part. */
-export async function tryAnswer(
+export async function checkVariant(
   grader: Grader,
-  answer: Answer,
+  answer: Variant,
   seed: number,
   seeds?: number,
 ): Promise<AnswerResult> {
@@ -30,7 +30,7 @@ export async function tryAnswer(
     ...(seeds === undefined ? {} : { seeds }),
     ...(expect ? { parts: [expect.part], stopAtFirstLoss: true } : {}),
   });
-  const lost = firstLoss(verdict);
+  const lost = firstFailure(verdict);
   const complaint = expect ? complaintAboutWrong(lost, expect) : lost ? `it lost "${lost.lostTest}"` : "";
   return {
     answer,
@@ -49,7 +49,7 @@ export interface Loss {
 }
 
 /** A test that stopped at a first loss leaves others without a result: those lost nothing of their own. */
-export function firstLoss(verdict: ChapterVerdict): Loss | undefined {
+export function firstFailure(verdict: ChapterVerdict): Loss | undefined {
   for (const part of verdict.parts) {
     const failed = part.tests.find((test) => test.status === "failed" || test.status === "not-started");
     const lost = failed ?? part.tests.find((test) => test.status === "error");

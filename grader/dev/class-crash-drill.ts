@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { Stream } from "#lib/random";
-import { project } from "../course/chapters.ts";
+import { projectRoot } from "../course/chapters.ts";
 
 /** A class whose marks are known, and its graders, which the rehearsal kills. */
 class Rehearsal {
@@ -28,7 +28,7 @@ class Rehearsal {
   readonly redone = new Set<string>();
 
   constructor(count: number) {
-    const fixture = join(project, "grader/runner/fixture");
+    const fixture = join(projectRoot, "grader/runner/fixture");
     for (let i = 0; i < count; i++) {
       const name = `learner-${String(i + 1).padStart(3, "0")}`;
       const to = join(this.#folder, "class", name, "exercises/90-counter");
@@ -52,9 +52,9 @@ class Rehearsal {
   }
 
   #start(args: readonly string[]): ChildProcess {
-    const grader = spawn(process.execPath, [join(project, "grader/cli.mjs"), "grade:class", ...args], {
-      cwd: project,
-      env: { ...process.env, WORKBOOK_ROOT: join(project, "grader/runner/fixture") },
+    const grader = spawn(process.execPath, [join(projectRoot, "grader/cli.mjs"), "grade:class", ...args], {
+      cwd: projectRoot,
+      env: { ...process.env, WORKBOOK_ROOT: join(projectRoot, "grader/runner/fixture") },
       stdio: ["ignore", "pipe", "inherit"],
     });
     grader.stdout?.resume();

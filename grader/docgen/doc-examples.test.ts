@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { format, promisify } from "node:util";
 import { expect, test, vi } from "vitest";
-import { project } from "../course/chapters.ts";
+import { projectRoot } from "../course/chapters.ts";
 import { examplesIn } from "../course/doc-example.ts";
 import { inFolder } from "../runner/load-in-process.ts";
 import { allExamples, moduleComment, modulesOfLib } from "./doc-examples.ts";
@@ -37,7 +37,7 @@ test.each(examples)("the example at $place prints what it says", async ({ code, 
 /** A chapter's examples use the reader's work. The checks run them on the solution, which nobody has changed. */
 function onSolutions(code: string): string {
   return code.replace(/"#work\/([a-z0-9-]+)"/g, (_, slug) =>
-    JSON.stringify(join(project, "solutions", slug, "index.ts")),
+    JSON.stringify(join(projectRoot, "solutions", slug, "index.ts")),
   );
 }
 
@@ -45,9 +45,9 @@ test("examples have no type errors", async () => {
   await inFolder(async (folder) => {
     for (const [i, { code }] of examples.entries())
       writeFileSync(join(folder, `example-${i}.ts`), onSolutions(code));
-    const tsconfig = { extends: join(project, "tsconfig.json"), include: ["*.ts"], exclude: [] };
+    const tsconfig = { extends: join(projectRoot, "tsconfig.json"), include: ["*.ts"], exclude: [] };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(tsconfig));
-    const tsc = join(project, "node_modules", ".bin", "tsc");
+    const tsc = join(projectRoot, "node_modules", ".bin", "tsc");
     const { stdout } = await promisify(execFile)(tsc, ["-p", folder, "--pretty", "false"]).catch(
       (error) => error,
     );

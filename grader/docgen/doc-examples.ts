@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project } from "../course/chapters.ts";
-import { type Example, examplesIn } from "../course/doc-example.ts";
+import { projectRoot } from "../course/chapters.ts";
+import { type DocExample, examplesIn } from "../course/doc-example.ts";
 
 /** The comment that opens a module, as Markdown; a line of it has the number that it has in the file. */
 export function moduleComment(text: string): string | undefined {
@@ -11,13 +11,13 @@ export function moduleComment(text: string): string | undefined {
 
 /** The folders of lib/, each a module. */
 export function modulesOfLib(): string[] {
-  const entries = readdirSync(join(project, "lib"), { withFileTypes: true });
+  const entries = readdirSync(join(projectRoot, "lib"), { withFileTypes: true });
   return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name);
 }
 
 /** The examples of lib's modules and of some documents. */
-export function allExamples(documents: readonly string[]): Example[] {
-  const read = (path: string) => readFileSync(join(project, path), "utf8");
+export function allExamples(documents: readonly string[]): DocExample[] {
+  const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
   const ofModules = modulesOfLib().flatMap((name) => {
     const path = `lib/${name}/index.ts`;
     return examplesIn(path, moduleComment(read(path)) ?? "");

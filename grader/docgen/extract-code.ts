@@ -1,5 +1,5 @@
-import { Usage } from "../course/chapters.ts";
-import { child, list, parse, type Syntax } from "../compiler/ast.ts";
+import { type AstNode, child, list, parse } from "../compiler/ast.ts";
+import { UsageError } from "../course/chapters.ts";
 
 /**
  * The text that `#name` stands for in a source file: an exported declaration with its doc comment, several of them
@@ -17,7 +17,7 @@ function regionOf(text: string, name: string): string | undefined {
   const from = lines.findIndex((line) => line.trim() === `// #region ${name}`);
   if (from < 0) return undefined;
   const length = lines.slice(from + 1).findIndex((line) => line.trim().startsWith("// #endregion"));
-  if (length < 0) throw new Usage(`the region ${name} has no // #endregion`);
+  if (length < 0) throw new UsageError(`the region ${name} has no // #endregion`);
   const region = lines.slice(from + 1, from + 1 + length);
   const margins = region.filter((line) => line.trim() !== "").map((line) => line.search(/\S/));
   return region.map((line) => line.slice(Math.min(...margins))).join("\n");
@@ -27,14 +27,14 @@ function declarationOf(text: string, name: string): string {
   const found = list(parse(text), "body").find(
     (statement) => statement.type === "ExportNamedDeclaration" && namesOf(statement).includes(name),
   );
-  if (!found) throw new Usage(`there is no exported ${name} and no region of that name`);
+  if (!found) throw new UsageError(`there is no exported ${name} and no region of that name`);
   const before = text.slice(0, found.start).trimEnd();
   const begin = before.endsWith("*/") ? before.lastIndexOf("/**") : -1;
   return text.slice(begin < 0 ? found.start : begin, found.end);
 }
 
 /** The names that an export statement declares. */
-export function namesOf(statement: Syntax): string[] {
+export function namesOf(statement: AstNode): string[] {
   const declaration = child(statement, "declaration");
   if (!declaration) return [];
   const declared = [declaration, ...list(declaration, "declarations")];

@@ -1,46 +1,46 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chaptersIn, loadRubric, pristineStubs, project } from "../course/chapters.ts";
+import { chaptersIn, loadRubric, pristineStubs, projectRoot } from "../course/chapters.ts";
 import type { Rubric } from "../course/rubric.ts";
 import { aboutPage, brokenLinks, complaintsAbout } from "./lint-chapter.ts";
 import { aboutEnglish, aboutPhrase } from "./lint-prose.ts";
 import { documents } from "./snippets.ts";
 
-test.each(chaptersIn(project))(
+test.each(chaptersIn(projectRoot))(
   "the text of %s has what a chapter has, in the order of its rubric",
   async (slug) => {
     const path = `chapters/${slug}.md`;
-    const text = readFileSync(join(project, path), "utf8");
-    expect(complaintsAbout(path, text, await loadRubric(project, slug))).toEqual([]);
+    const text = readFileSync(join(projectRoot, path), "utf8");
+    expect(complaintsAbout(path, text, await loadRubric(projectRoot, slug))).toEqual([]);
   },
 );
 
-test.each(chaptersIn(project))("README's map of the chapters has %s under its title", async (slug) => {
-  const { title } = await loadRubric(project, slug);
-  const readme = readFileSync(join(project, "README.md"), "utf8");
+test.each(chaptersIn(projectRoot))("README's map of the chapters has %s under its title", async (slug) => {
+  const { title } = await loadRubric(projectRoot, slug);
+  const readme = readFileSync(join(projectRoot, "README.md"), "utf8");
   expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) |`);
 });
 
 test.each(documents())("every link of %s that stays in the project leads somewhere", (path) => {
-  expect(brokenLinks(project, path, readFileSync(join(project, path), "utf8"))).toEqual([]);
+  expect(brokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
 test.each(documents())("%s names who acts, and writes each word in one way", (path) => {
-  expect(aboutEnglish(path, readFileSync(join(project, path), "utf8"))).toEqual([]);
+  expect(aboutEnglish(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(chaptersIn(project))("the titles, hints and stubs of %s name who acts", async (slug) => {
-  const { parts } = await loadRubric(project, slug);
+test.each(chaptersIn(projectRoot))("the titles, hints and stubs of %s name who acts", async (slug) => {
+  const { parts } = await loadRubric(projectRoot, slug);
   const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
-  const lines = Object.values(pristineStubs(project, slug)).flatMap((text) => text.split("\n"));
+  const lines = Object.values(pristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
   expect([...phrases, ...lines].flatMap(aboutPhrase)).toEqual([]);
 });
 
 test.each(documents().filter((path) => path.startsWith("chapters/")))(
   "%s fits a page, and links its terms to the glossary",
   (path) => {
-    expect(aboutPage(path, readFileSync(join(project, path), "utf8"))).toEqual([]);
+    expect(aboutPage(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
   },
 );
 
@@ -86,7 +86,7 @@ test.each([
 test("a link that leads nowhere is a complaint", () => {
   const text =
     "# A b\n\n[1](#a-b) [2](#c) [3](lib/sim/node.ts) [4](lib/sim/nod.ts) [5](https://example.org)\n";
-  expect(brokenLinks(project, "x.md", text)).toEqual([
+  expect(brokenLinks(projectRoot, "x.md", text)).toEqual([
     "x.md:3 links to #c, and x.md has no such heading",
     "x.md:3 links to lib/sim/nod.ts, and there is no lib/sim/nod.ts",
   ]);

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { project, Usage } from "../course/chapters.ts";
+import { projectRoot, UsageError } from "../course/chapters.ts";
 import { layersOf, loadWork } from "../runner/load-in-process.ts";
 
 /**
@@ -21,7 +21,7 @@ export class Figures {
 
   async quote(name: string): Promise<string> {
     const figure = (await this.#all())[name];
-    if (figure === undefined) throw new Usage(`${this.#source} makes no figure ${name}`);
+    if (figure === undefined) throw new UsageError(`${this.#source} makes no figure ${name}`);
     this.#quoted.add(name);
     return figure;
   }
@@ -38,7 +38,7 @@ export class Figures {
   }
 
   async #make(): Promise<{ readonly [name: string]: string }> {
-    const source = join(project, this.#source);
+    const source = join(projectRoot, this.#source);
     if (!existsSync(source)) return {};
     const { figures } = await import(source);
     const wrong = (name: string) => loadWork(layersOf(this.#slug, `grader/${this.#slug}/wrong/${name}`));

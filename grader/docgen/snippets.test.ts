@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { quoteCode } from "./extract-code.ts";
 import { readMarkdown } from "./markdown.ts";
-import { requote, requoteAll } from "./snippets.ts";
+import { requoteAll, updateSnippets } from "./snippets.ts";
 import { runDrawing } from "./trace-svg.ts";
 
 test("every quotation in the documents is what it quotes (npm run quotes makes them anew)", async () => {
@@ -36,12 +36,12 @@ const noGrader = () => Promise.reject(new Error("nothing to grade here"));
 test("a fence in a list keeps its margin, and what is before and after it stays", async () => {
   const quote = "ts quote=lib/exercise/todo.ts#forgetTodos";
   const before = `1. first\n\n   \`\`\`${quote}\n   old\n   \`\`\`\n\nafter\n`;
-  const { text, differences } = await requote("x.md", before, noGrader);
+  const { text, differences } = await updateSnippets("x.md", before, noGrader);
   expect(differences).toEqual(["x.md:3 is not what lib/exercise/todo.ts#forgetTodos says now"]);
   expect(text).toBe(
     `1. first\n\n   \`\`\`${quote}\n   export function forgetTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
   );
-  expect((await requote("x.md", text, noGrader)).differences).toEqual([]);
+  expect((await updateSnippets("x.md", text, noGrader)).differences).toEqual([]);
 });
 
 test.each([
@@ -53,7 +53,7 @@ test.each([
   ["text figure=nowhere", "grader/x/figures.ts makes no figure nowhere"],
   ["text trace=01/retry seed=1 work=grader/suites/01-first-node/wrong/nobody", "write solutions, or"],
 ])("%s is refused with a sentence", async (info, sentence) => {
-  const { faults, text } = await requote("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
+  const { faults, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
   expect(faults.join()).toContain(sentence);
   expect(text).toContain("old");
 });

@@ -1,12 +1,12 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { project, sourceOf, Usage } from "../course/chapters.ts";
+import { projectRoot, sourceOf, UsageError } from "../course/chapters.ts";
 import { Grader } from "../runner/grader.ts";
 import { quoteCode } from "./extract-code.ts";
-import { Figures } from "./measurements.ts";
 import { type Fence, readMarkdown } from "./markdown.ts";
-import { runDrawing } from "./trace-svg.ts";
+import { Figures } from "./measurements.ts";
 import { quoteTrace, quoteVerdict } from "./trace-snippets.ts";
+import { runDrawing } from "./trace-svg.ts";
 
 /** A document whose quotations are made anew: what it should say, and where it says something else. */
 export interface Requoted {
@@ -21,25 +21,25 @@ export interface Requoted {
 
 /** The documents that may quote: the chapters, and what stands at the top. */
 export function documents(): string[] {
-  const chapters = readdirSync(join(project, "chapters"))
+  const chapters = readdirSync(join(projectRoot, "chapters"))
     .filter((name) => name.endsWith(".md"))
     .sort()
     .map((name) => `chapters/${name}`);
   const top = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "INSTRUCTORS.md"];
-  return [...top, ...chapters].filter((path) => existsSync(join(project, path)));
+  return [...top, ...chapters].filter((path) => existsSync(join(projectRoot, path)));
 }
 
 /** Makes the quotations of some documents anew. One grader serves all of their verdicts. */
 export async function requoteAll(paths: readonly string[] = documents()): Promise<Requoted[]> {
   let grader: Promise<Grader> | undefined;
   const open = () => {
-    grader ??= Grader.open({ root: project });
+    grader ??= Grader.open({ root: projectRoot });
     return grader;
   };
   try {
     const requoted: Requoted[] = [];
     for (const path of paths) {
-      const document = await requote(path, readFileSync(join(project, path), "utf8"), open);
+      const document = await updateSnippets(path, readFileSync(join(projectRoot, path), "utf8"), open);
       requoted.push(document, ...drawingsOf(document));
     }
     return requoted;
@@ -48,7 +48,11 @@ export async function requoteAll(paths: readonly string[] = documents()): Promis
   }
 }
 
-export async function requote(path: string, text: string, open: () => Promise<Grader>): Promise<Requoted> {
+export async function updateSnippets(
+  path: string,
+  text: string,
+  open: () => Promise<Grader>,
+): Promise<Requoted> {
   const lines: (string | undefined)[] = text.split("\n");
   const differences: string[] = [];
   const faults: string[] = [];
@@ -79,7 +83,8 @@ function drawingsOf({ path, text }: Requoted): Requoted[] {
     if (!fence.words.has("trace") || !image) return [];
     const place = join(dirname(path), image);
     const drawing = runDrawing(fence.text);
-    const isSame = existsSync(join(project, place)) && readFileSync(join(project, place), "utf8") === drawing;
+    const isSame =
+      existsSync(join(projectRoot, place)) && readFileSync(join(projectRoot, place), "utf8") === drawing;
     const differences = isSame ? [] : [`${place} is not a drawing of the run at ${path}:${fence.line}`];
     return [{ path: place, text: drawing, differences, faults: [] }];
   });
@@ -107,9 +112,9 @@ function originOf(fence: Fence, figures: Figures): Origin | undefined {
 function readQuote(origin: string): string {
   const [path = "", name] = origin.split("#");
   if (!/^(lib|exercises)\//.test(path) || path.includes("..")) {
-    throw new Usage(`${path} is neither in lib/ nor in exercises/: solutions and suites are not shown`);
+    throw new UsageError(`${path} is neither in lib/ nor in exercises/: solutions and suites are not shown`);
   }
-  if (!existsSync(join(project, path))) throw new Usage(`there is no ${path}`);
-  if (name === undefined) throw new Usage(`say what of ${path}: quote=${path}#NAME`);
+  if (!existsSync(join(projectRoot, path))) throw new UsageError(`there is no ${path}`);
+  if (name === undefined) throw new UsageError(`say what of ${path}: quote=${path}#NAME`);
   return quoteCode(sourceOf(path), name);
 }

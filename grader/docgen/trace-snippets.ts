@@ -1,7 +1,7 @@
 import { parseReplay, run } from "#lib/nemesis";
-import { type TellOptions, type ToldLine, Trace, toldLines } from "#lib/trace";
-import { Usage } from "../course/chapters.ts";
-import { retell } from "../replay/explain-failures.ts";
+import { formatTraceLines, type TellOptions, type ToldLine, Trace } from "#lib/trace";
+import { UsageError } from "../course/chapters.ts";
+import { explainFailures } from "../replay/explain-failures.ts";
 import { runText } from "../replay/trace-text.ts";
 import { chapterLines, nextStep } from "../report/terminal.ts";
 import type { Grader } from "../runner/grader.ts";
@@ -20,13 +20,15 @@ export async function quoteTrace({ words }: Fence): Promise<string> {
   const scenarios = Object.values(await loadScenarios(slug));
   const scenario = scenarios.find((candidate) => candidate.name === name);
   if (!scenario) {
-    throw new Usage(`there is no scenario ${name}: there are ${scenarios.map((it) => it.name).join(", ")}`);
+    throw new UsageError(
+      `there is no scenario ${name}: there are ${scenarios.map((it) => it.name).join(", ")}`,
+    );
   }
   const work = await loadWork(layersOf(slug, words.get("work")));
   const trace = new Trace();
   const { deviations } = replay;
   run(scenario, work, { seed: replay.seed, recorder: trace, ...(deviations ? { deviations } : {}) });
-  const told = toldLines(trace, tellOptions(words));
+  const told = formatTraceLines(trace, tellOptions(words));
   return runText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
 }
 
@@ -45,13 +47,13 @@ function linesFrom(told: readonly ToldLine[], range: string): ToldLine[] {
   const wanted = range.split(",").flatMap((piece) => {
     const [first = "", last = first] = piece.split("-");
     const [from, to] = [Number(first), Number(last)];
-    if (!(from >= 1 && to >= from)) throw new Usage(`lines=${range}: write lines=3-9 or lines=3-9,12`);
+    if (!(from >= 1 && to >= from)) throw new UsageError(`lines=${range}: write lines=3-9 or lines=3-9,12`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   });
   const numbered = new Map(told.map((line) => [line.number, line]));
   return wanted.map((number) => {
     const line = numbered.get(number);
-    if (line === undefined) throw new Usage(`lines=${range}: the run is told in ${told.length} lines`);
+    if (line === undefined) throw new UsageError(`lines=${range}: the run is told in ${told.length} lines`);
     return line;
   });
 }
@@ -63,7 +65,11 @@ export async function quoteVerdict({ words }: Fence, open: () => Promise<Grader>
   const layers = layersOf(slug, words.get("work"));
   const grader = await open();
   const parts = part === undefined ? {} : { parts: [part] };
-  const verdict = await retell(grader, await grader.grade({ chapter: slug, layers, ...parts }), layers);
+  const verdict = await explainFailures(
+    grader,
+    await grader.grade({ chapter: slug, layers, ...parts }),
+    layers,
+  );
   const around = { folder: `exercises/${slug}`, isOwnWork: true, hintsLeft: () => 3 };
   const lines = [...chapterLines(verdict, around), "", nextStep([verdict], () => around)];
   // A learner who made this mistake would have made it in exercises/.

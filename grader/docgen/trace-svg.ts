@@ -1,9 +1,18 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project } from "../course/chapters.ts";
-import { look } from "../replay/viewer/assets.ts";
+import { projectRoot } from "../course/chapters.ts";
 import { readRun } from "../replay/trace-text.ts";
-import { type Lane, lanesOf, marksOf, type Piece, piecesOf, type Row, rowsOf, widthOf } from "./trace-layout.ts";
+import { look } from "../replay/viewer/assets.ts";
+import {
+  type Lane,
+  lanesOf,
+  marksOf,
+  type Piece,
+  piecesOf,
+  type Row,
+  rowsOf,
+  widthOf,
+} from "./trace-layout.ts";
 
 /** As wide as GitHub shows a picture. Lengths are in px. */
 const width = 880;
@@ -111,7 +120,7 @@ function escaped(text: string): string {
 
 /** The book's own signs and colors, which know light and dark. */
 function style(): string {
-  const run = readFileSync(join(project, "grader/web/client/trace.css"), "utf8").replace(/\s+/g, " ");
+  const run = readFileSync(join(projectRoot, "grader/web/client/trace.css"), "utf8").replace(/\s+/g, " ");
   const variables = look();
   const signs = [...run.matchAll(/(?<=} )\.lanes [^{@]*{[^}]*}/g)].map(([rule]) => rule);
   const rules = [

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { ToldLine } from "#lib/trace";
-import { project } from "../course/chapters.ts";
+import { projectRoot } from "../course/chapters.ts";
 import { readRun, runText } from "../replay/trace-text.ts";
 import { readMarkdown } from "./markdown.ts";
 import { documents } from "./snippets.ts";
@@ -77,7 +77,7 @@ test("`show=` keeps the fields that it names, and refuses one that is nowhere", 
 
 test("each run in a document can be taken apart", () => {
   const complaints = documents().flatMap((path) => {
-    const { fences } = readMarkdown(readFileSync(join(project, path), "utf8"));
+    const { fences } = readMarkdown(readFileSync(join(projectRoot, path), "utf8"));
     return fences
       .filter(({ words }) => words.has("trace"))
       .filter(

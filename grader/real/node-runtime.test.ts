@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { AnyNode, Context, Effect, Fault } from "#lib/sim";
 import { DiskFile } from "./file-disk.ts";
-import { Machine } from "./node-runtime.ts";
+import { NodeRuntime } from "./node-runtime.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
@@ -13,7 +13,7 @@ afterAll(() => rmSync(shelf, { recursive: true }));
 function machine(name: string, handlers: Partial<AnyNode>, crashesBefore: (effect: Effect) => boolean) {
   const sent: unknown[] = [];
   const faults: Fault[] = [];
-  const it = new Machine({
+  const it = new NodeRuntime({
     self: "c",
     peers: ["p1"],
     newLife: async () => () => ({ onMessage: () => {}, ...handlers }),

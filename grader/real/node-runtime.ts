@@ -9,7 +9,7 @@ import {
   type NodeId,
   newActor,
   type Pending,
-  Recording,
+  RecordingContext,
 } from "#lib/sim";
 import type { DiskFile } from "./file-disk.ts";
 
@@ -43,7 +43,7 @@ export interface MachineOptions {
  * A node class on real time and a real disk. As in the simulator, the handler of an event records effects, and when it has returned they
  * happen one after another; a crash falls between two of them.
  */
-export class Machine {
+export class NodeRuntime {
   /** How many messages it has sent, to its application too. */
   sentCount = 0;
   readonly #options: MachineOptions;
@@ -73,7 +73,7 @@ export class Machine {
     actor.life = this.#lives;
     const known = new Set([...peers, self, app]);
     const random = new Stream(this.#seed, "random", self, this.#lives);
-    actor.ctx = new Recording(self, random, disk.open(), (id) => known.has(id));
+    actor.ctx = new RecordingContext(self, random, disk.open(), (id) => known.has(id));
     this.#actor = actor;
     this.#take({ kind: this.#lives === 1 ? "start" : "restart" });
   }

@@ -1,17 +1,17 @@
-import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
+import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
-import type { Layers } from "../compiler/overlay.ts";
+import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
 import { failedRuns } from "./failed-runs.ts";
-import { redrawn, removePictures, retoldIn } from "./viewer-files.ts";
+import { attachViewer, removePictures, retoldIn } from "./viewer-files.ts";
 
 /**
  * The verdict with each failing run made as short as it can be, told and drawn. What does not come to an end is left as it
  * was: the verdict itself does not depend on this.
  */
-export async function retell(
+export async function explainFailures(
   grader: Grader,
   verdict: ChapterVerdict,
-  layers: Layers,
+  layers: Overlay,
 ): Promise<ChapterVerdict> {
   const { root } = grader;
   const slug = verdict.rubric.chapter;
@@ -31,7 +31,7 @@ export async function retell(
     const drawn = new Map<TestVerdict, TestVerdict>();
     for (const [i, run] of failed.entries()) {
       const retold = retoldIn(folder, i);
-      if (retold) drawn.set(run.test, await redrawn(root, run, retold));
+      if (retold) drawn.set(run.test, await attachViewer(root, run, retold));
     }
     const told = verdict.parts.map((part) => ({
       ...part,

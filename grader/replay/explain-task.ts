@@ -7,7 +7,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "vitest";
 import { settings } from "../runner/worker/settings.ts";
-import { tellings } from "./minimize.ts";
+import { minimizeFailure } from "./minimize.ts";
 
 const { retell } = settings();
 
@@ -15,6 +15,7 @@ for (const [i, line] of (retell?.runs ?? []).entries()) {
   test(String(i), async () => {
     if (!retell) return;
     const path = join(retell.folder, `${i}.json`);
-    for await (const retold of tellings(line, retell.slug)) writeFileSync(path, JSON.stringify(retold));
+    for await (const retold of minimizeFailure(line, retell.slug))
+      writeFileSync(path, JSON.stringify(retold));
   });
 }

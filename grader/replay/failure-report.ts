@@ -1,7 +1,7 @@
 import type { RunPicture } from "./viewer/data.ts";
 
 /** A failing run, made again as short as it could be made. */
-export interface Retold {
+export interface FailureReport {
   readonly claim: string;
   readonly sentence: string;
   /** "file:line" in the learner's work. */

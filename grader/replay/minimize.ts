@@ -1,11 +1,11 @@
 import { explorationIn } from "#lib/explore";
 import { type RunResult, replayString, shrink } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
-import { type StoryOptions, story, type Trace } from "#lib/trace";
-import { explain } from "../runner/worker/explain-error.ts";
+import { buildFailureTrace, type StoryOptions, type Trace } from "#lib/trace";
+import { explainError } from "../runner/worker/explain-error.ts";
+import type { FailureReport } from "./failure-report.ts";
+import { type Found, foundAgain, foundFor, recorded, rerun } from "./rerun.ts";
 import { type RunToShow, runPicture } from "./viewer/from-run.ts";
-import { type Found, foundAgain, foundFor, recorded, replayed } from "./rerun.ts";
-import type { Retold } from "./failure-report.ts";
 
 /** How many events the searches for shorter runs may make, for all failing runs together and for one: two seconds and one, or so. */
 const mostEvents = 500_000;
@@ -17,14 +17,14 @@ let leftEvents = mostEvents;
  * A failing run as it was, and then as short as it can be made. Where the work is so slow, or takes so much memory, that the search for a
  * shorter run is ended, the first is still there.
  */
-export async function* tellings(line: string, slug: string): AsyncGenerator<Retold> {
+export async function* minimizeFailure(line: string, slug: string): AsyncGenerator<FailureReport> {
   const exploration = explorationIn(line);
   if (exploration !== undefined) {
     const found = await foundAgain(exploration, slug);
     if (found) yield tellFound(found);
     return;
   }
-  const first = await replayed(line, slug);
+  const first = await rerun(line, slug);
   // What two runs disagree on, or a realm, shows nothing in one run.
   if (!first.result.failure) return;
   yield tellRun(first.result, first.trace);
@@ -38,7 +38,7 @@ export async function* tellings(line: string, slug: string): AsyncGenerator<Reto
   } else yield tellRun(result, trace);
 }
 
-function tellRun(result: RunResult, trace: Trace): Retold {
+function tellRun(result: RunResult, trace: Trace): FailureReport {
   const failure = result.failure as Failure;
   const { deviations = [] } = result;
   const options = { deviations, isMissing: failure.kind === "eventually" };
@@ -56,7 +56,7 @@ function asksNoMore({ violation }: Found, trace: Trace): boolean {
 }
 
 /** A path that was found has no seed and no deviations: it is a run in which what happens is chosen. */
-function tellFound(found: Found): Retold {
+function tellFound(found: Found): FailureReport {
   const { line: replay, nodes, violation, trace } = found;
   const { kind, claim, text: message, error } = violation;
   const failure = { kind, claim, message, error, eventIndex: violation.steps.length, ms: 0 };
@@ -65,11 +65,15 @@ function tellFound(found: Found): Retold {
   return tell({ trace, result: { nodes }, failure, replay }, { earlier });
 }
 
-function tell(run: Omit<RunToShow, "told">, options: StoryOptions): Retold {
+function tell(run: Omit<RunToShow, "told">, options: StoryOptions): FailureReport {
   const { claim, message, error, about, earlier } = run.failure;
-  const told = story(run.trace, { ...options, ...(about && { about }), ...(earlier && { earlier }) });
+  const told = buildFailureTrace(run.trace, {
+    ...options,
+    ...(about && { about }),
+    ...(earlier && { earlier }),
+  });
   const stack = error instanceof Error ? error.stack : undefined;
-  const { sentence, where } = explain({ name: "Broken", message, stack });
+  const { sentence, where } = explainError({ name: "Broken", message, stack });
   return {
     claim,
     sentence,

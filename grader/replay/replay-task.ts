@@ -6,11 +6,11 @@
 import { test } from "vitest";
 import { explorationIn } from "#lib/explore";
 import type { Failure } from "#lib/sim";
-import { counted, tell } from "#lib/trace";
-import { explain } from "../runner/worker/explain-error.ts";
+import { formatTrace, pluralize } from "#lib/trace";
+import { explainError } from "../runner/worker/explain-error.ts";
 import { JournalWriter } from "../runner/worker/journal.ts";
 import { settings } from "../runner/worker/settings.ts";
-import { foundAgain, replayed } from "./rerun.ts";
+import { foundAgain, rerun } from "./rerun.ts";
 
 const { replay, journal } = settings();
 
@@ -33,19 +33,19 @@ async function told(line: string, slug: string): Promise<{ lines: string[]; fail
     if (!found) return { lines: ["✓ no state was found in which a claim is broken."] };
     const { claim, text: message, error } = found.violation;
     const failure = { claim, message, error };
-    return { lines: [...tell(found.trace), ...verdictLines(failure)], failure };
+    return { lines: [...formatTrace(found.trace), ...verdictLines(failure)], failure };
   }
-  const { result, trace } = await replayed(line, slug);
+  const { result, trace } = await rerun(line, slug);
   const { failure, eventCount, virtualMs, hash, completed } = result;
   const verdict = failure
     ? verdictLines(failure)
-    : ["", `✓ no claim was broken; ${counted(completed, "operation")} completed.`];
-  const account = `${counted(eventCount, "event")}, ${virtualMs} ms of virtual time, trace hash ${hash}`;
-  return { lines: [...tell(trace), ...verdict, "", account], ...(failure && { failure }) };
+    : ["", `✓ no claim was broken; ${pluralize(completed, "operation")} completed.`];
+  const account = `${pluralize(eventCount, "event")}, ${virtualMs} ms of virtual time, trace hash ${hash}`;
+  return { lines: [...formatTrace(trace), ...verdict, "", account], ...(failure && { failure }) };
 }
 
 function verdictLines({ claim, message, error }: Fallen): string[] {
   const stack = error instanceof Error ? error.stack : undefined;
-  const { sentence, where } = explain({ name: "Broken", message, stack });
+  const { sentence, where } = explainError({ name: "Broken", message, stack });
   return ["", `Broken: ${claim}.`, `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];
 }

@@ -1,8 +1,8 @@
+import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
-import type { Layers } from "../compiler/overlay.ts";
 
 /** What a replay has to say. */
-export interface Telling {
+export interface ReplayOutput {
   readonly lines: readonly string[];
   /** Whether the run broke a claim. */
   readonly isBroken: boolean;
@@ -11,7 +11,12 @@ export interface Telling {
 }
 
 /** Makes one recorded run again, from its string, and gives it back as text. */
-export async function replay(grader: Grader, layers: Layers, line: string, slug: string): Promise<Telling> {
+export async function replay(
+  grader: Grader,
+  layers: Overlay,
+  line: string,
+  slug: string,
+): Promise<ReplayOutput> {
   const task = {
     chapter: slug,
     layers,

@@ -1,11 +1,11 @@
 import { type Counterexample, explore, exploredLine, type NamedExploration } from "#lib/explore";
 import { parseReplay, type Replay, type RunResult, run, type Scenario } from "#lib/nemesis";
-import { Misuse, type NodeId } from "#lib/sim";
+import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
 import { runsOf, workOf } from "../runner/worker/chapter-modules.ts";
 
 /** A run that was made again, and everything about it. */
-export interface Replayed {
+export interface RerunResult {
   readonly scenario: Scenario<unknown>;
   readonly work: unknown;
   readonly result: RunResult;
@@ -21,7 +21,7 @@ export interface Found {
 }
 
 /** Makes the run of a replay string again, in a fork, on the work that the fork was given. */
-export async function replayed(line: string, slug: string): Promise<Replayed> {
+export async function rerun(line: string, slug: string): Promise<RerunResult> {
   const replay = parseReplay(line);
   const { scenarios } = await runsOf(slug);
   const scenario = named(Object.values(scenarios), replay.scenario, "scenario");
@@ -76,5 +76,5 @@ function named<Run extends { readonly name: string }>(runs: readonly Run[], name
   const found = runs.find((candidate) => candidate.name === name);
   if (found) return found;
   const names = runs.map((candidate) => candidate.name).join(", ") || "none";
-  throw new Misuse(`There is no ${what} ${name}: there are ${names}.`);
+  throw new MisuseError(`There is no ${what} ${name}: there are ${names}.`);
 }

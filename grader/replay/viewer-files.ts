@@ -1,27 +1,31 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { pictureHtml } from "./viewer/trace-html.ts";
-import { writeWhole } from "../report/json.ts";
+import { displayPath } from "../compiler/overlay.ts";
+import { writeFileAtomic } from "../report/json.ts";
 import type { TestVerdict } from "../runner/score.ts";
-import { shown } from "../compiler/overlay.ts";
 import type { FailedRun } from "./failed-runs.ts";
-import type { Retold } from "./failure-report.ts";
+import type { FailureReport } from "./failure-report.ts";
+import { renderTraceHtml } from "./viewer/trace-html.ts";
 
 /** What the fork left about the i-th run, if it came that far. */
-export function retoldIn(folder: string, i: number): Retold | undefined {
+export function retoldIn(folder: string, i: number): FailureReport | undefined {
   const path = join(folder, `${i}.json`);
-  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as Retold) : undefined;
+  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as FailureReport) : undefined;
 }
 
 /** The verdict on a test as its shortest run tells it, with a picture of that run. */
-export async function redrawn(root: string, { part, test }: FailedRun, retold: Retold): Promise<TestVerdict> {
+export async function attachViewer(
+  root: string,
+  { part, test }: FailedRun,
+  retold: FailureReport,
+): Promise<TestVerdict> {
   const { picture, ...told } = retold;
   const { rubric } = part;
   const path = join(picturesOf(root), `${rubric.part}-${shortHash(test.name)}.html`);
-  const page = await pictureHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...picture });
-  writeWhole(path, page);
-  return { ...test, outcome: { ...test.outcome, ...told, picture: shown(path) } };
+  const page = await renderTraceHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...picture });
+  writeFileAtomic(path, page);
+  return { ...test, outcome: { ...test.outcome, ...told, picture: displayPath(path) } };
 }
 
 /** Removes the pictures of parts that are graded again: one of a test that passes now would mislead. */

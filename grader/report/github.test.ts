@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { tellGitHub } from "./github.ts";
+import { annotateGitHub } from "./github.ts";
 import type { Report } from "./json.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -32,7 +32,7 @@ const report: Report = {
 
 test("GitHub gets the first failure of each part beside its line, and the points", () => {
   const page = join(folder, "summary.md");
-  expect(tellGitHub(report, { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: page })).toEqual([
+  expect(annotateGitHub(report, { GITHUB_ACTIONS: "true", GITHUB_STEP_SUMMARY: page })).toEqual([
     "::error file=exercises/90-counter/add.ts,line=7,title=90.1 Add%2C then count::two%0A50 %25%0Awas lost. (exercises/90-counter/add.ts:7)",
   ]);
   const rows = ["| ✗ 90.1 Add, then count | 2 of 5 |", "| ✓ 90.2 Add, then count | 5 of 5 |"];
@@ -42,5 +42,5 @@ test("GitHub gets the first failure of each part beside its line, and the points
 });
 
 test("elsewhere, nothing is said", () => {
-  expect(tellGitHub(report, {})).toEqual([]);
+  expect(annotateGitHub(report, {})).toEqual([]);
 });

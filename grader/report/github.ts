@@ -2,7 +2,7 @@ import { appendFileSync } from "node:fs";
 import type { PartReport, Report } from "./json.ts";
 
 /** In a workflow of GitHub, notes failures beside the code, and the points on the page of the run. Elsewhere it does nothing. */
-export function tellGitHub(report: Report, env: NodeJS.ProcessEnv): string[] {
+export function annotateGitHub(report: Report, env: NodeJS.ProcessEnv): string[] {
   if (env.GITHUB_ACTIONS !== "true") return [];
   if (env.GITHUB_STEP_SUMMARY) appendFileSync(env.GITHUB_STEP_SUMMARY, summary(report));
   return report.chapters.flatMap(({ parts }) => parts.flatMap(annotation));

@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeWhole } from "./json.ts";
+import { writeFileAtomic } from "./json.ts";
 
 /** Remembers which hints a learner has seen. */
-export class HintMemory {
+export class HintStore {
   readonly #path: string;
   readonly #seen: { [part: string]: number };
 
@@ -23,7 +23,7 @@ export class HintMemory {
   /** Notes that one hint more has been seen, and gives back how many that makes. */
   advance(part: string): number {
     this.#seen[part] = Math.min(3, this.seen(part) + 1);
-    writeWhole(this.#path, `${JSON.stringify(this.#seen, null, 2)}\n`);
+    writeFileAtomic(this.#path, `${JSON.stringify(this.#seen, null, 2)}\n`);
     return this.seen(part);
   }
 }

@@ -89,7 +89,7 @@ export function messageOf({ status, outcome }: TestVerdict): string {
 }
 
 /** Writes all of it or nothing: a reader never meets half a report. */
-export function writeWhole(path: string, text: string | Buffer): void {
+export function writeFileAtomic(path: string, text: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
   const draft = `${path}.${process.pid}.new`;
   const file = openSync(draft, "w");

@@ -3,10 +3,10 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { rubric, sharesOf } from "../course/rubric.ts";
-import type { Outcome } from "../runner/worker/journal.ts";
+import { type ChapterVerdict, headingOf, pointsText, scoreChapter, scorePart } from "../runner/score.ts";
+import type { TestOutcome } from "../runner/worker/journal.ts";
 import { reportOf } from "./json.ts";
 import { chapterLines, nextStep, progress } from "./terminal.ts";
-import { type ChapterVerdict, headingOf, judgeChapter, judgePart, pointsText } from "../runner/score.ts";
 
 const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.json"), "utf8"));
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);
@@ -22,9 +22,13 @@ const chapter = rubric({
   ],
 });
 
-const passed: Outcome = { status: "passed", sentence: "" };
-const todo: Outcome = { status: "not-started", kind: "NotImplemented", sentence: 'todo("90.1") was reached' };
-const broken: Outcome = {
+const passed: TestOutcome = { status: "passed", sentence: "" };
+const todo: TestOutcome = {
+  status: "not-started",
+  kind: "NotImplemented",
+  sentence: 'todo("90.1") was reached',
+};
+const broken: TestOutcome = {
   status: "failed",
   kind: "Broken",
   sentence: "c1 was told 5, and 2 + 2 is 4.",
@@ -37,9 +41,9 @@ const broken: Outcome = {
   picture: ".workbook/pictures/90.1-0001.html",
 };
 
-function verdictOf(outcomes: { [test: string]: Outcome }): ChapterVerdict {
+function verdictOf(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
   const parts = chapter.parts.map((one) =>
-    judgePart(one, {
+    scorePart(one, {
       outcomes: new Map(Object.entries(outcomes)),
       missing: { sentence: "Not run, because the part's 9 s were over.", isOurs: false },
       output: [],
@@ -48,10 +52,10 @@ function verdictOf(outcomes: { [test: string]: Outcome }): ChapterVerdict {
       isUntouched: false,
     }),
   );
-  return judgeChapter(chapter, parts, []);
+  return scoreChapter(chapter, parts, []);
 }
 
-const all = (outcome: Outcome) =>
+const all = (outcome: TestOutcome) =>
   Object.fromEntries(["one", "two", "three", "four", "five", "six"].map((name) => [name, outcome]));
 
 test("a report has the shape that its schema says", () => {
@@ -124,7 +128,7 @@ const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () 
 
 test("a heading names no invariant if the message does, because the two could contradict each other", () => {
   const name = "a suspect may answer (invariants 3 and 4)";
-  const heading = (outcome: Partial<Outcome>) =>
+  const heading = (outcome: Partial<TestOutcome>) =>
     headingOf({
       name,
       status: "failed",
@@ -141,7 +145,7 @@ test("of many deviations the last ones are told, and where the others are", () =
     { length: 63 },
     (_, i) => `message ${i + 1} from n1 to c1 ${"is very ".repeat(6)}late`,
   );
-  const text = (outcome: Outcome) =>
+  const text = (outcome: TestOutcome) =>
     chapterLines(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
   const lines = text({ ...broken, deviations }).split("\n");
   const head = lines.findIndex((line) => line.includes("63 deviations from a calm run:"));
@@ -226,7 +230,11 @@ test("tests that have the same to say share it, and a replay stays with its test
 });
 
 test("of a file that does not load there is one sentence, and a count", () => {
-  const refused: Outcome = { status: "failed", kind: "NotLoaded", sentence: "add.ts:9 does not parse: no." };
+  const refused: TestOutcome = {
+    status: "failed",
+    kind: "NotLoaded",
+    sentence: "add.ts:9 does not parse: no.",
+  };
   const text = chapterLines(
     verdictOf({ ...all(passed), one: refused, two: refused, three: refused }),
     around,
@@ -238,7 +246,7 @@ test("of a file that does not load there is one sentence, and a count", () => {
 test("full marks lead to the next part, and after the last one to the next chapter", () => {
   const whole = verdictOf(all(passed));
   const next = (count: number, nextChapter?: string) => {
-    const verdict = judgeChapter(chapter, whole.parts.slice(0, count), []);
+    const verdict = scoreChapter(chapter, whole.parts.slice(0, count), []);
     return nextStep([verdict], () => ({ ...around, ...(nextChapter ? { nextChapter } : {}) }));
   };
   expect(next(1)).toBe("Full marks. Next: 90.2 Add, exercises/90-counter/add.ts.");
@@ -247,7 +255,7 @@ test("full marks lead to the next part, and after the last one to the next chapt
 });
 
 test("a stretch part alone has a bar of its own", () => {
-  const stretch = (outcome: Outcome) => judgeChapter(chapter, verdictOf(all(outcome)).parts.slice(2), []);
+  const stretch = (outcome: TestOutcome) => scoreChapter(chapter, verdictOf(all(outcome)).parts.slice(2), []);
   expect(chapterLines(stretch(passed), around)[1]).toMatch(/^90 Counting {2,}4 of 4 stretch points$/);
   expect(progress([stretch(passed)])).toBe(`[${"#".repeat(40)}] 4 of 4 stretch points`);
   expect(progress([stretch(broken)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
@@ -255,10 +263,10 @@ test("a stretch part alone has a bar of its own", () => {
 
 test("where a part is done in many files, the next step does not blame one", () => {
   const spreads = rubric({ ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] });
-  const step = (one: Outcome) => {
+  const step = (one: TestOutcome) => {
     const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], moreOutput: 0 };
-    const judged = spreads.parts.map((it) => judgePart(it, { ...found, typeErrors: [], isUntouched: false }));
-    return nextStep([judgeChapter(spreads, judged, [])], () => around);
+    const judged = spreads.parts.map((it) => scorePart(it, { ...found, typeErrors: [], isUntouched: false }));
+    return nextStep([scoreChapter(spreads, judged, [])], () => around);
   };
   const { claim: _, ...rule } = broken;
   expect(step(rule)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a file that works with it.");
@@ -293,7 +301,7 @@ test("a part whose stubs stand as they were is not started, whatever other code 
   const [first = "", ...others] = part.tests;
   const outcomes = new Map([[first, passed], ...others.map((name) => [name, todo] as const)]);
   const found = { outcomes, output: [], moreOutput: 0, typeErrors: [] };
-  const verdict = judgePart(part, { ...found, isUntouched: true });
+  const verdict = scorePart(part, { ...found, isUntouched: true });
   expect([verdict.status, verdict.points]).toEqual(["not-started", 0]);
-  expect(judgePart(part, { ...found, isUntouched: false }).status).toBe("failed");
+  expect(scorePart(part, { ...found, isUntouched: false }).status).toBe("failed");
 });

@@ -1,6 +1,6 @@
 import colors from "picocolors";
-import { counted } from "#lib/trace";
-import { shown } from "../compiler/overlay.ts";
+import { pluralize } from "#lib/trace";
+import { displayPath } from "../compiler/overlay.ts";
 import {
   type ChapterVerdict,
   headingOf,
@@ -12,7 +12,7 @@ import {
 import { endOf, hanging, width, wrap } from "./wrap.ts";
 
 /** Where a learner stands besides the verdict itself. */
-export interface Around {
+export interface TerminalContext {
   /** The folder that was graded, and whether it is the learner's own. */
   readonly folder: string;
   readonly isOwnWork: boolean;
@@ -32,7 +32,7 @@ const isForPeople =
 const { bold, cyan, dim, green, red, yellow } = colors.createColors(isForPeople);
 
 /** A chapter's verdict: a quiet line for what is right, and for what is not the claim, the story, and where to look. */
-export function chapterLines(verdict: ChapterVerdict, around: Around): string[] {
+export function chapterLines(verdict: ChapterVerdict, around: TerminalContext): string[] {
   const { chapter, title } = verdict.rubric;
   const lines = ["", bold(spread(`${chapter.slice(0, 2)} ${title}`, totals(verdict))), ""];
   for (const part of verdict.parts) lines.push(...partLines(part, around));
@@ -51,7 +51,7 @@ export function totals({ points, maxPoints, stretchPoints, maxStretchPoints }: C
   return `${pointsText(points)} of ${pointsText(maxPoints)} points${beside}`;
 }
 
-function partLines(part: PartVerdict, around: Around): string[] {
+function partLines(part: PartVerdict, around: TerminalContext): string[] {
   const { rubric, status, points, maxPoints } = part;
   const name = `${rubric.part} ${rubric.title}${rubric.stretch ? " (stretch)" : ""}`;
   const score = `${pointsText(points)} of ${pointsText(maxPoints)}`;
@@ -91,7 +91,7 @@ function partLines(part: PartVerdict, around: Around): string[] {
   return lines;
 }
 
-function testLines(test: TestVerdict, around: Around): string[] {
+function testLines(test: TestVerdict, around: TerminalContext): string[] {
   const { sentence, claim, story = [], knew = [], where, picture } = test.outcome;
   const lines = [...crossed(headingOf(test)), ""];
   if (claim) lines.push(...wrap(`Broken: ${claim}.`, 6), "");
@@ -110,7 +110,7 @@ const mostDeviationLines = 16;
 function deviationLines({ outcome: { deviations, picture } }: TestVerdict): string[] {
   if (deviations === undefined || deviations.length === 0) return [];
   const told = deviations.map((text, i) => hanging(`        ${i + 1}. `, text));
-  const head = ["", `      ${counted(deviations.length, "deviation")} from a calm run:`];
+  const head = ["", `      ${pluralize(deviations.length, "deviation")} from a calm run:`];
   if (told.flat().length <= mostDeviationLines) return [...head, ...told.flat()];
   // The last ones struck just before the claim fell. One line is for what is left out.
   const from = told.findIndex((_, i) => told.slice(i).flat().length < mostDeviationLines);
@@ -119,13 +119,17 @@ function deviationLines({ outcome: { deviations, picture } }: TestVerdict): stri
 }
 
 /** How the run of a test is made again. */
-function againLines({ outcome: { replay } }: TestVerdict, { against }: Around, indent: number): string[] {
+function againLines(
+  { outcome: { replay } }: TestVerdict,
+  { against }: TerminalContext,
+  indent: number,
+): string[] {
   if (replay === undefined) return [];
   const whose = against === undefined ? "" : ` --against ${against}`;
   return [`${" ".repeat(indent)}again    npm run replay -- '${replay}'${whose}`];
 }
 
-function hintLines({ rubric }: PartVerdict, around: Around): string[] {
+function hintLines({ rubric }: PartVerdict, around: TerminalContext): string[] {
   const left = around.hintsLeft(rubric.part);
   if (left === 0 || !around.isOwnWork) return [];
   return [`      hint     npm run hint ${rubric.part}        (${left} left)`];
@@ -137,7 +141,7 @@ const mostReasonLines = 4;
 function otherLines(
   first: TestVerdict | undefined,
   others: readonly TestVerdict[],
-  around: Around,
+  around: TerminalContext,
 ): string[] {
   const groups = new Map<string, TestVerdict[]>();
   for (const test of others) {
@@ -197,12 +201,15 @@ function typeLines(errors: readonly string[]): string[] {
 
 function outputLines({ output, moreOutput }: PartVerdict): string[] {
   if (output.length === 0) return [];
-  const more = moreOutput > 0 ? [`      … ${counted(moreOutput, "more line")}`] : [];
+  const more = moreOutput > 0 ? [`      … ${pluralize(moreOutput, "more line")}`] : [];
   return ["", `    ${dim("printed by your code")}`, ...output.map((line) => `      ${line}`), ...more];
 }
 
 /** The one thing to do next. */
-export function nextStep(verdicts: readonly ChapterVerdict[], around: (slug: string) => Around): string {
+export function nextStep(
+  verdicts: readonly ChapterVerdict[],
+  around: (slug: string) => TerminalContext,
+): string {
   for (const verdict of verdicts) {
     const { chapter } = verdict.rubric;
     const { folder, hintsLeft } = around(chapter);
@@ -211,7 +218,7 @@ export function nextStep(verdicts: readonly ChapterVerdict[], around: (slug: str
       open.find((candidate) => !candidate.rubric.stretch) ?? (verdicts.length === 1 ? open[0] : undefined);
     if (!part) continue;
     const { rubric, status } = part;
-    const file = [shown(`${folder}/${rubric.file}`), ...(rubric.also ?? [])].join(" or ");
+    const file = [displayPath(`${folder}/${rubric.file}`), ...(rubric.also ?? [])].join(" or ");
     if (status === "error") return `Next: tell the authors that ${rubric.part} could not be graded.`;
     if (status === "not-started")
       return `Next: read chapters/${chapter}.md, section ${rubric.part}, and write ${file}.`;
@@ -233,10 +240,10 @@ function whatToFix({ rubric, tests }: PartVerdict, file: string): string {
 }
 
 /** After a part the chapter's next one, and after the last one the next chapter. */
-function afterFullMarks({ rubric, parts }: ChapterVerdict, { folder, nextChapter }: Around): string {
+function afterFullMarks({ rubric, parts }: ChapterVerdict, { folder, nextChapter }: TerminalContext): string {
   const last = parts.at(-1)?.rubric.part;
   const next = rubric.parts[rubric.parts.findIndex(({ part }) => part === last) + 1];
-  if (next) return `Full marks. Next: ${next.part} ${next.title}, ${shown(`${folder}/${next.file}`)}.`;
+  if (next) return `Full marks. Next: ${next.part} ${next.title}, ${displayPath(`${folder}/${next.file}`)}.`;
   if (nextChapter === undefined)
     return "Full marks. Next: “Break it” at the end of the chapter, or another chapter.";
   return `Full marks. Next: chapter ${nextChapter.slice(0, 2)}, chapters/${nextChapter}.md.`;

@@ -1,16 +1,16 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { readJournals } from "./worker/journal.ts";
-import type { RunSettings } from "./worker/settings.ts";
-import { type CompiledWork, sitesOf } from "../compiler/compile-files.ts";
-import type { Host } from "./pool.ts";
+import { type CompiledSubmission, sitesOf } from "../compiler/compile-files.ts";
 import type { Limits } from "./limits.ts";
 import type { PartRun } from "./part-run.ts";
+import type { Pool } from "./pool.ts";
 import { Watchdog } from "./watchdog.ts";
+import { readJournals } from "./worker/journal.ts";
+import type { RunSettings } from "./worker/settings.ts";
 
 export interface ChapterRunOptions {
-  readonly host: Host;
-  readonly work: CompiledWork;
+  readonly host: Pool;
+  readonly work: CompiledSubmission;
   readonly parts: readonly PartRun[];
   /** A folder of this run's own. */
   readonly folder: string;

@@ -3,9 +3,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { messageOf } from "../report/json.ts";
-import type { ChapterVerdict } from "./score.ts";
 import { Grader } from "./grader.ts";
 import type { Limits } from "./limits.ts";
+import type { ChapterVerdict } from "./score.ts";
 
 const root = join(import.meta.dirname, "fixture");
 const solution = join(root, "solutions/90-counter");

@@ -1,38 +1,32 @@
 import { mkdirSync, mkdtempSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersRoot, loadRubric, partOf, pristineStubs, Usage } from "../course/chapters.ts";
-import { filesOf, type Rubric } from "../course/rubric.ts";
-import type { Outcome } from "./worker/journal.ts";
-import { defaultSeed, defaultSeeds, type RunSettings } from "./worker/settings.ts";
-import {
-  type ChapterVerdict,
-  joinVerdicts,
-  judgeChapter,
-  judgePart,
-  untouchedParts,
-} from "./score.ts";
 import { type CompiledFile, compile } from "../compiler/compile-folder.ts";
-import { compileApart } from "../compiler/compile-in-subprocess.ts";
-import { type Layers, shown } from "../compiler/overlay.ts";
-import { type TypeFault, typeFaults } from "../compiler/type-check.ts";
+import { compileInSubprocess } from "../compiler/compile-in-subprocess.ts";
+import { displayPath, type Overlay } from "../compiler/overlay.ts";
+import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
+import { chaptersRoot, loadRubric, partOf, pristineStubs, UsageError } from "../course/chapters.ts";
+import { filesOf, type Rubric } from "../course/rubric.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
-import { type Host, removeFolder, removeLeftovers } from "./pool.ts";
 import { type Limits, limitsFor } from "./limits.ts";
 import { PartRun } from "./part-run.ts";
-import { WarmHost } from "./worker-pool.ts";
+import { type Pool, removeFolder, removeLeftovers } from "./pool.ts";
+import { type ChapterVerdict, joinVerdicts, notStartedParts, scoreChapter, scorePart } from "./score.ts";
+import type { TestOutcome } from "./worker/journal.ts";
+import { defaultSeed, defaultSeeds, type RunSettings } from "./worker/settings.ts";
+import { WorkerPool } from "./worker-pool.ts";
 
 export interface GraderOptions {
   /** The folder that holds exercises/, solutions/ and grader/suites/NN-slug/: the project, unless a test says otherwise. */
   readonly root?: string;
   /** What runs the suites: warm forks unless told. */
-  readonly host?: Host;
+  readonly host?: Pool;
 }
 
 export interface GradeOptions {
   /** "05-partitioning" */
   readonly chapter: string;
   /** Whose work: folders laid over one another. The stubs folder unless told. */
-  readonly layers?: Layers;
+  readonly layers?: Overlay;
   /** Only these parts: "05.2". */
   readonly parts?: readonly string[];
   readonly seed?: number;
@@ -45,10 +39,10 @@ export interface GradeOptions {
 }
 
 /** Something that the grader itself has done in a fork, on a piece of work and under the same guards as a part. */
-export interface Task {
+export interface WorkerTask {
   /** "05-partitioning" */
   readonly chapter: string;
-  readonly layers: Layers;
+  readonly layers: Overlay;
   readonly name: "retell" | "replay" | "ask" | "example" | "claims";
   /** The titles of its tests. */
   readonly tests: readonly string[];
@@ -61,7 +55,7 @@ export interface Task {
 export interface TaskResult {
   readonly folder: string;
   readonly told: readonly string[];
-  readonly outcomes: ReadonlyMap<string, Outcome>;
+  readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** Why a test has no outcome; undefined if all have one. */
   readonly missing: string | undefined;
 }
@@ -69,20 +63,20 @@ export interface TaskResult {
 /** Grades chapters, one after another, on warm forks. Whose work it is may differ from call to call. */
 export class Grader {
   readonly root: string;
-  readonly #host: Host;
+  readonly #host: Pool;
   /** The grader's own tasks run in warm forks, whatever runs the suites. */
-  #tasks: Host | undefined;
+  #tasks: Pool | undefined;
   #current: ChapterRun | undefined;
 
-  private constructor(root: string, host: Host) {
+  private constructor(root: string, host: Pool) {
     this.root = root;
     this.#host = host;
-    if (host instanceof WarmHost) this.#tasks = host;
+    if (host instanceof WorkerPool) this.#tasks = host;
   }
 
   static async open({ root = chaptersRoot, host }: GraderOptions = {}): Promise<Grader> {
     removeLeftovers(join(root, ".workbook", "runs"));
-    return new Grader(root, host ?? (await WarmHost.open(root)));
+    return new Grader(root, host ?? (await WorkerPool.open(root)));
   }
 
   async close(): Promise<void> {
@@ -100,9 +94,9 @@ export class Grader {
     const rubric = await loadRubric(this.root, chapter);
     const asked = options.parts?.map((name) => partOf(rubric, name)) ?? rubric.parts;
     const parts = asked.map((part) => new PartRun(part));
-    const work = this.#host.isApart ? await compileApart(chapter, layers) : compile(chapter, layers);
+    const work = this.#host.isApart ? await compileInSubprocess(chapter, layers) : compile(chapter, layers);
     return await this.#inFolder(async (folder) => {
-      const types = options.types ? typeFaults(this.root, layers, folder) : Promise.resolve([]);
+      const types = options.types ? typeCheck(this.root, layers, folder) : Promise.resolve([]);
       const settings = { seed, seeds, stopAtFirstLoss };
       await this.#run(this.#host, {
         work,
@@ -117,7 +111,7 @@ export class Grader {
         rubric,
         parts,
         faults,
-        untouchedParts(
+        notStartedParts(
           Object.values(pristineStubs(this.root, chapter)),
           work.files.map(({ code }) => code),
         ),
@@ -142,11 +136,11 @@ export class Grader {
   }
 
   /** Does a task, and hands on what came of it. */
-  async do<T>(task: Task, use: (result: TaskResult) => T | Promise<T>): Promise<T> {
+  async do<T>(task: WorkerTask, use: (result: TaskResult) => T | Promise<T>): Promise<T> {
     const { chapter, layers, name, tests } = task;
     const part = new PartRun({ part: name, title: "", points: 1, file: "", tests, hints: ["", "", ""] });
     const work = compile(chapter, layers);
-    this.#tasks ??= await WarmHost.open(this.root);
+    this.#tasks ??= await WorkerPool.open(this.root);
     const host = this.#tasks;
     return await this.#inFolder(async (folder) => {
       const settings = { seed: defaultSeed, seeds: defaultSeeds, ...task.settings(folder) };
@@ -157,7 +151,7 @@ export class Grader {
     });
   }
 
-  async #run(host: Host, options: Omit<ChapterRunOptions, "host">): Promise<ChapterRun> {
+  async #run(host: Pool, options: Omit<ChapterRunOptions, "host">): Promise<ChapterRun> {
     const run = new ChapterRun({ host, ...options });
     this.#current = run;
     await run.run();
@@ -172,7 +166,9 @@ export class Grader {
       // By the number of this process, so that leftovers are known; and a process may have several graders.
       folder = mkdtempSync(join(runs, `${process.pid}-`));
     } catch (error) {
-      throw new Usage(`${shown(runs)} cannot be written to: ${(error as NodeJS.ErrnoException).code}.`);
+      throw new UsageError(
+        `${displayPath(runs)} cannot be written to: ${(error as NodeJS.ErrnoException).code}.`,
+      );
     }
     return await use(folder).finally(() => removeFolder(folder));
   }
@@ -186,15 +182,15 @@ function refusedFile({ file, refusal }: CompiledFile): string[] {
 function judge(
   rubric: Rubric,
   parts: readonly PartRun[],
-  types: readonly TypeFault[],
+  types: readonly TypeDiagnostic[],
   untouched: ReadonlySet<string>,
 ): ChapterVerdict {
   const verdicts = parts.map((part) => {
     const own = types.filter((fault) => filesOf(part.rubric).includes(fault.file));
     const sentences = own.map((fault) => fault.sentence);
-    return judgePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
+    return scorePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
   });
   const files = new Set(rubric.parts.flatMap(filesOf));
   const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.sentence);
-  return judgeChapter(rubric, verdicts, others);
+  return scoreChapter(rubric, verdicts, others);
 }

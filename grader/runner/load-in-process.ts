@@ -3,39 +3,45 @@ import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { NamedExploration } from "#lib/explore";
 import type { Scenario } from "#lib/nemesis";
-import { project, Usage } from "../course/chapters.ts";
-import { bind } from "./worker/module-loader.ts";
-import { answerLayers, answersOf } from "../variants/variants.ts";
 import { compile } from "../compiler/compile-folder.ts";
-import type { Layers } from "../compiler/overlay.ts";
+import type { Overlay } from "../compiler/overlay.ts";
+import { projectRoot, UsageError } from "../course/chapters.ts";
+import { answerLayers, listVariants } from "../variants/variants.ts";
+import { loadSubmission } from "./worker/module-loader.ts";
 
 export type Scenarios = { readonly [name: string]: Scenario<object> };
 export type Explorations = { readonly [name: string]: NamedExploration<object> };
 
 /** The chapter with this number. */
 export function slugOf(number: string): string {
-  const slug = readdirSync(join(project, "grader", "suites")).find((name) => name.startsWith(`${number}-`));
-  if (!slug) throw new Usage(`there is no chapter ${number}`);
+  const slug = readdirSync(join(projectRoot, "grader", "suites")).find((name) =>
+    name.startsWith(`${number}-`),
+  );
+  if (!slug) throw new UsageError(`there is no chapter ${number}`);
   return slug;
 }
 
 /** What `work=` names: `solutions`, or a wrong or right answer, which lies over the solution. */
-export function layersOf(slug: string, named = "solutions"): Layers {
-  if (named === "solutions") return [join(project, "solutions", slug)];
+export function layersOf(slug: string, named = "solutions"): Overlay {
+  if (named === "solutions") return [join(projectRoot, "solutions", slug)];
   const [, chapter, kind, name = ""] =
     /^grader\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
-  const found = answersOf(project, slug).find((answer) => answer.kind === kind && answer.name === name);
+  const found = listVariants(projectRoot, slug).find(
+    (answer) => answer.kind === kind && answer.name === name,
+  );
   if (chapter !== slug || !found) {
-    throw new Usage(`work=${named}: write solutions, or grader/suites/${slug}/wrong/NAME with a name that is there`);
+    throw new UsageError(
+      `work=${named}: write solutions, or grader/suites/${slug}/wrong/NAME with a name that is there`,
+    );
   }
-  return answerLayers(project, slug, name);
+  return answerLayers(projectRoot, slug, name);
 }
 
 /** The work in this process, prepared and bound as in a fork. The lowest layer has the chapter's name. */
-export async function loadWork(layers: Layers): Promise<object> {
+export async function loadWork(layers: Overlay): Promise<object> {
   const work = compile(basename(layers.at(-1) ?? ""), layers);
   const libraries = work.libraries.map(async (id) => [id, await import(/* @vite-ignore */ id)] as const);
-  return await bind(work, Object.fromEntries(await Promise.all(libraries)));
+  return await loadSubmission(work, Object.fromEntries(await Promise.all(libraries)));
 }
 
 export async function loadScenarios(slug: string): Promise<Scenarios> {
@@ -47,13 +53,13 @@ export async function loadExplorations(slug: string): Promise<Explorations> {
 }
 
 async function loadRuns(slug: string): Promise<{ scenarios: Scenarios; explorations?: Explorations }> {
-  const path = join(project, "grader", "suites", slug, "scenarios.ts");
+  const path = join(projectRoot, "grader", "suites", slug, "scenarios.ts");
   return await import(/* @vite-ignore */ pathToFileURL(path).href);
 }
 
 /** Does something with a new folder inside the project, and removes it. */
 export async function inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
-  const parent = join(project, ".workbook", "course");
+  const parent = join(projectRoot, ".workbook", "course");
   mkdirSync(parent, { recursive: true });
   const folder = mkdtempSync(join(parent, "work-"));
   try {

@@ -1,11 +1,11 @@
 import type { PartRubric } from "../course/rubric.ts";
-import { explain } from "./worker/explain-error.ts";
-import type { ForkJournal, Outcome } from "./worker/journal.ts";
-import { pulseOf } from "./worker/heartbeat-file.ts";
-import type { PartFindings } from "./score.ts";
-import type { HostResult, SuiteResult } from "./pool.ts";
 import { type Limits, seconds } from "./limits.ts";
+import type { HostResult, SuiteResult } from "./pool.ts";
+import type { PartFindings } from "./score.ts";
 import type { Kill } from "./watchdog.ts";
+import { explainError } from "./worker/explain-error.ts";
+import { readHeartbeat } from "./worker/heartbeat-file.ts";
+import type { ForkJournal, TestOutcome } from "./worker/journal.ts";
 
 /** What one attempt at a chapter left behind: a fork may have died, so no single source knows everything. */
 export interface Attempt {
@@ -22,7 +22,7 @@ export interface Attempt {
 /** A part in the course of its run: attempts add to it. */
 export class PartRun {
   readonly rubric: PartRubric;
-  readonly #outcomes = new Map<string, Outcome>();
+  readonly #outcomes = new Map<string, TestOutcome>();
   #output: readonly string[] = [];
   #moreOutput = 0;
   #missing: PartFindings["missing"];
@@ -94,7 +94,7 @@ export class PartRun {
     const stray = strays.find((error) => (error.suite ?? this.suite) === this.suite);
     for (const [name, outcome] of this.#outcomes) {
       if (outcome.status !== "passed") continue;
-      if (stray) this.#outcomes.set(name, explain(stray));
+      if (stray) this.#outcomes.set(name, explainError(stray));
       else if (result?.names.includes(name) && !result.passed.has(name) && !result.errors.length)
         this.#doubt(name, result);
     }
@@ -112,7 +112,7 @@ export class PartRun {
     killed: Kill | undefined,
     result: SuiteResult | undefined,
   ): void {
-    const { site = -1, oftenAt = -1 } = pulseOf(attempt.folder, journal.pid) ?? {};
+    const { site = -1, oftenAt = -1 } = readHeartbeat(attempt.folder, journal.pid) ?? {};
     const place = { last: attempt.sites[site], often: attempt.sites[oftenAt] };
     if (result?.errors.length && !killed && journal.running === undefined && this.#outcomes.size === 0) {
       this.giveUp(`The suite of ${this.suite} cannot be loaded: ${result.errors[0]?.message}`, true);

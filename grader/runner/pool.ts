@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { Thrown } from "./worker/explain-error.ts";
-import type { RunSettings } from "./worker/settings.ts";
-import type { CompiledWork } from "../compiler/compile-files.ts";
+import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { isAlive } from "./is-alive.ts";
+import type { SerializedError } from "./worker/explain-error.ts";
+import type { RunSettings } from "./worker/settings.ts";
 
 /** What is to be run, and on whose work. */
 export interface Job {
-  readonly work: CompiledWork;
+  readonly work: CompiledSubmission;
   /** Parts by their names, "05.2"; or a task of the grader's own, "retell". */
   readonly suites: readonly string[];
   readonly settings: RunSettings;
@@ -17,7 +17,7 @@ export interface Job {
 export interface SuiteResult {
   readonly suite: string;
   /** Errors outside of tests: the suite could not be loaded, say. */
-  readonly errors: readonly Thrown[];
+  readonly errors: readonly SerializedError[];
   readonly passed: ReadonlySet<string>;
   readonly skipped: ReadonlySet<string>;
   readonly names: readonly string[];
@@ -28,13 +28,13 @@ export interface SuiteResult {
 export interface HostResult {
   readonly suites: readonly SuiteResult[];
   /** Errors that belong to no test, and the suite that ran when they came. */
-  readonly strays: readonly (Thrown & { readonly suite?: string | undefined })[];
+  readonly strays: readonly (SerializedError & { readonly suite?: string | undefined })[];
   /** What the forks printed past every capture: Node's own last words, mostly. */
   readonly lastWords: string;
 }
 
 /** Runs suites beside the learner's work, in other processes. */
-export interface Host {
+export interface Pool {
   /** Whether the work runs in sandboxes: then everything may take longer. */
   readonly isApart?: boolean;
   /** In this order, as far as it can. */

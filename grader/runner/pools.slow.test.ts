@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { ChapterVerdict } from "./score.ts";
 import { Grader } from "./grader.ts";
-import { VitestHost } from "./vitest-pool.ts";
+import type { ChapterVerdict } from "./score.ts";
+import { VitestPool } from "./vitest-pool.ts";
 
 const root = join(import.meta.dirname, "fixture");
 const solution = join(root, "solutions/90-counter");
@@ -27,7 +27,7 @@ const said = ({ points, parts }: ChapterVerdict) => [
 ];
 
 test("vitest itself gives the same verdict as warm forks", async () => {
-  const host = await VitestHost.open(root);
+  const host = await VitestPool.open(root);
   const slow = await Grader.open({ root, host });
   try {
     writeFileSync(

@@ -1,13 +1,13 @@
 import type { PartRubric, Rubric } from "../course/rubric.ts";
 import { sharesOf } from "../course/rubric.ts";
-import type { Outcome } from "./worker/journal.ts";
+import type { TestOutcome } from "./worker/journal.ts";
 
 export interface TestVerdict {
   readonly name: string;
   readonly status: "passed" | "failed" | "not-started" | "error";
   /** In hundredths of a point. */
   readonly worth: number;
-  readonly outcome: Outcome;
+  readonly outcome: TestOutcome;
 }
 
 /**
@@ -47,7 +47,7 @@ export interface ChapterVerdict {
 
 /** What is known of a part when its run is over. */
 export interface PartFindings {
-  readonly outcomes: ReadonlyMap<string, Outcome>;
+  readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** Why tests without an outcome have none, as a sentence; `isOurs` if the work is not to blame. */
   readonly missing?: { readonly sentence: string; readonly isOurs: boolean };
   readonly output: readonly string[];
@@ -58,7 +58,7 @@ export interface PartFindings {
 }
 
 /** Points come from the rubric and its list of tests, and from nothing that a run says about itself. */
-export function judgePart(rubric: PartRubric, findings: PartFindings): PartVerdict {
+export function scorePart(rubric: PartRubric, findings: PartFindings): PartVerdict {
   const shares = sharesOf(rubric);
   const judged = rubric.tests.map((name, index) => judgeTest(name, shares[index] as number, findings));
   const unwritten = judged.find((test) => test.status === "not-started");
@@ -74,7 +74,7 @@ export function judgePart(rubric: PartRubric, findings: PartFindings): PartVerdi
 }
 
 /** The parts of which every `todo` still stands where the stubs have it. */
-export function untouchedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
+export function notStartedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
   const [before, now] = [countTodos(stubs), countTodos(files)];
   return new Set([...before].flatMap(([part, count]) => ((now.get(part) ?? 0) >= count ? [part] : [])));
 }
@@ -103,7 +103,7 @@ function statusOf(tests: readonly TestVerdict[]): PartVerdict["status"] {
   return has("passed") ? "failed" : "not-started";
 }
 
-export function judgeChapter(
+export function scoreChapter(
   rubric: Rubric,
   parts: readonly PartVerdict[],
   typeErrors: readonly string[],
@@ -125,7 +125,7 @@ export function judgeChapter(
 export function joinVerdicts(rubric: Rubric, verdicts: readonly ChapterVerdict[]): ChapterVerdict {
   const found = verdicts.flatMap((verdict) => verdict.parts);
   const inOrder = rubric.parts.flatMap(({ part }) => found.filter((one) => one.rubric.part === part));
-  return judgeChapter(rubric, inOrder, verdicts.at(-1)?.typeErrors ?? []);
+  return scoreChapter(rubric, inOrder, verdicts.at(-1)?.typeErrors ?? []);
 }
 
 export function sum(numbers: readonly number[]): number {

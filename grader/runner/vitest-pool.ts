@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { Writable } from "node:stream";
 import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
-import { project, testFileOf } from "../course/chapters.ts";
-import type { Thrown } from "./worker/explain-error.ts";
-import type { CompiledWork } from "../compiler/compile-files.ts";
-import { forkFlags, type Host, type HostResult, type Job, type SuiteResult } from "./pool.ts";
+import type { CompiledSubmission } from "../compiler/compile-files.ts";
+import { projectRoot, testFileOf } from "../course/chapters.ts";
+import { forkFlags, type HostResult, type Job, type Pool, type SuiteResult } from "./pool.ts";
+import type { SerializedError } from "./worker/explain-error.ts";
 
 /** Runs the suites as what they are, test files of vitest, each in a fork of its own. That takes longer than warm forks, and has vitest's page. */
-export class VitestHost implements Host {
+export class VitestPool implements Pool {
   readonly #root: string;
   readonly #vitest: Vitest;
   readonly #work: WorkPlugin;
@@ -23,7 +23,7 @@ export class VitestHost implements Host {
   }
 
   /** With `ui`, vitest serves its page, with writing and execution off. */
-  static async open(root: string, { ui = false }: { readonly ui?: boolean } = {}): Promise<VitestHost> {
+  static async open(root: string, { ui = false }: { readonly ui?: boolean } = {}): Promise<VitestPool> {
     const { createVitest } = await import("vitest/node");
     const [work, heard] = [new WorkPlugin(root), new Heard()];
     const vitest = await createVitest(
@@ -40,7 +40,7 @@ export class VitestHost implements Host {
         isolate: true,
         maxWorkers: 2,
         execArgv: forkFlags,
-        setupFiles: [join(project, "grader/runner/worker/vitest-setup.ts")],
+        setupFiles: [join(projectRoot, "grader/runner/worker/vitest-setup.ts")],
         reporters: [heard],
         includeTaskLocation: ui,
         disableConsoleIntercept: true,
@@ -55,7 +55,7 @@ export class VitestHost implements Host {
       { stdout: heard.listener(), stderr: heard.listener() },
     );
     await vitest.standalone();
-    return new VitestHost(root, vitest, work, heard);
+    return new VitestPool(root, vitest, work, heard);
   }
 
   async run({ work, suites, settings }: Job): Promise<HostResult> {
@@ -97,7 +97,7 @@ function resultOf(module: TestModule, suite: string): SuiteResult {
     new Set(tests.filter((test) => test.result().state === state).map((test) => test.name));
   return {
     suite,
-    errors: module.errors() as readonly Thrown[],
+    errors: module.errors() as readonly SerializedError[],
     passed: inState("passed"),
     skipped: inState("skipped"),
     names: tests.map((test) => test.name),
@@ -107,7 +107,7 @@ function resultOf(module: TestModule, suite: string): SuiteResult {
 /** What vitest and its forks had to say about one run. */
 class Heard implements Reporter {
   modules: readonly TestModule[] = [];
-  strays: readonly Thrown[] = [];
+  strays: readonly SerializedError[] = [];
   lastWords = "";
 
   forget(): void {
@@ -117,7 +117,7 @@ class Heard implements Reporter {
   onTestRunEnd(modules: readonly TestModule[], strays: readonly unknown[]): void {
     this.modules = modules;
     // That a fork died is known from its journal, and is no error of the other parts.
-    this.strays = (strays as readonly Thrown[]).filter(
+    this.strays = (strays as readonly SerializedError[]).filter(
       ({ message = "" }) => !/^\[vitest-pool\]|^Worker exited/.test(message),
     );
   }
@@ -138,7 +138,7 @@ const prefix = "\0work:";
 class WorkPlugin implements Plugin {
   readonly name = "workbook:work";
   readonly enforce = "pre";
-  current: CompiledWork | undefined;
+  current: CompiledSubmission | undefined;
   readonly #root: string;
 
   constructor(root: string) {
@@ -150,7 +150,7 @@ class WorkPlugin implements Plugin {
     if (kind === "work") return prefix + name;
     const path =
       kind === "lib"
-        ? join(project, "lib", name, "index.ts")
+        ? join(projectRoot, "lib", name, "index.ts")
         : join(this.#root, "exercises", name, "protocol.ts");
     return kind !== undefined && existsSync(path) ? path : undefined;
   };
@@ -159,11 +159,11 @@ class WorkPlugin implements Plugin {
     id.startsWith(prefix) && this.current ? moduleOf(this.current) : undefined;
 }
 
-function moduleOf(work: CompiledWork): string {
+function moduleOf(work: CompiledSubmission): string {
   const names = work.libraries.map((name) => JSON.stringify(name));
   const exported = Object.keys(work.exports);
   return [
-    `import { bind } from ${JSON.stringify(join(project, "grader/runner/worker/module-loader.ts"))};`,
+    `import { bind } from ${JSON.stringify(join(projectRoot, "grader/runner/worker/module-loader.ts"))};`,
     ...names.map((name, i) => `import * as library${i} from ${name};`),
     `const libraries = { ${names.map((name, i) => `${name}: library${i}`).join(", ")} };`,
     `const work = await bind(${JSON.stringify(work)}, libraries);`,

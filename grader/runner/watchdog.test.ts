@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { Entry } from "./worker/journal.ts";
-import { pulseFile } from "./worker/heartbeat-file.ts";
 import { limitsFor } from "./limits.ts";
 import { Watchdog } from "./watchdog.ts";
+import { pulseFile } from "./worker/heartbeat-file.ts";
+import type { JournalEntry } from "./worker/journal.ts";
 
 const suite = "90.1";
 
@@ -13,7 +13,7 @@ const suite = "90.1";
 const pid = 99_999_999;
 
 /** A watchdog over a fork, and what that is made to say in its journal. */
-function watched(): { readonly watchdog: Watchdog; say(entry: Entry): void } {
+function watched(): { readonly watchdog: Watchdog; say(entry: JournalEntry): void } {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
   const limits = limitsFor(200);
   const { chapterMs } = limits;
@@ -28,7 +28,7 @@ function watched(): { readonly watchdog: Watchdog; say(entry: Entry): void } {
   const beat = () => writeFileSync(pulseFile(folder, pid), `-1 ${performance.now()} 0 0`);
   setInterval(beat, 100);
   watchdog.start();
-  const say = (entry: Entry) =>
+  const say = (entry: JournalEntry) =>
     writeFileSync(join(folder, "1.jsonl"), `${JSON.stringify(entry)}\n`, { flag: "a" });
   say({ event: "fork", pid, suite });
   say({ event: "start", test: "two and two are four" });

@@ -1,6 +1,6 @@
-import { type ForkJournal, readJournals } from "./worker/journal.ts";
-import { chargedMs, type Pulse, pulseOf } from "./worker/heartbeat-file.ts";
 import type { Limits } from "./limits.ts";
+import { chargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
+import { type ForkJournal, readJournals } from "./worker/journal.ts";
 
 export type KillReason = "silent" | "memory" | "part" | "chapter";
 
@@ -32,7 +32,7 @@ interface Watched {
   totalMs: number;
   doingMs: number;
   doing: string;
-  pulse: Pulse | undefined;
+  pulse: Heartbeat | undefined;
 }
 
 /**
@@ -96,7 +96,7 @@ export class Watchdog {
   /** Adds what a fork was given since the last look. */
   #account(journal: ForkJournal, passedMs: number): { fork: Watched; givenMs: number } {
     const { pid, suite } = journal;
-    const pulse = pulseOf(this.#options.folder, pid);
+    const pulse = readHeartbeat(this.#options.folder, pid);
     const doing = `${journal.outcomes.size} ${journal.running} ${journal.soFar} ${journal.loading}`;
     const known = this.#watched.get(`${pid} ${suite}`);
     const fork = known ?? { suite, totalMs: 0, doingMs: 0, doing, pulse };
@@ -119,7 +119,7 @@ export class Watchdog {
   }
 
   #kill({ pid, suite }: ForkJournal, reason: KillReason): void {
-    const { residentBytes = 0 } = pulseOf(this.#options.folder, pid) ?? {};
+    const { residentBytes = 0 } = readHeartbeat(this.#options.folder, pid) ?? {};
     this.kills.set(suite, { reason, residentBytes });
     try {
       process.kill(pid, "SIGKILL");

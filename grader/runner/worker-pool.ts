@@ -1,11 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { builtProgram, builtProtocol, builtTasks } from "../build/bundle-cache.mjs";
 import { suitesScript } from "../course/chapters.ts";
-import type { Thrown } from "./worker/explain-error.ts";
-import type { Order, Report } from "./worker/main.ts";
-import { pulseOf } from "./worker/heartbeat-file.ts";
-import type { Launch } from "./worker/sandbox-pool.ts";
-import { forkFlags, type Host, type HostResult, type Job, type SuiteResult } from "./pool.ts";
+import { forkFlags, type HostResult, type Job, type Pool, type SuiteResult } from "./pool.ts";
+import type { SerializedError } from "./worker/explain-error.ts";
+import { readHeartbeat } from "./worker/heartbeat-file.ts";
+import type { WorkerRequest, WorkerResponse } from "./worker/main.ts";
+import type { SandboxCommand } from "./worker/sandbox-pool.ts";
 
 /**
  * How long the first fork has had a core when a second joins it. A second fork first spends a second on its start, and on compiling what the
@@ -17,15 +17,15 @@ export interface WarmHostOptions {
   /** Whether each suite gets a fork of its own, and does not begin where another has ended. */
   readonly isFresh?: boolean;
   /** How to start the sandboxes in which the work runs, if it must not run beside the suites. */
-  readonly launch?: Launch;
+  readonly launch?: SandboxCommand;
 }
 
 /** Runs suites in forks that last as long as nothing happens to them. */
-export class WarmHost implements Host {
+export class WorkerPool implements Pool {
   readonly #root: string;
   readonly #program: string;
   readonly #isFresh: boolean;
-  readonly #launch: Launch | undefined;
+  readonly #launch: SandboxCommand | undefined;
   readonly #forks = new Set<Fork>();
   #isCancelled = false;
 
@@ -38,8 +38,8 @@ export class WarmHost implements Host {
     this.#forks.add(new Fork(program));
   }
 
-  static async open(root: string, options: WarmHostOptions = {}): Promise<WarmHost> {
-    return new WarmHost(root, await builtProgram("fork"), options);
+  static async open(root: string, options: WarmHostOptions = {}): Promise<WorkerPool> {
+    return new WorkerPool(root, await builtProgram("fork"), options);
   }
 
   get isApart(): boolean {
@@ -111,22 +111,22 @@ export class WarmHost implements Host {
   }
 }
 
-function resultOf({ suite, errors, passed, skipped, names, used }: Report): SuiteResult {
+function resultOf({ suite, errors, passed, skipped, names, used }: WorkerResponse): SuiteResult {
   return { suite, errors, names, used, passed: new Set(passed), skipped: new Set(skipped) };
 }
 
 /** What came of an order. */
 interface Answer {
   /** Undefined if the fork has died. */
-  readonly report: Report | undefined;
-  readonly strays: readonly Thrown[];
+  readonly report: WorkerResponse | undefined;
+  readonly strays: readonly SerializedError[];
   readonly lastWords: string;
 }
 
 class Fork {
   readonly #process: ChildProcess;
   #heard = "";
-  #strays: Thrown[] = [];
+  #strays: SerializedError[] = [];
   #answer: ((answer: Answer) => void) | undefined;
   #isGone = false;
 
@@ -139,7 +139,7 @@ class Fork {
         if (this.#heard.length < 20_000) this.#heard += String(chunk);
       });
     }
-    this.#process.on("message", (message: { stray: Thrown } | { report: Report }) => {
+    this.#process.on("message", (message: { stray: SerializedError } | { report: WorkerResponse }) => {
       if ("stray" in message) this.#strays.push(message.stray);
       else this.#tell(message.report);
     });
@@ -157,10 +157,10 @@ class Fork {
 
   /** How long it has had a core, by what it notes in a run's folder. */
   usedMs(folder = ""): number {
-    return pulseOf(folder, this.#process.pid ?? 0)?.processorMs ?? 0;
+    return readHeartbeat(folder, this.#process.pid ?? 0)?.processorMs ?? 0;
   }
 
-  run(order: Order): Promise<Answer> {
+  run(order: WorkerRequest): Promise<Answer> {
     this.#strays = [];
     return new Promise((done) => {
       this.#answer = done;
@@ -173,7 +173,7 @@ class Fork {
     if (this.#process.connected) this.#process.disconnect();
   }
 
-  #tell(report: Report | undefined): void {
+  #tell(report: WorkerResponse | undefined): void {
     const done = this.#answer;
     this.#answer = undefined;
     done?.({ report, strays: this.#strays, lastWords: this.#heard });

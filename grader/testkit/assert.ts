@@ -2,7 +2,7 @@ import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 
 /** A promise of the exercise that was not kept. The message is for the learner. */
-export class Broken extends Error {
+export class AssertionFailure extends Error {
   override readonly name = "Broken";
   /** The promise, as a sentence, if the message is about one run. */
   readonly claim: string | undefined;
@@ -22,14 +22,14 @@ export class Undecided extends Error {
 }
 
 /** Fails with the sentence unless the claim holds. The sentence tells real values, and what should have been. */
-export function claim(holds: boolean, sentence: string): asserts holds {
-  if (!holds) throw new Broken(sentence);
+export function assertThat(holds: boolean, sentence: string): asserts holds {
+  if (!holds) throw new AssertionFailure(sentence);
 }
 
 /** Fails unless two JSON values are equal; the order of the fields of objects does not matter. */
-export function same(actual: unknown, expected: unknown, sentence: string): void {
+export function assertEqual(actual: unknown, expected: unknown, sentence: string): void {
   if (canonical(actual) === canonical(expected)) return;
-  throw new Broken(
+  throw new AssertionFailure(
     `${sentence}: it should be ${formatValue(expected, 300)}, but it is ${formatValue(actual, 300)}`,
   );
 }

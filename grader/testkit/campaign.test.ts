@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { parseReplay, run, scenario } from "#lib/nemesis";
 import type { AnyNode, Violation } from "#lib/sim";
-import { stage } from "./campaign.ts";
-import { Broken, Undecided } from "./assert.ts";
+import { AssertionFailure, Undecided } from "./assert.ts";
+import { runScenario } from "./campaign.ts";
 
 class Echo {
   onMessage(): void {}
@@ -36,13 +36,13 @@ const tooMany = { text: "The search had no end.", isUndecided: true };
 
 test("what cannot be decided is asked again with fewer operations", () => {
   expect(
-    stage(
+    runScenario(
       asking((count) => (count > 4 ? tooMany : undefined)),
       work,
     ).completed,
   ).toBe(4);
   expect(
-    stage(
+    runScenario(
       asking((count) => (count > 2 ? tooMany : undefined)),
       work,
     ).completed,
@@ -51,7 +51,7 @@ test("what cannot be decided is asked again with fewer operations", () => {
 
 test("what can never be decided is no pass, and nobody's fault", () => {
   expect(() =>
-    stage(
+    runScenario(
       asking(() => tooMany),
       work,
     ),
@@ -62,12 +62,12 @@ test("a claim that falls among fewer operations is told by what was left out", (
   const story = asking((count) => (count > 4 ? tooMany : "It is not."));
   const thrown = (() => {
     try {
-      return stage(story, work);
+      return runScenario(story, work);
     } catch (error) {
       return error;
     }
-  })() as Broken;
-  expect(thrown).toBeInstanceOf(Broken);
+  })() as AssertionFailure;
+  expect(thrown).toBeInstanceOf(AssertionFailure);
   expect(thrown.replay).toBe("00/asking:1:skip(c1,1)+skip(c1,3)+skip(c1,5)+skip(c1,7)");
   const { seed, deviations = [] } = parseReplay(thrown.replay ?? "");
   expect(run(story, work, { seed, deviations }).failure?.message).toBe("It is not.");
@@ -76,5 +76,5 @@ test("a claim that falls among fewer operations is told by what was left out", (
 test("a run that fails only once was not decided by its seed", () => {
   let runs = 0;
   const story = asking(() => (runs++ === 0 ? "It is not." : undefined));
-  expect(() => stage(story, work)).toThrow(/failed the first time, but not the second time/);
+  expect(() => runScenario(story, work)).toThrow(/failed the first time, but not the second time/);
 });

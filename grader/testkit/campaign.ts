@@ -1,11 +1,11 @@
 import { type FaultKind, type RunResult, replayString, run, type Scenario } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
-import { counted, Trace } from "#lib/trace";
-import { account } from "../runner/worker/test-notes.ts";
+import { pluralize, Trace } from "#lib/trace";
+import { loadModuleInstances } from "../runner/worker/module-instances.ts";
 import { progress } from "../runner/worker/progress.ts";
-import { loadRealms } from "../runner/worker/module-instances.ts";
 import { defaultSeeds, settings } from "../runner/worker/settings.ts";
-import { Broken, Undecided } from "./assert.ts";
+import { addTestNote } from "../runner/worker/test-notes.ts";
+import { AssertionFailure, Undecided } from "./assert.ts";
 
 export interface CampaignOptions {
   /** Fewer operations than this a run, on the average, would prove nothing; 1 unless told. */
@@ -29,7 +29,7 @@ export function seedsOf(base: number, count: number): number[] {
  * Runs a scenario on as many seeds as the grader was told, and fails with the first run that breaks a claim. One run in
  * 50 is made twice, and one with a copy of the work for each life of each node: equal seeds must give equal runs.
  */
-export async function campaign<Exercise extends object>(
+export async function fuzz<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
   options: CampaignOptions = {},
@@ -55,7 +55,7 @@ export async function campaign<Exercise extends object>(
   await inRealms(scenario, work, seedsOf(base, 1)[0] as number);
   const runCount = hashes.length;
   notVacuous(scenario, runCount, completed, struck, runCount * minCompleted);
-  account(accountOf(scenario, runCount, completed, struck));
+  addTestNote(accountOf(scenario, runCount, completed, struck));
   return { runCount, completed, struck, hashes };
 }
 
@@ -67,11 +67,11 @@ function accountOf<Exercise>(
   struck: ReadonlyMap<FaultKind, number>,
 ): string {
   const shares = faults.map((kind) => `${kind} ${Math.round((100 * (struck.get(kind) ?? 0)) / seeds)}`);
-  return `${name}: ${counted(seeds, "run")}, ${counted(completed, "operation")} completed; struck in % of the runs: ${shares.join(", ")}`;
+  return `${name}: ${pluralize(seeds, "run")}, ${pluralize(completed, "operation")} completed; struck in % of the runs: ${shares.join(", ")}`;
 }
 
 /** Runs a scenario once, with the seed that its story was written for. */
-export function stage<Exercise extends object>(
+export function runScenario<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
   options: CampaignOptions & { readonly seed?: number } = {},
@@ -82,7 +82,7 @@ export function stage<Exercise extends object>(
   if (result.completed < minCompleted) {
     const wanted = minCompleted === 1 ? "one operation" : `${minCompleted} operations`;
     const found = result.completed === 0 ? "none did" : `only ${result.completed} did`;
-    throw new Broken(
+    throw new AssertionFailure(
       `In ${scenario.name}, at least ${wanted} should complete, but ${found}: your code gave no answer`,
       { replay: replayString(result) },
     );
@@ -120,7 +120,7 @@ function brokenRun<Exercise extends object>(
   const { failure } = run(scenario, work, { seed, ...(deviations && { deviations }) });
   if (!failure)
     return unequal(scenario.name, seed, "The run failed the first time, but not the second time.");
-  const broken = new Broken(message, { claim, replay: replayString(result) });
+  const broken = new AssertionFailure(message, { claim, replay: replayString(result) });
   // What the work threw knows where; what the grader found has no place in the learner's code.
   if (error instanceof Error && error.stack) broken.stack = error.stack;
   return broken;
@@ -141,19 +141,19 @@ async function inRealms<Exercise extends object>(
   work: Exercise,
   seed: number,
 ): Promise<void> {
-  const realms = await loadRealms(scenario.name.slice(0, 2), 40);
+  const realms = await loadModuleInstances(scenario.name.slice(0, 2), 40);
   let used = 0;
   const source = () => realms[used++ % realms.length] as Exercise;
   const apart = run(scenario, source, { seed, inRealms: true });
   if (apart.hash === run(scenario, work, { seed }).hash) return;
-  throw new Broken(
+  throw new AssertionFailure(
     "A run went differently when each node had its own copy of your modules. So keep state in the node's fields or on its disk, and not in a variable of a module or in a static field: all nodes share these, and no crash clears them",
     { claim: "nodes share nothing but messages", replay: replayString({ scenario: scenario.name, seed }) },
   );
 }
 
-function unequal(scenario: string, seed: number, what: string): Broken {
-  return new Broken(
+function unequal(scenario: string, seed: number, what: string): AssertionFailure {
+  return new AssertionFailure(
     `${what} Something else than the seed decides, perhaps a variable of a module, which keeps its value after a run`,
     { claim: "the same seed gives the same run", replay: replayString({ scenario, seed }) },
   );
@@ -167,7 +167,7 @@ function notVacuous<Exercise>(
   minCompleted: number,
 ): void {
   if (completed < minCompleted) {
-    throw new Broken(
+    throw new AssertionFailure(
       `Only ${completed} operations completed in ${seeds} runs of ${scenario.name}, but at least ${minCompleted} should`,
     );
   }

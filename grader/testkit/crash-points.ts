@@ -14,7 +14,7 @@ export interface Crash {
 const mostForAll = 4;
 
 /** Every way in which a node can crash among these effects of a handler. */
-export function crashesAmong(node: string, effects: readonly Effect[]): Crash[] {
+export function crashPoints(node: string, effects: readonly Effect[]): Crash[] {
   const crashes: Crash[] = [];
   let unsynced = 0;
   for (let count = 0; count <= effects.length; count++) {

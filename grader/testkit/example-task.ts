@@ -4,23 +4,23 @@
 
 import { format } from "node:util";
 import { test } from "vitest";
-import { misprint } from "../course/doc-example.ts";
-import { faultsOf } from "../runner/worker/module-loader.ts";
+import { describeOutputMismatch } from "../course/doc-example.ts";
 import { loadScript } from "../runner/worker/chapter-modules.ts";
+import { faultsOf } from "../runner/worker/module-loader.ts";
 import { settings } from "../runner/worker/settings.ts";
-import { Broken } from "./index.ts";
+import { AssertionFailure } from "./index.ts";
 
 const { tried } = settings();
 
 test("load", async () => {
   const [fault] = faultsOf(tried?.slug ?? "");
-  if (fault !== undefined) throw new Broken(fault);
+  if (fault !== undefined) throw new AssertionFailure(fault);
 });
 
 for (const { place, file, prints } of tried?.examples ?? []) {
   test(place, async () => {
-    const wrong = misprint({ prints }, await printedBy(file));
-    if (wrong !== undefined) throw new Broken(wrong);
+    const wrong = describeOutputMismatch({ prints }, await printedBy(file));
+    if (wrong !== undefined) throw new AssertionFailure(wrong);
   });
 }
 

@@ -3,8 +3,8 @@
  * explorations of all states, every way in which a crash can fall into a handler, and the count of rounds that the work under test used.
  */
 
-export { type CampaignOptions, type CampaignResult, campaign, stage } from "./campaign.ts";
-export { Broken, claim, same } from "./assert.ts";
-export { type Crash, crashesAmong } from "./crash-points.ts";
-export { explored } from "./model-check.ts";
-export { rounds } from "./step-count.ts";
+export { AssertionFailure, assertEqual, assertThat } from "./assert.ts";
+export { type CampaignOptions, type CampaignResult, fuzz, runScenario } from "./campaign.ts";
+export { type Crash, crashPoints } from "./crash-points.ts";
+export { modelCheck } from "./model-check.ts";
+export { countSteps } from "./step-count.ts";

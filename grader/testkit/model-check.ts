@@ -1,29 +1,29 @@
 import { type Exploration, explore, exploredLine, type NamedExploration, type Progress } from "#lib/explore";
-import { counted } from "#lib/trace";
-import { account } from "../runner/worker/test-notes.ts";
+import { pluralize } from "#lib/trace";
 import { progress } from "../runner/worker/progress.ts";
-import { Broken } from "./assert.ts";
+import { addTestNote } from "../runner/worker/test-notes.ts";
+import { AssertionFailure } from "./assert.ts";
 
 /**
  * Explores states of the work, as many as the exploration allows, and fails with the shortest way to one that breaks a claim. That all
  * states were visited is not asked for: how many there are is a matter of the design.
  */
-export function explored<Exercise>(exploration: NamedExploration<Exercise>, work: Exercise): Exploration {
-  const onProgress = ({ states }: Progress) => progress(`${counted(states, "state")} were visited`);
+export function modelCheck<Exercise>(exploration: NamedExploration<Exercise>, work: Exercise): Exploration {
+  const onProgress = ({ states }: Progress) => progress(`${pluralize(states, "state")} were visited`);
   const found = explore({ ...exploration.options(work), onProgress });
   if (found.violation) {
     const { claim, text, error } = found.violation;
-    const broken = new Broken(text, { claim, replay: exploredLine(exploration.name) });
+    const broken = new AssertionFailure(text, { claim, replay: exploredLine(exploration.name) });
     // What the work threw knows where.
     if (error instanceof Error && error.stack) broken.stack = error.stack;
     throw broken;
   }
   if (found.stopped === "hidden state") {
-    throw new Broken(found.why, { claim: "a node does the same again after the same events" });
+    throw new AssertionFailure(found.why, { claim: "a node does the same again after the same events" });
   }
   const all = found.stopped === "complete" ? ", which are all" : "";
-  account(
-    `${exploration.name}: ${counted(found.states, "state")}${all}, with ${counted(found.transitions, "transition")} between them`,
+  addTestNote(
+    `${exploration.name}: ${pluralize(found.states, "state")}${all}, with ${pluralize(found.transitions, "transition")} between them`,
   );
   return found;
 }

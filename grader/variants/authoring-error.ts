@@ -1,16 +1,16 @@
-import { Usage } from "../course/chapters.ts";
+import { UsageError } from "../course/chapters.ts";
 
 /** What is wrong with a file that an author wrote, and where: "grader/suites/12-raft/wrong/1-election.md:23". */
-export interface Fault {
+export interface AuthoringError {
   readonly at: string;
   readonly sentence: string;
 }
 
 /** All faults that were found, so that an author can mend them in one go. */
-export class Faults extends Usage {
-  readonly faults: readonly Fault[];
+export class Faults extends UsageError {
+  readonly faults: readonly AuthoringError[];
 
-  constructor(faults: readonly Fault[]) {
+  constructor(faults: readonly AuthoringError[]) {
     super(told(faults));
     this.faults = faults;
   }
@@ -26,7 +26,7 @@ export function together<Item, Result>(
   use: (item: Item, index: number) => Result,
 ): Result[] {
   const results: Result[] = [];
-  const faults: Fault[] = [];
+  const faults: AuthoringError[] = [];
   for (const [i, item] of items.entries()) {
     try {
       results.push(use(item, i));
@@ -40,7 +40,7 @@ export function together<Item, Result>(
 }
 
 /** A line for each fault. If one changed line of a solution spoils many edits, its sentence is said once, below their places. */
-function told(faults: readonly Fault[]): string {
+function told(faults: readonly AuthoringError[]): string {
   const places = new Map<string, string[]>();
   for (const { at, sentence } of faults) places.set(sentence, [...(places.get(sentence) ?? []), at]);
   return [...places]

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Usage } from "../course/chapters.ts";
+import { UsageError } from "../course/chapters.ts";
 import type { Hunk } from "./write-patch.ts";
 
 /** A file that is not as git has it. What is staged counts as had, so that a chapter need not be committed first. */
@@ -21,11 +21,11 @@ export function changesIn(root: string, folder: string): ChangedFile[] {
       .filter(Boolean);
   const [unknown] = list("ls-files", "--others", "--exclude-standard");
   if (unknown !== undefined)
-    throw new Usage(
+    throw new UsageError(
       `git does not have ${unknown}, so nothing says what is wrong in it. If it is a part of the right solution, \`git add\` it without the mistake. If it belongs to the mistake, move its code into another file.`,
     );
   const [gone] = list("ls-files", "--deleted");
-  if (gone !== undefined) throw new Usage(`${gone} was deleted, and a wrong answer only changes files.`);
+  if (gone !== undefined) throw new UsageError(`${gone} was deleted, and a wrong answer only changes files.`);
   return list("diff", "--name-only", "--relative").map((path) => {
     const after = readFileSync(join(root, path), "utf8");
     const forms = [
@@ -68,7 +68,7 @@ function git(root: string, words: readonly string[]): string {
     encoding: "utf8",
     maxBuffer: 1e9,
   });
-  if (error) throw new Usage(`git cannot be run (${error.message}): install it first.`);
-  if (status !== 0) throw new Usage(`git ${words[0]} failed: ${stderr.trim()}`);
+  if (error) throw new UsageError(`git cannot be run (${error.message}): install it first.`);
+  if (status !== 0) throw new UsageError(`git ${words[0]} failed: ${stderr.trim()}`);
   return stdout;
 }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { harmlessOf, type Mutation } from "./mutants.ts";
+import { type Mutation, readEquivalentMutants } from "./mutants.ts";
 
 const mutation: Mutation = {
   file: "add.ts",
@@ -19,7 +19,7 @@ function harmlessIn(text: string): ReadonlySet<string> {
   try {
     mkdirSync(join(root, "grader", "suites", "90-counter"), { recursive: true });
     writeFileSync(join(root, "grader", "suites", "90-counter", "equivalent-mutants.md"), text);
-    return harmlessOf(root, "90-counter", [mutation]);
+    return readEquivalentMutants(root, "90-counter", [mutation]);
   } finally {
     rmSync(root, { recursive: true });
   }

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Usage } from "../course/chapters.ts";
+import { displayPath, filesOf } from "../compiler/overlay.ts";
+import { UsageError } from "../course/chapters.ts";
 import { fault, together } from "./authoring-error.ts";
-import { filesOf, shown } from "../compiler/overlay.ts";
 
 /** One small change of a solution, such as `<` to `<=`. */
 export interface Mutation {
@@ -87,7 +87,7 @@ async function loadInstrumenter(): Promise<Instrumenter> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
     // 25 MB for one command of authors do not belong into every `npm ci`.
-    throw new Usage(`This needs a package that \`npm ci\` leaves out: npm install --no-save ${library}`);
+    throw new UsageError(`This needs a package that \`npm ci\` leaves out: npm install --no-save ${library}`);
   }
 }
 
@@ -100,7 +100,11 @@ export function nameOf({ file, around, before, after }: Mutation): string {
  * The names of a chapter's mutations that change nothing: `grader/suites/NN-slug/harmless.md` has them as lists, each below the reason that
  * its changes share.
  */
-export function harmlessOf(root: string, slug: string, mutations: readonly Mutation[]): ReadonlySet<string> {
+export function readEquivalentMutants(
+  root: string,
+  slug: string,
+  mutations: readonly Mutation[],
+): ReadonlySet<string> {
   const path = join(root, "grader", "suites", slug, "equivalent-mutants.md");
   if (!existsSync(path)) return new Set();
   const made = new Set(mutations.map(nameOf));
@@ -108,7 +112,8 @@ export function harmlessOf(root: string, slug: string, mutations: readonly Mutat
   const entries = readFileSync(path, "utf8")
     .split("\n")
     .flatMap((line, i) => {
-      if (line.startsWith("- ")) return [{ name: line.slice(2), at: `${shown(path)}:${i + 1}`, hasReason }];
+      if (line.startsWith("- "))
+        return [{ name: line.slice(2), at: `${displayPath(path)}:${i + 1}`, hasReason }];
       if (line !== "") hasReason = !line.startsWith("#");
       return [];
     });

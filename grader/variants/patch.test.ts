@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
-import { edited, readChanges } from "./patch.ts";
-import { likeness, namesLike } from "../compiler/did-you-mean.ts";
+import { diceSimilarity, suggestNames } from "../compiler/did-you-mean.ts";
+import { applyPatch, readChanges } from "./patch.ts";
 import { pieceOf, sectionOf, withSection } from "./write-patch.ts";
 
 const solution = `function add(a: number, b: number): number {
@@ -30,7 +30,7 @@ const good = `# 90.1 Add: wrong answers
 /** The solution after the only edit of a section with these lines in its fence. */
 function after(...lines: string[]): string {
   const text = ["## name", "> message", "```diff add.ts", ...lines, "```"].join("\n");
-  return edited(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "solutions/add.ts");
+  return applyPatch(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "solutions/add.ts");
 }
 
 function complaint(use: () => unknown): string {
@@ -46,13 +46,15 @@ test("a section has a name, a message, and edits", () => {
   const [mistake, ...others] = readChanges(good, "1-add.md");
   expect(others).toEqual([]);
   expect(mistake).toMatchObject({ name: "off-by-one", at: "1-add.md:3", message: "expected 4, got 5" });
-  expect(edited(solution, mistake!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
+  expect(applyPatch(solution, mistake!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
 });
 
 test("line ends do not matter, neither in an edit nor in a solution", () => {
   const dos = (text: string) => text.replaceAll("\n", "\r\n");
   const [mistake] = readChanges(dos(good), "1-add.md");
-  expect(edited(dos(solution), mistake!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
+  expect(applyPatch(dos(solution), mistake!.edits[0]!, "add.ts")).toBe(
+    solution.replace("a + b", "a + b + 1"),
+  );
 });
 
 test("an edit may have several places, and add to the end", () => {
@@ -145,7 +147,7 @@ test("a section that is written reads as the change that it was made of", () => 
 \`\`\`
 `);
   for (const { from, to, lines: added } of hunks.toReversed()) lines.splice(from, to - from, ...added);
-  expect(edited(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "add.ts")).toBe(lines.join("\n"));
+  expect(applyPatch(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "add.ts")).toBe(lines.join("\n"));
 });
 
 test("sections stand in the order of their names", () => {
@@ -174,7 +176,7 @@ test.each([
 });
 
 test("names and lines are compared by what they have in common", () => {
-  expect(likeness("abc", "abc")).toBe(1);
-  expect(likeness("abc", "xyz")).toBe(0);
-  expect(namesLike("half-is-majority", ["no-wrap", "half-is-a-majority"])).toEqual(["half-is-a-majority"]);
+  expect(diceSimilarity("abc", "abc")).toBe(1);
+  expect(diceSimilarity("abc", "xyz")).toBe(0);
+  expect(suggestNames("half-is-majority", ["no-wrap", "half-is-a-majority"])).toEqual(["half-is-a-majority"]);
 });

@@ -7,10 +7,10 @@
  * form: there, the quotation says what is different.
  */
 
+import { diceSimilarity } from "../compiler/did-you-mean.ts";
 import { fault, together } from "./authoring-error.ts";
-import { likeness } from "../compiler/did-you-mean.ts";
 
-export interface Change {
+export interface VariantPatch {
   readonly name: string;
   /** Where its heading is: "grader/suites/12-raft/wrong/1-election.md:3". */
   readonly at: string;
@@ -48,7 +48,7 @@ export function isName(text: string): boolean {
 }
 
 /** The answers in the text of one file. `path` is for complaints. */
-export function readChanges(text: string, path: string): Change[] {
+export function readChanges(text: string, path: string): VariantPatch[] {
   const sections: Line[][] = [[]];
   for (const [i, line] of linesOf(text).entries()) {
     // No line of an edit begins with "#": a fence that was left open ends here, and spoils only its own section.
@@ -62,7 +62,7 @@ export function readChanges(text: string, path: string): Change[] {
   return together(rest, readSection);
 }
 
-function readSection([heading, ...lines]: readonly Line[]): Change {
+function readSection([heading, ...lines]: readonly Line[]): VariantPatch {
   const { at = "", text = "" } = heading ?? {};
   const [, name, base] = headingForm.exec(text.trimEnd()) ?? [];
   if (name === undefined)
@@ -135,7 +135,7 @@ function readPlace([above, ...lines]: readonly Line[]): Place {
 }
 
 /** The text of a file with its changes made. Each place must be found once in the text as it was. `path` is for complaints. */
-export function edited(text: string, { places }: Edit, path: string): string {
+export function applyPatch(text: string, { places }: Edit, path: string): string {
   // With the empty line behind the last line end: an edit may take that along.
   const lines = text.split(/\r?\n/);
   const added = places.filter(({ before }) => before.length === 0).flatMap(({ after }) => after);
@@ -181,7 +181,7 @@ export function findAll(lines: readonly string[], block: readonly string[]): num
 /** For an author who has changed a solution: the first missing line, and the line that may have taken its place. */
 function lost(lines: readonly string[], before: readonly Line[], path: string): Error {
   const scoreAt = (start: number) =>
-    before.reduce((sum, { text }, j) => sum + likeness(lines[start + j] ?? "", text), 0);
+    before.reduce((sum, { text }, j) => sum + diceSimilarity(lines[start + j] ?? "", text), 0);
   const start = best(lines.map((_, i) => scoreAt(i)));
   const missing = before.find(({ text }) => !lines.includes(text));
   if (missing === undefined) {
@@ -198,7 +198,7 @@ function lost(lines: readonly string[], before: readonly Line[], path: string): 
   }
   // Of two lines that are as like it, the one among its old neighbors.
   const expected = start + before.indexOf(missing);
-  const scores = lines.map((line, i) => likeness(line, missing.text) + (i === expected ? 0.2 : 0));
+  const scores = lines.map((line, i) => diceSimilarity(line, missing.text) + (i === expected ? 0.2 : 0));
   const now = best(scores);
   const guess = (scores[now] ?? 0) < 0.5 ? "" : ` Is it now line ${now + 1}, \`${lines[now]?.trim()}\`?`;
   return fault(missing.at, `${path} has no line \`${missing.text.trim()}\`.${guess}`);

@@ -2,9 +2,9 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, test } from "vitest";
-import { chaptersIn, project } from "../course/chapters.ts";
-import { answerLayers, answersOf } from "./variants.ts";
+import { chaptersIn, projectRoot } from "../course/chapters.ts";
 import { together } from "./authoring-error.ts";
+import { answerLayers, listVariants } from "./variants.ts";
 
 const root = mkdtempSync(join(tmpdir(), "workbook-answers-"));
 const slug = "90-counter";
@@ -21,21 +21,21 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 test("every wrong answer of the course finds the lines that it changes", () => {
   // All complaints at once: one changed line of a solution may be needed by many.
-  const answers = together(chaptersIn(project), (slug) => answersOf(project, slug)).flat();
-  together(answers, ({ slug, name }) => answerLayers(project, slug, name));
+  const answers = together(chaptersIn(projectRoot), (slug) => listVariants(projectRoot, slug)).flat();
+  together(answers, ({ slug, name }) => answerLayers(projectRoot, slug, name));
 });
 
 test("a name belongs to one mistake of a chapter", () => {
   writeFileSync(join(folder, "1-add.md"), `${section("one")}\n${section("one")}`);
   writeFileSync(join(folder, "2-count.md"), section("one"));
-  expect(() => answersOf(root, slug)).toThrow(
+  expect(() => listVariants(root, slug)).toThrow(
     /1-add\.md:8.*2-count\.md:1: one is already an answer of this chapter, at .*1-add\.md:1/s,
   );
 });
 
 test.each(["9-later.md", "1-sum.md", "add.md"])("%s belongs to no part", (file) => {
   writeFileSync(join(folder, file), section("one"));
-  expect(() => answersOf(root, slug)).toThrow(
+  expect(() => listVariants(root, slug)).toThrow(
     `${file}: No suite has this name: call the file 1-add.md, 2-count.md, 3-realms.md.`,
   );
 });
@@ -51,7 +51,7 @@ test.each([
 test("when a line of the solution changes, all edits that need it are named", () => {
   const path = join(root, "solutions", slug, "add.ts");
   writeFileSync(path, readFileSync(path, "utf8").replace("a + b", "b + a"));
-  const tryAll = () => together(answersOf(root, slug), ({ name }) => answerLayers(root, slug, name));
+  const tryAll = () => together(listVariants(root, slug), ({ name }) => answerLayers(root, slug, name));
   expect(tryAll).toThrow(
     /1-add\.md:6,\n.*1-add\.md:13: .*add\.ts has no line `return a \+ b;`\. Is it now line 2, `return b \+ a;`\?$/,
   );
@@ -61,5 +61,5 @@ test("a right design with code in its index is refused, because the solution wou
   const design = join(folder, "../right/other");
   mkdirSync(design, { recursive: true });
   writeFileSync(join(design, "index.ts"), "export const add = () => 0;");
-  expect(() => answersOf(root, slug)).toThrow("other/index.ts: The grader never runs this file");
+  expect(() => listVariants(root, slug)).toThrow("other/index.ts: The grader never runs this file");
 });

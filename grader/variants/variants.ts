@@ -1,13 +1,13 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { Usage } from "../course/chapters.ts";
-import { type Change, edited, readChanges } from "./patch.ts";
-import { fault, together } from "./authoring-error.ts";
-import { filesOf, findFile, isFolder, type Layers, shown } from "../compiler/overlay.ts";
 import { list, parse } from "../compiler/ast.ts";
+import { displayPath, filesOf, findFile, isFolder, type Overlay } from "../compiler/overlay.ts";
+import { UsageError } from "../course/chapters.ts";
+import { fault, together } from "./authoring-error.ts";
+import { applyPatch, readChanges, type VariantPatch } from "./patch.ts";
 
 /** A solution that is wrong in one way, or right in a second way. */
-export interface Answer {
+export interface Variant {
   readonly kind: "wrong" | "right";
   readonly slug: string;
   readonly name: string;
@@ -16,8 +16,8 @@ export interface Answer {
 }
 
 /** A chapter's wrong and right answers, in order of their names. */
-export function answersOf(root: string, slug: string): Answer[] {
-  const changed = changesOf(root, slug).map(({ part, name, message }): Answer => {
+export function listVariants(root: string, slug: string): Variant[] {
+  const changed = changesOf(root, slug).map(({ part, name, message }): Variant => {
     return part === undefined
       ? { kind: "right", slug, name }
       : { kind: "wrong", slug, name, expect: { part, message } };
@@ -30,7 +30,7 @@ export function answersOf(root: string, slug: string): Answer[] {
 }
 
 /** A change of the solution. If it makes the solution wrong, it has the part that must notice. */
-type PlacedChange = Change & { readonly part?: string };
+type PlacedChange = VariantPatch & { readonly part?: string };
 
 function changesOf(root: string, slug: string): PlacedChange[] {
   const folder = join(root, "grader", "suites", slug);
@@ -57,20 +57,25 @@ function changesOf(root: string, slug: string): PlacedChange[] {
 }
 
 /** A file has up to a hundred answers, and each of them asks for it. */
-const known = new Map<string, { readonly bytes: Buffer; readonly changes: readonly Change[] }>();
+const known = new Map<string, { readonly bytes: Buffer; readonly changes: readonly VariantPatch[] }>();
 
-function changesIn(path: string): readonly Change[] {
+function changesIn(path: string): readonly VariantPatch[] {
   const bytes = readFileSync(path);
   const before = known.get(path);
   if (before?.bytes.equals(bytes)) return before.changes;
-  const changes = readChanges(bytes.toString("utf8"), shown(path));
+  const changes = readChanges(bytes.toString("utf8"), displayPath(path));
   known.set(path, { bytes, changes });
   return changes;
 }
 
 /** The wrong answer of a part that changes the same lines in the same way, if there is one. */
-export function twinOf(root: string, slug: string, part: string, own: Change): Change | undefined {
-  const linesOf = ({ edits }: Change) =>
+export function twinOf(
+  root: string,
+  slug: string,
+  part: string,
+  own: VariantPatch,
+): VariantPatch | undefined {
+  const linesOf = ({ edits }: VariantPatch) =>
     edits.map(({ file, places }) => [
       file,
       places.map(({ before, after }) => [before.map(({ text }) => text), after]),
@@ -85,7 +90,7 @@ export function twinOf(root: string, slug: string, part: string, own: Change): C
 function partOfFile(suites: readonly string[], slug: string, path: string): string {
   const name = basename(path, ".md");
   if (suites.includes(name)) return `${slug.slice(0, 2)}.${Number.parseInt(name, 10)}`;
-  throw fault(shown(path), `No suite has this name: call the file ${suites.join(".md, ")}.md.`);
+  throw fault(displayPath(path), `No suite has this name: call the file ${suites.join(".md, ")}.md.`);
 }
 
 function suiteNames(root: string, slug: string): string[] {
@@ -98,22 +103,25 @@ function suiteNames(root: string, slug: string): string[] {
 export function wrongFile(root: string, slug: string, part: string): string {
   const name = suiteNames(root, slug).find((suite) => suite.startsWith(`${part.slice(3)}-`));
   if (name === undefined)
-    throw new Usage(`Part ${part} has no suite: write grader/suites/${slug}/${part.slice(3)}-name.test.ts.`);
+    throw new UsageError(
+      `Part ${part} has no suite: write grader/suites/${slug}/${part.slice(3)}-name.test.ts.`,
+    );
   return join(root, "grader", "suites", slug, "wrong", `${name}.md`);
 }
 
-function readRight(root: string, slug: string, name: string): Answer {
+function readRight(root: string, slug: string, name: string): Variant {
   const folder = join(root, "grader", "suites", slug, "right", name);
   const known = filesOf([join(root, "solutions", slug)]);
   const own = filesOf([folder]);
   const text = own.map((file) => readFileSync(join(folder, file), "utf8")).join("");
   // Another design may need another file; one that nothing asks for is a slip of the pen.
   const strange = own.find((file) => !known.includes(file) && !text.includes(`"./${file}"`));
-  if (strange) throw new Usage(`right/${name} of ${slug} has ${strange}, and the solution has no such file.`);
+  if (strange)
+    throw new UsageError(`right/${name} of ${slug} has ${strange}, and the solution has no such file.`);
   const index = join(folder, "index.ts");
   if (own.includes("index.ts") && !onlyExports(readFileSync(index, "utf8")))
     throw fault(
-      shown(index),
+      displayPath(index),
       "The grader never runs this file: move its code to another file, and export it from there.",
     );
   return { kind: "right", slug, name };
@@ -125,18 +133,19 @@ function onlyExports(text: string): boolean {
 }
 
 /** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/answers`. */
-export function answerLayers(root: string, slug: string, name: string): Layers {
+export function answerLayers(root: string, slug: string, name: string): Overlay {
   const design = join(root, "grader", "suites", slug, "right", name);
   if (isFolder(design)) return [design, join(root, "solutions", slug)];
   const change = changesOf(root, slug).find((one) => one.name === name);
-  if (!change) throw new Usage(`${slug} has no answer ${name}.`);
+  if (!change) throw new UsageError(`${slug} has no answer ${name}.`);
   return changedLayers(root, slug, change);
 }
 
-function changedLayers(root: string, slug: string, change: Change): Layers {
+function changedLayers(root: string, slug: string, change: VariantPatch): Overlay {
   const { name } = change;
   const solution = join(root, "solutions", slug);
-  const base = change.base === undefined ? [solution] : [join(root, "grader", "suites", slug, change.base), solution];
+  const base =
+    change.base === undefined ? [solution] : [join(root, "grader", "suites", slug, change.base), solution];
   if (!base.every(isFolder)) throw fault(change.at, `${slug} has no right answer ${change.base}.`);
   const folder = join(root, ".workbook", "answers", slug, name);
   mkdirSync(folder, { recursive: true });
@@ -147,7 +156,7 @@ function changedLayers(root: string, slug: string, change: Change): Layers {
     const from = findFile(base, edit.file);
     if (from === undefined)
       throw fault(edit.at, `The solution has no ${edit.file}: it has ${filesOf(base).join(", ")}.`);
-    const text = edited(readFileSync(from, "utf8"), edit, shown(from));
+    const text = applyPatch(readFileSync(from, "utf8"), edit, displayPath(from));
     const to = join(folder, edit.file);
     // Others may be reading it.
     if (!existsSync(to) || readFileSync(to, "utf8") !== text) writeAtOnce(to, text);

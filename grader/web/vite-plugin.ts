@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Plugin } from "vite";
-import { wholeQuestions } from "../practice/quiz/for-web.ts";
-import { claims } from "../practice/properties/endpoint.ts";
 import { chaptersIn } from "../course/chapters.ts";
+import { claims } from "../practice/properties/endpoint.ts";
+import { questionsForWeb } from "../practice/quiz/for-web.ts";
 import { Pages } from "./pages/pages.ts";
 import { served } from "./server/pages.ts";
 
@@ -33,7 +33,7 @@ export function book(root: string): Plugin {
         this.emitFile({ type: "asset", fileName, source });
       emit("search.json", await pages.search());
       for (const slug of chaptersIn(root))
-        emit(`questions/${slug}.json`, JSON.stringify(await wholeQuestions(root, slug)));
+        emit(`questions/${slug}.json`, JSON.stringify(await questionsForWeb(root, slug)));
       // Only the chapters' images. The others are the README's, and one of them shows lines of a solution.
       for (const image of readdirSync(join(chapters, "images")).filter((name) => /^\d\d-/.test(name)))
         emit(`images/${image}`, readFileSync(join(chapters, "images", image)));

@@ -1,9 +1,9 @@
 import { realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { defineConfig } from "vite";
-import { home } from "./server/local-api.ts";
-import { inTab } from "./runtime/vite-plugin.ts";
 import { figures } from "./figures/vite-plugin.ts";
+import { browserRuntimePlugin } from "./runtime/vite-plugin.ts";
+import { localApiPlugin } from "./server/local-api.ts";
 import { book, offline, withoutAnswers } from "./vite-plugin.ts";
 
 const root = resolve(import.meta.dirname, "../..");
@@ -14,11 +14,18 @@ export const site = defineConfig({
   cacheDir: resolve(root, ".workbook/vite"),
   appType: "custom",
   publicDir: false,
-  plugins: [home(root), book(root), inTab(root), figures(root), withoutAnswers(root), offline()],
+  plugins: [
+    localApiPlugin(root),
+    book(root),
+    browserRuntimePlugin(root),
+    figures(root),
+    withoutAnswers(root),
+    offline(),
+  ],
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   worker: {
     format: "es",
-    plugins: () => [inTab(root), withoutAnswers(root)],
+    plugins: () => [browserRuntimePlugin(root), withoutAnswers(root)],
     // A reader's work is brought to life by `eval`, and asks for the parts of lib that it needs.
     rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false } },
   },

@@ -5,7 +5,7 @@ import { app, type DiskImage, type DiskWrite, DurableDisk, type Effect, type Jso
  * One thing that a node has done, in the order of the doing. A write is a deed when it is safe on the disk, not before: with
  * the `sync` that made it so, or with a crash that it survived.
  */
-export type Deed<Message = unknown> =
+export type NodeAction<Message = unknown> =
   | { readonly deed: "send"; readonly node: NodeId; readonly to: NodeId; readonly message: Message }
   /** Told its own application. */
   | { readonly deed: "tell"; readonly node: NodeId; readonly message: Message }
@@ -17,8 +17,8 @@ export type Deed<Message = unknown> =
   | { readonly deed: "append"; readonly node: NodeId; readonly index: number; readonly entry: Json };
 
 /** Makes effects happen on a node's disk, and gives its deeds. */
-export function deedsOf(node: NodeId, disk: DurableDisk, effects: readonly Effect[]): Deed[] {
-  const deeds: Deed[] = [];
+export function applyEffects(node: NodeId, disk: DurableDisk, effects: readonly Effect[]): NodeAction[] {
+  const deeds: NodeAction[] = [];
   for (const effect of effects) {
     if (effect.effect === "send") {
       deeds.push(said(node, effect.to, effect.message));
@@ -32,14 +32,14 @@ export function deedsOf(node: NodeId, disk: DurableDisk, effects: readonly Effec
   return deeds;
 }
 
-function said(node: NodeId, to: NodeId, message: unknown): Deed {
+function said(node: NodeId, to: NodeId, message: unknown): NodeAction {
   return to === app ? { deed: "tell", node, message } : { deed: "send", node, to, message };
 }
 
 /** The deeds that some writes are once they are safe on a disk that has `safe` on it now. */
-export function savedBy(node: NodeId, safe: DiskImage, writes: readonly DiskWrite[]): Deed[] {
+export function savedBy(node: NodeId, safe: DiskImage, writes: readonly DiskWrite[]): NodeAction[] {
   let end = safe.first + safe.entries.length;
-  const deeds: Deed[] = [];
+  const deeds: NodeAction[] = [];
   const save = (cells: { readonly [cell: string]: Json }) => {
     for (const cell in cells) deeds.push({ deed: "save", node, cell, value: cells[cell] });
   };
@@ -64,24 +64,24 @@ export function savedBy(node: NodeId, safe: DiskImage, writes: readonly DiskWrit
 }
 
 /** The deeds in a run of the simulator, event by event: all, or only what is sent, told and asked, which needs no disk. */
-export class DeedsOfRun {
+export class ActionTracker {
   readonly #which: "all" | "messages";
   readonly #disks = new Map<NodeId, DurableDisk>();
   #event: SimEvent | undefined;
-  #deeds: readonly Deed[] = [];
+  #deeds: readonly NodeAction[] = [];
 
   constructor(which: "all" | "messages" = "all") {
     this.#which = which;
   }
 
   /** Every event must come by once, in order; one that comes again gives the same. */
-  of(event: SimEvent, sim: Simulation): readonly Deed[] {
+  of(event: SimEvent, sim: Simulation): readonly NodeAction[] {
     if (event !== this.#event) this.#deeds = this.#find(event, sim);
     this.#event = event;
     return this.#deeds;
   }
 
-  #find(event: SimEvent, sim: Simulation): readonly Deed[] {
+  #find(event: SimEvent, sim: Simulation): readonly NodeAction[] {
     const { node, effects } = event;
     if (event.inApp || this.#which === "messages") return messagesIn(event);
     let disk = this.#disks.get(node);
@@ -89,16 +89,16 @@ export class DeedsOfRun {
       disk = new DurableDisk();
       this.#disks.set(node, disk);
     }
-    return event.kind === "crash" ? this.#survived(node, disk, sim) : deedsOf(node, disk, effects);
+    return event.kind === "crash" ? this.#survived(node, disk, sim) : applyEffects(node, disk, effects);
   }
 
   /** A crash may have let unsynced writes live: they are those that the disk shows. */
-  #survived(node: NodeId, disk: DurableDisk, sim: Simulation): Deed[] {
+  #survived(node: NodeId, disk: DurableDisk, sim: Simulation): NodeAction[] {
     if (disk.unsynced.length === 0) return [];
     const { cells, entries, first } = sim.disk(node);
-    const isThere = (deed: Deed): boolean => {
-      if (deed.deed === "save") return isSame(cells.get(deed.cell), deed.value);
-      return deed.deed === "append" && isSame(entries[deed.index - first], deed.entry);
+    const isThere = (deed: NodeAction): boolean => {
+      if (deed.deed === "save") return jsonEquals(cells.get(deed.cell), deed.value);
+      return deed.deed === "append" && jsonEquals(entries[deed.index - first], deed.entry);
     };
     const deeds = savedBy(node, disk.safe, disk.unsynced).filter(isThere);
     disk.unsynced = [];
@@ -107,27 +107,27 @@ export class DeedsOfRun {
   }
 }
 
-function messagesIn({ node, inApp, effects }: SimEvent): readonly Deed[] {
-  let deeds: Deed[] | undefined;
+function messagesIn({ node, inApp, effects }: SimEvent): readonly NodeAction[] {
+  let deeds: NodeAction[] | undefined;
   for (const effect of effects) {
     if (effect.effect !== "send") continue;
     const { to, message } = effect;
     if (inApp && to !== node) continue;
-    const deed: Deed = inApp ? { deed: "ask", node, message } : said(node, to, message);
+    const deed: NodeAction = inApp ? { deed: "ask", node, message } : said(node, to, message);
     if (deeds) deeds.push(deed);
     else deeds = [deed];
   }
   return deeds ?? none;
 }
 
-const none: readonly Deed[] = [];
+const none: readonly NodeAction[] = [];
 
 /** Whether two JSON values are equal, undefined only to itself. The order of the fields of objects doesn't matter. */
-export function isSame(a: unknown, b: unknown): boolean {
+export function jsonEquals(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (!hasFields(a) || !hasFields(b) || Array.isArray(a) !== Array.isArray(b)) return false;
   // Field by field, and not as two texts, because most values differ in one of their first fields.
-  for (const key in a) if (!isSame(a[key], b[key]) || !Object.hasOwn(b, key)) return false;
+  for (const key in a) if (!jsonEquals(a[key], b[key]) || !Object.hasOwn(b, key)) return false;
   return Object.keys(a).length === Object.keys(b).length;
 }
 

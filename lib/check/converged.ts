@@ -1,4 +1,4 @@
-import { canonical, type Json, Misuse, type NodeId } from "#lib/sim";
+import { canonical, type Json, MisuseError, type NodeId } from "#lib/sim";
 import type { Verdict, Witness } from "./verdict.ts";
 
 /** What one replica holds: a value for each key. A key that is not there and a key with the value null are two things. */
@@ -17,7 +17,8 @@ export interface Divergence extends Witness {
  */
 export function converged(replicas: ReadonlyMap<NodeId, Contents>): Verdict<Divergence> {
   const [first, ...others] = replicas;
-  if (!first) throw new Misuse("converged was given no replica: pass a Map from each node to what it holds");
+  if (!first)
+    throw new MisuseError("converged was given no replica: pass a Map from each node to what it holds");
   const [firstNode, expected] = first;
   let found: { key: string; node: NodeId; contents: Contents } | undefined;
   for (const [node, contents] of others) {

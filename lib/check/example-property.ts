@@ -1,4 +1,4 @@
-import type { Claim } from "./invariants.ts";
+import type { SafetyProperty } from "./invariants.ts";
 
 /** A claim about a few calls of the work: what has to come of them. */
 export interface Example {
@@ -13,4 +13,4 @@ export function example(name: string, holds: () => boolean): Example {
 }
 
 /** What must hold for every right design of a chapter. */
-export type Claims = readonly (Example | Claim)[];
+export type Claims = readonly (Example | SafetyProperty)[];

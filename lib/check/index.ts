@@ -20,25 +20,25 @@
  * ```
  */
 
+export { ActionTracker, applyEffects, jsonEquals, type NodeAction, savedBy } from "./actions.ts";
 export { type Contents, converged, type Divergence } from "./converged.ts";
-export { type Deed, DeedsOfRun, deedsOf, isSame, savedBy } from "./actions.ts";
 export { type Claims, type Example, example } from "./example-property.ts";
+export { historyInvariant } from "./history-invariant.ts";
 export {
   agreement,
-  type Claim,
   type Fact,
   factsOf,
   invariantsOf,
   Judge,
-  type Known,
+  type KnownFacts,
   type LateFact,
   never,
   precedence,
+  type SafetyProperty,
   told,
 } from "./invariants.ts";
-export { judged } from "./history-invariant.ts";
 export { type LinearizableOptions, linearizable } from "./linearizable/linearizable.ts";
-export type { Model, Words } from "./linearizable/model.ts";
+export type { Model, ModelFormatter } from "./linearizable/model.ts";
 export {
   type CounterInput,
   counter,

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { agreement, type Deed, DeedsOfRun, invariantsOf, isSame, never, precedence } from "#lib/check";
+import {
+  ActionTracker,
+  agreement,
+  invariantsOf,
+  jsonEquals,
+  type NodeAction,
+  never,
+  precedence,
+} from "#lib/check";
 import { app, type Context, type Node, type NodeId, Simulation, type SimulationOptions } from "#lib/sim";
 
 type Message = { type: "Put"; value: number } | { type: "Stored"; value: number };
@@ -37,9 +45,9 @@ function run(options: Partial<SimulationOptions>, values: readonly number[] = [1
 
 const calm = { message: () => undefined, downMs: () => 0, survivors: () => 0, crash: () => undefined };
 
-function deedsIn(options: Partial<SimulationOptions>): Deed[] {
-  const run1 = new DeedsOfRun();
-  const deeds: Deed[] = [];
+function deedsIn(options: Partial<SimulationOptions>): NodeAction[] {
+  const run1 = new ActionTracker();
+  const deeds: NodeAction[] = [];
   const onEvent: NonNullable<NonNullable<SimulationOptions["invariants"]>[number]["onEvent"]> = (
     event,
     sim,
@@ -69,7 +77,7 @@ test("a write that a crash loses is none, and one that it leaves is one", () => 
   expect(deedsIn({ adversary: { ...adversary, survivors: () => 3 } })).toEqual([asked, said, cell, entry]);
 });
 
-const isSaid = (deed: Deed<Message>) =>
+const isSaid = (deed: NodeAction<Message>) =>
   deed.deed === "send" && deed.message.type === "Stored" && deed.message.value;
 
 const saved = precedence<Message>("what is said to be stored is safe", (deed) => {
@@ -107,9 +115,9 @@ test("a deed may be wrong by itself", () => {
 });
 
 test("two values are the same if they have the same fields, in any order", () => {
-  expect(isSame({ a: [1, { b: null }], c: "" }, { c: "", a: [1, { b: null }] })).toBe(true);
+  expect(jsonEquals({ a: [1, { b: null }], c: "" }, { c: "", a: [1, { b: null }] })).toBe(true);
   const values = [undefined, null, 0, "0", false, "", [], {}, [0], { 0: 0 }, [0, 0], { a: 0 }, { b: 0 }];
   const odd = [{ a: undefined }, { b: undefined }, { a: {} }, JSON.parse('{"__proto__":{}}')];
   for (const a of [...values, ...odd])
-    expect([...values, ...odd].filter((b) => isSame(structuredClone(a), b))).toEqual([a]);
+    expect([...values, ...odd].filter((b) => jsonEquals(structuredClone(a), b))).toEqual([a]);
 });

@@ -1,5 +1,5 @@
 import type { Invariant } from "#lib/sim";
-import { type Deed, DeedsOfRun, isSame } from "./actions.ts";
+import { ActionTracker, jsonEquals, type NodeAction } from "./actions.ts";
 
 /** Something that a deed establishes forever. */
 export interface Fact {
@@ -22,7 +22,7 @@ export interface LateFact extends Fact {
 }
 
 /** The facts about a key that were there before, in the order of their coming. */
-export type Known = (key: Fact["key"]) => readonly Fact[];
+export type KnownFacts = (key: Fact["key"]) => readonly Fact[];
 
 /**
  * A claim about a protocol, in terms of what nodes *do*: what they send, save, and tell their applications. Deeds establish facts,
@@ -31,22 +31,25 @@ export type Known = (key: Fact["key"]) => readonly Fact[];
  *
  * Both functions look at their arguments and nothing else.
  */
-export interface Claim<Message = unknown> {
+export interface SafetyProperty<Message = unknown> {
   /** A sentence, with its number in the chapter: "at most one leader in a term (invariant 1)". */
   readonly name: string;
-  facts(deed: Deed<Message>): Fact | readonly Fact[] | undefined;
+  facts(deed: NodeAction<Message>): Fact | readonly Fact[] | undefined;
   /** Why the new fact must not be, as a sentence; undefined if it may be. */
-  objection(fact: Fact, known: Known): string | undefined;
+  objection(fact: Fact, known: KnownFacts): string | undefined;
 }
 
 /** Two facts with the same key never differ: one leader in a term, one decision on a transaction, one entry at an index. */
-export function agreement<Message = unknown>(name: string, facts: Claim<Message>["facts"]): Claim<Message> {
+export function agreement<Message = unknown>(
+  name: string,
+  facts: SafetyProperty<Message>["facts"],
+): SafetyProperty<Message> {
   return {
     name,
     facts,
     objection(fact, known) {
       for (const other of known(fact.key)) {
-        if (!isSame(other.value, fact.value)) return `${told(fact)}, and ${told(other)}.`;
+        if (!jsonEquals(other.value, fact.value)) return `${told(fact)}, and ${told(other)}.`;
       }
       return undefined;
     },
@@ -56,8 +59,8 @@ export function agreement<Message = unknown>(name: string, facts: Claim<Message>
 /** A fact comes only after those that it names in `after`: a decision is announced after it is safe and all have voted. */
 export function precedence<Message = unknown>(
   name: string,
-  facts: (deed: Deed<Message>) => LateFact | readonly LateFact[] | undefined,
-): Claim<Message> {
+  facts: (deed: NodeAction<Message>) => LateFact | readonly LateFact[] | undefined,
+): SafetyProperty<Message> {
   return {
     name,
     facts,
@@ -73,8 +76,8 @@ export function precedence<Message = unknown>(
 /** A deed that is wrong by itself, told as a sentence. */
 export function never<Message = unknown>(
   name: string,
-  wrong: (deed: Deed<Message>) => string | undefined,
-): Claim<Message> {
+  wrong: (deed: NodeAction<Message>) => string | undefined,
+): SafetyProperty<Message> {
   return {
     name,
     facts(deed) {
@@ -88,32 +91,32 @@ export function never<Message = unknown>(
 const none: readonly Fact[] = [];
 
 /** The facts that a deed establishes, always as a list. */
-export function factsOf(claim: Claim, deed: Deed): readonly Fact[] {
+export function factsOf(claim: SafetyProperty, deed: NodeAction): readonly Fact[] {
   const facts = claim.facts(deed);
   if (facts === undefined) return none;
   return isList(facts) ? facts : [facts];
 }
 
-function isList(facts: ReturnType<Claim["facts"]>): facts is readonly Fact[] {
+function isList(facts: ReturnType<SafetyProperty["facts"]>): facts is readonly Fact[] {
   return Array.isArray(facts);
 }
 
 /** Holds the deeds of one run, in their order, against one claim. */
 export class Judge {
-  readonly #claim: Claim;
+  readonly #claim: SafetyProperty;
   readonly #facts = new Map<Fact["key"], Fact[]>();
-  readonly #known: Known = (key) => this.#facts.get(key) ?? none;
+  readonly #known: KnownFacts = (key) => this.#facts.get(key) ?? none;
   /** The event that brought each fact. */
   readonly #events = new Map<Fact, number>();
   /** When the claim fell: the events that brought the facts of which the objection speaks. */
   earlier: readonly number[] = [];
 
-  constructor(claim: Claim) {
+  constructor(claim: SafetyProperty) {
     this.#claim = claim;
   }
 
   /** Why this deed, which belongs to an event, must not be after those before it; undefined if it may be. */
-  objection(deed: Deed, event = 0): string | undefined {
+  objection(deed: NodeAction, event = 0): string | undefined {
     const facts = this.#claim.facts(deed);
     if (!isList(facts)) return facts && this.#add(facts, event);
     for (const fact of facts) {
@@ -131,7 +134,7 @@ export class Judge {
       return text;
     }
     const before = this.#facts.get(fact.key);
-    if (before?.some(({ value }) => isSame(value, fact.value))) return undefined;
+    if (before?.some(({ value }) => jsonEquals(value, fact.value))) return undefined;
     if (before) before.push(fact);
     else this.#facts.set(fact.key, [fact]);
     this.#events.set(fact, event);
@@ -140,8 +143,11 @@ export class Judge {
 }
 
 /** The claims as invariants of one run of the simulator. Claims that look at no disk are quicker with `messages`. */
-export function invariantsOf(claims: readonly Claim[], which: "all" | "messages" = "all"): Invariant[] {
-  const deeds = new DeedsOfRun(which);
+export function invariantsOf(
+  claims: readonly SafetyProperty[],
+  which: "all" | "messages" = "all",
+): Invariant[] {
+  const deeds = new ActionTracker(which);
   return claims.map((claim) => {
     const judge = new Judge(claim);
     return {

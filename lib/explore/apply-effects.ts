@@ -1,21 +1,21 @@
-import { type Claim, type Deed, deedsOf, factsOf, savedBy } from "#lib/check";
-import { app, DurableDisk, type Effect, Misuse, type NodeId } from "#lib/sim";
-import type { Catalogue } from "./intern-table.ts";
-import type { Happened } from "./path-facts.ts";
-import type { Local } from "./node-state.ts";
+import { applyEffects, factsOf, type NodeAction, type SafetyProperty, savedBy } from "#lib/check";
+import { app, DurableDisk, type Effect, MisuseError, type NodeId } from "#lib/sim";
+import type { InternTable } from "./intern-table.ts";
+import type { NodeState } from "./node-state.ts";
+import type { PathFacts } from "./path-facts.ts";
 
 /** What effects leave behind. */
-export interface Aftermath {
-  readonly deeds: readonly Deed[];
+export interface EffectResult {
+  readonly deeds: readonly NodeAction[];
   readonly disk: DurableDisk;
   readonly timers: readonly number[];
   readonly inbox: readonly number[];
 }
 
 /** What a crash leaves behind. */
-export interface Wreck {
+export interface CrashResult {
   readonly survivors: number;
-  readonly deeds: readonly Deed[];
+  readonly deeds: readonly NodeAction[];
   readonly disk: DurableDisk;
 }
 
@@ -23,19 +23,24 @@ const mostUnsynced = 8;
 
 /** Makes effects and crashes happen to local states, which stay as they are. */
 export class Consequences {
-  readonly #catalogue: Catalogue;
-  readonly #happened: Happened;
-  readonly #claims: readonly Claim[];
+  readonly #catalogue: InternTable;
+  readonly #happened: PathFacts;
+  readonly #claims: readonly SafetyProperty[];
   readonly #anySurvives: boolean;
 
-  constructor(catalogue: Catalogue, happened: Happened, claims: readonly Claim[], anySurvives: boolean) {
+  constructor(
+    catalogue: InternTable,
+    happened: PathFacts,
+    claims: readonly SafetyProperty[],
+    anySurvives: boolean,
+  ) {
     this.#catalogue = catalogue;
     this.#happened = happened;
     this.#claims = claims;
     this.#anySurvives = anySurvives;
   }
 
-  of(local: Local, event: number, effects: readonly Effect[]): Aftermath {
+  of(local: NodeState, event: number, effects: readonly Effect[]): EffectResult {
     const { id } = local.machine;
     const disk = diskOf(local);
     // Until a sync nothing that is safe changes, and equal disks can be one.
@@ -52,16 +57,16 @@ export class Consequences {
     }
     const thing = this.#catalogue.things[event];
     const isAsked = thing?.kind === "ask" && thing.from === app;
-    const asked: Deed[] = isAsked ? [{ deed: "ask", node: id, message: thing.message }] : [];
-    const deeds = [...asked, ...deedsOf(id, disk, effects)];
+    const asked: NodeAction[] = isAsked ? [{ deed: "ask", node: id, message: thing.message }] : [];
+    const deeds = [...asked, ...applyEffects(id, disk, effects)];
     return { deeds, disk, timers: [...timers].sort((a, b) => a - b), inbox };
   }
 
   /** All that a crash can leave, after these deeds. */
-  ofCrash(id: NodeId, { disk, deeds }: Pick<Aftermath, "disk" | "deeds">): Wreck[] {
+  ofCrash(id: NodeId, { disk, deeds }: Pick<EffectResult, "disk" | "deeds">): CrashResult[] {
     const { unsynced } = disk;
     if (this.#anySurvives && unsynced.length > mostUnsynced) {
-      throw new Misuse(
+      throw new MisuseError(
         `${id} has ${unsynced.length} unsynced writes at a crash, too many to try all choices of them: sync more often, or explore with survivors "none"`,
       );
     }
@@ -78,7 +83,7 @@ export class Consequences {
   }
 
   /** What deeds leave in the world, in order, as an addition: messages and facts. */
-  addition(deeds: readonly Deed[]): number {
+  addition(deeds: readonly NodeAction[]): number {
     return this.#happened.addition(this.#thingsOf(deeds));
   }
 
@@ -86,7 +91,7 @@ export class Consequences {
     return this.#catalogue.number({ kind: "timer", timer });
   }
 
-  #thingsOf(deeds: readonly Deed[]): number[] {
+  #thingsOf(deeds: readonly NodeAction[]): number[] {
     return deeds.flatMap((deed) => {
       const things: number[] = [];
       const { node } = deed;
@@ -105,7 +110,7 @@ export class Consequences {
 }
 
 /** The disk of a local state, with a list of unsynced writes of its own. */
-export function diskOf({ safe, unsynced }: Pick<Local, "safe" | "unsynced">): DurableDisk {
+export function diskOf({ safe, unsynced }: Pick<NodeState, "safe" | "unsynced">): DurableDisk {
   const disk = new DurableDisk();
   disk.safe = safe;
   disk.unsynced = [...unsynced];

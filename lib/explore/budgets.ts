@@ -1,4 +1,4 @@
-import { canonical, Misuse, type NodeId } from "#lib/sim";
+import { canonical, MisuseError, type NodeId } from "#lib/sim";
 import type { Budget } from "./options.ts";
 
 /** Where in the number of what is spent a budget stands. */
@@ -26,7 +26,7 @@ export class Budgets {
     for (const budget of budgets) {
       const most = "crashes" in budget ? budget.crashes : budget.timers;
       if (!Number.isInteger(most) || most < 0) {
-        throw new Misuse(`A budget is a whole number, 0 or more, and ${canonical(most)} is not`);
+        throw new MisuseError(`A budget is a whole number, 0 or more, and ${canonical(most)} is not`);
       }
     }
     this.#budgets = budgets;
@@ -35,7 +35,7 @@ export class Budgets {
     this.askRange = weight;
     this.#costs = budgets.map((budget) => costOf("crashes" in budget ? budget.crashes : budget.timers));
     if (weight >= 2 ** 31) {
-      throw new Misuse("The budgets and asks have too many combinations: give fewer or smaller ones");
+      throw new MisuseError("The budgets and asks have too many combinations: give fewer or smaller ones");
     }
   }
 

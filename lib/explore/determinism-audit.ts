@@ -1,9 +1,9 @@
-import type { Deed } from "#lib/check";
+import type { NodeAction } from "#lib/check";
 import { canonical, type Handled } from "#lib/sim";
-import { crash } from "./intern-table.ts";
 import { HiddenState } from "./hidden-state.ts";
-import type { Life } from "./node-instance.ts";
-import type { Local, Merge } from "./node-state.ts";
+import { crash } from "./intern-table.ts";
+import type { NodeInstance } from "./node-instance.ts";
+import type { Merge, NodeState } from "./node-state.ts";
 import type { Move } from "./search.ts";
 import type { Space } from "./state-space.ts";
 
@@ -25,7 +25,7 @@ export function audit(space: Space, origin: Int32Array): void {
   const { all, merges, handlerRuns, replayRuns } = space.locals;
   const stride = Math.ceil(all.length / historyCount);
   for (let i = all.length - 1; i >= 0; i -= stride) {
-    const history = historyOf(space, all[i] as Local);
+    const history = historyOf(space, all[i] as NodeState);
     if (history.length <= longestHistory) retrace(space, origin, history);
   }
   const until = replayRuns + handlerRuns + leastRuns;
@@ -37,7 +37,7 @@ export function audit(space: Space, origin: Int32Array): void {
 }
 
 /** How a local state was first reached, as moves of one node. */
-function historyOf({ locals }: Space, local: Local): Move[] {
+function historyOf({ locals }: Space, local: NodeState): Move[] {
   const history: Move[] = [];
   for (let at = local; at.origin && history.length <= longestHistory; at = at.origin.local) {
     const { local: before, event, crashAfter, survivors } = at.origin;
@@ -66,7 +66,7 @@ function compare(space: Space, { local, from, event }: Merge, nth: number): void
 }
 
 /** Messages and asks that can come to the node, not the same ones each time, and its timers. */
-function nextEvents(space: Space, local: Local, nth: number): number[] {
+function nextEvents(space: Space, local: NodeState, nth: number): number[] {
   const { catalogue } = space;
   const messages = [...space.asksOf(local.machine.number)];
   for (let i = 0; i < catalogue.things.length; i++) {
@@ -81,12 +81,12 @@ function nextEvents(space: Space, local: Local, nth: number): number[] {
  * Takes a path again with new objects, and gives their deeds. Throws a HiddenState if one of them does something else than the
  * search has seen.
  */
-export function retrace(space: Space, origin: Int32Array, path: readonly Move[]): Deed[] {
+export function retrace(space: Space, origin: Int32Array, path: readonly Move[]): NodeAction[] {
   const { locals } = space;
-  const lives = new Map<number, Life>();
+  const lives = new Map<number, NodeInstance>();
   const now = [...origin];
   return path.flatMap(({ node, event, outcome }) => {
-    const local = locals.all[now[node] as number] as Local;
+    const local = locals.all[now[node] as number] as NodeState;
     const life = lives.get(node) ?? locals.born(local);
     lives.set(node, life);
     const handled = event === crash ? { effects: [] } : life.handle(locals.pending(local, event));
@@ -104,7 +104,7 @@ function textOf(handled: Handled): string {
   return "fault" in handled ? handled.fault.message : canonical(handled.effects);
 }
 
-function hidden(life: Life, how: string): HiddenState {
+function hidden(life: NodeInstance, how: string): HiddenState {
   return new HiddenState(
     life.className,
     `${life.className} keeps state where it cannot be compared (a #private field, a closure, a module variable): ${how}`,

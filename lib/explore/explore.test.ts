@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { agreement, type Claim, never, precedence } from "#lib/check";
+import { agreement, never, precedence, type SafetyProperty } from "#lib/check";
 import { NotImplemented, todo } from "#lib/exercise";
 import { type ExploreOptions, explore, type Step } from "#lib/explore";
-import { app, type Context, Misuse, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, MisuseError, type Node, type NodeId } from "#lib/sim";
 
 type Message = { type: "Add"; by: number } | { type: "Sum"; sum: number } | { type: "Tick" };
 type Ctx = Context<Message, string>;
@@ -20,7 +20,7 @@ function all(nodes: { [id: NodeId]: new () => Node<Message, string> }, options: 
   return explore({ nodes: Object.fromEntries(make), ...options });
 }
 
-const neverTold = (sum: number): Claim =>
+const neverTold = (sum: number): SafetyProperty =>
   never<Message>(`nobody is told ${sum}`, (deed) =>
     deed.deed === "tell" && deed.message.type === "Sum" && deed.message.sum === sum
       ? `${deed.node} was told ${sum}.`
@@ -132,7 +132,7 @@ class Writer implements Node<Message, string> {
 
 test("a crash falls between two effects, and loses what is not synced, or any part of it", () => {
   const given: Given = { asks: { n1: [{ type: "Tick" }] }, budgets: [{ crashes: 1 }] };
-  const early: Claim = never<Message>("nothing", (deed) =>
+  const early: SafetyProperty = never<Message>("nothing", (deed) =>
     deed.deed === "tell" && deed.message.type === "Tick" ? "told" : undefined,
   );
   expect(all({ n1: Writer }, { ...given, claims: [early] }).violation?.steps.length).toBe(1);
@@ -204,7 +204,7 @@ test("a search begins where the steps of a prefix end", () => {
   expect(found.depth).toBe(2);
   const forgetful = all(nodes, { from: { choose: two, forgetsMessages: true }, claims: [neverTold(3)] });
   expect(forgetful).toMatchObject({ stopped: "complete", states: 1 });
-  expect(() => all(nodes, { from: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(Misuse);
+  expect(() => all(nodes, { from: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(MisuseError);
 });
 
 test("facts are a part of the state: a claim may look back", () => {

@@ -1,15 +1,15 @@
-import { app, installTraps, Misuse, type NodeId } from "#lib/sim";
-import { audit } from "./determinism-audit.ts";
-import { Budgets } from "./budgets.ts";
-import { Catalogue } from "./intern-table.ts";
-import { conclusion, type Exploration, unrepeatable } from "./result.ts";
+import { app, installTraps, MisuseError, type NodeId } from "#lib/sim";
 import { Consequences } from "./apply-effects.ts";
-import { Happened } from "./path-facts.ts";
+import { Budgets } from "./budgets.ts";
+import { audit } from "./determinism-audit.ts";
 import { HiddenState } from "./hidden-state.ts";
+import { InternTable } from "./intern-table.ts";
 import type { Machine } from "./node-instance.ts";
-import { Locals } from "./node-states.ts";
+import { NodeStateTable } from "./node-states.ts";
 import type { ExploreOptions } from "./options.ts";
+import { PathFacts } from "./path-facts.ts";
 import { takePrefix } from "./prefix.ts";
+import { conclusion, type Exploration, unrepeatable } from "./result.ts";
 import { Search } from "./search.ts";
 import { Space } from "./state-space.ts";
 import { Renaming } from "./symmetry.ts";
@@ -56,10 +56,10 @@ function spaceOf(options: ExploreOptions, byHistory: ReadonlySet<string>): Space
       knows: (to) => known.has(to) || (to === app && isNode),
     };
   });
-  const catalogue = new Catalogue(ids);
-  const happened = new Happened(catalogue, claims);
+  const catalogue = new InternTable(ids);
+  const happened = new PathFacts(catalogue, claims);
   const consequences = new Consequences(catalogue, happened, claims, options.survivors === "any");
-  const locals = new Locals(catalogue, consequences, byHistory);
+  const locals = new NodeStateTable(catalogue, consequences, byHistory);
   const askedOf = ids.map((id) =>
     (asks[id] ?? []).map((message) => catalogue.number({ kind: "ask", from: app, message })),
   );
@@ -77,13 +77,15 @@ function checkNames(
   ];
   const stranger = named.find((id) => !ids.includes(id));
   if (stranger !== undefined)
-    throw new Misuse(`There is no node "${stranger}" to explore: there are ${ids.join(", ")}`);
+    throw new MisuseError(`There is no node "${stranger}" to explore: there are ${ids.join(", ")}`);
   const twice = Object.keys(clients ?? {}).find((id) => id in nodes);
   if (twice !== undefined)
-    throw new Misuse(`"${twice}" is a node and a client: give the client an id of its own`);
+    throw new MisuseError(`"${twice}" is a node and a client: give the client an id of its own`);
   const special = symmetry?.alike.find((id) => id in asks || budgets.some(({ node }) => node === id));
   if (special === undefined) return;
-  throw new Misuse(`${special} is not like the others in symmetry.alike: it has a budget or asks of its own`);
+  throw new MisuseError(
+    `${special} is not like the others in symmetry.alike: it has a budget or asks of its own`,
+  );
 }
 
 function attempt(options: ExploreOptions, space: Space, hidden: readonly string[]): Exploration {

@@ -41,9 +41,8 @@
  * // →   5     20 ms                 ✗ n1 has 10.
  * ```
  */
-export type { Counterexample, Exploration } from "./result.ts";
+
 export { explore } from "./explore.ts";
-export { explorationIn, exploredLine } from "./replay-string.ts";
 export { exploreModel, type Model, type ModelExploration } from "./model.ts";
 export type {
   Budget,
@@ -56,3 +55,5 @@ export type {
   Symmetry,
   View,
 } from "./options.ts";
+export { explorationIn, exploredLine } from "./replay-string.ts";
+export type { Counterexample, Exploration } from "./result.ts";

@@ -2,7 +2,7 @@ import type { Fact } from "#lib/check";
 import { app, canonical, type NodeId } from "#lib/sim";
 
 /** Something that can happen to a node, or that has happened and stays so. */
-export type Thing =
+export type InternedItem =
   | { readonly kind: "start" }
   | { readonly kind: "crash" }
   /** On the network; to `app`: told. */
@@ -18,8 +18,8 @@ export const start = 0;
 export const crash = 1;
 
 /** A number for each thing, so that a search handles numbers only. */
-export class Catalogue {
-  readonly things: Thing[] = [];
+export class InternTable {
+  readonly things: InternedItem[] = [];
   /** By a thing's number: the number of the node that it can be delivered to, or −1. */
   readonly receivers: number[] = [];
   readonly #numbers = new Map<string, number>();
@@ -31,7 +31,7 @@ export class Catalogue {
     this.number({ kind: "crash" });
   }
 
-  number(thing: Thing): number {
+  number(thing: InternedItem): number {
     const key = keyOf(thing);
     let number = this.#numbers.get(key);
     if (number === undefined) {
@@ -44,7 +44,7 @@ export class Catalogue {
   }
 }
 
-function keyOf(thing: Thing): string {
+function keyOf(thing: InternedItem): string {
   switch (thing.kind) {
     case "message":
       return `message ${thing.from} ${thing.to} ${canonical(thing.message)}`;

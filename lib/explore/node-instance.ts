@@ -4,11 +4,11 @@ import {
   type DiskImage,
   type Handled,
   handle,
+  type InspectedState,
   type NodeId,
   newActor,
   type Pending,
-  Recording,
-  type Snapshot,
+  RecordingContext,
   snapshotOf,
 } from "#lib/sim";
 
@@ -25,7 +25,7 @@ export interface Machine {
  * One life of a node: the object, and what it sees of the world. Its clock stands still, and its random numbers begin anew at each
  * event, so that neither tells a state from an equal one that was reached on another path.
  */
-export class Life {
+export class NodeInstance {
   readonly #actor;
   readonly #random: EventRandom;
 
@@ -36,7 +36,7 @@ export class Life {
     this.#actor = newActor(id, number, make);
     this.#actor.up = true;
     this.#actor.life = 1;
-    this.#actor.ctx = new Recording(id, this.#random, safe.copy(), (to) => machine.knows(to));
+    this.#actor.ctx = new RecordingContext(id, this.#random, safe.copy(), (to) => machine.knows(to));
   }
 
   handle(event: Pending): Handled {
@@ -49,7 +49,7 @@ export class Life {
     return this.#actor.node as object;
   }
 
-  get snapshot(): Snapshot {
+  get snapshot(): InspectedState {
     return snapshotOf(this.node);
   }
 

@@ -2,7 +2,7 @@ import type { DiskImage, DiskWrite, Fault } from "#lib/sim";
 import type { Machine } from "./node-instance.ts";
 
 /** All that there is of one node at one moment. */
-export interface Local {
+export interface NodeState {
   readonly number: number;
   readonly machine: Machine;
   readonly isUp: boolean;
@@ -21,7 +21,7 @@ export interface Local {
 }
 
 export interface Origin extends Pick<Outcome, "crashAfter" | "survivors"> {
-  readonly local: Local;
+  readonly local: NodeState;
   readonly event: number;
 }
 
@@ -44,7 +44,7 @@ export interface Transition {
 
 /** Two ways to one local state, for the audit: its own, and this one. */
 export interface Merge {
-  readonly local: Local;
-  readonly from: Local;
+  readonly local: NodeState;
+  readonly from: NodeState;
   readonly event: number;
 }

@@ -1,11 +1,11 @@
-import type { Deed } from "#lib/check";
+import type { NodeAction } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
 import { DurableDisk, type Effect, type Pending } from "#lib/sim";
-import { type Catalogue, crash, start, type Thing } from "./intern-table.ts";
-import { type Aftermath, type Consequences, diskOf } from "./apply-effects.ts";
+import { type Consequences, diskOf, type EffectResult } from "./apply-effects.ts";
 import { HiddenState } from "./hidden-state.ts";
-import { Life, type Machine } from "./node-instance.ts";
-import type { Local, Merge, Origin, Outcome, Transition } from "./node-state.ts";
+import { crash, type InternedItem, type InternTable, start } from "./intern-table.ts";
+import { type Machine, NodeInstance } from "./node-instance.ts";
+import type { Merge, NodeState, Origin, Outcome, Transition } from "./node-state.ts";
 import { PairTable } from "./tables.ts";
 
 /** How many living objects are kept for the next event of their state: the others are rebuilt from their history. */
@@ -16,15 +16,15 @@ const mostMerges = 4096;
  * The states of single nodes, each known by its number. A handler runs once for each local state and event; after that it is a
  * table look-up. Nothing is cloned: an object in some state is made by giving a new one the events that led there.
  */
-export class Locals {
-  readonly all: Local[] = [];
+export class NodeStateTable {
+  readonly all: NodeState[] = [];
   readonly merges: Merge[] = [];
   /** How often a handler ran for a new pair of state and event, and how often to rebuild a state. */
   handlerRuns = 0;
   replayRuns = 0;
   /** The class of each node, once it has started. */
   readonly classNames: string[] = [];
-  readonly #catalogue: Catalogue;
+  readonly #catalogue: InternTable;
   readonly #consequences: Consequences;
   /** The classes whose states are told apart by history. */
   readonly #byHistory: ReadonlySet<string>;
@@ -33,10 +33,10 @@ export class Locals {
   readonly #transitions: Transition[] = [];
   /** By node, and by event. */
   readonly #pending: Pending[][] = [];
-  readonly #lives = new Map<Local, Life>();
+  readonly #lives = new Map<NodeState, NodeInstance>();
   #mergeCount = 0;
 
-  constructor(catalogue: Catalogue, consequences: Consequences, byHistory: ReadonlySet<string>) {
+  constructor(catalogue: InternTable, consequences: Consequences, byHistory: ReadonlySet<string>) {
     this.#catalogue = catalogue;
     this.#consequences = consequences;
     this.#byHistory = byHistory;
@@ -57,7 +57,7 @@ export class Locals {
   transition(number: number, event: number): Transition {
     const place = this.#places.get(number, event);
     if (place !== -1) return this.#transitions[place] as Transition;
-    const local = this.all[number] as Local;
+    const local = this.all[number] as NodeState;
     const found =
       event === crash
         ? { outcomes: this.#cutShort(local, crash, []), fault: undefined }
@@ -67,7 +67,7 @@ export class Locals {
   }
 
   /** An object in this state, for this caller alone. */
-  #revive(local: Local): Life {
+  #revive(local: NodeState): NodeInstance {
     const kept = this.#lives.get(local);
     if (kept) {
       this.#lives.delete(local);
@@ -77,13 +77,13 @@ export class Locals {
   }
 
   /** A new object in this state. */
-  replay(local: Local): Life {
+  replay(local: NodeState): NodeInstance {
     const { origin } = local as { origin: Origin };
     return this.replayAnd(origin.local, origin.event);
   }
 
   /** A new object in this state, to which then this event happened. */
-  replayAnd(local: Local, last: number): Life {
+  replayAnd(local: NodeState, last: number): NodeInstance {
     const events = [last];
     let first = local;
     while (events.at(-1) !== start) {
@@ -98,17 +98,17 @@ export class Locals {
   }
 
   /** An object before its start, on the disk of a node that is down. */
-  born({ machine, safe }: Local): Life {
-    return new Life(machine, safe);
+  born({ machine, safe }: NodeState): NodeInstance {
+    return new NodeInstance(machine, safe);
   }
 
   /** The deeds in these effects, if they lead to this outcome. */
   deedsOf(
-    local: Local,
+    local: NodeState,
     event: number,
     effects: readonly Effect[],
     outcome: Outcome,
-  ): readonly Deed[] | undefined {
+  ): readonly NodeAction[] | undefined {
     const { crashAfter, survivors, addition } = outcome;
     const done = this.#done(local, event, crashAfter < 0 ? effects : effects.slice(0, crashAfter));
     const { deeds } =
@@ -117,13 +117,13 @@ export class Locals {
   }
 
   /** What effects leave; a crash has none. */
-  #done(local: Local, event: number, effects: readonly Effect[]): Aftermath {
+  #done(local: NodeState, event: number, effects: readonly Effect[]): EffectResult {
     if (event !== crash) return this.#consequences.of(local, event, effects);
     return { deeds: [], disk: diskOf(local), timers: [], inbox: [] };
   }
 
   /** The event as its handler sees it. */
-  pending({ machine, hasLived }: Local, event: number): Pending {
+  pending({ machine, hasLived }: NodeState, event: number): Pending {
     const node = machine.id;
     if (event === start) return { ...nothing, kind: hasLived ? "restart" : "start", node };
     const known = this.#pending[machine.number] ?? [];
@@ -132,11 +132,16 @@ export class Locals {
     known[event] ??=
       thing?.kind === "timer"
         ? { ...nothing, kind: "timer", node, timer: thing.timer }
-        : { ...nothing, ...(thing as Extract<Thing, { kind: "message" | "ask" }>), kind: "message", node };
+        : {
+            ...nothing,
+            ...(thing as Extract<InternedItem, { kind: "message" | "ask" }>),
+            kind: "message",
+            node,
+          };
     return known[event];
   }
 
-  #handled(local: Local, event: number): Transition {
+  #handled(local: NodeState, event: number): Transition {
     const isStart = event === start;
     if (!isStart && this.#isRepeated(local, event)) return nowhere;
     const life = isStart ? this.born(local) : this.#revive(local);
@@ -161,7 +166,7 @@ export class Locals {
   }
 
   /** In a class that is merged by history, a message that comes again would make a new state each time. */
-  #isRepeated(local: Local, event: number): boolean {
+  #isRepeated(local: NodeState, event: number): boolean {
     if (!this.#isByHistory(local.machine) || this.#catalogue.things[event]?.kind !== "message") return false;
     for (let at = local; at.origin && at.isUp; at = at.origin.local)
       if (at.origin.event === event) return true;
@@ -172,20 +177,20 @@ export class Locals {
     return this.#byHistory.has(this.classNames[number] as string);
   }
 
-  #after(local: Local, event: number, effects: readonly Effect[], life: Life): Outcome {
+  #after(local: NodeState, event: number, effects: readonly Effect[], life: NodeInstance): Outcome {
     const { deeds, disk, timers, inbox } = this.#consequences.of(local, event, effects);
     const { safe, unsynced } = disk;
     const { machine } = local;
     const origin = { local, event, crashAfter: -1, survivors: 0 };
     const next = { machine, isUp: true, hasLived: true, safe, unsynced, timers, inbox, origin };
     const number = this.#intern(next, life);
-    const after = this.all[number] as Local;
+    const after = this.all[number] as NodeState;
     if (!this.#lives.has(after)) this.#keep(after, life);
     return { local: number, addition: this.#consequences.addition(deeds), crashAfter: -1, survivors: 0 };
   }
 
   /** A crash when the first effects have happened, in all ways in which the disk may come out of it. */
-  #cutShort(local: Local, event: number, effects: readonly Effect[]): Outcome[] {
+  #cutShort(local: NodeState, event: number, effects: readonly Effect[]): Outcome[] {
     const { machine } = local;
     const crashAfter = effects.length;
     const wrecks = this.#consequences.ofCrash(machine.id, this.#done(local, event, effects));
@@ -196,7 +201,7 @@ export class Locals {
     });
   }
 
-  #intern(local: Nameless, life?: Life): number {
+  #intern(local: Nameless, life?: NodeInstance): number {
     const key = `${this.#memory(local, life)} ${diskKey(local)}`;
     const place = `${local.machine.number} ${local.timers} ${local.inbox} ${key}`;
     const known = this.#numbers.get(place);
@@ -205,11 +210,11 @@ export class Locals {
       this.#numbers.set(place, number);
       return number;
     }
-    if (life && local.origin) this.#sample(this.all[known] as Local, local.origin);
+    if (life && local.origin) this.#sample(this.all[known] as NodeState, local.origin);
     return known;
   }
 
-  #memory({ machine, origin }: Nameless, life: Life | undefined): string {
+  #memory({ machine, origin }: Nameless, life: NodeInstance | undefined): string {
     if (!life) return "down";
     if (this.#isByHistory(machine)) return `after ${origin?.event} in ${origin?.local.number}`;
     const { fields, isOpaque } = life.snapshot;
@@ -219,23 +224,23 @@ export class Locals {
   }
 
   /** Some of the merges: all of the first ones, one in 16 of the later ones. */
-  #sample(local: Local, { local: from, event }: Origin): void {
+  #sample(local: NodeState, { local: from, event }: Origin): void {
     const nth = this.#mergeCount++;
     if ((nth < 256 || nth % 16 === 0) && this.merges.length < mostMerges)
       this.merges.push({ local, from, event });
   }
 
-  #keep(local: Local, life: Life): void {
+  #keep(local: NodeState, life: NodeInstance): void {
     this.#lives.set(local, life);
     if (this.#lives.size <= mostLives) return;
     const [oldest] = this.#lives.keys();
-    this.#lives.delete(oldest as Local);
+    this.#lives.delete(oldest as NodeState);
   }
 }
 
 const nothing = { inApp: false, from: undefined, message: undefined, timer: undefined };
 
-type Nameless = Omit<Local, "number" | "key">;
+type Nameless = Omit<NodeState, "number" | "key">;
 
 const nowhere: Transition = { outcomes: [], fault: undefined };
 

@@ -1,4 +1,4 @@
-import type { Claim } from "#lib/check";
+import type { SafetyProperty } from "#lib/check";
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 
 /** What is explored, with what going wrong, and what must hold. */
@@ -13,7 +13,7 @@ export interface ExploreOptions {
   readonly budgets?: readonly Budget[];
   /** What a crash leaves of writes that are not synced: nothing, or any of them, which makes a state for each choice. */
   readonly survivors?: "none" | "any";
-  readonly claims?: readonly Claim[];
+  readonly claims?: readonly SafetyProperty[];
   readonly holds?: readonly StateClaim[];
   /** How many states are visited at most; 200,000 unless told. */
   readonly states?: number;

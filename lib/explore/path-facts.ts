@@ -1,5 +1,5 @@
-import type { Claim, Fact } from "#lib/check";
-import type { Catalogue, Thing } from "./intern-table.ts";
+import type { Fact, SafetyProperty } from "#lib/check";
+import type { InternedItem, InternTable } from "./intern-table.ts";
 import { grown, PairTable, RowTable } from "./tables.ts";
 
 /**
@@ -9,9 +9,9 @@ import { grown, PairTable, RowTable } from "./tables.ts";
  *
  * Sets and additions to them have numbers too, and what comes of a set and an addition is looked up after the first time.
  */
-export class Happened {
-  readonly #catalogue: Catalogue;
-  readonly #claims: readonly Claim[];
+export class PathFacts {
+  readonly #catalogue: InternTable;
+  readonly #claims: readonly SafetyProperty[];
   readonly #sets = new RowTable();
   readonly #additions: (readonly number[])[] = [];
   readonly #additionNumbers = new Map<string, number>();
@@ -19,7 +19,7 @@ export class Happened {
   /** The set that is being put together. */
   #sorted = new Int32Array(64);
 
-  constructor(catalogue: Catalogue, claims: readonly Claim[]) {
+  constructor(catalogue: InternTable, claims: readonly SafetyProperty[]) {
     this.#catalogue = catalogue;
     this.#claims = claims;
     this.addition([]);
@@ -89,17 +89,17 @@ export class Happened {
 
   /** Whether a claim objects to a thing after those in `sorted`. */
   #isRefused(number: number, size: number): boolean {
-    const thing = this.#catalogue.things[number] as Thing;
+    const thing = this.#catalogue.things[number] as InternedItem;
     if (thing.kind !== "fact") return false;
     const known = (key: Fact["key"]): Fact[] => {
       const facts: Fact[] = [];
       for (let i = 0; i < size; i++) {
-        const other = this.#catalogue.things[this.#sorted[i] as number] as Thing;
+        const other = this.#catalogue.things[this.#sorted[i] as number] as InternedItem;
         if (other.kind === "fact" && other.claim === thing.claim && other.fact.key === key)
           facts.push(other.fact);
       }
       return facts;
     };
-    return (this.#claims[thing.claim] as Claim).objection(thing.fact, known) !== undefined;
+    return (this.#claims[thing.claim] as SafetyProperty).objection(thing.fact, known) !== undefined;
   }
 }

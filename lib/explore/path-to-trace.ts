@@ -1,5 +1,5 @@
 import { app, canonical, DurableDisk, type Effect, type NodeId, type Recorder, timerKey } from "#lib/sim";
-import { Life, type Machine } from "./node-instance.ts";
+import { type Machine, NodeInstance } from "./node-instance.ts";
 import type { Step } from "./options.ts";
 
 /** How far steps are apart in what is recorded: a path has an order, and no times. */
@@ -9,7 +9,7 @@ const msPerStep = 10;
 interface Traveller {
   readonly machine: Machine;
   readonly disk: DurableDisk;
-  life: Life | undefined;
+  life: NodeInstance | undefined;
   hasLived: boolean;
   /** The rows in which each timer was set. */
   readonly timers: Map<string, number>;
@@ -18,7 +18,7 @@ interface Traveller {
 }
 
 /** Takes the steps again with new objects, and tells a recorder, as a run of the simulator would. */
-export class Retelling {
+export class PathRecorder {
   readonly #recorder: Recorder;
   readonly #travellers = new Map<NodeId, Traveller>();
   /** The row in which each message was first sent. */
@@ -51,7 +51,7 @@ export class Retelling {
       this.#crash(traveller, step.survivors ?? 0, "");
       return;
     }
-    traveller.life ??= new Life(traveller.machine, traveller.disk.safe);
+    traveller.life ??= new NodeInstance(traveller.machine, traveller.disk.safe);
     const handled = traveller.life.handle({
       kind: kind === "timer" ? "timer" : kind === "start" ? "start" : "message",
       node,

@@ -1,4 +1,4 @@
-import { Misuse } from "#lib/sim";
+import { MisuseError } from "#lib/sim";
 import type { Prefix } from "./options.ts";
 import type { Move } from "./search.ts";
 import { type Space, stepOf } from "./state-space.ts";
@@ -24,7 +24,7 @@ export function takePrefix(space: Space, origin: Int32Array, prefix: Prefix | un
       if (chosen === undefined) break;
       nth = steps.indexOf(chosen);
       if (nth < 0)
-        throw new Misuse(
+        throw new MisuseError(
           `from.choose gave ${JSON.stringify(chosen)}: give back one of the steps that it was given`,
         );
     }

@@ -1,11 +1,11 @@
 import { Judge } from "#lib/check";
 import type { Failure, Fault, Recorder } from "#lib/sim";
-import { retrace } from "./determinism-audit.ts";
 import { inWords } from "./budgets.ts";
+import { retrace } from "./determinism-audit.ts";
 import type { HiddenState } from "./hidden-state.ts";
 import type { ExploreOptions, Step } from "./options.ts";
+import { PathRecorder } from "./path-to-trace.ts";
 import type { Prefixed } from "./prefix.ts";
-import { Retelling } from "./path-to-trace.ts";
 import type { Ending, Move } from "./search.ts";
 import { type Space, stepOf } from "./state-space.ts";
 import { brokenIn, type Refusal } from "./view.ts";
@@ -105,7 +105,7 @@ function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
     text,
     ...("error" in refusal && { error: refusal.error }),
     steps: withoutFirstStarts(steps),
-    record: (recorder) => new Retelling(space.machines, recorder).tell(steps, text),
+    record: (recorder) => new PathRecorder(space.machines, recorder).tell(steps, text),
   };
 }
 

@@ -1,10 +1,10 @@
 import type { Budgets, Cost } from "./budgets.ts";
-import { type Catalogue, crash, start } from "./intern-table.ts";
-import type { Happened } from "./path-facts.ts";
+import { crash, type InternTable, start } from "./intern-table.ts";
 import type { Machine } from "./node-instance.ts";
-import type { Local, Outcome, Transition } from "./node-state.ts";
-import type { Locals } from "./node-states.ts";
+import type { NodeState, Outcome, Transition } from "./node-state.ts";
+import type { NodeStateTable } from "./node-states.ts";
 import type { Step } from "./options.ts";
+import type { PathFacts } from "./path-facts.ts";
 
 /** Told of each step from a state that leads to another one. */
 export interface Visitor {
@@ -20,9 +20,9 @@ export interface Visitor {
  */
 export class Space {
   readonly machines: readonly Machine[];
-  readonly catalogue: Catalogue;
-  readonly happened: Happened;
-  readonly locals: Locals;
+  readonly catalogue: InternTable;
+  readonly happened: PathFacts;
+  readonly locals: NodeStateTable;
   /** How many numbers a state has. */
   readonly width: number;
   /** Steps, with those that lead from a state to itself. */
@@ -40,9 +40,9 @@ export class Space {
 
   constructor(
     machines: readonly Machine[],
-    catalogue: Catalogue,
-    happened: Happened,
-    locals: Locals,
+    catalogue: InternTable,
+    happened: PathFacts,
+    locals: NodeStateTable,
     budgets: Budgets,
     asks: readonly (readonly number[])[],
   ) {
@@ -93,7 +93,7 @@ export class Space {
     const count = this.machines.length;
     // First all start, in their order: none of them can have heard of another one.
     for (let node = 0; node < count; node++) {
-      if ((this.locals.all[row[node] as number] as Local).hasLived) continue;
+      if ((this.locals.all[row[node] as number] as NodeState).hasLived) continue;
       this.#take(node, start, row[count + 1] as number, visitor);
       return;
     }
@@ -104,7 +104,7 @@ export class Space {
     const row = this.#row;
     const count = this.machines.length;
     const spent = row[count + 1] as number;
-    const local = this.locals.all[row[node] as number] as Local;
+    const local = this.locals.all[row[node] as number] as NodeState;
     if (!local.isUp) return this.#take(node, start, spent, visitor);
     const { happened, catalogue } = this;
     const set = row[count] as number;

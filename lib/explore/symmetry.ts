@@ -1,7 +1,7 @@
-import { Misuse, type NodeId } from "#lib/sim";
-import type { Thing } from "./intern-table.ts";
+import { MisuseError, type NodeId } from "#lib/sim";
+import type { InternedItem } from "./intern-table.ts";
 import type { Machine } from "./node-instance.ts";
-import type { Local, Outcome } from "./node-state.ts";
+import type { NodeState, Outcome } from "./node-state.ts";
 import type { Symmetry } from "./options.ts";
 import type { Move } from "./search.ts";
 import type { Space } from "./state-space.ts";
@@ -39,7 +39,7 @@ export class Renaming {
     const ids = space.machines.map(({ id }) => id);
     this.#alike = alike.map((id) => ids.indexOf(id));
     if (this.#alike.includes(-1))
-      throw new Misuse(`symmetry names ${alike.join(", ")}, and the nodes are ${ids.join(", ")}`);
+      throw new MisuseError(`symmetry names ${alike.join(", ")}, and the nodes are ${ids.join(", ")}`);
     this.#ids = new RegExp(`\\b(${alike.map((id) => id.replace(/\W/g, "\\$&")).join("|")})\\b`, "g");
     this.#rename = rename ?? ((text, names) => text.replace(this.#ids, (id) => names.get(id) ?? id));
     this.#rows = [new Int32Array(space.width), new Int32Array(space.width)];
@@ -115,7 +115,7 @@ export class Renaming {
   #shape(local: number): number {
     let shape = this.#shapeOf[local];
     if (shape === undefined) {
-      const text = (this.#space.locals.all[local] as Local).key.replace(this.#ids, "*");
+      const text = (this.#space.locals.all[local] as NodeState).key.replace(this.#ids, "*");
       shape = this.#shapes.get(text) ?? this.#shapes.size;
       this.#shapes.set(text, shape);
       this.#shapeOf[local] = shape;
@@ -155,8 +155,8 @@ export class Renaming {
 
   #local(number: number, permutation: Permutation): number {
     const { locals } = this.#space;
-    const way: Local[] = [];
-    let at = locals.all[number] as Local;
+    const way: NodeState[] = [];
+    let at = locals.all[number] as NodeState;
     let renamed = this.#locals.get(number, permutation.number);
     while (renamed === -1) {
       way.push(at);
@@ -182,20 +182,22 @@ export class Renaming {
     const found = outcomes.find((it) => it.crashAfter === like.crashAfter && it.survivors === like.survivors);
     if (found) return found;
     const ids = this.#alike.map((node) => this.#space.machines[node]?.id).join(", ");
-    throw new Misuse(`${ids} are not alike: the same events, with their names exchanged, do not do the same`);
+    throw new MisuseError(
+      `${ids} are not alike: the same events, with their names exchanged, do not do the same`,
+    );
   }
 
   #thing(number: number, permutation: Permutation): number {
     const known = this.#things.get(number, permutation.number);
     if (known !== -1) return known;
     const renamed = this.#space.catalogue.number(
-      this.#renamedThing(this.#space.catalogue.things[number] as Thing, permutation),
+      this.#renamedThing(this.#space.catalogue.things[number] as InternedItem, permutation),
     );
     this.#things.set(number, permutation.number, renamed);
     return renamed;
   }
 
-  #renamedThing(thing: Thing, { names }: Permutation): Thing {
+  #renamedThing(thing: InternedItem, { names }: Permutation): InternedItem {
     const id = (old: NodeId) => names.get(old) ?? old;
     const text = (old: string) => this.#rename(old, names);
     switch (thing.kind) {

@@ -1,5 +1,5 @@
-import { app, type DiskImage, Misuse, type NodeId } from "#lib/sim";
-import type { Local } from "./node-state.ts";
+import { app, type DiskImage, MisuseError, type NodeId } from "#lib/sim";
+import type { NodeState } from "./node-state.ts";
 import type { StateClaim, View } from "./options.ts";
 import type { Space } from "./state-space.ts";
 
@@ -43,10 +43,10 @@ export class StateView implements View {
       .filter((thing) => thing?.kind === "message");
   }
 
-  #local(id: NodeId): Local {
+  #local(id: NodeId): NodeState {
     const number = this.ids.indexOf(id);
-    if (number < 0) throw new Misuse(`There is no node "${id}" here: there are ${this.ids.join(", ")}`);
-    return this.#space.locals.all[this.#row[number] as number] as Local;
+    if (number < 0) throw new MisuseError(`There is no node "${id}" here: there are ${this.ids.join(", ")}`);
+    return this.#space.locals.all[this.#row[number] as number] as NodeState;
   }
 }
 

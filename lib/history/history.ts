@@ -1,4 +1,4 @@
-import { Misuse, type NodeId } from "#lib/sim";
+import { MisuseError, type NodeId } from "#lib/sim";
 
 /** `ok`: it happened. `fail`: it didn't happen, and never will. `info`: unknown, and it may still happen. */
 export type Outcome = "ok" | "fail" | "info";
@@ -50,7 +50,7 @@ export class History<Input, Output> {
     const history = new History<Input, Output>();
     const operations = rows.map(([process, input, from, to, answer], id): Operation<Input, Output> => {
       if (!Number.isFinite(from) || (to !== null && !(to >= from && to < Number.POSITIVE_INFINITY))) {
-        throw new Misuse(
+        throw new MisuseError(
           `Row ${id} is from ${from} to ${to}: give two numbers, the second not before the first, or null as the second if no answer came`,
         );
       }

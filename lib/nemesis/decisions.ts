@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 
 /** One decision that wasn't calm: its kind, the node or link, its number, and its value (1 if it can only be yes or no). */
-export interface Deviation {
+export interface InjectedFault {
   readonly kind: string;
   readonly entity: string;
   readonly count: number;
@@ -12,7 +12,7 @@ export interface Deviation {
 const skip = "skip";
 
 /** Whether a deviation is an operation that is left out, and not a fault. */
-export function isSkip({ kind }: Deviation): boolean {
+export function isSkip({ kind }: InjectedFault): boolean {
   return kind === skip;
 }
 
@@ -29,7 +29,7 @@ export interface Thinned {
 export class Decisions {
   readonly seed: number;
   /** The decisions so far that weren't calm, in their order. Only kept if deviations were given, or if the run is recorded. */
-  readonly made: Deviation[] = [];
+  readonly made: InjectedFault[] = [];
   /** The operations that each process began, by their numbers. */
   readonly asked = new Map<string, Set<number>>();
   readonly #given: Given | undefined;
@@ -39,7 +39,7 @@ export class Decisions {
   readonly #streams = new Map<string, Stream>();
   readonly #skipped = new Set<string>();
 
-  constructor(seed: number, given?: readonly Deviation[], keeps = false, thinned?: Thinned) {
+  constructor(seed: number, given?: readonly InjectedFault[], keeps = false, thinned?: Thinned) {
     this.seed = seed;
     this.#keeps = keeps || given !== undefined || thinned !== undefined;
     this.#thinned = thinned && { ...thinned, stream: new Stream(seed, "thinned", thinned.mixture) };
@@ -103,7 +103,7 @@ export class Decisions {
 /** Values by kind, entity and count. Most kinds are missing, which one look shows. */
 type Given = ReadonlyMap<string, ReadonlyMap<string, ReadonlyMap<number, number>>>;
 
-function byName(deviations: readonly Deviation[]): Given {
+function byName(deviations: readonly InjectedFault[]): Given {
   const given = new Map<string, Map<string, Map<number, number>>>();
   for (const { kind, entity, count, value } of deviations) {
     const ofKind = given.get(kind) ?? new Map<string, Map<number, number>>();

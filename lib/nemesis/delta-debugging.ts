@@ -1,7 +1,7 @@
 /* Ways down: to a shorter list, a smaller number, fewer bits. Each is told after each step whether that may be kept. */
 
 /** Tries to remove chunks of a list, from its end: first half of it, and at last single items. `removes` says whether that worked. */
-export function inChunks<Item>(list: () => Item[], removes: (chunk: Item[]) => boolean): void {
+export function removeChunks<Item>(list: () => Item[], removes: (chunk: Item[]) => boolean): void {
   for (let size = list().length; size >= 1; size = Math.floor(size / 2)) {
     for (let end = list().length; end > 0; ) {
       const start = Math.max(0, end - size);

@@ -1,4 +1,4 @@
-import type { Deviation } from "./decisions.ts";
+import type { InjectedFault } from "./decisions.ts";
 
 /* Parts of a list of deviations, for the search for smaller runs. */
 
@@ -16,17 +16,17 @@ const families: readonly (readonly string[])[] = [
 const windowKinds: ReadonlySet<string> = new Set(["partition", "one-way", "partial"]);
 
 /** The faults of each family that the list contains. */
-export function familiesOf(faults: readonly Deviation[]): Deviation[][] {
+export function familiesOf(faults: readonly InjectedFault[]): InjectedFault[][] {
   return families
     .map((kinds) => faults.filter(({ kind }) => kinds.includes(kind)))
     .filter((it) => it.length > 0);
 }
 
 /** Faults that go together: a crash with its downtime and what survives it, and a cut over neighbouring windows. */
-export function unitsOf(faults: readonly Deviation[]): Deviation[][] {
-  const units: Deviation[][] = [];
-  const crashes = new Map<string, Deviation[][]>();
-  const open = new Map<string, Deviation[]>();
+export function unitsOf(faults: readonly InjectedFault[]): InjectedFault[][] {
+  const units: InjectedFault[][] = [];
+  const crashes = new Map<string, InjectedFault[][]>();
+  const open = new Map<string, InjectedFault[]>();
   for (const fault of faults) {
     const { kind, entity, count, value } = fault;
     const crash = kind === "down" || kind === "survive" ? crashes.get(entity)?.[count] : undefined;
@@ -49,8 +49,8 @@ export function unitsOf(faults: readonly Deviation[]): Deviation[][] {
  * The faults without some of them. What is said of the third crash of a node is said of its second when the first is gone; and what was
  * said of that one is gone with it.
  */
-export function without(faults: readonly Deviation[], gone: ReadonlySet<Deviation>): Deviation[] {
-  const kept: Deviation[] = [];
+export function without(faults: readonly InjectedFault[], gone: ReadonlySet<InjectedFault>): InjectedFault[] {
+  const kept: InjectedFault[] = [];
   const numbers = new Map<string, (number | undefined)[]>();
   for (const fault of faults) {
     if (fault.kind !== "crash") continue;

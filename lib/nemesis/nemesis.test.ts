@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type FaultKind, faultKinds, parseReplay, replayString, run, scenario } from "#lib/nemesis";
 import type { Context, Node, NodeId } from "#lib/sim";
-import { Trace, tell } from "#lib/trace";
+import { formatTrace, Trace } from "#lib/trace";
 
 type Message = { type: "Add"; id: string } | { type: "Added"; id: string; total: number };
 type Exercise = { Counter: new () => Node<Message> };
@@ -112,7 +112,7 @@ test("a crash between two effects finds the torn write, and its deviations alone
   const trace = new Trace();
   const recorded = run(counting(faultKinds), { Counter: Torn }, { seed: failed.seed, recorder: trace });
   expect(recorded.hash).toBe(failed.hash);
-  expect(tell(trace, { most: 3 }).at(-1)).toContain("✗ total = ");
+  expect(formatTrace(trace, { most: 3 }).at(-1)).toContain("✗ total = ");
   const line = replayString(recorded);
   const { seed, deviations } = parseReplay(line);
   const replayed = run(counting(faultKinds), { Counter: Torn }, { seed, deviations: deviations ?? [] });

@@ -1,8 +1,8 @@
 import type { Stream } from "#lib/random";
-import type { Adversary, Fate, NodeId, Simulation } from "#lib/sim";
+import type { Adversary, MessageFate, NodeId, Simulation } from "#lib/sim";
 import type { Decisions } from "./decisions.ts";
-import { PlacedFaults } from "./timed-faults.ts";
 import { drawSwarm, type FaultKind, type Swarm } from "./swarm.ts";
+import { PlacedFaults } from "./timed-faults.ts";
 
 /** Cuts, pauses, slow nodes and clock jumps are decided once in each window of this length. */
 export const windowMs = 250;
@@ -26,7 +26,7 @@ export class Nemesis implements Adversary {
   readonly #spared: ReadonlySet<NodeId>;
   readonly #links = new Map<NodeId, Map<NodeId, LinkStreams>>();
   readonly #crashes = new Map<NodeId, Stream>();
-  readonly #fate: Fate = { lost: false, extraMs: 0, copyMs: -1 };
+  readonly #fate: MessageFate = { lost: false, extraMs: 0, copyMs: -1 };
   readonly #undo: (() => void)[] = [];
   #placed: PlacedFaults | undefined;
 
@@ -47,7 +47,7 @@ export class Nemesis implements Adversary {
     this.#swarm = drawSwarm(options.decisions.stream("swarm", "all"), faults);
   }
 
-  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<Fate> | undefined {
+  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined {
     if (ms >= this.#untilMs) return undefined;
     const { name, loss, delay, late, copy } = this.#link(from, to);
     const swarm = this.#swarm;

@@ -1,5 +1,5 @@
-import { Misuse } from "#lib/sim";
-import { type Deviation, isSkip } from "./decisions.ts";
+import { MisuseError } from "#lib/sim";
+import { type InjectedFault, isSkip } from "./decisions.ts";
 
 /** The contents of a replay string. */
 export interface Replay {
@@ -7,7 +7,7 @@ export interface Replay {
   readonly scenario: string;
   readonly seed: number;
   /** If given, only these faults happen. */
-  readonly deviations?: readonly Deviation[];
+  readonly deviations?: readonly InjectedFault[];
 }
 
 /**
@@ -31,7 +31,7 @@ export function replayString({ scenario, seed, deviations }: Replay): string {
   return `${scenario}:${seed}:${parts.join("+") || "calm"}`;
 }
 
-function rangesOf(skips: readonly Deviation[]): string[] {
+function rangesOf(skips: readonly InjectedFault[]): string[] {
   const ranges: { entity: string; first: number; last: number }[] = [];
   const inOrder = [...skips].sort((a, b) =>
     a.entity === b.entity ? a.count - b.count : a.entity < b.entity ? -1 : 1,
@@ -56,7 +56,7 @@ export function parseReplay(text: string): Replay {
   const seed = Number(seedText);
   const isSeed = /^\d+$/.test(seedText ?? "") && Number.isSafeInteger(seed);
   if (!scenario || !/^\d\d\/[A-Za-z0-9-]+$/.test(scenario) || !isSeed || rest.length > 1) {
-    throw new Misuse(
+    throw new MisuseError(
       `"${text}" isn't a replay string: one looks like 05/move:41 or 05/move:41:drop(n1>n2,3)+crash(n2,5)=1`,
     );
   }
@@ -66,10 +66,10 @@ export function parseReplay(text: string): Replay {
   return { scenario, seed, deviations: deviations.split("+").flatMap(parsePart) };
 }
 
-function parsePart(part: string): Deviation[] {
+function parsePart(part: string): InjectedFault[] {
   const match = shape.exec(part);
   if (!match) {
-    throw new Misuse(
+    throw new MisuseError(
       `"${part}" in the replay string isn't a fault: one looks like drop(n1>n2,3) or crash(n2,5)=1`,
     );
   }
@@ -86,7 +86,7 @@ function parsePart(part: string): Deviation[] {
   const value = Number(valueText ?? 1);
   const isRange = lastText === undefined || (kind === "skip" && last >= first && last - first < longestRange);
   if (!isRange || (kind === "skip" && value !== 1)) {
-    throw new Misuse(
+    throw new MisuseError(
       `"${part}" in the replay string leaves out no operations: that looks like skip(c1,4) or skip(c1,4..11)`,
     );
   }

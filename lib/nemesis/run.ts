@@ -1,18 +1,18 @@
 import type { History } from "#lib/history";
 import { Stream } from "#lib/random";
 import { type Failure, type NodeId, type Recorder, Simulation } from "#lib/sim";
-import { Decisions, type Deviation, type Thinned } from "./decisions.ts";
+import { Decisions, type InjectedFault, type Thinned } from "./decisions.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { Cluster, Scenario } from "./scenario.ts";
 import type { FaultKind } from "./swarm.ts";
 
 /** The work under test: one for all, or one for each life of each node, which then share no module variable. */
-export type WorkSource<Exercise> = Exercise | ((node: NodeId, life: number) => Exercise);
+export type ImplementationSource<Exercise> = Exercise | ((node: NodeId, life: number) => Exercise);
 
 export interface RunOptions {
   readonly seed: number;
   /** If given, only these faults happen. */
-  readonly deviations?: readonly Deviation[];
+  readonly deviations?: readonly InjectedFault[];
   /** Records the run here, and its deviations in the result. */
   readonly recorder?: Recorder;
   /** Only a share of the seed's faults happens. Then only the deviations can repeat the run. */
@@ -43,7 +43,7 @@ export interface RunResult {
   /** What the clients saw, if the scenario keeps it. */
   readonly history?: History<unknown, unknown>;
   /** The decisions that weren't calm, in their order, if the run was recorded or repeated from them. */
-  readonly deviations?: readonly Deviation[];
+  readonly deviations?: readonly InjectedFault[];
   /** The operations that each process began, if its workload calls `asks`. */
   readonly asked: ReadonlyMap<string, ReadonlySet<number>>;
 }
@@ -53,7 +53,7 @@ const eventLimit = 1_000_000;
 /** Makes one run of a scenario: first a phase with faults, then a phase in which the nodes must recover. */
 export function run<Exercise>(
   scenario: Scenario<Exercise>,
-  work: WorkSource<Exercise>,
+  work: ImplementationSource<Exercise>,
   options: RunOptions,
 ): RunResult {
   const { seed } = options;
@@ -94,7 +94,7 @@ export function run<Exercise>(
 function simulationOf<Exercise>(
   { delayMs = 10, uncertaintyMs }: Scenario<Exercise>,
   cluster: Cluster<Exercise>,
-  work: WorkSource<Exercise>,
+  work: ImplementationSource<Exercise>,
   { seed, recorder, inRealms }: RunOptions,
   adversary: Nemesis,
 ): Simulation {

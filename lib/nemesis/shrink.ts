@@ -1,12 +1,12 @@
 import { Stream } from "#lib/random";
-import { type Failure, Misuse } from "#lib/sim";
-import { type Deviation, isSkip } from "./decisions.ts";
-import { bisect, clearBits, inChunks } from "./delta-debugging.ts";
-import { type Asked, aimedAnew, askedIn, skipsWithout } from "./operations.ts";
+import { type Failure, MisuseError } from "#lib/sim";
+import { type InjectedFault, isSkip } from "./decisions.ts";
+import { bisect, clearBits, removeChunks } from "./delta-debugging.ts";
+import { calmOf, familiesOf, unitsOf, without } from "./fault-groups.ts";
+import { aimedAnew, askedIn, type IssuedOperation, skipsWithout } from "./operations.ts";
 import { replayString } from "./replay.ts";
 import { type RunOptions, type RunResult, run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
-import { calmOf, familiesOf, unitsOf, without } from "./fault-groups.ts";
 
 export interface ShrinkOptions {
   /** The most events of all tries together. Unless told, that takes one or two seconds. */
@@ -38,9 +38,9 @@ export function shrink<Exercise>(
 ): Shrunk {
   const { failure, deviations } = failed;
   if (!failure)
-    throw new Misuse(`The run ${replayString(failed)} broke no claim: there is nothing to shrink`);
+    throw new MisuseError(`The run ${replayString(failed)} broke no claim: there is nothing to shrink`);
   if (!deviations) {
-    throw new Misuse(
+    throw new MisuseError(
       `The run ${replayString(failed)} was not recorded: make it with a recorder, so that its deviations are known`,
     );
   }
@@ -95,7 +95,10 @@ class Search<Exercise> {
   }
 
   /** Makes a run with these deviations, and takes it for the best so far if it fails in the same way and is better by what is asked here. */
-  accepts(deviations: readonly Deviation[], isBetter: (result: RunResult) => boolean = () => true): boolean {
+  accepts(
+    deviations: readonly InjectedFault[],
+    isBetter: (result: RunResult) => boolean = () => true,
+  ): boolean {
     const { scenario, seed } = this.best;
     const line = replayString({ scenario, seed, deviations });
     if (this.#tried.has(line)) return false;
@@ -120,11 +123,11 @@ class Search<Exercise> {
     return true;
   }
 
-  get #faults(): Deviation[] {
+  get #faults(): InjectedFault[] {
     return (this.best.deviations ?? []).filter((it) => !isSkip(it));
   }
 
-  get #skips(): Deviation[] {
+  get #skips(): InjectedFault[] {
     return (this.best.deviations ?? []).filter(isSkip);
   }
 
@@ -139,18 +142,18 @@ class Search<Exercise> {
   }
 
   /** Leaves out half of the faults, then quarters, and at last single units. */
-  #fewer(units: () => Deviation[][]): void {
-    const removes = (chunk: readonly Deviation[][]) => {
+  #fewer(units: () => InjectedFault[][]): void {
+    const removes = (chunk: readonly InjectedFault[][]) => {
       const rest = without(this.#faults, new Set(chunk.flat()));
       return this.accepts([...rest, ...this.#skips]);
     };
-    const isAlone = (chunk: readonly Deviation[][]) => {
+    const isAlone = (chunk: readonly InjectedFault[][]) => {
       const all = units();
       if (chunk.length * 4 < all.length || chunk.length === all.length) return false;
       const rest = new Set(all.filter((unit) => !chunk.includes(unit)).flat());
       return this.accepts([...without(this.#faults, rest), ...this.#skips]);
     };
-    inChunks(units, (chunk) => removes(chunk) || isAlone(chunk));
+    removeChunks(units, (chunk) => removes(chunk) || isAlone(chunk));
   }
 
   /**
@@ -179,10 +182,10 @@ class Search<Exercise> {
   }
 
   /** Makes the values of a unit smaller, as far as the run still fails. */
-  #lower(unit: readonly Deviation[]): void {
+  #lower(unit: readonly InjectedFault[]): void {
     const isCut = unit.length > 1 && unit[0]?.kind !== "crash";
     for (const some of isCut ? [unit] : unit.map((it) => [it])) {
-      const [{ kind, value }] = some as [Deviation];
+      const [{ kind, value }] = some as [InjectedFault];
       const accepts = (to: number) => this.#changes(some, (it) => ({ ...it, value: to }));
       const calm = calmOf(kind);
       if (calm !== undefined) bisect(calm, value, accepts);
@@ -191,7 +194,7 @@ class Search<Exercise> {
   }
 
   /** Moves a unit to an earlier time, if that makes the run shorter. */
-  #earlier(unit: readonly Deviation[]): void {
+  #earlier(unit: readonly InjectedFault[]): void {
     const moving = unit.filter(({ kind }) => kind !== "down" && kind !== "survive");
     const most = Math.min(...moving.map(({ count }) => count));
     const step = Math.ceil(most / mostPlaces);
@@ -204,8 +207,8 @@ class Search<Exercise> {
 
   /** Changes some deviations and keeps all others. */
   #changes(
-    some: readonly Deviation[],
-    change: (it: Deviation) => Deviation,
+    some: readonly InjectedFault[],
+    change: (it: InjectedFault) => InjectedFault,
     isBetter?: (result: RunResult) => boolean,
   ): boolean {
     const names = new Set(some.map(keyOf));
@@ -216,7 +219,7 @@ class Search<Exercise> {
 
   /** Leaves out operations: first all of one client, then half of the remaining ones, and at last single ones. */
   #fewerOperations(): void {
-    const removes = (chunk: readonly Asked[]) => {
+    const removes = (chunk: readonly IssuedOperation[]) => {
       const skips = skipsWithout(this.best, chunk);
       const isBetter = (result: RunResult) => askedIn(result).length < askedIn(this.best).length;
       return aimedAnew(this.#faults, chunk).some((faults) => this.accepts([...faults, ...skips], isBetter));
@@ -224,7 +227,7 @@ class Search<Exercise> {
     for (const process of this.best.asked.keys()) {
       removes(askedIn(this.best).filter((it) => it.process === process));
     }
-    inChunks(() => askedIn(this.best), removes);
+    removeChunks(() => askedIn(this.best), removes);
   }
 }
 
@@ -238,6 +241,6 @@ const shares = [0.03, 0.1, 0.1, 0.2, 0.2, 0.4, 0.4];
 /** How many earlier places are tried for one fault. */
 const mostPlaces = 40;
 
-function keyOf({ kind, entity, count }: Deviation): string {
+function keyOf({ kind, entity, count }: InjectedFault): string {
   return `${kind} ${entity} ${count}`;
 }

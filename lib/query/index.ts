@@ -19,6 +19,6 @@
  * console.log(JSON.stringify(select(orders, query))); // → [{"city":"Bern","total":50},{"city":"Oslo","total":70}]
  * ```
  */
-export type { Aggregate, Cell, Condition, Order, Query, Row } from "./query.ts";
+export type { Aggregate, Cell, Condition, Query, Row, SortKey } from "./query.ts";
 export { compareCells, inOrder, select } from "./select.ts";
 export { sqlOf } from "./text.ts";

@@ -23,7 +23,7 @@ export interface Aggregate {
 }
 
 /** A part of ORDER BY. Nulls come last in both directions. */
-export interface Order {
+export interface SortKey {
   readonly column: string;
   readonly descending?: boolean;
 }
@@ -39,7 +39,7 @@ export interface Query {
    */
   readonly aggregates?: readonly Aggregate[];
   readonly where?: readonly Condition[];
-  readonly orderBy?: readonly Order[];
+  readonly orderBy?: readonly SortKey[];
   readonly limit?: number;
   readonly offset?: number;
 }

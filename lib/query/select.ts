@@ -1,4 +1,4 @@
-import type { Aggregate, Cell, Condition, Order, Query, Row } from "./query.ts";
+import type { Aggregate, Cell, Condition, Query, Row, SortKey } from "./query.ts";
 
 /** Answers a query on these rows. Rows that the order leaves open stay as they were. */
 export function select(rows: readonly Row[], query: Query): Row[] {
@@ -26,7 +26,7 @@ export function compareCells(a: Cell, b: Cell): number {
 }
 
 /** Compares two rows, for `sort`. */
-export function inOrder(orderBy: readonly Order[]): (a: Row, b: Row) => number {
+export function inOrder(orderBy: readonly SortKey[]): (a: Row, b: Row) => number {
   return (a, b) => {
     for (const { column, descending } of orderBy) {
       const [left, right] = [cellOf(a, column), cellOf(b, column)];

@@ -1,4 +1,4 @@
-import type { Aggregate, Cell, Condition, Order, Query } from "./query.ts";
+import type { Aggregate, Cell, Condition, Query, SortKey } from "./query.ts";
 
 /** The query as SQL. */
 export function sqlOf(query: Query): string {
@@ -35,6 +35,6 @@ function literal(cell: Cell): string {
 }
 
 /** Going down, PostgreSQL would put nulls first. */
-function orderText({ column, descending }: Order): string {
+function orderText({ column, descending }: SortKey): string {
   return descending ? `${column} DESC NULLS LAST` : column;
 }

@@ -1,8 +1,8 @@
-import type { Entry } from "./event-queue.ts";
 import { Clock } from "./clock.ts";
-import type { Recording } from "./context.ts";
+import type { RecordingContext } from "./context.ts";
 import { DurableDisk } from "./disk.ts";
-import { Misuse } from "./json.ts";
+import type { Entry } from "./event-queue.ts";
+import { MisuseError } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
 import type { AnyApplication, AnyNode } from "./options.ts";
 
@@ -19,7 +19,7 @@ export interface Actor {
   beside: Actor | undefined;
   /** The living object. */
   node: AnyApplication | undefined;
-  ctx: Recording | undefined;
+  ctx: RecordingContext | undefined;
   readonly disk: DurableDisk;
   readonly clock: Clock;
   /** The timers that are set, by their keys. */
@@ -54,7 +54,7 @@ export function newActor(
   make: ((life: number) => AnyNode) | undefined,
   beside?: Actor,
 ): Actor {
-  if (id === app) throw new Misuse(`"${app}" names a node's own application: give the node another id`);
+  if (id === app) throw new MisuseError(`"${app}" names a node's own application: give the node another id`);
   return {
     id,
     name: beside ? `${id}'s app` : id,

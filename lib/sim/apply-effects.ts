@@ -1,17 +1,17 @@
 import { hashText } from "#lib/random";
 import type { Actor } from "./actor.ts";
-import type { Agenda } from "./event-queue.ts";
+import type { EventQueue } from "./event-queue.ts";
 import type { Effect } from "./events.ts";
-import type { Journal } from "./run-hash.ts";
 import type { Network } from "./network.ts";
+import type { RunHash } from "./run-hash.ts";
 
 /** The network, the timers and the disks, where effects happen. Each effect enters the hash. */
-export class World {
-  readonly #agenda: Agenda;
-  readonly #journal: Journal;
+export class EffectExecutor {
+  readonly #agenda: EventQueue;
+  readonly #journal: RunHash;
   readonly #network: Network;
 
-  constructor(agenda: Agenda, journal: Journal, network: Network) {
+  constructor(agenda: EventQueue, journal: RunHash, network: Network) {
     this.#agenda = agenda;
     this.#journal = journal;
     this.#network = network;

@@ -9,7 +9,7 @@ import { misuse } from "./nondeterminism-traps.ts";
 const effectLimit = 100_000;
 
 /** The context of one life of one node: it records effects while a handler runs. */
-export class Recording implements Context<unknown, unknown> {
+export class RecordingContext implements Context<unknown, unknown> {
   readonly self: NodeId;
   readonly random: Stream;
   readonly disk: DiskView;

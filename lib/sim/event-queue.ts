@@ -28,7 +28,7 @@ function senderOf(from: Actor, to: Actor): NodeId {
 }
 
 /** An event while it happens. The kernel adds the effects when the handler has returned. */
-export type Happening = { -readonly [field in keyof SimEvent]: SimEvent[field] };
+export type QueuedEvent = { -readonly [field in keyof SimEvent]: SimEvent[field] };
 
 const none: readonly Effect[] = [];
 
@@ -40,7 +40,7 @@ export function happeningOf(
   from?: Actor,
   message?: unknown,
   timer?: unknown,
-): Happening {
+): QueuedEvent {
   const sender = from && senderOf(from, actor);
   // One literal, so that all events have one shape: this runs once an event.
   return {
@@ -57,7 +57,7 @@ export function happeningOf(
 }
 
 /** The planned events, in the order in which they will happen, and the virtual time. */
-export class Agenda {
+export class EventQueue {
   now = 0;
   readonly #heap = new Heap<Entry>();
   #order = 0;

@@ -93,7 +93,7 @@ export interface Failure {
 }
 
 /** What happens to one message. */
-export interface Fate {
+export interface MessageFate {
   lost: boolean;
   /** Added to the link's delay. */
   extraMs: number;
@@ -104,7 +104,7 @@ export interface Fate {
 /** Decides which faults happen. Without an adversary, there are none. */
 export interface Adversary {
   /** What happens to the n-th message from one node to another (n = 0, 1, …). If undefined, it arrives after the link's delay. */
-  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<Fate> | undefined;
+  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined;
   /** How many effects of the node's n-th handler happen before it crashes, or undefined for no crash. */
   crash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined;
   /** How long the n-th crash lasts. */

@@ -1,11 +1,11 @@
 import { resetRounds, stoppedAt } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
-import type { Recording } from "./context.ts";
+import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
 import { typeOf } from "./json.ts";
 import type { NodeId } from "./node.ts";
-import type { AnyNode, Pending } from "./options.ts";
 import { nowRunning, trapped } from "./nondeterminism-traps.ts";
+import type { AnyNode, Pending } from "./options.ts";
 
 /** Why the run ends with this handler. */
 export type Fault = Pick<Failure, "kind" | "claim" | "message" | "error">;
@@ -15,13 +15,13 @@ export type Handled = { readonly effects: readonly Effect[] } | { readonly fault
 let atWork: object | undefined;
 
 /** Stands for the run whose node handles an event now. A node that is made meanwhile belongs to it. */
-export function runAtWork(): object | undefined {
+export function runUserCode(): object | undefined {
   return atWork;
 }
 
 /** Runs the handler of one event, and checks how it behaved. Exceptions of the kernel's own programs are thrown. */
 export function handle(actor: Actor, pending: Pending, nowMs: number, uncertaintyMs: number): Handled {
-  const ctx = actor.ctx as Recording;
+  const ctx = actor.ctx as RecordingContext;
   ctx.begin(actor.clock.read(nowMs), nowMs, uncertaintyMs);
   if (actor.make === undefined) {
     deliver(actor.node as AnyNode, ctx, pending);
@@ -50,7 +50,7 @@ export function handle(actor: Actor, pending: Pending, nowMs: number, uncertaint
   return fault ? { fault } : { effects };
 }
 
-function deliver(node: AnyNode, ctx: Recording, pending: Pending): unknown {
+function deliver(node: AnyNode, ctx: RecordingContext, pending: Pending): unknown {
   switch (pending.kind) {
     case "message":
       return node.onMessage(ctx, pending.from as NodeId, pending.message);

@@ -27,24 +27,24 @@
  */
 export { newActor } from "./actor.ts";
 export type { Clock } from "./clock.ts";
-export { Recording } from "./context.ts";
+export { RecordingContext } from "./context.ts";
 export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
 export type {
   Adversary,
   Effect,
   Failure,
-  Fate,
   Invariant,
+  MessageFate,
   Recorder,
   RowKind,
   SimEvent,
   Violation,
 } from "./events.ts";
-export { type Fault, type Handled, handle, runAtWork } from "./handler.ts";
-export { canonical, frozenCopy, type Json, Misuse, timerKey } from "./json.ts";
+export { type Fault, type Handled, handle, runUserCode } from "./handler.ts";
+export { fieldsOf, type InspectedState, privateFields, snapshotOf } from "./inspect-state.ts";
+export { canonical, frozenCopy, type Json, MisuseError, timerKey } from "./json.ts";
 export { app, type Context, type Node, type NodeId } from "./node.ts";
+export { NodeHarness, type Survivors } from "./node-harness.ts";
+export { installTraps, misuse } from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, Pending, SimulationOptions } from "./options.ts";
 export { Simulation } from "./simulation.ts";
-export { fieldsOf, privateFields, type Snapshot, snapshotOf } from "./inspect-state.ts";
-export { Solo, type Survivors } from "./node-harness.ts";
-export { installTraps, misuse } from "./nondeterminism-traps.ts";

@@ -1,5 +1,5 @@
 /** The visible part of a node's memory, as JSON. */
-export interface Snapshot {
+export interface InspectedState {
   readonly fields: { readonly [name: string]: unknown };
   /** True if it contains something that may hide state: a function, a promise or a weak map. */
   readonly isOpaque: boolean;
@@ -16,7 +16,7 @@ export const privateFields: unique symbol = Symbol.for("workbook.privateFields")
  * Maps, sets and objects of other classes are shown as `{ Map: [[key, value], …] }`, `{ Set: […] }` and `{ Name: { … } }`; an
  * object that was met before as `{ again: n }`, the n-th that the walk came to, because two names of one object are not two objects.
  */
-export function snapshotOf(node: object): Snapshot {
+export function snapshotOf(node: object): InspectedState {
   const walk = new Walk();
   const fields: { [name: string]: unknown } = {};
   for (const [name, value] of fieldsOf(node)) fields[name] = walk.copy(value);

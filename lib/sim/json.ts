@@ -2,7 +2,7 @@
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
 /** A use of the library that can't work. The message says what happened, and what to do instead. */
-export class Misuse extends Error {
+export class MisuseError extends Error {
   override readonly name = "Misuse";
 }
 
@@ -37,7 +37,7 @@ export function frozenCopy<T>(value: T, what: string, where: () => string): T {
   try {
     return jsonCopy(value);
   } catch (error) {
-    throw error instanceof NotJson ? new Misuse(error.sentence(what, where())) : error;
+    throw error instanceof NotJson ? new MisuseError(error.sentence(what, where())) : error;
   }
 }
 

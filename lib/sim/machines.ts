@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 import { type Actor, newActor } from "./actor.ts";
-import { Recording } from "./context.ts";
-import { Misuse } from "./json.ts";
+import { RecordingContext } from "./context.ts";
+import { MisuseError } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
 import type { SimulationOptions } from "./options.ts";
 
@@ -32,7 +32,7 @@ export class Machines {
   get(id: NodeId): Actor {
     const actor = this.#actors.get(id);
     if (actor) return actor;
-    throw new Misuse(
+    throw new MisuseError(
       `There is no node "${id}" in this run: there are ${[...this.#actors.keys()].join(", ")}`,
     );
   }
@@ -45,7 +45,7 @@ export class Machines {
     const { id, name, inApp } = actor;
     const random = new Stream(this.#seed, "random", name, actor.life);
     const knows = (to: NodeId) => (to === app ? !inApp && actor.beside !== undefined : this.#actors.has(to));
-    actor.ctx = new Recording(id, random, actor.disk.safe.copy(), knows);
+    actor.ctx = new RecordingContext(id, random, actor.disk.safe.copy(), knows);
     return true;
   }
 

@@ -1,10 +1,10 @@
 import { type Actor, linkOf, machineOf } from "./actor.ts";
-import type { Agenda, Entry } from "./event-queue.ts";
-import type { Journal } from "./run-hash.ts";
+import type { Entry, EventQueue } from "./event-queue.ts";
 import { typeOf } from "./json.ts";
 import type { Machines } from "./machines.ts";
 import { app, type NodeId } from "./node.ts";
 import type { SimulationOptions } from "./options.ts";
+import type { RunHash } from "./run-hash.ts";
 
 /** How many messages a node may send in one second of virtual time. */
 const floodPerSecond = 10_000;
@@ -12,12 +12,12 @@ const floodPerSecond = 10_000;
 /** Carries messages. Inside a machine they arrive at once, and between machines the adversary may disturb them. */
 export class Network {
   readonly #machines: Machines;
-  readonly #agenda: Agenda;
-  readonly #journal: Journal;
+  readonly #agenda: EventQueue;
+  readonly #journal: RunHash;
   readonly #options: SimulationOptions;
   readonly #delayMs: NonNullable<SimulationOptions["delayMs"]>;
 
-  constructor(machines: Machines, agenda: Agenda, journal: Journal, options: SimulationOptions) {
+  constructor(machines: Machines, agenda: EventQueue, journal: RunHash, options: SimulationOptions) {
     this.#machines = machines;
     this.#agenda = agenda;
     this.#journal = journal;

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { type Context, type Disk, Misuse, type Node, type NodeId, Simulation, Solo } from "#lib/sim";
+import {
+  type Context,
+  type Disk,
+  MisuseError,
+  type Node,
+  NodeHarness,
+  type NodeId,
+  Simulation,
+} from "#lib/sim";
 
 type Message = { type: "Add"; by: number } | { type: "Total"; total: number };
 
@@ -26,7 +34,7 @@ class Adder implements Node<Message, "tick"> {
 const options = { self: "n1", peers: ["n2", "c1"] };
 
 test("a node alone answers a scripted peer, in the order of its effects", () => {
-  const n1 = new Solo<Message, "tick">(new Adder(), options);
+  const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
   const sent = n1.receive("c1", { type: "Add", by: 2 });
   expect(sent.map(({ to }) => to)).toEqual(["n2", "c1"]);
   expect(n1.effects.map(({ effect }) => effect)).toEqual(["write", "send", "sync", "send"]);
@@ -39,7 +47,7 @@ test("what was written is seen before it is safe, and gone after a crash", () =>
       ctx.disk.log.append(message);
     }
   }
-  const n1 = new Solo<Message>(new Writer(), options);
+  const n1 = new NodeHarness<Message>(new Writer(), options);
   n1.receive("c1", { type: "Add", by: 2 });
   expect([n1.disk.entries, n1.written.entries]).toEqual([[], [{ type: "Add", by: 2 }]]);
   n1.crash();
@@ -47,7 +55,7 @@ test("what was written is seen before it is safe, and gone after a crash", () =>
 });
 
 test("timers run out in time, and again when they set themselves", () => {
-  const n1 = new Solo<Message, "tick">(new Adder(), options);
+  const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
   expect(n1.timers).toEqual([{ timer: "tick", atMs: 100 }]);
   expect(n1.advance(350).length).toBe(3);
   expect(n1.nowMs).toBe(350);
@@ -58,7 +66,7 @@ test("timers that read alike are not the same timer", () => {
   const onStart = (ctx: Context<Message, unknown>) => {
     for (const timer of timers) ctx.setTimer(timer, 100);
   };
-  const n1 = new Solo<Message, unknown>({ onStart, onMessage: () => {} }, options);
+  const n1 = new NodeHarness<Message, unknown>({ onStart, onMessage: () => {} }, options);
   expect(n1.timers.map(({ timer }) => timer)).toEqual(timers);
 });
 
@@ -70,7 +78,7 @@ test.each([
 ] as const)(
   "after %i effects and a crash that keeps %s, the disk has %s",
   (count, survive, total, sentCount) => {
-    const n1 = new Solo<Message, "tick">(new Adder(), options);
+    const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
     const sent = n1.receiveAndCrash("c1", { type: "Add", by: 2 }, count, survive);
     expect(sent.length).toBe(sentCount);
     expect(n1.disk.cells.get("total")).toBe(total);
@@ -92,7 +100,7 @@ test("a crash while a timer runs out leaves what had happened before it, and no 
       ctx.disk.sync();
     },
   };
-  const n1 = new Solo<Message, "tick">(node, options);
+  const n1 = new NodeHarness<Message, "tick">(node, options);
   n1.receive("c1", { type: "Add", by: 1 });
   n1.fireAndCrash("tick", 3);
   expect(Object.fromEntries(n1.disk.cells)).toEqual({ a: 1 });
@@ -110,11 +118,11 @@ test.each([
     ctx.disk.set("b", 2);
     ctx.disk.sync();
   };
-  const handling = new Solo<Message>({ onMessage: write }, options);
+  const handling = new NodeHarness<Message>({ onMessage: write }, options);
   handling.receiveAndCrash("c1", { type: "Add", by: 1 }, 2, mask);
   expect(Object.fromEntries(handling.disk.cells)).toEqual(expected);
   const node: Node<Message> = { onMessage() {}, onStart: write };
-  const starting = new Solo<Message>(node, { ...options, isDown: true });
+  const starting = new NodeHarness<Message>(node, { ...options, isDown: true });
   expect(() => starting.receive("c1", { type: "Add", by: 1 })).toThrow("call restart first");
   starting.restartAndCrash(node, 2, mask);
   expect(Object.fromEntries(starting.disk.cells)).toEqual(expected);
@@ -128,12 +136,12 @@ test("a misuse comes out of the call, even if the node caught it", () => {
       } catch {}
     },
   };
-  const n1 = new Solo(node, options);
+  const n1 = new NodeHarness(node, options);
   expect(() => n1.receive("c1", { type: "Add", by: 1 })).toThrow(
     'n1 sent a message to "n7": there is no such node',
   );
   expect(() => n1.crash()).not.toThrow();
-  expect(() => n1.receive("c1", { type: "Add", by: 1 })).toThrow(Misuse);
+  expect(() => n1.receive("c1", { type: "Add", by: 1 })).toThrow(MisuseError);
 });
 
 /** Runs `write` on a disk, then crashes with some of the unsynced writes kept, and gives what is safe. */
@@ -208,7 +216,7 @@ test("a clock that jumps or drifts is wrong for its node alone, and its interval
 
 test("the test sets the clock of the node on the bench, and how sure the node is of it", () => {
   const seen: unknown[] = [];
-  const n1 = new Solo<Message>({ onMessage: (ctx) => seen.push([ctx.now, ctx.clock()]) }, options);
+  const n1 = new NodeHarness<Message>({ onMessage: (ctx) => seen.push([ctx.now, ctx.clock()]) }, options);
   n1.nowMs = 100;
   n1.uncertaintyMs = 7;
   n1.clockErrorMs = -5;
@@ -226,7 +234,7 @@ test("a cell may have any name", () => {
   const onMessage = ({ disk }: Context<Message, unknown>) => {
     for (const name of names) read.push(disk.get(name));
   };
-  const n1 = new Solo<Message, unknown>({ onStart, onMessage }, options);
+  const n1 = new NodeHarness<Message, unknown>({ onStart, onMessage }, options);
   n1.crash("all");
   n1.restart({ onMessage });
   n1.receive("n2", { type: "Ask" } as never);
@@ -235,7 +243,7 @@ test("a cell may have any name", () => {
 
 test("what is no cell is not written, and the node that tried is told", () => {
   const onStart = ({ disk }: Context<Message, unknown>) => disk.set(undefined as never);
-  expect(() => new Solo<Message, unknown>({ onStart, onMessage() {} }, options)).toThrow(
+  expect(() => new NodeHarness<Message, unknown>({ onStart, onMessage() {} }, options)).toThrow(
     "n1 called disk.set(undefined): give it a cell and a value, or an object of cells",
   );
 });

@@ -1,12 +1,12 @@
 import { resetRounds } from "#lib/exercise";
 import { Stream } from "#lib/random";
-import { Recording } from "./context.ts";
+import { RecordingContext } from "./context.ts";
 import { type DiskImage, DurableDisk } from "./disk.ts";
 import type { Effect } from "./events.ts";
-import { timerName } from "./runaway-messages.ts";
-import { frozenCopy, Misuse } from "./json.ts";
+import { frozenCopy, MisuseError } from "./json.ts";
 import { app, type Node, type NodeId } from "./node.ts";
 import { installTraps, nowRunning, trapped } from "./nondeterminism-traps.ts";
+import { timerName } from "./runaway-messages.ts";
 
 /** A message that the node has sent. */
 export interface Sent<Message> {
@@ -40,7 +40,7 @@ export interface SoloOptions {
  *
  * Exceptions of a handler are thrown on. A misuse of the library is thrown when the handler has returned.
  */
-export class Solo<Message, Timer = never> {
+export class NodeHarness<Message, Timer = never> {
   readonly self: NodeId;
   /** Virtual time. */
   nowMs: number;
@@ -56,7 +56,7 @@ export class Solo<Message, Timer = never> {
   readonly #disk = new DurableDisk();
   readonly #timers = new Map<string, SetTimer<Timer>>();
   #node: Node<Message, Timer> | undefined;
-  #ctx: Recording | undefined;
+  #ctx: RecordingContext | undefined;
   #lives = 0;
 
   constructor(node: Node<Message, Timer>, options: SoloOptions) {
@@ -93,7 +93,7 @@ export class Solo<Message, Timer = never> {
   /** A test often passes on or answers what the node has sent before. If that is missing, there is nothing to pass on. */
   #copyOf(message: Message): Message {
     if (message === undefined) {
-      throw new Misuse(
+      throw new MisuseError(
         `${this.self} has not sent a message that should come first, so the test could not go on`,
       );
     }
@@ -115,7 +115,7 @@ export class Solo<Message, Timer = never> {
       if (!first || first[1].atMs > until) break;
       if (fired > 10_000) {
         const name = timerName(first[1].timer);
-        throw new Misuse(
+        throw new MisuseError(
           `${this.self} had 10,000 timers run out within ${ms} ms, and now ${name} again: what sets it?`,
         );
       }
@@ -174,15 +174,15 @@ export class Solo<Message, Timer = never> {
     this.#node = node;
     const random = new Stream(this.#options.seed ?? 1, "random", this.self, ++this.#lives);
     const known = new Set([...this.#options.peers, this.self, app]);
-    this.#ctx = new Recording(this.self, random, this.#disk.safe.copy(), (id) => known.has(id));
+    this.#ctx = new RecordingContext(this.self, random, this.#disk.safe.copy(), (id) => known.has(id));
     return this.#run((started, ctx) => started.onStart?.(ctx), effectCount);
   }
 
   #run(
-    handle: (node: Node<Message, Timer>, ctx: Recording) => unknown,
+    handle: (node: Node<Message, Timer>, ctx: RecordingContext) => unknown,
     effectCount?: number,
   ): Sent<Message>[] {
-    if (!this.#node || !this.#ctx) throw new Misuse(`${this.self} has crashed: call restart first`);
+    if (!this.#node || !this.#ctx) throw new MisuseError(`${this.self} has crashed: call restart first`);
     this.#ctx.begin(this.nowMs + this.clockErrorMs, this.nowMs, this.uncertaintyMs);
     resetRounds();
     // An earlier misuse doesn't belong to this handler.
@@ -198,7 +198,7 @@ export class Solo<Message, Timer = never> {
     const misused = trapped();
     if (misused) throw misused;
     if (typeof (returned as { then?: unknown } | undefined)?.then === "function") {
-      throw new Misuse(
+      throw new MisuseError(
         `A handler of ${this.self} returned a promise: a handler can't be async. Go on when the answer comes`,
       );
     }

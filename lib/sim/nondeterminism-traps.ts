@@ -1,4 +1,4 @@
-import { Misuse } from "./json.ts";
+import { MisuseError } from "./json.ts";
 
 /*
  * With the real clock, or the engine's own random numbers and timers, no seed could repeat a run. So they throw while a
@@ -6,7 +6,7 @@ import { Misuse } from "./json.ts";
  */
 
 let running: string | undefined;
-let noticed: Misuse | undefined;
+let noticed: MisuseError | undefined;
 
 /** Notes the node whose handler runs now, or undefined if none does. */
 export function nowRunning(node: string | undefined): void {
@@ -14,15 +14,15 @@ export function nowRunning(node: string | undefined): void {
 }
 
 /** The misuse since the last call, even if the handler caught the error. */
-export function trapped(): Misuse | undefined {
+export function trapped(): MisuseError | undefined {
   const found = noticed;
   noticed = undefined;
   return found;
 }
 
 /** Notes a misuse, so that a handler can't hide it by catching it. Returns the error to throw. */
-export function misuse(message: string): Misuse {
-  noticed ??= new Misuse(message);
+export function misuse(message: string): MisuseError {
+  noticed ??= new MisuseError(message);
   return noticed;
 }
 

@@ -2,7 +2,7 @@ import type { Actor } from "./actor.ts";
 import type { Recorder, RowKind } from "./events.ts";
 
 /** Records a run: always as a rolling hash, and also as rows if there is a recorder. */
-export class Journal {
+export class RunHash {
   /** The row of the event that is being handled, or −1. */
   row = -1;
   readonly #recorder: Recorder | undefined;

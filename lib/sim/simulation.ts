@@ -1,18 +1,18 @@
 import { hashText } from "#lib/random";
 import { type Actor, linkOf } from "./actor.ts";
-import { Agenda, type Entry, type Happening, happeningOf } from "./event-queue.ts";
+import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
+import { type Entry, EventQueue, happeningOf, type QueuedEvent } from "./event-queue.ts";
 import type { Effect, Failure, Invariant, Violation } from "./events.ts";
-import { floodText, stuckText } from "./runaway-messages.ts";
 import { handle } from "./handler.ts";
-import { Journal } from "./run-hash.ts";
 import { Machines } from "./machines.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
-import type { Pending, SimulationOptions } from "./options.ts";
 import { installTraps } from "./nondeterminism-traps.ts";
-import { World } from "./apply-effects.ts";
+import type { Pending, SimulationOptions } from "./options.ts";
+import { RunHash } from "./run-hash.ts";
+import { floodText, stuckText } from "./runaway-messages.ts";
 
 /** The most events at the same virtual time. */
 const eventsAtOneTime = 50_000;
@@ -31,13 +31,13 @@ export class Simulation {
   readonly nodeIds: readonly NodeId[];
   readonly #options: SimulationOptions;
   readonly #machines: Machines;
-  readonly #agenda = new Agenda();
-  readonly #journal: Journal;
+  readonly #agenda = new EventQueue();
+  readonly #journal: RunHash;
   readonly #network: Network;
-  readonly #world: World;
+  readonly #world: EffectExecutor;
   readonly #invariants: readonly Invariant[];
   /** The event that `next` returned and `apply` must finish, and its entry in the agenda. */
-  #event: Happening | undefined;
+  #event: QueuedEvent | undefined;
   #entry: Entry | undefined;
   #atThisTime = 0;
 
@@ -45,10 +45,10 @@ export class Simulation {
     installTraps();
     this.#options = options;
     this.#invariants = options.invariants ?? [];
-    this.#journal = new Journal(options.recorder);
+    this.#journal = new RunHash(options.recorder);
     this.#machines = new Machines(options);
     this.#network = new Network(this.#machines, this.#agenda, this.#journal, options);
-    this.#world = new World(this.#agenda, this.#journal, this.#network);
+    this.#world = new EffectExecutor(this.#agenda, this.#journal, this.#network);
     const actors = [...this.#machines.all()];
     this.ids = actors.filter((actor) => !actor.inApp).map((actor) => actor.id);
     this.nodeIds = actors.filter((actor) => actor.make).map((actor) => actor.id);
@@ -120,7 +120,7 @@ export class Simulation {
 
   /** Makes the effects of the event from `next` happen, unless the adversary prevents them, and checks the invariants. */
   apply(effects: readonly Effect[]): void {
-    const event = this.#event as Happening;
+    const event = this.#event as QueuedEvent;
     const { order, actor } = this.#entry as Entry & { actor: Actor };
     this.#event = undefined;
     // A program of the kernel does not crash.
@@ -200,7 +200,7 @@ export class Simulation {
   }
 
   /** What a node has to handle now; undefined if it is nothing for a node, or must wait. */
-  #open(entry: Entry): Happening | undefined {
+  #open(entry: Entry): QueuedEvent | undefined {
     if (entry.kind === "action") {
       (entry.value as () => void)();
       return undefined;
@@ -224,7 +224,7 @@ export class Simulation {
     return actor.up && actor.timers.get(entry.key) === entry;
   }
 
-  #start(actor: Actor, life: number): Happening | undefined {
+  #start(actor: Actor, life: number): QueuedEvent | undefined {
     if (!this.#machines.begin(actor, life)) return undefined;
     const kind = life > 0 ? "restart" : "start";
     this.#journal.row = this.#journal.add(kind, this.now, actor.name, -1);
@@ -253,7 +253,7 @@ export class Simulation {
     if (downMs > 0) this.#agenda.start(this.now + downMs, actor);
   }
 
-  #perform(actor: Actor, effects: readonly Effect[], event?: Happening): void {
+  #perform(actor: Actor, effects: readonly Effect[], event?: QueuedEvent): void {
     const claim = "a node sends no more than the network can carry";
     for (let i = 0; i < effects.length; i++) {
       const flood = this.#world.perform(actor, effects[i] as Effect);
@@ -268,7 +268,7 @@ export class Simulation {
     this.#perform(program, program.ctx.end());
   }
 
-  #report(event: Happening): void {
+  #report(event: QueuedEvent): void {
     event.index = this.eventCount++;
     for (const invariant of this.#invariants) {
       const broken = invariant.onEvent?.(event, this);

@@ -1,6 +1,6 @@
-import { type Json, Misuse } from "#lib/sim";
+import { type Json, MisuseError } from "#lib/sim";
 import type { Assignment, Insert, Row, Select, Statement, Update } from "./statement.ts";
-import { Words } from "./tokenizer.ts";
+import { Tokenizer } from "./tokenizer.ts";
 
 /**
  * The statements of a transaction, without the BEGIN and the COMMIT around them. Throws a Misuse if it can't read the text.
@@ -8,14 +8,14 @@ import { Words } from "./tokenizer.ts";
  * The column with the primary key is always called `id`, and ids are texts: `WHERE id = 7` finds the row with the id "7".
  */
 export function parse(sql: string): Statement[] {
-  const words = new Words(sql);
+  const words = new Tokenizer(sql);
   const statements: Statement[] = [];
   const frame = [";", "BEGIN", "TRANSACTION", "COMMIT"];
   while (!words.isOver) if (!frame.some((it) => words.skips(it))) statements.push(...statement(words));
   return statements;
 }
 
-function statement(words: Words): readonly Statement[] {
+function statement(words: Tokenizer): readonly Statement[] {
   if (words.skips("CREATE")) return [createTable(words)];
   if (words.skips("INSERT")) return inserts(words);
   if (words.skips("UPDATE")) return [update(words)];
@@ -23,7 +23,7 @@ function statement(words: Words): readonly Statement[] {
   return words.fails("CREATE TABLE, INSERT, UPDATE or SELECT");
 }
 
-function createTable(words: Words): Statement {
+function createTable(words: Tokenizer): Statement {
   words.expect("TABLE");
   const table = words.name();
   // The columns' types and rules, as in `balance DECIMAL(12, 2) NOT NULL`.
@@ -36,17 +36,17 @@ function createTable(words: Words): Statement {
   return { type: "CreateTable", table };
 }
 
-function inserts(words: Words): Insert[] {
+function inserts(words: Tokenizer): Insert[] {
   words.expect("INTO");
   const table = words.name();
   const columns = listOf(words, () => words.name());
-  if (!columns.includes("id")) throw new Misuse(`INSERT INTO ${table} gives no id: each row needs one`);
+  if (!columns.includes("id")) throw new MisuseError(`INSERT INTO ${table} gives no id: each row needs one`);
   words.expect("VALUES");
   const found: Insert[] = [];
   do {
     const values = listOf(words, () => words.value());
     if (values.length !== columns.length)
-      throw new Misuse(
+      throw new MisuseError(
         `INSERT INTO ${table} names ${columns.length} columns and has ${values.length} values`,
       );
     const row: { [column: string]: Json } = {};
@@ -59,7 +59,7 @@ function inserts(words: Words): Insert[] {
   return found;
 }
 
-function update(words: Words): Update {
+function update(words: Tokenizer): Update {
   const table = words.name();
   words.expect("SET");
   const set: Assignment[] = [];
@@ -69,7 +69,7 @@ function update(words: Words): Update {
   return { type: "Update", table, id: idOf(words), set };
 }
 
-function assignment(words: Words): Assignment {
+function assignment(words: Tokenizer): Assignment {
   const column = words.name();
   words.expect("=");
   if (!words.skips(column)) return { column, to: words.value() };
@@ -77,11 +77,11 @@ function assignment(words: Words): Assignment {
   if (sign === 1) words.expect("+");
   const amount = words.value();
   if (typeof amount !== "number")
-    throw new Misuse(`SET ${column} = ${column} + …: only a number can be added`);
+    throw new MisuseError(`SET ${column} = ${column} + …: only a number can be added`);
   return { column, add: sign * amount };
 }
 
-function select(words: Words): Select {
+function select(words: Tokenizer): Select {
   const sum = words.skips("SUM") ? listOf(words, () => words.name())[0] : undefined;
   if (sum === undefined) words.expect("*");
   words.expect("FROM");
@@ -90,13 +90,13 @@ function select(words: Words): Select {
   return { type: "Select", table, ...(id !== undefined && { id }), ...(sum !== undefined && { sum }) };
 }
 
-function idOf(words: Words): string {
+function idOf(words: Tokenizer): string {
   words.expect("id");
   words.expect("=");
   return String(words.value());
 }
 
-function listOf<Item>(words: Words, item: () => Item): Item[] {
+function listOf<Item>(words: Tokenizer, item: () => Item): Item[] {
   words.expect("(");
   const items: Item[] = [];
   do items.push(item());

@@ -1,10 +1,10 @@
-import { type Json, Misuse } from "#lib/sim";
+import { type Json, MisuseError } from "#lib/sim";
 
 /** A text in quotes (with '' for a quote in it), a number, a name, or a sign. */
 const word = /\s*(?:--[^\n]*\s*)*('(?:[^']|'')*'|\d+(?:\.\d+)?|[a-z_]\w*|\S)/giy;
 
 /** The words of a text of SQL, one after another. Capital letters make no difference, except in quotes. */
-export class Words {
+export class Tokenizer {
   readonly #all: string[] = [];
   #next = 0;
 
@@ -58,7 +58,7 @@ export class Words {
   fails(wanted: string, back = 0): never {
     const at = this.#next - back;
     const before = this.#all.slice(Math.max(0, at - 4), at).join(" ");
-    throw new Misuse(
+    throw new MisuseError(
       `This SQL can't be read: after "${before}" should come ${wanted}, and there is ${this.#all[at] ?? "nothing"}`,
     );
   }

@@ -1,4 +1,4 @@
-import type { Row, Trace } from "./trace.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 
 /** For each row the one that happened before it to the same actor, or −1: messages, timers, crashes and what handlers did. */
 export function rowsBefore(trace: Trace): Int32Array {
@@ -38,7 +38,7 @@ export function causalPast(trace: Trace, others: readonly number[] = []): Set<nu
 }
 
 /** Whether a row speaks of one of these texts, as a whole value or name. What befell the machines speaks of everything. */
-export function isAbout(row: Row, about: readonly string[] | undefined): boolean {
+export function isAbout(row: TraceRow, about: readonly string[] | undefined): boolean {
   if (!about || row.kind === "crash" || row.kind === "restart" || row.kind === "violation") return true;
   return row.kind !== "fault" && about.some((text) => mentions(row.payload, text));
 }

@@ -1,12 +1,12 @@
-import type { Deviation } from "#lib/nemesis";
+import type { InjectedFault } from "#lib/nemesis";
 import type { RowKind } from "#lib/sim";
-import { type Strike, strikesOf } from "./fault-text.ts";
-import { knowledgeOf } from "./state-summary.ts";
+import { causalPast, isAbout } from "./causal-past.ts";
+import { type FaultDescription, strikesOf } from "./fault-text.ts";
 import { layOut } from "./layout.ts";
 import { type Line, linesOf } from "./lines.ts";
 import { momentsIn, namedIn } from "./mentions.ts";
-import { causalPast, isAbout } from "./causal-past.ts";
-import type { Row, Trace } from "./trace.ts";
+import { knowledgeOf } from "./state-summary.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 
 export interface StoryOptions {
   /** The keys, numbers and names that the broken promise is about. */
@@ -16,13 +16,13 @@ export interface StoryOptions {
   /** At most so many lines; 24 unless told. */
   readonly most?: number;
   /** The faults of the run. */
-  readonly deviations?: readonly Deviation[];
+  readonly deviations?: readonly InjectedFault[];
   /** True if something never came: then nothing led to the end, and of what happened again and again the first two times are told. */
   readonly isMissing?: boolean;
 }
 
 /** A run, retold so that a reader sees why it broke a promise. */
-export interface Story {
+export interface FailureTrace {
   /** The faults in their order, one sentence each, without a full stop. */
   readonly deviations: readonly string[];
   /**
@@ -40,7 +40,7 @@ const mostLines = 24;
  * Tells a run that was recorded up to its failure. Of everything that happened it tells what led to the end, what the claim is about, and
  * where the faults struck; if that is too much, the last of it.
  */
-export function story(trace: Trace, options: StoryOptions = {}): Story {
+export function buildFailureTrace(trace: Trace, options: StoryOptions = {}): FailureTrace {
   const { about, deviations = [], isMissing = false } = options;
   const fall = isMissing ? -1 : fallOf(trace);
   const { kind, note = "" } = lastOf(trace) ?? {};
@@ -84,7 +84,7 @@ export function story(trace: Trace, options: StoryOptions = {}): Story {
   };
 }
 
-function lastOf(trace: Trace): Row | undefined {
+function lastOf(trace: Trace): TraceRow | undefined {
   return trace.length > 0 ? trace.row(trace.length - 1) : undefined;
 }
 
@@ -109,7 +109,7 @@ function lastRows(lines: readonly Line[]): Iterable<number> {
 }
 
 /** The lines that say something: no timer whose handler did no more than send, no fault that is no deviation, no loss a third time. */
-function tellable(lines: readonly Line[], strikes: readonly Strike[], fall: number): Line[] {
+function tellable(lines: readonly Line[], strikes: readonly FaultDescription[], fall: number): Line[] {
   const struck = new Map(strikes.flatMap((strike) => strike.rows.map((row) => [row, strike] as const)));
   const isOver = fall < 0;
   const times = new Map<string, number>();

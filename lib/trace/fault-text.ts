@@ -1,11 +1,11 @@
-import { type Deviation, isSkip, windowMs } from "#lib/nemesis";
+import { type InjectedFault, isSkip, windowMs } from "#lib/nemesis";
 import type { DiskWrite } from "#lib/sim";
-import { Finder } from "./trace-index.ts";
+import type { Trace, TraceRow } from "./trace.ts";
+import { TraceIndex } from "./trace-index.ts";
 import { fitMessage, fitWrite, type Subjects } from "./truncate.ts";
-import type { Row, Trace } from "./trace.ts";
 
 /** What one deviation did, or a few that belong together, as a sentence without its full stop. */
-export interface Strike {
+export interface FaultDescription {
   readonly text: string;
   /** The row in which it happened. */
   readonly row: number;
@@ -17,11 +17,15 @@ const messageKinds: ReadonlySet<string> = new Set(["drop", "delay", "late", "dup
 const cutKinds: ReadonlySet<string> = new Set(["partition", "one-way", "partial"]);
 
 /** The faults of a run, in their order. Operations that were left out aren't faults, and aren't told. */
-export function strikesOf(trace: Trace, deviations: readonly Deviation[], about: Subjects): Strike[] {
-  const finder = new Finder(trace);
-  const strikes: Strike[] = [];
+export function strikesOf(
+  trace: Trace,
+  deviations: readonly InjectedFault[],
+  about: Subjects,
+): FaultDescription[] {
+  const finder = new TraceIndex(trace);
+  const strikes: FaultDescription[] = [];
   for (let left = deviations.filter((it) => !isSkip(it)); left.length > 0; ) {
-    const [first] = left as [Deviation];
+    const [first] = left as [InjectedFault];
     const together = left.filter((it) => it === first || belongs(it, first, left, finder));
     strikes.push(strikeOf(finder, first, together, about));
     left = left.filter((it) => !together.includes(it));
@@ -30,7 +34,12 @@ export function strikesOf(trace: Trace, deviations: readonly Deviation[], about:
 }
 
 /** One sentence for all faults of one message, for the losses of a link, for a crash and its end, and for a long cut. */
-function belongs(it: Deviation, first: Deviation, all: readonly Deviation[], finder: Finder): boolean {
+function belongs(
+  it: InjectedFault,
+  first: InjectedFault,
+  all: readonly InjectedFault[],
+  finder: TraceIndex,
+): boolean {
   if (it.entity !== first.entity) return false;
   if (messageKinds.has(first.kind)) {
     const isOfFirst = messageKinds.has(it.kind) && it.count === first.count;
@@ -39,7 +48,7 @@ function belongs(it: Deviation, first: Deviation, all: readonly Deviation[], fin
   if (first.kind === "crash") {
     return (it.kind === "down" || it.kind === "survive") && it.count === finder.crashNumber(first);
   }
-  const isSame = (other: Deviation) => other.kind === first.kind && other.value === first.value;
+  const isSame = (other: InjectedFault) => other.kind === first.kind && other.value === first.value;
   if (!cutKinds.has(first.kind) || !isSame(it)) return false;
   for (let count = first.count + 1; count <= it.count; count++) {
     if (!all.some((other) => isSame(other) && other.count === count)) return false;
@@ -47,7 +56,12 @@ function belongs(it: Deviation, first: Deviation, all: readonly Deviation[], fin
   return it.count > first.count;
 }
 
-function strikeOf(finder: Finder, first: Deviation, together: readonly Deviation[], about: Subjects): Strike {
+function strikeOf(
+  finder: TraceIndex,
+  first: InjectedFault,
+  together: readonly InjectedFault[],
+  about: Subjects,
+): FaultDescription {
   if (messageKinds.has(first.kind)) return messageStrike(finder, first, together, about);
   if (first.kind === "crash") return crashStrike(finder, first, together, about);
   return cutKinds.has(first.kind) ? cutStrike(finder, first, together) : nodeStrike(finder, first);
@@ -55,11 +69,11 @@ function strikeOf(finder: Finder, first: Deviation, together: readonly Deviation
 
 /** "the 2nd message from n1 to n3, Store x = 7, is lost". */
 function messageStrike(
-  finder: Finder,
-  { entity, count }: Deviation,
-  together: readonly Deviation[],
+  finder: TraceIndex,
+  { entity, count }: InjectedFault,
+  together: readonly InjectedFault[],
   about: Subjects,
-): Strike {
+): FaultDescription {
   const [from = "", to = ""] = entity.split(">");
   const drops = together.flatMap((it) => (it.kind === "drop" ? [it.count] : [])).sort((a, b) => a - b);
   if (drops.length > 1) return lossesStrike(finder, entity, drops);
@@ -84,7 +98,7 @@ function messageStrike(
 }
 
 /** "the 1st, 3rd and 4th message from n1 to n3 are lost". */
-function lossesStrike(finder: Finder, link: string, counts: readonly number[]): Strike {
+function lossesStrike(finder: TraceIndex, link: string, counts: readonly number[]): FaultDescription {
   const [from, to] = link.split(">");
   const sent = counts.flatMap((count) => finder.sends(link)[count] ?? []);
   const numbers = counts.map((count) => ordinal(count + 1));
@@ -97,11 +111,11 @@ function lossesStrike(finder: Finder, link: string, counts: readonly number[]): 
 
 /** "n2 crashes at 40 ms, after 1 of the 3 effects of its handler of Vote, when it had written votedFor = n1, and is back at 240 ms". */
 function crashStrike(
-  finder: Finder,
-  { entity, count, value }: Deviation,
-  together: readonly Deviation[],
+  finder: TraceIndex,
+  { entity, count, value }: InjectedFault,
+  together: readonly InjectedFault[],
   about: Subjects,
-): Strike {
+): FaultDescription {
   const handler = finder.handlers(entity)[count];
   const crash = handler && finder.crashIn(entity, handler.number);
   if (!handler || !crash) return { text: `${entity} crashes`, row: finder.length, rows: [] };
@@ -136,7 +150,7 @@ function crashStrike(
   };
 }
 
-function eventText({ kind, payload }: Row): string {
+function eventText({ kind, payload }: TraceRow): string {
   if (kind !== "message" && kind !== "timer") return kind === "restart" ? "its restart" : "its start";
   const type = (payload as { type?: unknown } | null | undefined)?.type;
   if (kind === "timer")
@@ -152,7 +166,7 @@ const participles: { readonly [verb: string]: string } = {
   drops: "dropped",
 };
 
-function doneText(row: Row, about: Subjects): string {
+function doneText(row: TraceRow, about: Subjects): string {
   if (row.kind === "sync") return "synced";
   if (row.kind === "send") return `sent ${fitMessage(row.payload, 30, about, new Set())} to ${row.peer}`;
   if (row.kind === "log") return `said "${row.note}"`;
@@ -160,7 +174,11 @@ function doneText(row: Row, about: Subjects): string {
 }
 
 /** "n1, n2 | c1 cannot reach each other from 250 to 500 ms". */
-function cutStrike(finder: Finder, { kind }: Deviation, together: readonly Deviation[]): Strike {
+function cutStrike(
+  finder: TraceIndex,
+  { kind }: InjectedFault,
+  together: readonly InjectedFault[],
+): FaultDescription {
   const counts = together.map(({ count }) => count);
   const notes = counts.flatMap((count) =>
     finder.notes(count * windowMs, "").filter(({ note }) => cutOf(note) === kind),
@@ -198,7 +216,7 @@ const words: { readonly [kind: string]: string } = {
 const placedKinds: ReadonlySet<string> = new Set(["stop", "cut"]);
 
 /** "what comes to n1 takes 40 ms longer from 250 to 500 ms". */
-function nodeStrike(finder: Finder, { kind, entity, count }: Deviation): Strike {
+function nodeStrike(finder: TraceIndex, { kind, entity, count }: InjectedFault): FaultDescription {
   const isFromStart = kind === "skew" || kind === "drift";
   const atMs = isFromStart ? 0 : placedKinds.has(kind) ? count : count * windowMs;
   const note = finder

@@ -1,6 +1,6 @@
-import { type Line, linesOf, noteOf } from "./lines.ts";
 import { causalPast, isAbout } from "./causal-past.ts";
 import { ShownFields } from "./field-filter.ts";
+import { type Line, linesOf, noteOf } from "./lines.ts";
 import type { Trace } from "./trace.ts";
 
 export interface TellOptions {
@@ -42,12 +42,12 @@ interface Told {
  * The run as numbered lines. Sends that arrived are told when they arrive, lost ones when they are lost. An application looks often
  * whether there is something to do: its timers of which nothing came are left out.
  */
-export function tell(trace: Trace, options: TellOptions = {}): string[] {
+export function formatTrace(trace: Trace, options: TellOptions = {}): string[] {
   return layOut(toldIn(trace, options));
 }
 
 /** The lines that `tell` prints, for those who lay them out themselves. */
-export function toldLines(trace: Trace, options: TellOptions = {}): readonly ToldLine[] {
+export function formatTraceLines(trace: Trace, options: TellOptions = {}): readonly ToldLine[] {
   return toldIn(trace, options).lines;
 }
 

@@ -29,8 +29,9 @@
  * // →   2     20 ms  n1 → c1  PutReply key = x
  * ```
  */
-export { counted, formatMessage, formatValue } from "./format.ts";
+
+export { buildFailureTrace, type FailureTrace, type StoryOptions } from "./failure-trace.ts";
+export { formatMessage, formatValue, pluralize } from "./format.ts";
+export { formatTrace, formatTraceLines, type TellOptions, type ToldLine } from "./format-trace.ts";
 export type { StateChange } from "./states.ts";
-export { type Story, type StoryOptions, story } from "./failure-trace.ts";
-export { type TellOptions, type ToldLine, tell, toldLines } from "./format-trace.ts";
-export { type Row, Trace } from "./trace.ts";
+export { Trace, type TraceRow } from "./trace.ts";

@@ -1,8 +1,8 @@
 import type { DiskWrite } from "#lib/sim";
-import { fitMessage, fitWrite, isAboutWrite, type Subjects } from "./truncate.ts";
 import { formatValue } from "./format.ts";
 import { copyMark, doneText, type Line, noteOf } from "./lines.ts";
-import type { Row } from "./trace.ts";
+import type { TraceRow } from "./trace.ts";
+import { fitMessage, fitWrite, isAboutWrite, type Subjects } from "./truncate.ts";
 
 /** The width of a line, as long as something can be left out. */
 const widest = 110;
@@ -67,7 +67,7 @@ function fitWhat(
 /** Writes share the room; those that the story is not about go first if it is too small. */
 function fitNote({ row, fate, done }: Line, room: number, about: Subjects): string {
   if (done.length === 0) return fate;
-  const isSubject = ({ kind, payload }: Row) =>
+  const isSubject = ({ kind, payload }: TraceRow) =>
     kind !== "write" || about.size === 0 || isAboutWrite(payload as DiskWrite, about);
   for (let shown = done; ; shown = without(shown, isSubject)) {
     const writeCount = shown.filter(({ kind }) => kind === "write").length;
@@ -83,7 +83,7 @@ function fitNote({ row, fate, done }: Line, room: number, about: Subjects): stri
 }
 
 /** One effect less: the last that is no subject, or the last. */
-function without(rows: readonly Row[], isSubject: (row: Row) => boolean): Row[] {
+function without(rows: readonly TraceRow[], isSubject: (row: TraceRow) => boolean): TraceRow[] {
   const last = rows.findLastIndex((row) => !isSubject(row));
   return rows.filter((_, i) => i !== (last < 0 ? rows.length - 1 : last));
 }
@@ -112,7 +112,7 @@ function constantsIn(lines: readonly Line[]): Map<string, Subjects> {
   );
 }
 
-function isMessage({ kind }: Row): boolean {
+function isMessage({ kind }: TraceRow): boolean {
   return kind === "message" || kind === "lost" || kind === "send";
 }
 

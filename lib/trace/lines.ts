@@ -1,16 +1,16 @@
 import type { DiskWrite } from "#lib/sim";
 import { formatFields, formatMessage } from "./format.ts";
-import type { Row, Trace } from "./trace.ts";
+import type { Trace, TraceRow } from "./trace.ts";
 
 /** One told row, with all effects of its handler except for messages. */
 export interface Line {
-  readonly row: Row;
+  readonly row: TraceRow;
   readonly who: string;
   readonly what: string;
   /** Why a message never arrived. Empty for all other rows. */
   readonly fate: string;
   /** Writes, syncs and words, in their order. */
-  readonly done: Row[];
+  readonly done: TraceRow[];
 }
 
 /** The rows of a run that can be told, in their order. Sends that arrived are told when they arrive, lost ones when they are lost. */
@@ -56,7 +56,7 @@ function arrivalsOf(trace: Trace): Map<number, Arrivals> {
 }
 
 function lineOf(
-  row: Row,
+  row: TraceRow,
   arrivals: ReadonlyMap<number, Arrivals>,
 ): Pick<Line, "who" | "what"> | Pick<Line, "who" | "what" | "fate"> | undefined {
   const { actor } = row;
@@ -95,7 +95,7 @@ function lineOf(
 export const copyMark = "(again: a copy)";
 
 /** One effect of a handler: "writes x = 7". */
-export function doneText(row: Row): string {
+export function doneText(row: TraceRow): string {
   if (row.kind === "sync") return "syncs";
   return row.kind === "log" ? `says "${row.note}"` : writeText(row.payload as DiskWrite);
 }

@@ -1,5 +1,5 @@
-import { isPart } from "./truncate.ts";
 import type { Line } from "./lines.ts";
+import { isPart } from "./truncate.ts";
 
 /** What the message of a failure names. */
 export interface Named {

@@ -1,6 +1,6 @@
-import { isPart, type Subjects } from "./truncate.ts";
 import type { StateChange } from "./states.ts";
 import type { Trace } from "./trace.ts";
+import { isPart, type Subjects } from "./truncate.ts";
 
 interface Remembered {
   readonly where: StateChange["where"];

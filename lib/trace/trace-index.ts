@@ -1,20 +1,20 @@
-import type { Deviation } from "#lib/nemesis";
-import type { Row, Trace } from "./trace.ts";
+import type { InjectedFault } from "#lib/nemesis";
+import type { Trace, TraceRow } from "./trace.ts";
 
 /** Finds the n-th message of a link, or the n-th handler of a node, in a trace. It reads the trace only once. */
-export class Finder {
+export class TraceIndex {
   /** A row number after all others. */
   readonly length: number;
   /** When the faults ended; undefined if the run did before. */
   readonly #healMs: number | undefined;
   readonly #endMs: number;
-  readonly #sends = new Map<string, Row[]>();
-  readonly #ends = new Map<number, Row[]>();
-  readonly #handlers = new Map<string, Row[]>();
-  readonly #done = new Map<number, Row[]>();
-  readonly #lives = new Map<string, Row[]>();
-  readonly #disk = new Map<string, Row[]>();
-  readonly #notes: Row[] = [];
+  readonly #sends = new Map<string, TraceRow[]>();
+  readonly #ends = new Map<number, TraceRow[]>();
+  readonly #handlers = new Map<string, TraceRow[]>();
+  readonly #done = new Map<number, TraceRow[]>();
+  readonly #lives = new Map<string, TraceRow[]>();
+  readonly #disk = new Map<string, TraceRow[]>();
+  readonly #notes: TraceRow[] = [];
 
   constructor(trace: Trace) {
     this.length = trace.length;
@@ -33,7 +33,7 @@ export class Finder {
     return untilMs > this.#endMs ? `from ${fromMs} ms on` : `from ${fromMs} to ${untilMs} ms`;
   }
 
-  #file(row: Row): void {
+  #file(row: TraceRow): void {
     const { kind, actor, peer, cause } = row;
     const isHandled = kind === "message" || kind === "timer" || kind === "start" || kind === "restart";
     if (isHandled) add(this.#handlers, actor, row);
@@ -47,50 +47,50 @@ export class Finder {
   }
 
   /** The messages of a link, "n1>n2", in the order of their sending; those inside a machine do not count. */
-  sends(link: string): readonly Row[] {
+  sends(link: string): readonly TraceRow[] {
     return this.#sends.get(link) ?? [];
   }
 
   /** The arrivals and losses of one sent message. */
-  ends(send: number): readonly Row[] {
+  ends(send: number): readonly TraceRow[] {
     return this.#ends.get(send) ?? [];
   }
 
   /** The events that a node has handled, in all its lives. */
-  handlers(node: string): readonly Row[] {
+  handlers(node: string): readonly TraceRow[] {
     return this.#handlers.get(node) ?? [];
   }
 
   /** The effects of a handler, as far as a trace has them: timers are not in it. */
-  done(handler: number): readonly Row[] {
+  done(handler: number): readonly TraceRow[] {
     return this.#done.get(handler) ?? [];
   }
 
   /** The crash that fell into a handler. */
-  crashIn(node: string, handler: number): Row | undefined {
+  crashIn(node: string, handler: number): TraceRow | undefined {
     return this.#lives.get(node)?.find(({ kind, cause }) => kind === "crash" && cause === handler);
   }
 
   /** Which crash of its node a deviation is: 0, 1, … */
-  crashNumber({ entity, count }: Deviation): number {
+  crashNumber({ entity, count }: InjectedFault): number {
     const crashes = this.#lives.get(entity)?.filter(({ kind }) => kind === "crash") ?? [];
     const handler = this.handlers(entity)[count]?.number;
     return crashes.findIndex(({ cause }) => cause === handler);
   }
 
-  restartAfter(node: string, row: number): Row | undefined {
+  restartAfter(node: string, row: number): TraceRow | undefined {
     return this.#lives.get(node)?.find(({ kind, number }) => kind === "restart" && number > row);
   }
 
   /** The writes that were not yet safe when a node crashed. */
-  unsynced(node: string, crash: number): readonly Row[] {
+  unsynced(node: string, crash: number): readonly TraceRow[] {
     const before = this.#disk.get(node)?.filter(({ number }) => number < crash) ?? [];
     const lastSafe = before.findLastIndex(({ kind }) => kind !== "write");
     return before.slice(lastSafe + 1);
   }
 
   /** The nemesis's notes about a node, or about all nodes, at this time. */
-  notes(ms: number, node: string): readonly Row[] {
+  notes(ms: number, node: string): readonly TraceRow[] {
     return this.#notes.filter((row) => row.ms === ms && row.actor === node);
   }
 }
@@ -100,7 +100,7 @@ function isInside(actor: string, peer: string | undefined): boolean {
   return peer === `${actor}'s app` || actor === `${peer}'s app`;
 }
 
-function add<Key>(lists: Map<Key, Row[]>, key: Key, row: Row): void {
+function add<Key>(lists: Map<Key, TraceRow[]>, key: Key, row: TraceRow): void {
   const list = lists.get(key);
   if (list) list.push(row);
   else lists.set(key, [row]);

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
-import { formatMessage, formatValue, Trace, tell } from "#lib/trace";
+import { formatMessage, formatTrace, formatValue, Trace } from "#lib/trace";
 
 type Message = { type: "Put"; key: string; value: number } | { type: "PutReply"; key: string };
 
@@ -46,7 +46,7 @@ function traced(trace: Trace): Simulation {
 test("a run is told with real values, losses, copies, crashes and what was written", () => {
   const trace = new Trace();
   traced(trace).runUntil(1000);
-  expect(tell(trace)).toEqual([
+  expect(formatTrace(trace)).toEqual([
     "  1      0 ms  c1 ⇢ n1  Put key = y, value = 8  ✗ lost by the network",
     '  2     10 ms  c1 → n1  Put key = x, value = 7  n1 writes x = 7, syncs, says "stored"',
     "  3     10 ms  c1 → n1  Put key = z, value = 9  n1 writes z = 9",
@@ -62,12 +62,12 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
   const sim = traced(trace);
   sim.runUntil(35);
   sim.violate("claim", "z = 9 was lost");
-  expect(tell(trace, { most: 1 })).toEqual([
+  expect(formatTrace(trace, { most: 1 })).toEqual([
     "     … 5 of 6 lines are left out",
     expect.stringContaining("  6  "),
   ]);
-  expect(tell(trace, { about: ["z"] }).length).toBe(3);
-  const past = tell(trace, { pastOnly: true }).join("\n");
+  expect(formatTrace(trace, { about: ["z"] }).length).toBe(3);
+  const past = formatTrace(trace, { pastOnly: true }).join("\n");
   expect(past).toContain("lost by the network");
   expect(past).toContain("✗ z = 9 was lost");
 });
@@ -75,7 +75,7 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
 test("of lines that come again and again, the first ones are enough", () => {
   const trace = new Trace();
   for (let i = 0; i < 10; i++) trace.add("timer", i, "n1", -1, undefined, "tick");
-  expect(tell(trace, { repeats: 2 })).toEqual([
+  expect(formatTrace(trace, { repeats: 2 })).toEqual([
     "     … 8 of 10 lines are left out",
     "  1      0 ms  n1  timer tick",
     "  2      1 ms  n1  timer tick",
@@ -92,14 +92,14 @@ test("an application's timer of which nothing came is left out, and the others k
   trace.add("message", 20, "n1", sent, "n1's app", { type: "Propose" });
   tick(25, "n1");
   const last = tick(30, "n1's app", second);
-  expect(tell(trace)).toEqual([
+  expect(formatTrace(trace)).toEqual([
     "     … 2 of 5 lines are left out: timers of applications, of which nothing came",
     "  2     20 ms  n1's app       timer next",
     "  3     20 ms  n1's app → n1  Propose",
     "  4     25 ms  n1             timer next",
   ]);
   trace.add("violation", 30, "", last, undefined, undefined, "x is lost");
-  expect(tell(trace)[4]).toBe("  5     30 ms  n1's app       timer next");
+  expect(formatTrace(trace)[4]).toBe("  5     30 ms  n1's app       timer next");
 });
 
 test("a trace of more rows than its columns began with keeps them all", () => {

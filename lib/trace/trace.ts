@@ -2,7 +2,7 @@ import type { DiskImage, Recorder, RowKind } from "#lib/sim";
 import { type StateChange, States } from "./states.ts";
 
 /** One row of a trace. */
-export interface Row {
+export interface TraceRow {
   readonly number: number;
   readonly kind: RowKind;
   readonly ms: number;
@@ -81,7 +81,7 @@ export class Trace implements Recorder {
     this.#states?.note(row, actor, node, disk);
   }
 
-  row(number: number): Row {
+  row(number: number): TraceRow {
     const peer = this.#names[this.#peer[number] as number];
     return {
       number,
@@ -95,7 +95,7 @@ export class Trace implements Recorder {
     };
   }
 
-  *rows(): Generator<Row> {
+  *rows(): Generator<TraceRow> {
     for (let i = 0; i < this.length; i++) yield this.row(i);
   }
 

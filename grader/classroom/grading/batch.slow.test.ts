@@ -2,21 +2,22 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { pristineStubs, project } from "../../course/chapters.ts";
+import { pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
 import { Grader } from "../../runner/grader.ts";
 import { missing } from "../../runner/sandbox/launch.ts";
 import { versionOf } from "./batch.ts";
-import { judge, makeRoom } from "./grade-submission.ts";
-import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
+import { gradeSubmission, makeRoom } from "./grade-submission.ts";
 
 const lacks = missing();
 if (lacks) console.log(`Grading a class was skipped: ${lacks}`);
 const hasQueue =
-  existsSync(join(project, "node_modules/bullmq")) && spawnSync("redis-server", ["--version"]).status === 0;
+  existsSync(join(projectRoot, "node_modules/bullmq")) &&
+  spawnSync("redis-server", ["--version"]).status === 0;
 if (!hasQueue) console.log("Grading a class over a queue was skipped: it needs redis-server and BullMQ.");
 
 test("machines with the same course agree on its version, whatever they are grading", () => {
-  const root = join(project, "grader/runner/fixture");
+  const root = join(projectRoot, "grader/runner/fixture");
   const exam = { chapters: ["90-counter"], seed: 1, seeds: 1 };
   const before = versionOf(root, exam);
   mkdirSync(join(root, ".workbook"), { recursive: true });
@@ -28,7 +29,7 @@ test("machines with the same course agree on its version, whatever they are grad
 });
 
 test("a chapter that was left as it was handed out is graded once for all, unless the machine got in the way", async () => {
-  const root = join(project, "grader/runner/fixture");
+  const root = join(projectRoot, "grader/runner/fixture");
   const exam = { chapters: ["90-counter"], seed: 1, seeds: 1 };
   const stubs = Object.entries(pristineStubs(root, "90-counter"));
   const withEnd = (end: string) => ({
@@ -38,31 +39,36 @@ test("a chapter that was left as it was handed out is graded once for all, unles
   const grades = vi.spyOn(Grader.prototype, "grade");
   makeRoom(root);
 
-  const own = await judge(root, exam, touched, undefined);
+  const own = await gradeSubmission(root, exam, touched, undefined);
   expect(own.report?.points).toBe(0);
   for (const submission of [handedOut, { files: new Map() }, handedOut])
-    expect(await judge(root, exam, submission, undefined)).toEqual(own);
+    expect(await gradeSubmission(root, exam, submission, undefined)).toEqual(own);
   expect(grades).toHaveBeenCalledTimes(2);
 
   const verdict = await grades.mock.results[1]?.value;
   const late = { ...verdict, parts: verdict.parts.map((part: object) => ({ ...part, status: "failed" })) };
   grades.mockResolvedValueOnce(late);
   const other = { ...exam, seed: 2 };
-  expect(await judge(root, other, handedOut, undefined)).toEqual(
-    await judge(root, other, touched, undefined),
+  expect(await gradeSubmission(root, other, handedOut, undefined)).toEqual(
+    await gradeSubmission(root, other, touched, undefined),
   );
   expect(grades).toHaveBeenCalledTimes(5);
 });
 
 test("files that a learner has added count in a class, because they count at home", async () => {
-  const root = join(project, "grader/runner/fixture");
+  const root = join(projectRoot, "grader/runner/fixture");
   const solution = readFileSync(join(root, "solutions/90-counter/add.ts"), "utf8");
   const files = new Map([
     ["90-counter/add.ts", 'export * from "./mine.ts";'],
     ["90-counter/mine.ts", solution],
   ]);
   makeRoom(root);
-  const { report } = await judge(root, { chapters: ["90-counter"], seed: 1, seeds: 1 }, { files }, undefined);
+  const { report } = await gradeSubmission(
+    root,
+    { chapters: ["90-counter"], seed: 1, seeds: 1 },
+    { files },
+    undefined,
+  );
   expect(report?.chapters[0]?.parts[0]?.status).toBe("passed");
 });
 

@@ -1,30 +1,30 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project } from "../../course/chapters.ts";
-import type { Launch } from "../../runner/worker/sandbox-pool.ts";
-import { type Submission, submissionsIn, take } from "./intake.ts";
-import { type Exam, judge, makeRoom, type Result } from "./grade-submission.ts";
-import { hashOf, type Record, Records } from "./result-store.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+import { type GradingConfig, gradeSubmission, makeRoom, type Result } from "./grade-submission.ts";
+import { readSubmission, type Submission, submissionsIn } from "./intake.ts";
+import { hashOf, Records, type SubmissionRecord } from "./result-store.ts";
 
 export interface BatchOptions {
   readonly root: string;
   /** The folder with the submissions. */
   readonly from: string;
   readonly out: string;
-  readonly exam: Exam;
+  readonly exam: GradingConfig;
   /** How many submissions are given to `grade` at the same time. */
   readonly jobs: number;
   /** Of `count` graders this is number `index`, from 1 on. */
   readonly shard: { readonly index: number; readonly count: number };
   readonly grade: Grade;
-  onDone(record: Record, done: number, all: number): void;
+  onDone(record: SubmissionRecord, done: number, all: number): void;
 }
 
 /** Has a submission graded, here or elsewhere, and hands the result to `keep`. Once `keep` has returned, the result is safe. */
 export type Grade = (submission: Submission, key: string, keep: (result: Result) => void) => Promise<void>;
 
 /** Grades a class, except for what is graded already. Gives back all results that there are. */
-export async function gradeClass(options: BatchOptions): Promise<Record[]> {
+export async function gradeClass(options: BatchOptions): Promise<SubmissionRecord[]> {
   const { root, from, exam, jobs, shard, grade } = options;
   const records = new Records(options.out);
   const version = versionOf(root, exam);
@@ -35,10 +35,10 @@ export async function gradeClass(options: BatchOptions): Promise<Record[]> {
   let done = 0;
   const serve = async () => {
     for (let entry = waiting.shift(); entry !== undefined; entry = waiting.shift()) {
-      const submission = take(root, from, entry, exam.chapters);
+      const submission = readSubmission(root, from, entry, exam.chapters);
       const { name, id, refusal, files, committed } = submission;
       const key = hashOf(JSON.stringify([version, refusal, committed, ...files]));
-      const finish = (record: Record) => options.onDone(record, ++done, mine.length);
+      const finish = (record: SubmissionRecord) => options.onDone(record, ++done, mine.length);
       const keep = (result: Result) => {
         const record = { name, id, key, committed, ...result };
         records.keep(record);
@@ -55,19 +55,24 @@ export async function gradeClass(options: BatchOptions): Promise<Record[]> {
 }
 
 /** Grades on this machine. */
-export function gradeHere(root: string, exam: Exam, out: string, launch: Launch | undefined): Grade {
+export function gradeHere(
+  root: string,
+  exam: GradingConfig,
+  out: string,
+  launch: SandboxCommand | undefined,
+): Grade {
   makeRoom(root);
   const records = new Records(out);
   return async (submission, key, keep) => {
-    if (records.begin(submission.id, key)) keep(await judge(root, exam, submission, launch));
+    if (records.begin(submission.id, key)) keep(await gradeSubmission(root, exam, submission, launch));
     else keep({ why: "The grader itself was ended three times while it graded this." });
   };
 }
 
 /** All that a result depends on besides the submission, wherever the project lies: if it changes, the class is graded again. */
-export function versionOf(root: string, exam: Exam): string {
+export function versionOf(root: string, exam: GradingConfig): string {
   const machinery = ["lib", "grader"].map((top) =>
-    sourcesIn(join(project, top), (path) => !/^\d\d-/.test(path)),
+    sourcesIn(join(projectRoot, top), (path) => !/^\d\d-/.test(path)),
   );
   const own = exam.chapters.flatMap((slug) => [
     sourcesIn(join(root, "grader", "suites", slug)),

@@ -1,4 +1,4 @@
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import type { Marked } from "./policy.ts";
 
@@ -99,6 +99,6 @@ export function latenessOf({ report, daysLate }: Marked): string[] {
   return (report?.chapters ?? []).flatMap(({ chapter, points, maxPoints }) => {
     const days = daysLate[chapter];
     if (days === undefined) return [];
-    return [`${chapter} came ${counted(days, "day")} late: it has ${points} of ${maxPoints} points.`];
+    return [`${chapter} came ${pluralize(days, "day")} late: it has ${points} of ${maxPoints} points.`];
   });
 }

@@ -1,24 +1,24 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { displayPath } from "../../compiler/overlay.ts";
 import { pristineStubs } from "../../course/chapters.ts";
-import type { Launch } from "../../runner/worker/sandbox-pool.ts";
 import { reportOf } from "../../report/json.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
 import { Grader } from "../../runner/grader.ts";
 import { removeLeftovers } from "../../runner/pool.ts";
-import { WarmHost } from "../../runner/worker-pool.ts";
-import { shown } from "../../compiler/overlay.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
+import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+import { WorkerPool } from "../../runner/worker-pool.ts";
 import type { Submission } from "./intake.ts";
-import type { Record } from "./result-store.ts";
+import type { SubmissionRecord } from "./result-store.ts";
 
 /** What every submission of a class is asked. */
-export interface Exam {
+export interface GradingConfig {
   readonly chapters: readonly string[];
   readonly seed: number;
   readonly seeds: number;
 }
 
-export type Result = Pick<Record, "report" | "why">;
+export type Result = Pick<SubmissionRecord, "report" | "why">;
 
 /** Where submissions lie while they are graded: in folders with the number of the grader's process, so that leftovers are known. */
 const workFolder = (root: string) => join(root, ".workbook", "class");
@@ -30,11 +30,11 @@ export function makeRoom(root: string): void {
 }
 
 /** Grades one submission. Without `launch`, it runs beside the suites, as at a learner's home. */
-export async function judge(
+export async function gradeSubmission(
   root: string,
-  exam: Exam,
+  exam: GradingConfig,
   { files }: Pick<Submission, "files">,
-  launch: Launch | undefined,
+  launch: SandboxCommand | undefined,
 ): Promise<Result> {
   try {
     const verdicts = new Map<string, ChapterVerdict>();
@@ -73,9 +73,9 @@ const onStubs = new Map<string, Promise<ChapterVerdict | undefined>>();
  */
 function verdictOnStubs(
   root: string,
-  exam: Exam,
+  exam: GradingConfig,
   chapter: string,
-  launch: Launch | undefined,
+  launch: SandboxCommand | undefined,
 ): Promise<ChapterVerdict | undefined> {
   const key = JSON.stringify([root, chapter, exam.seed, exam.seeds, launch]);
   const known =
@@ -91,13 +91,13 @@ function verdictOnStubs(
 /** Grades chapters one after another, in processes of their own: what a submission has done to them ends with them. */
 async function verdictsOn(
   root: string,
-  { chapters, seed, seeds }: Exam,
+  { chapters, seed, seeds }: GradingConfig,
   files: Submission["files"],
-  launch: Launch | undefined,
+  launch: SandboxCommand | undefined,
 ): Promise<ChapterVerdict[]> {
   if (chapters.length === 0) return [];
   const work = mkdtempSync(join(workFolder(root), `${process.pid}-`));
-  const grader = await Grader.open({ root, host: await WarmHost.open(root, launch ? { launch } : {}) });
+  const grader = await Grader.open({ root, host: await WorkerPool.open(root, launch ? { launch } : {}) });
   try {
     const verdicts: ChapterVerdict[] = [];
     for (const chapter of chapters) {
@@ -106,7 +106,10 @@ async function verdictsOn(
       verdicts.push(await grader.grade({ chapter, layers: [folder], seed, seeds }));
     }
     // A learner knows the files by where they lie at home.
-    const text = JSON.stringify(verdicts).replaceAll(JSON.stringify(`${shown(work)}/`).slice(1, -1), "");
+    const text = JSON.stringify(verdicts).replaceAll(
+      JSON.stringify(`${displayPath(work)}/`).slice(1, -1),
+      "",
+    );
     return JSON.parse(text) as ChapterVerdict[];
   } finally {
     await grader.close();

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32, deflateRawSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { submissionsIn, take } from "./intake.ts";
+import { readSubmission, submissionsIn } from "./intake.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const add = "90-counter/add.ts";
@@ -51,9 +51,9 @@ function zip(files: readonly Packed[]): Buffer {
   return Buffer.concat([...bodies, ...table, Buffer.from("PK\x05\x06"), end]);
 }
 
-function taken(files: readonly Packed[]): ReturnType<typeof take> {
+function taken(files: readonly Packed[]): ReturnType<typeof readSubmission> {
   writeFileSync(join(folder, "ada.zip"), zip(files));
-  return take(root, folder, "ada.zip", chapters);
+  return readSubmission(root, folder, "ada.zip", chapters);
 }
 
 test("an archive gives a learner's files of the chapters, wherever it has them", () => {
@@ -98,7 +98,9 @@ test.each([
 test("the files of a single chapter need no folder", () => {
   const bare = [{ name: "add.ts", text: "export {};" }];
   expect([...taken(bare).files.keys()]).toEqual([add]);
-  expect(take(root, folder, "ada.zip", [...chapters, "91-other"]).refusal).toContain("none of the files");
+  expect(readSubmission(root, folder, "ada.zip", [...chapters, "91-other"]).refusal).toContain(
+    "none of the files",
+  );
 });
 
 test("a checkout tells when a chapter was committed, and git never reads its settings", () => {
@@ -116,7 +118,7 @@ test("a checkout tells when a chapter was committed, and git never reads its set
   git("commit", "--quiet", "--message", "mine");
   // No git works with such settings.
   git("config", "core.repositoryFormatVersion", "99");
-  const { files, committed } = take(root, folder, "eve", chapters);
+  const { files, committed } = readSubmission(root, folder, "eve", chapters);
   expect(files.size).toBe(1);
   expect(committed).toEqual({ "90-counter": time });
 });
@@ -125,14 +127,14 @@ test("a folder's links are not followed", () => {
   const inside = join(folder, "bob", "exercises", "90-counter");
   mkdirSync(inside, { recursive: true });
   symlinkSync("/etc/passwd", join(inside, "add.ts"));
-  expect(take(root, folder, "bob", chapters).refusal).toContain("is a link");
+  expect(readSubmission(root, folder, "bob", chapters).refusal).toContain("is a link");
   symlinkSync("/etc", join(folder, "carl"));
-  expect(take(root, folder, "carl", chapters).refusal).toContain("it is a link");
+  expect(readSubmission(root, folder, "carl", chapters).refusal).toContain("it is a link");
 });
 
 test("a name that no file can have everywhere gets another one, and keeps apart from its like", () => {
   for (const name of ["a b", "a?b", "con"]) mkdirSync(join(folder, name));
-  const ids = submissionsIn(folder).map((name) => take(root, folder, name, chapters).id);
+  const ids = submissionsIn(folder).map((name) => readSubmission(root, folder, name, chapters).id);
   expect(new Set(ids).size).toBe(3);
   for (const id of ids) expect(id).toMatch(/^[a-z]+(-b)?-[0-9a-f]{8}$/);
 });

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersIn, pristineStubs, Usage } from "../../course/chapters.ts";
+import { chaptersIn, pristineStubs, UsageError } from "../../course/chapters.ts";
 import { commitTimes } from "./commit-times.ts";
 import { filesInZip } from "./zip.ts";
 
@@ -42,7 +42,9 @@ export function submissionsIn(folder: string): string[] {
     .filter((name) => !name.startsWith("."))
     .sort();
   if (names.length > 0) return names;
-  throw new Usage(`${folder} has no submissions: put a folder or a .zip archive for each learner there.`);
+  throw new UsageError(
+    `${folder} has no submissions: put a folder or a .zip archive for each learner there.`,
+  );
 }
 
 /**
@@ -50,7 +52,12 @@ export function submissionsIn(folder: string): string[] {
  * does at home: the files that the chapter names, and others that these import. If the class has one chapter, its files may lie there without
  * a folder.
  */
-export function take(root: string, folder: string, entry: string, chapters: readonly string[]): Submission {
+export function readSubmission(
+  root: string,
+  folder: string,
+  entry: string,
+  chapters: readonly string[],
+): Submission {
   const name = entry.replace(/\.zip$/, "");
   const files = new Map<string, string>();
   let committed = {};

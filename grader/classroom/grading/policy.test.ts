@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { isReleased, mark, type Policy, readPolicy, seedOf } from "./policy.ts";
-import type { Record } from "./result-store.ts";
+import type { SubmissionRecord } from "./result-store.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -51,7 +51,7 @@ const part = {
 const chapter = { chapter: "90-counter", points: 8, maxPoints: 10, parts: [part] };
 const marksOf = (name: string, committed = {}) => {
   const report = { schema: 1, seed: 1, points: 8, maxPoints: 10, chapters: [chapter] } as const;
-  const record: Record = { name, id: name, key: "", committed, report };
+  const record: SubmissionRecord = { name, id: name, key: "", committed, report };
   const { report: marked, daysLate } = mark(record, policy);
   return [marked?.points, marked?.maxPoints, daysLate["90-counter"]];
 };

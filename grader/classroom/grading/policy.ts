@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Ajv } from "ajv";
-import { chaptersIn, Usage } from "../../course/chapters.ts";
+import { chaptersIn, UsageError } from "../../course/chapters.ts";
 import type { ChapterReport, Report } from "../../report/json.ts";
-import type { Record } from "./result-store.ts";
+import type { SubmissionRecord } from "./result-store.ts";
 
 /** What an instructor decides about a class. class.schema.json says what each field means. */
 export interface Policy {
@@ -20,7 +20,7 @@ export interface Policy {
 }
 
 /** A result as the instructor counts it. */
-export interface Marked extends Record {
+export interface Marked extends SubmissionRecord {
   /** By chapter: "05-partitioning". Only late chapters are here. */
   readonly daysLate: { readonly [chapter: string]: number };
 }
@@ -31,7 +31,7 @@ export function readPolicy(path: string, root: string): Policy {
   try {
     policy = JSON.parse(readFileSync(path, "utf8")) as Policy;
   } catch (error) {
-    throw new Usage(`${path} can't be read: ${(error as Error).message}.`);
+    throw new UsageError(`${path} can't be read: ${(error as Error).message}.`);
   }
   const schema = JSON.parse(readFileSync(join(import.meta.dirname, "class.schema.json"), "utf8"));
   const isPolicy = new Ajv().compile(schema);
@@ -39,12 +39,12 @@ export function readPolicy(path: string, root: string): Policy {
   if (fault) {
     const { additionalProperty: name } = fault.params as { additionalProperty?: string };
     const what = name === undefined ? fault.message : `has a field "${name}", which has no meaning there`;
-    throw new Usage(`${path}: ${fault.instancePath || "it"} ${what}.`);
+    throw new UsageError(`${path}: ${fault.instancePath || "it"} ${what}.`);
   }
   const there = chaptersIn(root).map((slug) => slug.slice(0, 2));
   const strange = Object.keys(policy.chapters).find((number) => !there.includes(number));
   if (strange !== undefined)
-    throw new Usage(`${path}: there is no chapter ${strange}; there are ${there.join(", ")}.`);
+    throw new UsageError(`${path}: there is no chapter ${strange}; there are ${there.join(", ")}.`);
   return policy;
 }
 
@@ -53,13 +53,13 @@ export function seedOf({ seedFile }: Policy, path: string): string | undefined {
   if (seedFile === undefined) return undefined;
   const file = join(dirname(path), seedFile);
   if (existsSync(file)) return readFileSync(file, "utf8").trim();
-  throw new Usage(
+  throw new UsageError(
     `${path} names a file for the seed, and ${file} isn't there. Make one: shuf -i 100000000-999999999 -n 1 > ${file}`,
   );
 }
 
 /** Points as the instructor counts them: on the class's own scale, and less for late work. Without a policy, all stays as it is. */
-export function mark(record: Record, policy: Policy | undefined): Marked {
+export function mark(record: SubmissionRecord, policy: Policy | undefined): Marked {
   const { report } = record;
   if (!report || !policy) return { ...record, daysLate: {} };
   const daysLate = Object.fromEntries(
@@ -82,7 +82,11 @@ export function mark(record: Record, policy: Policy | undefined): Marked {
 
 const dayMs = 86_400_000;
 
-function lateness({ name, committed = {} }: Record, chapter: string, { chapters, handedIn }: Policy): number {
+function lateness(
+  { name, committed = {} }: SubmissionRecord,
+  chapter: string,
+  { chapters, handedIn }: Policy,
+): number {
   const due = chapters[chapter.slice(0, 2)]?.due;
   const came = handedIn?.[name] ?? committed[chapter];
   return due === undefined || came === undefined

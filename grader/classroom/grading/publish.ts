@@ -1,16 +1,21 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { writeWhole } from "../../report/json.ts";
-import { answersOf } from "../../variants/variants.ts";
+import { writeFileAtomic } from "../../report/json.ts";
+import { listVariants } from "../../variants/variants.ts";
 import { gradescope, junit, prairielearn } from "./export-formats.ts";
 import { canvas, gradebook, moodle } from "./gradebooks.ts";
 import { learnersPage, type Solutions } from "./pages.ts";
 import { isReleased, mark, type Policy } from "./policy.ts";
-import type { Record } from "./result-store.ts";
+import type { SubmissionRecord } from "./result-store.ts";
 import { summaryPage } from "./summary.ts";
 
 /** Makes the pages and tables of a class anew from its results. */
-export function publish(root: string, out: string, records: readonly Record[], policy?: Policy): void {
+export function publish(
+  root: string,
+  out: string,
+  records: readonly SubmissionRecord[],
+  policy?: Policy,
+): void {
   const marked = records.map((record) => mark(record, policy));
   const chapters = [
     ...new Set(records.flatMap(({ report }) => report?.chapters.map(({ chapter }) => chapter) ?? [])),
@@ -24,13 +29,13 @@ export function publish(root: string, out: string, records: readonly Record[], p
     writeFile(join(folder, "prairielearn.json"), json(prairielearn(record)));
   }
   const wrong = chapters
-    .flatMap((chapter) => answersOf(root, chapter))
+    .flatMap((chapter) => listVariants(root, chapter))
     .filter(({ kind }) => kind === "wrong");
-  writeWhole(join(out, "index.html"), summaryPage(marked, wrong));
-  writeWhole(join(out, "gradebook.csv"), gradebook(marked));
-  writeWhole(join(out, "canvas.csv"), canvas(marked));
-  writeWhole(join(out, "moodle.csv"), moodle(marked));
-  writeWhole(join(out, "junit.xml"), junit(marked));
+  writeFileAtomic(join(out, "index.html"), summaryPage(marked, wrong));
+  writeFileAtomic(join(out, "gradebook.csv"), gradebook(marked));
+  writeFileAtomic(join(out, "canvas.csv"), canvas(marked));
+  writeFileAtomic(join(out, "moodle.csv"), moodle(marked));
+  writeFileAtomic(join(out, "junit.xml"), junit(marked));
 }
 
 function solutionOf(root: string, chapter: string): Solutions[string] {

@@ -1,9 +1,9 @@
 import { hostname } from "node:os";
 import { setTimeout } from "node:timers/promises";
-import { chaptersIn, Usage } from "../../course/chapters.ts";
-import type { Launch } from "../../runner/worker/sandbox-pool.ts";
+import { chaptersIn, UsageError } from "../../course/chapters.ts";
+import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { type Grade, versionOf } from "./batch.ts";
-import { type Exam, judge, makeRoom, type Result } from "./grade-submission.ts";
+import { type GradingConfig, gradeSubmission, makeRoom, type Result } from "./grade-submission.ts";
 import { hashOf } from "./result-store.ts";
 
 /** What BullMQ brings, as far as we use it. */
@@ -33,7 +33,7 @@ interface Job {
 
 /** A submission on its way to another machine. */
 interface Task {
-  readonly exam: Exam;
+  readonly exam: GradingConfig;
   readonly name: string;
   readonly files: readonly (readonly [file: string, text: string])[];
 }
@@ -47,7 +47,9 @@ export async function library(): Promise<Library> {
     return (await import("bullmq" as string)) as Library;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    throw new Usage(`--queue needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`);
+    throw new UsageError(
+      `--queue needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`,
+    );
   }
 }
 
@@ -71,14 +73,14 @@ const connectionTo = (url: string) => ({ connection: { url, maxRetriesPerRequest
 export async function help(
   url: string,
   root: string,
-  launch: Launch | undefined,
+  launch: SandboxCommand | undefined,
   jobs: number,
   onDone: (name: string) => void = () => {},
 ): Promise<{ close(): Promise<void> }> {
   const { Worker } = await library();
   makeRoom(root);
   const work = async ({ data: { exam, name, files } }: Job) => {
-    const result = await judge(root, exam, { files: new Map(files) }, launch);
+    const result = await gradeSubmission(root, exam, { files: new Map(files) }, launch);
     onDone(name);
     return result;
   };
@@ -92,7 +94,7 @@ export async function help(
 export async function overQueue(
   url: string,
   root: string,
-  exam: Exam,
+  exam: GradingConfig,
   out: string,
 ): Promise<{ readonly grade: Grade; close(): Promise<void> }> {
   const { Queue } = await library();
@@ -123,5 +125,5 @@ async function answers(queue: Queue, url: string): Promise<void> {
   const error = await Promise.race([queue.waitUntilReady().then(() => undefined), failed]);
   if (!error) return;
   await queue.close();
-  throw new Usage(`${url} doesn't answer (${error.message}): start Redis there, or correct --queue.`);
+  throw new UsageError(`${url} doesn't answer (${error.message}): start Redis there, or correct --queue.`);
 }

@@ -1,10 +1,10 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type Report, writeWhole } from "../../report/json.ts";
+import { type Report, writeFileAtomic } from "../../report/json.ts";
 
 /** What is known of one submission when it is done. */
-export interface Record {
+export interface SubmissionRecord {
   readonly name: string;
   readonly id: string;
   /** What the result depends on: the submission, the grader, the suites and the seeds. */
@@ -40,20 +40,20 @@ export class Records {
   }
 
   /** The marks, unless something that they depend on has changed since. What is ungraded is tried again. */
-  find(id: string, key: string): Record | undefined {
+  find(id: string, key: string): SubmissionRecord | undefined {
     const found = this.#read(`${id}.json`);
     return found?.report && found.key === key ? found : undefined;
   }
 
-  all(): Record[] {
+  all(): SubmissionRecord[] {
     return readdirSync(this.#folder)
       .sort()
       .flatMap((name) => this.#read(name) ?? []);
   }
 
-  keep(record: Record): void {
+  keep(record: SubmissionRecord): void {
     const text = JSON.stringify(record, null, 2);
-    writeWhole(
+    writeFileAtomic(
       join(this.#folder, `${record.id}.json`),
       `${text.slice(0, -2)},\n  "hash": "${hashOf(text)}"\n}\n`,
     );
@@ -65,14 +65,16 @@ export class Records {
     const path = join(this.#attempts, id);
     const [known, count] = existsSync(path) ? readFileSync(path, "utf8").split(" ") : [];
     const before = known === key ? Number(count) : 0;
-    writeWhole(path, `${key} ${before + 1}`);
+    writeFileAtomic(path, `${key} ${before + 1}`);
     return before < mostAttempts;
   }
 
   /** A file that was changed, or cut off by a full disk, counts as none. */
-  #read(name: string): Record | undefined {
+  #read(name: string): SubmissionRecord | undefined {
     try {
-      const { hash, ...record } = JSON.parse(readFileSync(join(this.#folder, name), "utf8")) as Record & {
+      const { hash, ...record } = JSON.parse(
+        readFileSync(join(this.#folder, name), "utf8"),
+      ) as SubmissionRecord & {
         hash: string;
       };
       return hashOf(JSON.stringify(record, null, 2)) === hash ? record : undefined;

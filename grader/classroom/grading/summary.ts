@@ -1,13 +1,13 @@
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { PartReport } from "../../report/json.ts";
-import type { Answer } from "../../variants/variants.ts";
+import type { Variant } from "../../variants/variants.ts";
 import { escaped } from "./export-formats.ts";
+import { closestWrongAnswer } from "./match-known-mistake.ts";
 import { page } from "./pages.ts";
 import type { Marked } from "./policy.ts";
-import { likestAnswer } from "./match-known-mistake.ts";
 
 /** The class at a glance: who has what, how each part went, where most are stuck, and which known mistakes that looks like. */
-export function summaryPage(records: readonly Marked[], wrong: readonly Answer[]): string {
+export function summaryPage(records: readonly Marked[], wrong: readonly Variant[]): string {
   const graded = records.filter(({ report }) => report);
   const parts = byPart(graded);
   const rows = records.map(({ name, id, report, why }) => {
@@ -16,7 +16,7 @@ export function summaryPage(records: readonly Marked[], wrong: readonly Answer[]
   });
   return page("The class", [
     "<h1>The class</h1>",
-    `<p>${graded.length} of ${counted(records.length, "submission")} are graded.</p>`,
+    `<p>${graded.length} of ${pluralize(records.length, "submission")} are graded.</p>`,
     "<h2>Points by part</h2>",
     `<p>Each bar is the whole class: ${kinds.map(({ kind, says }) => `<i class="${kind}">&emsp;</i> ${says}`).join(", ")}.</p>`,
     '<table><tr><th>Part</th><th>Submissions</th><th class="number">Points</th></tr>',
@@ -79,9 +79,9 @@ function lostTests({ part, status, tests }: PartReport): string[] {
   return tests.filter((test) => test.status !== "passed").map(({ name }) => `${part}: ${name}`);
 }
 
-function likeliest({ part, tests }: PartReport, wrong: readonly Answer[]): string[] {
+function likeliest({ part, tests }: PartReport, wrong: readonly Variant[]): string[] {
   const own = wrong.filter(({ expect }) => expect?.part === part);
-  const name = likestAnswer(tests, own);
+  const name = closestWrongAnswer(tests, own);
   return name === undefined ? [] : [`${part}: ${name}`];
 }
 

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { project } from "../../course/chapters.ts";
 import { packedBook, unpack } from "../../course/book-archive.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import type { Question } from "../../course/question.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 
@@ -14,9 +14,9 @@ const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
 
 beforeAll(async () => {
   await promisify(execFile)("node", ["grader/cli.mjs", "handout", "--out", folder, "--chapters", "05"], {
-    cwd: project,
+    cwd: projectRoot,
   });
-  symlinkSync(realpathSync(join(project, "node_modules")), join(folder, "node_modules"));
+  symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(folder, "node_modules"));
   return () => rmSync(folder, { recursive: true, force: true });
 });
 
@@ -50,7 +50,7 @@ describe.skipIf(noBrowser !== undefined)("the book of a handout, in a browser", 
     await figure.getByText("a recorded run: your 05.1 is not written yet").waitFor({ timeout: 120_000 });
 
     const hash = join(folder, "exercises/05-partitioning/hash.ts");
-    const solution = readFileSync(join(project, "solutions/05-partitioning/hash.ts"), "utf8");
+    const solution = readFileSync(join(projectRoot, "solutions/05-partitioning/hash.ts"), "utf8");
     writeFileSync(hash, solution);
     await figure.getByText("Runs your code").waitFor({ timeout: 120_000 });
 

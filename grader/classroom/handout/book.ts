@@ -10,12 +10,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { chaptersIn, pristineStubs, project } from "../../course/chapters.ts";
 import { pack } from "../../course/book-archive.ts";
-import { writeWhole } from "../../report/json.ts";
+import { chaptersIn, pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { writeFileAtomic } from "../../report/json.ts";
+import type { HandoutOptions } from "./build.ts";
 import { filesUnder } from "./leak-scan.ts";
 import { withoutDeadLinks } from "./strip-text.ts";
-import type { HandoutOptions } from "./build.ts";
 
 /**
  * The book of a handout, packed. It is built from a course that has only the handout's chapters, because pages, search and figures follow
@@ -30,16 +30,16 @@ export async function bookOf(
   const sources = sourcesOf(root, chapters);
   const hash = createHash("sha256");
   for (const [path, content] of sources) hash.update(path).update("\0").update(content).update("\0");
-  const kept = join(project, ".workbook/packed", hash.digest("hex").slice(0, 16));
+  const kept = join(projectRoot, ".workbook/packed", hash.digest("hex").slice(0, 16));
   if (existsSync(kept)) return readFileSync(kept);
   mkdirSync(dirname(kept), { recursive: true });
-  const course = mkdtempSync(join(project, ".workbook/course-"));
+  const course = mkdtempSync(join(projectRoot, ".workbook/course-"));
   try {
     for (const [path, content] of sources) {
       mkdirSync(dirname(join(course, path)), { recursive: true });
       writeFileSync(join(course, path), content);
     }
-    symlinkSync(join(project, "node_modules"), join(course, "node_modules"), "junction");
+    symlinkSync(join(projectRoot, "node_modules"), join(course, "node_modules"), "junction");
     const { build } = await import("vite");
     await build({
       configFile: join(course, "grader/web/vite.config.ts"),
@@ -48,7 +48,7 @@ export async function bookOf(
     });
     const packed = pack(join(course, ".workbook/book"));
     for (const old of readdirSync(dirname(kept))) rmSync(join(dirname(kept), old), { force: true });
-    writeWhole(kept, packed);
+    writeFileAtomic(kept, packed);
     return packed;
   } finally {
     rmSync(course, { recursive: true, force: true });

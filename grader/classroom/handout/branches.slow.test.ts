@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import * as branches from "./branches.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-branches-"));
@@ -56,7 +56,7 @@ beforeAll(() => {
     ".gitignore",
     ".npmrc",
   ])
-    cpSync(join(project, name), join(course, name), { recursive: true });
+    cpSync(join(projectRoot, name), join(course, name), { recursive: true });
   git(course, "init", "--quiet", "--initial-branch=main");
   commit(course, "The course");
 });
@@ -111,7 +111,7 @@ test("a fix flows to learners who have begun, and nothing of theirs is lost", as
   expect(mine("range.ts")).toContain(said);
   expect(mine("range.ts")).toContain("return null");
   expect(git(learner, "status", "--porcelain")).toBe("");
-  const numbers = chaptersIn(project).map((slug) => slug.slice(0, 2));
+  const numbers = chaptersIn(projectRoot).map((slug) => slug.slice(0, 2));
   const messages = git(learner, "log", "--format=%an %s", "origin/handout").split("\n");
   expect(messages).toEqual(
     Array(2).fill(`The Distributed Databases Workbook Handout of the chapters ${numbers.join(", ")}`),

@@ -1,10 +1,10 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 import { bookOf } from "./book.ts";
+import { chosenChapters, handoutTree } from "./build.ts";
 import { type Entries, type Entry, Repository } from "./git.ts";
 import { secretsOf, textsOf } from "./leak-scan.ts";
-import { chosenChapters, handoutTree } from "./build.ts";
 
 export interface Branch {
   readonly name: "handout" | "solutions";
@@ -48,12 +48,12 @@ export async function makeBranches(root: string, chapters?: string, makeBook = b
 /** Fails for a branch that is checked out, and for one that this command hasn't made. */
 function refuseBranch(repository: Repository, name: string): void {
   if (repository.isCheckedOut(name))
-    throw new Usage(
+    throw new UsageError(
       `The branch ${name} is checked out, and would move under your feet: switch to another one.`,
     );
   const [foreign] = repository.tip(name) === undefined ? [] : repository.foreign(name);
   if (foreign !== undefined)
-    throw new Usage(
+    throw new UsageError(
       `The branch ${name} has a commit that this command did not make (${foreign}): rename the branch, or delete it.`,
     );
 }
@@ -64,7 +64,7 @@ function refuseHistory(repository: Repository, folder: string): void {
   for (const [object, content] of repository.contents("handout")) {
     const [leak] = textsOf(content).flatMap((text) => secrets.in(text));
     if (leak)
-      throw new Usage(
+      throw new UsageError(
         `The history of the branch handout shows a line of ${leak.origin} (${object}): delete the branch, and publish a new one.`,
       );
   }

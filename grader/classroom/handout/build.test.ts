@@ -1,15 +1,15 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { chaptersIn, loadRubric, project, type Suites } from "../../course/chapters.ts";
-import { refuseLeaks, Secrets, secretsOf, textsOf } from "./leak-scan.ts";
-import { machineryOf } from "./grader-files.ts";
-import { lockFor, manifestFor } from "./package-json.ts";
-import type { HandoutRecord } from "./manifest.ts";
-import { forLearners, withoutDeadLinks } from "./strip-text.ts";
+import { chaptersIn, loadRubric, projectRoot, type Suites } from "../../course/chapters.ts";
 import { chosenChapters, handoutTree, type Tree } from "./build.ts";
+import { collectGraderFiles } from "./grader-files.ts";
+import { assertNoLeaks, Secrets, secretsOf, textsOf } from "./leak-scan.ts";
+import type { HandoutRecord } from "./manifest.ts";
+import { lockFor, manifestFor } from "./package-json.ts";
+import { forLearners, withoutDeadLinks } from "./strip-text.ts";
 
-const chapters = chaptersIn(project);
+const chapters = chaptersIn(projectRoot);
 const trees = new Map<Suites, Tree>();
 const kinds: readonly Suites[] = ["open", "sealed", "none"];
 
@@ -17,7 +17,11 @@ beforeAll(async () => {
   for (const suites of kinds)
     trees.set(
       suites,
-      await handoutTree(project, { chapters, suites }, suites === "none" ? undefined : Buffer.from("a book")),
+      await handoutTree(
+        projectRoot,
+        { chapters, suites },
+        suites === "none" ? undefined : Buffer.from("a book"),
+      ),
     );
 });
 
@@ -67,7 +71,7 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
   });
 
   test("shows no line of a solution, an answer or a closed suite", () => {
-    const secrets = secretsOf(project, suites);
+    const secrets = secretsOf(projectRoot, suites);
     expect(secrets.origins.size).toBeGreaterThan(500);
     const shown = [...tree()].flatMap(([path, content]) =>
       textsOf(content).flatMap((text) => secrets.in(text).map(({ line }) => `${path}: ${line}`)),
@@ -111,7 +115,7 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
 test.each(kinds.filter((suites) => suites !== "open"))(
   "with its suites %s, a handout shows no title of a test and no hint",
   async (suites) => {
-    const rubrics = await Promise.all(chapters.map((slug) => loadRubric(project, slug)));
+    const rubrics = await Promise.all(chapters.map((slug) => loadRubric(projectRoot, slug)));
     const sentences = rubrics
       .flatMap(({ parts }) => parts.flatMap(({ tests, hints }) => [...tests, ...hints]))
       // A title of a single word, such as the name of a history, gives nothing away.
@@ -126,18 +130,18 @@ test.each(kinds.filter((suites) => suites !== "open"))(
 );
 
 test.runIf(inject("thorough"))("building it twice gives the same bytes", async () => {
-  const again = await handoutTree(project, { chapters, suites: "sealed" }, Buffer.from("a book"));
+  const again = await handoutTree(projectRoot, { chapters, suites: "sealed" }, Buffer.from("a book"));
   const text = (tree: Tree) => [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
   expect(text(again)).toEqual(text(trees.get("sealed") as Tree));
 });
 
 test("some chapters are handed out, and the others are not mentioned", async () => {
-  const tree = await handoutTree(project, { chapters: chosenChapters(project, "5"), suites: "none" });
+  const tree = await handoutTree(projectRoot, { chapters: chosenChapters(projectRoot, "5"), suites: "none" });
   const slugs = [...tree.keys()].flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
   expect(new Set(slugs)).toEqual(new Set(["05-partitioning"]));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");
-  expect(() => chosenChapters(project, "01,77")).toThrow('there is no chapter "77"');
+  expect(() => chosenChapters(projectRoot, "01,77")).toThrow('there is no chapter "77"');
 });
 
 test("a secret line is found alone, inside of a line, in other encodings, and not when lib has it", () => {
@@ -151,7 +155,7 @@ test("a secret line is found alone, inside of a line, in other encodings, and no
     [`  ${open}\n`],
   );
   expect(secrets.origins.size).toBe(1);
-  const leaking = (content: Buffer) => () => refuseLeaks(new Map([["chapters/a.md", content]]), secrets);
+  const leaking = (content: Buffer) => () => assertNoLeaks(new Map([["chapters/a.md", content]]), secrets);
   for (const text of [line, `> \`${line}\``, `\n\n    ${line}\n`])
     expect(leaking(Buffer.from(text))).toThrow("would show a line of solutions/a.ts in chapters/a.md");
   expect(leaking(Buffer.from(line, "utf16le"))).toThrow("solutions/a.ts");
@@ -160,9 +164,14 @@ test("a secret line is found alone, inside of a line, in other encodings, and no
 });
 
 test("the grader of a handout is what its commands import", () => {
-  const { paths, packages } = machineryOf(project);
-  expect(paths).toEqual(expect.arrayContaining(["grader/runner/worker/vitest-setup.ts", "grader/runner/worker/heartbeat-thread.cjs"]));
-  expect(paths.filter((path) => !existsSync(join(project, path)))).toEqual([]);
+  const { paths, packages } = collectGraderFiles(projectRoot);
+  expect(paths).toEqual(
+    expect.arrayContaining([
+      "grader/runner/worker/vitest-setup.ts",
+      "grader/runner/worker/heartbeat-thread.cjs",
+    ]),
+  );
+  expect(paths.filter((path) => !existsSync(join(projectRoot, path)))).toEqual([]);
   expect([...packages]).toEqual(expect.arrayContaining(["vitest", "tsx", "typescript", "magic-string"]));
 });
 
@@ -203,9 +212,9 @@ test("a lock file keeps what its packages need, wherever that lies", () => {
 });
 
 test("a learner's text names no wrong answer, and links to nothing that is not there", () => {
-  expect(forLearners("```text trace=05/move seed=41 work=grader/suites/05-a/wrong/b past\n1\n```\n", true)).toBe(
-    "```text trace=05/move seed=41 past\n1\n```\n",
-  );
+  expect(
+    forLearners("```text trace=05/move seed=41 work=grader/suites/05-a/wrong/b past\n1\n```\n", true),
+  ).toBe("```text trace=05/move seed=41 past\n1\n```\n");
   const tree = new Map([["chapters/01-a.md", ""]]);
   const text =
     "[one](01-a.md#x), [two](02-b.md), [code](../solutions/02-b/c.ts), [web](https://a.example/b.md)";

@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersIn, pristineStubs, recordPath, type Suites, Usage } from "../../course/chapters.ts";
-import { packedBook } from "../../course/book-archive.ts";
-import { learnersCommands } from "../../course/commands.ts";
 import { isFolder } from "../../compiler/overlay.ts";
-import { filesUnder, isAnswer, refuseLeaks, secretsOf } from "./leak-scan.ts";
-import { machineryOf } from "./grader-files.ts";
+import { packedBook } from "../../course/book-archive.ts";
+import { chaptersIn, pristineStubs, recordPath, type Suites, UsageError } from "../../course/chapters.ts";
+import { learnersCommands } from "../../course/commands.ts";
+import { collectGraderFiles } from "./grader-files.ts";
+import { assertNoLeaks, filesUnder, isAnswer, secretsOf } from "./leak-scan.ts";
+import { recordText } from "./manifest.ts";
 import { lockFor, manifestFor } from "./package-json.ts";
 import { readmeFor } from "./readme.ts";
-import { recordText } from "./manifest.ts";
 import { sealedSuites } from "./seal.ts";
 import { forLearners, withoutDeadLinks, withPartedImports } from "./strip-text.ts";
 
@@ -27,7 +27,7 @@ export interface HandoutOptions {
  */
 export async function handoutTree(root: string, options: HandoutOptions, book?: Buffer): Promise<Tree> {
   if (!isFolder(join(root, "solutions")))
-    throw new Usage("A handout is made in a clone of the whole workbook, and this is a handout itself.");
+    throw new UsageError("A handout is made in a clone of the whole workbook, and this is a handout itself.");
   const secrets = secretsOf(root, options.suites);
   const files = new Map<string, string | Buffer>([
     ...common(root),
@@ -37,20 +37,23 @@ export async function handoutTree(root: string, options: HandoutOptions, book?: 
   if (book) files.set(packedBook, book);
   // Without suites, there is nothing that a workflow could tell a learner.
   if (options.suites !== "none")
-    files.set(".github/workflows/grade.yml", readFileSync(join(root, "grader/classroom/grading/platforms/learner.yml")));
+    files.set(
+      ".github/workflows/grade.yml",
+      readFileSync(join(root, "grader/classroom/grading/platforms/learner.yml")),
+    );
   const tree = new Map<string, Buffer>();
   for (const [path, content] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {
     if (path.endsWith(".md")) tree.set(path, Buffer.from(withoutDeadLinks(path, String(content), files)));
     else if (path.endsWith(".ts")) tree.set(path, Buffer.from(withPartedImports(String(content), secrets)));
     else tree.set(path, Buffer.from(content));
   }
-  refuseLeaks(tree, secrets);
+  assertNoLeaks(tree, secrets);
   return tree.set(recordPath, Buffer.from(recordText(options, tree)));
 }
 
 /** What does not depend on the chapters. */
 function common(root: string): Map<string, string | Buffer> {
-  const { paths, packages } = machineryOf(root);
+  const { paths, packages } = collectGraderFiles(root);
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const files = new Map<string, string | Buffer>();
   for (const path of ["LICENSE", ".devcontainer/devcontainer.json", ".gitattributes", ".gitignore", ".npmrc"])
@@ -92,7 +95,8 @@ async function chapterFiles(
         files.set(path, readFileSync(join(root, path)));
     }
     if (suites === "sealed") {
-      for (const [name, text] of await sealedSuites(root, slug)) files.set(`grader/suites/${slug}/${name}`, text);
+      for (const [name, text] of await sealedSuites(root, slug))
+        files.set(`grader/suites/${slug}/${name}`, text);
     }
   }
   return files;
@@ -105,7 +109,9 @@ export function chosenChapters(root: string, asked: string | undefined): string[
   const numbers = asked.split(",").map((number) => number.trim().padStart(2, "0"));
   for (const number of numbers) {
     if (!there.some((slug) => slug.slice(0, 2) === number))
-      throw new Usage(`--chapters ${asked}: there is no chapter "${number}"; there are ${there.join(", ")}.`);
+      throw new UsageError(
+        `--chapters ${asked}: there is no chapter "${number}"; there are ${there.join(", ")}.`,
+      );
   }
   return there.filter((slug) => numbers.includes(slug.slice(0, 2)));
 }

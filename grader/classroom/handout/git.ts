@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 
 /** A file as git keeps it. */
 export interface Entry {
@@ -25,12 +25,12 @@ export class Repository {
     this.#root = root;
     this.run(["--version"]);
     if (this.#try(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"]) === undefined)
-      throw new Usage(
+      throw new UsageError(
         "There is no git repository with a commit here: branches are made from what is committed.",
       );
     const prefix = this.run(["rev-parse", "--show-prefix"]);
     if (prefix !== "")
-      throw new Usage("The workbook is a folder inside another repository: clone it on its own.");
+      throw new UsageError("The workbook is a folder inside another repository: clone it on its own.");
   }
 
   /** What git prints, without the last line end. */
@@ -40,7 +40,7 @@ export class Repository {
 
   bytes(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): Buffer {
     const { status, stdout, stderr, error } = this.#spawn(args, input, env);
-    if (error) throw new Usage(`git cannot be run (${error.message}): install it first.`);
+    if (error) throw new UsageError(`git cannot be run (${error.message}): install it first.`);
     if (status !== 0) throw new Error(`git ${args[0]} failed: ${String(stderr).trim()}`);
     return stdout;
   }

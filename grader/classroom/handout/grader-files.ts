@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { builtinModules } from "node:module";
 import { dirname, join } from "node:path";
-import { isOfClones } from "../../course/commands.ts";
+import { isMaintainerCommand } from "../../course/commands.ts";
 import { filesUnder } from "./leak-scan.ts";
 
 /** The grader without suites and without what only authors and instructors need. */
@@ -26,7 +26,7 @@ const folders = ["grader/replay/viewer/client"];
  * Everything that the learner's commands need, found by following imports and the names of files: what none of them
  * names does not get into a handout.
  */
-export function machineryOf(root: string): Machinery {
+export function collectGraderFiles(root: string): Machinery {
   const packages = new Set<string>();
   const paths = new Set<string>();
   const visit = (path: string) => {
@@ -53,7 +53,8 @@ export function machineryOf(root: string): Machinery {
 function isForeign(path: string): boolean {
   const [, command] = /^grader\/commands\/([a-z-]+)\.ts$/.exec(path) ?? [];
   return (
-    (command !== undefined && isOfClones(command.replace("-", ":"))) || /^grader\/(\d\d-|claims\/)/.test(path)
+    (command !== undefined && isMaintainerCommand(command.replace("-", ":"))) ||
+    /^grader\/(\d\d-|claims\/)/.test(path)
   );
 }
 

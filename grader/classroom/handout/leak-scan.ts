@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersIn, pristineStubs, type Suites, Usage } from "../../course/chapters.ts";
 import { isFolder } from "../../compiler/overlay.ts";
+import { chaptersIn, pristineStubs, type Suites, UsageError } from "../../course/chapters.ts";
 
 /** Shorter lines say too little to give a solution away. */
 const shortest = 30;
@@ -92,7 +92,7 @@ export function isAnswer(path: string): boolean {
 }
 
 /** Refuses a tree that shows secrets, and says which and where, a sentence each. */
-export function refuseLeaks(tree: ReadonlyMap<string, Buffer>, secrets: Secrets): void {
+export function assertNoLeaks(tree: ReadonlyMap<string, Buffer>, secrets: Secrets): void {
   const told = [...tree].flatMap(([path, content]) =>
     textsOf(content)
       .flatMap((text) => secrets.in(text))
@@ -101,7 +101,7 @@ export function refuseLeaks(tree: ReadonlyMap<string, Buffer>, secrets: Secrets)
           `The handout would show a line of ${origin} in ${path}: write "${line}" differently in one of the two.`,
       ),
   );
-  if (told.length > 0) throw new Usage(told.join("\n"));
+  if (told.length > 0) throw new UsageError(told.join("\n"));
 }
 
 /** What bytes say when they are read as text. */

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordPath, type Suites, Usage } from "../../course/chapters.ts";
+import { recordPath, type Suites, UsageError } from "../../course/chapters.ts";
 
 /** What a handout was when it was made: from it an update knows what the learner has changed since. */
 export interface HandoutRecord {
@@ -36,5 +36,5 @@ export function recordIn(folder: string): HandoutRecord | undefined {
   } catch {
     // As good as one that says something else.
   }
-  throw new Usage(`${path} cannot be read: bring it back from where the handout came from.`);
+  throw new UsageError(`${path} cannot be read: bring it back from where the handout came from.`);
 }

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { counted } from "#lib/trace";
-import { recordPath, Usage } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
-import { isFolder, shown } from "../../compiler/overlay.ts";
+import { pluralize } from "#lib/trace";
+import { displayPath, isFolder } from "../../compiler/overlay.ts";
+import { recordPath, UsageError } from "../../course/chapters.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { type HandoutRecord, markOf, recordIn } from "./manifest.ts";
 
 type Tree = ReadonlyMap<string, Buffer>;
@@ -25,23 +25,24 @@ export interface Updated {
 /** Writes a tree into a folder that is absent or empty. The record comes last: with it the handout is whole. */
 export function writeTree(folder: string, tree: Tree): void {
   if (existsSync(folder) && (!isFolder(folder) || readdirSync(folder).length > 0)) {
-    throw new Usage(
-      `${shown(folder)} is neither empty nor a handout: name a folder that is one of the two, or that is not there yet.`,
+    throw new UsageError(
+      `${displayPath(folder)} is neither empty nor a handout: name a folder that is one of the two, or that is not there yet.`,
     );
   }
-  for (const [path, content] of tree) writeWhole(join(folder, path), content);
+  for (const [path, content] of tree) writeFileAtomic(join(folder, path), content);
 }
 
 /** The handout in a folder, as a tree; a sentence if it is not whole. */
 export function readTree(folder: string): Tree {
   const record = recordIn(folder);
-  if (!record) throw new Usage(`${shown(folder)} isn't a handout, because it has no ${recordPath}.`);
+  if (!record)
+    throw new UsageError(`${displayPath(folder)} isn't a handout, because it has no ${recordPath}.`);
   const tree = new Map<string, Buffer>();
   for (const [path, mark] of Object.entries(record.files)) {
     const content = contentOf(join(folder, path));
     if (!content || markOf(content) !== mark)
-      throw new Usage(
-        `${shown(join(folder, path))} has changed since it was handed out: unpack the handout again.`,
+      throw new UsageError(
+        `${displayPath(join(folder, path))} has changed since it was handed out: unpack the handout again.`,
       );
     tree.set(path, content);
   }
@@ -70,7 +71,7 @@ export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: 
     if (step === "keep" || step === "beside") updated.kept.push(path);
     if (step === "beside") {
       const at = join(folder, ".workbook", "update", path);
-      writeWhole(at, next as Buffer);
+      writeFileAtomic(at, next as Buffer);
       updated.beside.push(at);
     }
     if (step === "aside") {
@@ -79,11 +80,11 @@ export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: 
       renameSync(place, at);
       updated.aside.push(at);
     }
-    if (step === "write" || step === "aside") writeWhole(place, next as Buffer);
+    if (step === "write" || step === "aside") writeFileAtomic(place, next as Buffer);
     if (step === "remove") remove(folder, path);
     if (step === "write" || step === "aside" || step === "remove") updated.changed.push(path);
   }
-  writeWhole(join(folder, recordPath), tree.get(recordPath) as Buffer);
+  writeFileAtomic(join(folder, recordPath), tree.get(recordPath) as Buffer);
   return updated;
 }
 
@@ -121,13 +122,13 @@ function contentOf(path: string): Buffer | undefined {
 /** What is said about an update, a line each. */
 export function updateLines({ changed, kept, beside, aside }: Updated): string[] {
   if (changed.length + beside.length === 0) return ["There was nothing new: every file is as it was."];
-  const lines = [`${counted(changed.length, "file")} brought up to date.`];
+  const lines = [`${pluralize(changed.length, "file")} brought up to date.`];
   if (kept.length > 0)
     lines.push(
-      `${counted(kept.length, "file")} of yours left as ${kept.length === 1 ? "it is" : "they are"}.`,
+      `${pluralize(kept.length, "file")} of yours left as ${kept.length === 1 ? "it is" : "they are"}.`,
     );
   const list = (sentence: string, paths: readonly string[]) =>
-    paths.length === 0 ? [] : [sentence, ...paths.map((path) => `  ${shown(path)}`)];
+    paths.length === 0 ? [] : [sentence, ...paths.map((path) => `  ${displayPath(path)}`)];
   return [
     ...lines,
     ...list("Some of these also have a newer version. Compare it with yours:", beside),

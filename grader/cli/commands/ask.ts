@@ -1,12 +1,12 @@
 import { createInterface } from "node:readline";
-import { counted } from "#lib/trace";
-import { Foreseen } from "../../practice/quiz/progress-store.ts";
-import { onOwnCode, passedParts } from "../../practice/quiz/on-submission.ts";
-import { chosen, dayOf, foreseenIn } from "../../practice/quiz/spaced-repetition.ts";
-import { answerLines, questionLines } from "../../practice/quiz/terminal.ts";
-import { supplyOf } from "../../practice/quiz/question-source.ts";
-import { chaptersIn, chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { pluralize } from "#lib/trace";
+import { chaptersIn, chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
 import type { Question } from "../../course/question.ts";
+import { onOwnCode, passedParts } from "../../practice/quiz/on-submission.ts";
+import { QuizProgress } from "../../practice/quiz/progress-store.ts";
+import { supplyOf } from "../../practice/quiz/question-source.ts";
+import { chooseQuestions, dayOf, foreseenIn } from "../../practice/quiz/spaced-repetition.ts";
+import { answerLines, questionLines } from "../../practice/quiz/terminal.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 
 const kinds = {
@@ -24,14 +24,14 @@ export async function command(args: string[]): Promise<number> {
   const slugs = asked === undefined ? chaptersIn(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
   if (values.answers) return await print(slugs[0] as string, count, seed);
   if (values.seed !== undefined)
-    throw new Usage("--seed chooses what --answers prints: write both, or neither.");
+    throw new UsageError("--seed chooses what --answers prints: write both, or neither.");
   return await new Sitting(slugs, count).run();
 }
 
 /** Questions with answers, for a teacher or a test: each seed has others. */
 async function print(slug: string, count: number, seed: number): Promise<number> {
   const { all, make } = supplyOf(chaptersRoot, slug);
-  if (all.length === 0) throw new Usage(noQuestions([slug]));
+  if (all.length === 0) throw new UsageError(noQuestions([slug]));
   for (let i = 0; i < Math.min(count, all.length); i++) {
     // Steps of a prime number lead through easy and hard questions of all kinds.
     const question = await make(all[((seed * count + i) * 37) % all.length]?.id ?? "");
@@ -68,7 +68,7 @@ interface Open {
 class Sitting {
   readonly #slugs: readonly string[];
   readonly #count: number;
-  readonly #memory = new Foreseen(chaptersRoot);
+  readonly #memory = new QuizProgress(chaptersRoot);
   readonly #today = dayOf(new Date());
 
   constructor(slugs: readonly string[], count: number) {
@@ -79,7 +79,7 @@ class Sitting {
   async run(): Promise<number> {
     if (this.#memory.trouble) console.log(`${this.#memory.trouble}\n`);
     const open = await this.#choose();
-    if (open.length === 0) throw new Usage(noQuestions(this.#slugs));
+    if (open.length === 0) throw new UsageError(noQuestions(this.#slugs));
     process.on("SIGINT", () => {
       leave();
       process.exit(130);
@@ -121,7 +121,7 @@ class Sitting {
       supply.all.map(({ id, missed }) => ({ id, missed, slug })),
     );
     const open: Open[] = [];
-    for (const { id, slug } of chosen(all, known, this.#today, this.#count)) {
+    for (const { id, slug } of chooseQuestions(all, known, this.#today, this.#count)) {
       const question = await supplies.get(slug)?.make(id);
       if (question) open.push({ slug, question, isOwn: false });
     }
@@ -131,7 +131,7 @@ class Sitting {
   #summary(): string {
     const lines = this.#slugs.flatMap((slug) => {
       const { asked, foreseen } = foreseenIn(this.#memory.all, slug.slice(0, 2));
-      return asked === 0 ? [] : [`${foreseen} of ${counted(asked, "question")} about ${slug}`];
+      return asked === 0 ? [] : [`${foreseen} of ${pluralize(asked, "question")} about ${slug}`];
     });
     return `So far that makes ${lines.join(", ")}.`;
   }

@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { counted } from "#lib/trace";
-import { project } from "../../course/chapters.ts";
+import { pluralize } from "#lib/trace";
+import { projectRoot } from "../../course/chapters.ts";
 import { readArguments } from "../args.ts";
 
 const folder = ".workbook/book";
@@ -11,14 +11,14 @@ export async function command(args: string[]): Promise<number> {
   readArguments("book", args, {}, 0);
   const { build } = await import("vite");
   await build({
-    configFile: join(project, "grader/web/vite.config.ts"),
+    configFile: join(projectRoot, "grader/web/vite.config.ts"),
     configLoader: "native",
     logLevel: "warn",
   });
-  const files = readdirSync(join(project, folder), { recursive: true, encoding: "utf8" });
-  const bytes = files.map((name) => statSync(join(project, folder, name))).filter((it) => it.isFile());
+  const files = readdirSync(join(projectRoot, folder), { recursive: true, encoding: "utf8" });
+  const bytes = files.map((name) => statSync(join(projectRoot, folder, name))).filter((it) => it.isFile());
   const size = (bytes.reduce((sum, it) => sum + it.size, 0) / 1e6).toFixed(1);
-  const pages = counted(files.filter((name) => name.endsWith(".html")).length, "page");
+  const pages = pluralize(files.filter((name) => name.endsWith(".html")).length, "page");
   console.log(`The book is in ${folder}: ${pages}, ${size} MB, for any web server.`);
   return 0;
 }

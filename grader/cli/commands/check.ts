@@ -13,14 +13,14 @@ import {
   type Verdict,
 } from "#lib/check";
 import type { Operation } from "#lib/history";
-import { Misuse } from "#lib/sim";
-import { counted } from "#lib/trace";
-import { chaptersRoot, Usage } from "../../course/chapters.ts";
-import { type Log, readLog } from "../history-file.ts";
+import { MisuseError } from "#lib/sim";
+import { pluralize } from "#lib/trace";
+import { displayPath } from "../../compiler/overlay.ts";
+import { chaptersRoot, UsageError } from "../../course/chapters.ts";
 import { historyHtml } from "../../replay/viewer/history-html.ts";
-import { writeWhole } from "../../report/json.ts";
-import { shown } from "../../compiler/overlay.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
+import { type Log, readLog } from "../history-file.ts";
 
 const levels: readonly IsolationLevel[] = [
   "read-committed",
@@ -37,7 +37,7 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { positionals, values } = readArguments("check", args, options, 1);
   const [path] = positionals;
-  if (path === undefined) throw new Usage("Say which file: npm run check -- history.jsonl.");
+  if (path === undefined) throw new UsageError("Say which file: npm run check -- history.jsonl.");
   return judge(path, values.level);
 }
 
@@ -46,7 +46,7 @@ export function judge(path: string, asked?: string | boolean): number {
   const log = readLog(path, textOf(path));
   const level = levelOf(log, asked);
   const verdict = judged(log, level ?? "serializable", basename(path));
-  const what = `${counted(log.operations.length, level ? "transaction" : "operation")} in ${basename(path)}`;
+  const what = `${pluralize(log.operations.length, level ? "transaction" : "operation")} in ${basename(path)}`;
   const promise = level ?? "linearizable";
   if (verdict.ok === true) {
     console.log(`Right: ${what} could have come from a ${promise} ${level ? "database" : log.kind}.`);
@@ -59,13 +59,13 @@ export function judge(path: string, asked?: string | boolean): number {
   const { text, operations } = verdict.witness;
   const picture = join(chaptersRoot, ".workbook/pictures", `${basename(path)}.html`);
   const claim = `No ${promise} ${level ? "database" : log.kind} gives these answers.`;
-  writeWhole(
+  writeFileAtomic(
     picture,
     historyHtml({ title: basename(path), claim, text, witness: operations, operations: log.operations }),
   );
   console.log(`Wrong: ${what}. ${claim}\n\n  ${text}\n`);
   console.log(
-    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  picture  ${shown(picture)}`,
+    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  picture  ${displayPath(picture)}`,
   );
   return 1;
 }
@@ -75,7 +75,7 @@ function textOf(path: string): string {
     return readFileSync(path, "utf8");
   } catch (error) {
     const why = (error as NodeJS.ErrnoException).code === "ENOENT" ? "There is no file" : "Cannot read";
-    throw new Usage(`${why} ${path}: give the path of a file with one operation a line.`);
+    throw new UsageError(`${why} ${path}: give the path of a file with one operation a line.`);
   }
 }
 
@@ -83,18 +83,18 @@ function levelOf({ kind }: Log, asked: string | boolean | undefined): IsolationL
   const isTransactions = kind.endsWith("transactions");
   if (asked === undefined) return isTransactions ? "serializable" : undefined;
   if (!isTransactions)
-    throw new Usage(`--level is for transactions, and this is the log of a ${kind}: leave it out.`);
+    throw new UsageError(`--level is for transactions, and this is the log of a ${kind}: leave it out.`);
   const level = levels.find((it) => it === asked);
   if (level) return level;
-  throw new Usage(`There is no level "${asked}": there are ${levels.join(", ")}.`);
+  throw new UsageError(`There is no level "${asked}": there are ${levels.join(", ")}.`);
 }
 
 function judged(log: Log, level: IsolationLevel, file: string): Verdict {
   try {
     return verdictOn(log, level);
   } catch (error) {
-    if (!(error instanceof Misuse)) throw error;
-    throw new Usage(`${file} cannot be judged, where T1 is the transaction of line 1: ${error.message}`);
+    if (!(error instanceof MisuseError)) throw error;
+    throw new UsageError(`${file} cannot be judged, where T1 is the transaction of line 1: ${error.message}`);
   }
 }
 

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { displayPath } from "../../compiler/overlay.ts";
+import { chaptersRoot, findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
 import { beginClaims, ownClaims, triedClaims } from "../../practice/properties/learner-file.ts";
 import { trialLines } from "../../practice/properties/terminal.ts";
-import { chaptersRoot, findTarget, loadRubric, partOf, Usage } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
-import { shown } from "../../compiler/overlay.ts";
-import { endWith } from "../on-signal.ts";
 import { readArguments } from "../args.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
   from: { type: "string", means: "FILE", says: "tries the claims of this file instead of yours" },
@@ -16,17 +16,17 @@ const kinds = {
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = readArguments("claim", args, kinds, 1);
   const [asked] = positionals;
-  if (asked === undefined) throw new Usage("Say for which part: npm run claim 12.1.");
+  if (asked === undefined) throw new UsageError("Say for which part: npm run claim 12.1.");
   const { slug, part } = findTarget(chaptersRoot, asked);
   const rubric = await loadRubric(chaptersRoot, slug);
   const parts = part === undefined ? rubric.parts.map((it) => it.part) : [partOf(rubric, part).part];
   const path = typeof values.from === "string" ? resolve(values.from) : ownClaims(chaptersRoot, slug);
   if (values.from !== undefined && !existsSync(path))
-    throw new Usage(`--from ${values.from}: there is no such file.`);
+    throw new UsageError(`--from ${values.from}: there is no such file.`);
   if (values.from === undefined && beginClaims(chaptersRoot, slug))
-    console.log(`${shown(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
+    console.log(`${displayPath(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   let isRefused = false;
   try {
     for await (const said of triedClaims(grader, slug, parts, path)) {

@@ -1,20 +1,20 @@
 import { createInterface } from "node:readline";
-import { chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
 import { tableOf } from "../../real/cluster/compare/table.ts";
-import { endWithParent } from "../../real/cluster/kill-with-parent.ts";
-import { runForMaelstrom } from "../../real/cluster/maelstrom-process.ts";
 import { Session } from "../../real/cluster/console.ts";
+import { Dashboard } from "../../real/cluster/dashboard.ts";
+import { endWithParent } from "../../real/cluster/kill-with-parent.ts";
+import { worksFor } from "../../real/cluster/load-chapters.ts";
+import { runForMaelstrom } from "../../real/cluster/maelstrom-process.ts";
 import { move } from "../../real/cluster/stores/migration-store.ts";
 import { raftStore } from "../../real/cluster/stores/raft-store.ts";
+import { stores } from "../../real/cluster/stores/registry.ts";
 import { sessionStore } from "../../real/cluster/stores/session-store.ts";
 import type { Store } from "../../real/cluster/stores/store.ts";
-import { stores } from "../../real/cluster/stores/registry.ts";
-import { View } from "../../real/cluster/dashboard.ts";
-import { worksFor } from "../../real/cluster/load-chapters.ts";
 import { removeLeftovers } from "../../real/suite/temp-folders.ts";
-import { type ClusterPlan, electionMs, judgeRows, trialsOf } from "../compare-with-etcd.ts";
-import { endWith } from "../on-signal.ts";
 import { readArguments, wholeNumber } from "../args.ts";
+import { type ClusterPlan, electionMs, judgeRows, trialsOf } from "../compare-with-etcd.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 /** The stores of keys that have one leader, and can compare and swap. */
 const likeEtcd = [raftStore, sessionStore];
@@ -40,7 +40,7 @@ export async function command(args: string[]): Promise<number> {
   const store = storeFor(positionals[0]);
   const count = countFor(store, values.nodes);
   if (values.maelstrom && !likeEtcd.includes(store))
-    throw new Usage("Maelstrom's clients compare and swap keys: give it the nodes of 12 or 13.");
+    throw new UsageError("Maelstrom's clients compare and swap keys: give it the nodes of 12 or 13.");
   const works = await worksFor(chaptersRoot, store, values.against as string | undefined);
   const plan = { slug: store.slug, count, electionMs, ...works };
   // Maelstrom takes each line of stdout for a message.
@@ -54,14 +54,14 @@ export async function command(args: string[]): Promise<number> {
   const wishes = lines[Symbol.asyncIterator]();
   // A pipe has no columns, and neither have some terminals inside of other programs.
   const isTyped = process.stdin.isTTY && process.stdout.columns > 0;
-  let view: View | undefined;
+  let view: Dashboard | undefined;
   const print = (line: string) => (view ? view.print(line) : console.log(line));
   const session = new Session(plan, print);
   const endView = () => {
     view?.close();
     view = undefined;
   };
-  const release = endWith(async () => {
+  const release = onTerminationSignal(async () => {
     endView();
     await session.keeper.close();
   });
@@ -70,7 +70,7 @@ export async function command(args: string[]): Promise<number> {
   try {
     await session.open();
     if (session.broken === undefined) {
-      if (isTyped) view = new View(lines, process.stdout, () => session.status());
+      if (isTyped) view = new Dashboard(lines, process.stdout, () => session.status());
       for (const line of welcome(store, session)) print(line);
       for await (const line of wishes) {
         if (!(await session.obey(line))) break;
@@ -90,9 +90,9 @@ export async function command(args: string[]): Promise<number> {
 }
 
 async function compare(store: Store, plan: ClusterPlan, beside: string | boolean): Promise<number> {
-  if (beside !== "etcd") throw new Usage(`--beside ${beside}: only etcd can stand there.`);
+  if (beside !== "etcd") throw new UsageError(`--beside ${beside}: only etcd can stand there.`);
   if (!likeEtcd.includes(store)) {
-    throw new Usage("etcd is a store of keys with a leader: compare it with 12 or 13.");
+    throw new UsageError("etcd is a store of keys with a leader: compare it with 12 or 13.");
   }
   const trials = await trialsOf(plan, true);
   if (!trials) return 1;
@@ -102,18 +102,18 @@ async function compare(store: Store, plan: ClusterPlan, beside: string | boolean
 
 function storeFor(asked: string | undefined): Store {
   const numbers = stores.map(({ slug }) => slug.slice(0, 2)).join(", ");
-  if (asked === undefined) throw new Usage(`Say which chapter, of ${numbers}: npm run cluster 12.`);
+  if (asked === undefined) throw new UsageError(`Say which chapter, of ${numbers}: npm run cluster 12.`);
   const { slug } = findTarget(chaptersRoot, asked);
   const store = stores.find((it) => it.slug === slug);
-  if (!store) throw new Usage(`The nodes of ${asked} don't run as processes; those of ${numbers} do.`);
+  if (!store) throw new UsageError(`The nodes of ${asked} don't run as processes; those of ${numbers} do.`);
   return store;
 }
 
 function countFor(store: Store, asked: string | boolean | undefined): number {
   const count = wholeNumber("nodes", asked, 1, store.nodeCount ?? 5);
-  if (count > 9) throw new Usage(`--nodes ${count}: one machine runs 9 processes at most.`);
+  if (count > 9) throw new UsageError(`--nodes ${count}: one machine runs 9 processes at most.`);
   if (store === move && count === 1)
-    throw new Usage("--nodes 1: a move needs at least 2 processes, one for each store.");
+    throw new UsageError("--nodes 1: a move needs at least 2 processes, one for each store.");
   return count;
 }
 

@@ -11,10 +11,10 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { steps } from "../../course/rubric.ts";
 import { Help, helpOf } from "../../course/commands.ts";
-import { nextHint } from "./hint.ts";
+import { steps } from "../../course/rubric.ts";
 import { readArguments, wholeNumber } from "../args.ts";
+import { nextHint } from "./hint.ts";
 import { resetChapter } from "./reset.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));

@@ -1,4 +1,4 @@
-import { examine } from "../../runner/sandbox/doctor.ts";
+import { checkSandbox } from "../../runner/sandbox/doctor.ts";
 import { missing } from "../../runner/sandbox/launch.ts";
 import { readArguments } from "../args.ts";
 
@@ -10,7 +10,7 @@ export async function command(args: string[]): Promise<number> {
     console.log(lacks);
     return 2;
   }
-  const findings = await examine();
+  const findings = await checkSandbox();
   for (const { promise, why } of findings)
     console.log(why === "" ? `✓ ${promise}.` : `✗ ${promise}: ${why}.`);
   const escaped = findings.filter(({ why }) => why !== "").length;

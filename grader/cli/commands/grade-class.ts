@@ -1,19 +1,19 @@
 import { createServer } from "node:net";
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import { gradeClass, gradeHere } from "../../classroom/grading/batch.ts";
 import { type Policy, readPolicy, seedOf } from "../../classroom/grading/policy.ts";
 import { publish } from "../../classroom/grading/publish.ts";
 import { help, library, overQueue } from "../../classroom/grading/queue.ts";
-import { hashOf, type Record } from "../../classroom/grading/result-store.ts";
-import { chaptersRoot, Usage } from "../../course/chapters.ts";
-import type { Launch } from "../../runner/worker/sandbox-pool.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { hashOf, type SubmissionRecord } from "../../classroom/grading/result-store.ts";
 import { chosenChapters } from "../../classroom/handout/build.ts";
-import { examine } from "../../runner/sandbox/doctor.ts";
+import { displayPath, isFolder } from "../../compiler/overlay.ts";
+import { chaptersRoot, UsageError } from "../../course/chapters.ts";
+import { checkSandbox } from "../../runner/sandbox/doctor.ts";
 import { launchOf, missing } from "../../runner/sandbox/launch.ts";
-import { isFolder, shown } from "../../compiler/overlay.ts";
+import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 
 const kinds = {
@@ -57,8 +57,9 @@ export async function command(args: string[]): Promise<number> {
   if (queue !== undefined) await library();
   if (from === undefined && queue !== undefined) return await onlyHelp(queue, root, jobs);
   if (from === undefined || !isFolder(from))
-    throw new Usage("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
-  if (out === undefined) throw new Usage("Say where the results go: npm run grade:class -- DIR --out OUT.");
+    throw new UsageError("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
+  if (out === undefined)
+    throw new UsageError("Say where the results go: npm run grade:class -- DIR --out OUT.");
   const policy = values.class === undefined ? undefined : readPolicy(String(values.class), root);
   const numbers = policy && Object.keys(policy.chapters).join(",");
   const secret = policy && seedOf(policy, String(values.class));
@@ -71,9 +72,9 @@ export async function command(args: string[]): Promise<number> {
   const launch = await safeLaunch();
   await alone(options.out);
   const begun = performance.now();
-  const onDone = (record: Record, done: number, all: number) =>
+  const onDone = (record: SubmissionRecord, done: number, all: number) =>
     tell(lineOf(record), done, all, performance.now() - begun);
-  let records: Record[];
+  let records: SubmissionRecord[];
   if (queue === undefined) {
     records = await gradeClass({
       ...options,
@@ -92,21 +93,26 @@ export async function command(args: string[]): Promise<number> {
 }
 
 /** Writes the pages and tables of a class, and gives back the exit status. */
-export function conclude(root: string, out: string, records: readonly Record[], policy?: Policy): number {
+export function conclude(
+  root: string,
+  out: string,
+  records: readonly SubmissionRecord[],
+  policy?: Policy,
+): number {
   publish(root, out, records, policy);
   const ungraded = records.filter(({ report }) => !report).length;
   console.log(
-    `${counted(records.length - ungraded, "submission")} graded, ${ungraded} ungraded: ${shown(out)}/index.html`,
+    `${pluralize(records.length - ungraded, "submission")} graded, ${ungraded} ungraded: ${displayPath(out)}/index.html`,
   );
   return ungraded === 0 ? 0 : 2;
 }
 
 /** How to start sandboxes. If there are none, or if they don't hold, nothing is graded. */
-async function safeLaunch(): Promise<Launch> {
-  const gap = missing() ?? (await examine()).find(({ why }) => why !== "");
+async function safeLaunch(): Promise<SandboxCommand> {
+  const gap = missing() ?? (await checkSandbox()).find(({ why }) => why !== "");
   if (!gap) return await launchOf();
   const why = typeof gap === "string" ? gap : `${gap.promise}: ${gap.why}. See \`npm run doctor\`.`;
-  throw new Usage(`Nothing was graded, because there is no safe sandbox. ${why}`);
+  throw new UsageError(`Nothing was graded, because there is no safe sandbox. ${why}`);
 }
 
 /** Grades what other machines put into the queue, until Ctrl-C. */
@@ -119,7 +125,7 @@ async function onlyHelp(url: string, root: string, jobs: number): Promise<never>
 function shardOf(text = "1/1"): { index: number; count: number } {
   const [index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.slice(1).map(Number) ?? [];
   if (index >= 1 && index <= count) return { index, count };
-  throw new Usage(`--shard ${text}: write 2/5 for the second of five shares.`);
+  throw new UsageError(`--shard ${text}: write 2/5 for the second of five shares.`);
 }
 
 /** Two graders would do the same work twice. The kernel takes the name back when this process ends, however it ends. */
@@ -127,7 +133,7 @@ async function alone(out: string): Promise<void> {
   const server = createServer().unref();
   await new Promise<void>((done, fail) => {
     server.on("error", () =>
-      fail(new Usage(`Another grader is at work on ${shown(out)}: wait for its end.`)),
+      fail(new UsageError(`Another grader is at work on ${displayPath(out)}: wait for its end.`)),
     );
     server.listen({ path: `\0workbook-class-${hashOf(out)}` }, done);
   });
@@ -135,7 +141,7 @@ async function alone(out: string): Promise<void> {
 
 /** A line for each submission. Below the last one, a terminal has a bar. */
 function tell(line: string, done: number, all: number, passedMs: number): void {
-  const left = counted(Math.ceil(((passedMs / done) * (all - done)) / 60_000), "minute");
+  const left = pluralize(Math.ceil(((passedMs / done) * (all - done)) / 60_000), "minute");
   if (!process.stdout.isTTY) {
     console.log(`${done}/${all} ${line}${done < all ? ` (about ${left} left)` : ""}`);
     return;
@@ -145,7 +151,7 @@ function tell(line: string, done: number, all: number, passedMs: number): void {
   process.stdout.write(`\r\u001b[K${line}\n${done < all ? bar : ""}`);
 }
 
-function lineOf({ name, report, why }: Record): string {
+function lineOf({ name, report, why }: SubmissionRecord): string {
   return `${plain(name)}: ${report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${why}`}`;
 }
 

@@ -1,10 +1,10 @@
 import { resolve } from "node:path";
 import { readPolicy } from "../../classroom/grading/policy.ts";
 import { Records } from "../../classroom/grading/result-store.ts";
-import { chaptersRoot, Usage } from "../../course/chapters.ts";
 import { isFolder } from "../../compiler/overlay.ts";
-import { conclude } from "./grade-class.ts";
+import { chaptersRoot, UsageError } from "../../course/chapters.ts";
 import { readArguments } from "../args.ts";
+import { conclude } from "./grade-class.ts";
 
 const kinds = {
   out: { type: "string", means: "OUT", says: "where the results of the whole class go" },
@@ -16,9 +16,9 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = readArguments("grade:merge", args, kinds, 10_000);
   const { out, class: path } = values as { [name: string]: string | undefined };
   if (out === undefined || positionals.length === 0)
-    throw new Usage("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");
+    throw new UsageError("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");
   const strange = positionals.find((folder) => !isFolder(`${folder}/results`));
-  if (strange !== undefined) throw new Usage(`${strange} has no results of \`npm run grade:class\`.`);
+  if (strange !== undefined) throw new UsageError(`${strange} has no results of \`npm run grade:class\`.`);
   const policy = path === undefined ? undefined : readPolicy(path, chaptersRoot);
   const whole = new Records(resolve(out));
   for (const folder of positionals) for (const record of new Records(folder).all()) whole.keep(record);

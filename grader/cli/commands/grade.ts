@@ -1,5 +1,6 @@
 import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import {
   chaptersIn,
   chaptersRoot,
@@ -8,15 +9,14 @@ import {
   partOf,
   suitesOf,
   type Target,
-  Usage,
+  UsageError,
 } from "../../course/chapters.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
 import { Grader } from "../../runner/grader.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
-import { endWith } from "../on-signal.ts";
-import { type GradeRequest, gradeAll } from "../grade/run.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
 import { readArguments, wholeNumber } from "../args.ts";
-import { tryOut } from "../grade/examples-only.ts";
+import { runExamplesOnly } from "../grade/examples-only.ts";
+import { type GradeRequest, gradeAll } from "../grade/run.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = readArguments("grade", args, kinds, 1);
@@ -27,19 +27,20 @@ export async function command(args: string[]): Promise<number> {
   );
   if (request.targets.every(({ slug }) => suitesOf(request.root, slug) === "none")) {
     const [extra] = ["watch", "ui", "json", "seed", "seeds"].filter((name) => values[name] !== undefined);
-    if (extra) throw new Usage(`--${extra} needs suites, and there are none in this handout: leave it out.`);
-    return await tryOut(request.root, request.targets, request.against);
+    if (extra)
+      throw new UsageError(`--${extra} needs suites, and there are none in this handout: leave it out.`);
+    return await runExamplesOnly(request.root, request.targets, request.against);
   }
   if (values.watch || values.ui) {
-    if (values.watch && values.ui) throw new Usage("Use --watch or --ui, not both.");
+    if (values.watch && values.ui) throw new UsageError("Use --watch or --ui, not both.");
     const [target] = request.targets;
     if (!target || request.targets.length > 1)
-      throw new Usage("Say which chapter: npm run grade 01 -- --watch.");
+      throw new UsageError("Say which chapter: npm run grade 01 -- --watch.");
     if (values.ui) return await (await import("../grade/ui.ts")).serveUi(request, target);
     return await (await import("../grade/watch.ts")).watchChapter(request, target);
   }
   const grader = await Grader.open({ root: request.root });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   try {
     return await gradeAll(grader, request);
   } finally {
@@ -69,10 +70,10 @@ async function readRequest(
 ): Promise<GradeRequest> {
   const targets =
     asked === undefined ? chaptersIn(root).map((slug): Target => ({ slug })) : [findTarget(root, asked)];
-  if (targets.length === 0) throw new Usage("There are no chapters yet.");
+  if (targets.length === 0) throw new UsageError("There are no chapters yet.");
   for (const { slug, part } of targets) {
     if (part !== undefined && suitesOf(root, slug) !== "none") partOf(await loadRubric(root, slug), part);
-    if (asked !== undefined) layersFor(root, slug, values.against);
+    if (asked !== undefined) resolveOverlay(root, slug, values.against);
   }
   const request = {
     root,
@@ -83,7 +84,7 @@ async function readRequest(
     json: values.json,
   };
   if (request.targets.length === 0)
-    throw new Usage(`--against ${values.against}: no chapter's work is there.`);
+    throw new UsageError(`--against ${values.against}: no chapter's work is there.`);
   if (values.json !== undefined) checkWritable(values.json);
   return request;
 }
@@ -91,7 +92,7 @@ async function readRequest(
 /** Without a chapter on the command line, the chapters that a submission has no file of are left out. */
 function hasWork(root: string, slug: string, against: string | undefined): boolean {
   try {
-    layersFor(root, slug, against);
+    resolveOverlay(root, slug, against);
     return true;
   } catch {
     return false;
@@ -102,6 +103,6 @@ function checkWritable(path: string): void {
   try {
     accessSync(dirname(resolve(path)), constants.W_OK);
   } catch (error) {
-    throw new Usage(`--json ${path} cannot be written: ${(error as NodeJS.ErrnoException).code}.`);
+    throw new UsageError(`--json ${path} cannot be written: ${(error as NodeJS.ErrnoException).code}.`);
   }
 }

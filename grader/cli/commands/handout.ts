@@ -1,17 +1,17 @@
 import { resolve } from "node:path";
-import { counted } from "#lib/trace";
-import { project, type Suites, Usage } from "../../course/chapters.ts";
+import { pluralize } from "#lib/trace";
 import { bookOf } from "../../classroom/handout/book.ts";
-import { recordIn } from "../../classroom/handout/manifest.ts";
 import { chosenChapters, handoutTree } from "../../classroom/handout/build.ts";
+import { recordIn } from "../../classroom/handout/manifest.ts";
 import { updateLines, updateTree, writeTree } from "../../classroom/handout/update.ts";
-import type { OptionKinds } from "../../course/commands.ts";
-import { shown } from "../../compiler/overlay.ts";
+import { displayPath } from "../../compiler/overlay.ts";
+import { projectRoot, type Suites, UsageError } from "../../course/chapters.ts";
+import type { OptionSpecs } from "../../course/commands.ts";
 import { readArguments } from "../args.ts";
 
 export const chaptersKind = {
   chapters: { type: "string", means: "01,05", says: "only these chapters" },
-} satisfies OptionKinds;
+} satisfies OptionSpecs;
 
 /** For instructors: writes what a learner gets into a folder. */
 export async function command(args: string[]): Promise<number> {
@@ -30,18 +30,20 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { values } = readArguments("handout", args, kinds, 0);
   const { out, chapters, suites = "sealed" } = values as { [name: string]: string | undefined };
-  if (out === undefined) throw new Usage("Say where to: npm run handout -- --out DIR.");
-  if (!isKind(suites)) throw new Usage(`--suites ${suites}: write open, sealed or none.`);
+  if (out === undefined) throw new UsageError("Say where to: npm run handout -- --out DIR.");
+  if (!isKind(suites)) throw new UsageError(`--suites ${suites}: write open, sealed or none.`);
   const folder = resolve(out);
-  if (folder === project) throw new Usage("--out is the workbook itself: name another folder.");
-  const options = { chapters: chosenChapters(project, chapters), suites };
-  const tree = await handoutTree(project, options, await bookOf(project, options));
+  if (folder === projectRoot) throw new UsageError("--out is the workbook itself: name another folder.");
+  const options = { chapters: chosenChapters(projectRoot, chapters), suites };
+  const tree = await handoutTree(projectRoot, options, await bookOf(projectRoot, options));
   const old = recordIn(folder);
   if (old) for (const line of updateLines(updateTree(folder, old, tree, new Date()))) console.log(line);
   else writeTree(folder, tree);
   const bytes = [...tree.values()].reduce((sum, content) => sum + content.length, 0);
-  const what = `${counted(options.chapters.length, "chapter")}, suites ${suites}`;
-  console.log(`${shown(folder)}: ${what}; ${counted(tree.size, "file")}, ${Math.round(bytes / 1000)} kB.`);
+  const what = `${pluralize(options.chapters.length, "chapter")}, suites ${suites}`;
+  console.log(
+    `${displayPath(folder)}: ${what}; ${pluralize(tree.size, "file")}, ${Math.round(bytes / 1000)} kB.`,
+  );
   return 0;
 }
 

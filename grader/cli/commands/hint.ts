@@ -1,5 +1,5 @@
-import { chaptersRoot, findTarget, loadRubric, partOf, Usage } from "../../course/chapters.ts";
-import { HintMemory } from "../../report/hint-store.ts";
+import { chaptersRoot, findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { HintStore } from "../../report/hint-store.ts";
 import { wrap } from "../../report/wrap.ts";
 import { readArguments } from "../args.ts";
 
@@ -7,12 +7,12 @@ import { readArguments } from "../args.ts";
 export async function command(args: string[]): Promise<number> {
   const { positionals } = readArguments("hint", args, {}, 1);
   const [asked] = positionals;
-  if (asked === undefined) throw new Usage("Say for which part: npm run hint 01.2.");
+  if (asked === undefined) throw new UsageError("Say for which part: npm run hint 01.2.");
   const { slug, part } = findTarget(chaptersRoot, asked);
   const rubric = await loadRubric(chaptersRoot, slug);
   if (part === undefined) {
     const first = rubric.parts[0]?.part;
-    throw new Usage(`Hints belong to a part: npm run hint ${first}.`);
+    throw new UsageError(`Hints belong to a part: npm run hint ${first}.`);
   }
   for (const line of nextHint(chaptersRoot, partOf(rubric, part))) console.log(line);
   return 0;
@@ -22,7 +22,7 @@ export function nextHint(
   root: string,
   { part, title, hints }: { part: string; title: string; hints: readonly string[] },
 ): string[] {
-  const memory = new HintMemory(root);
+  const memory = new HintStore(root);
   const wereAllSeen = memory.left(part) === 0;
   const tier = wereAllSeen ? hints.length : memory.advance(part);
   const shownTiers = wereAllSeen ? hints : [hints[tier - 1] as string];

@@ -1,16 +1,16 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
+import type { Overlay } from "../../compiler/overlay.ts";
+import { typeCheck } from "../../compiler/type-check.ts";
 import { chaptersIn, chaptersRoot, findTarget, loadRubric, type Target } from "../../course/chapters.ts";
 import { filesOf, type PartRubric } from "../../course/rubric.ts";
+import { firstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
-import { firstLoss } from "../../dev/check-variant.ts";
-import type { Layers } from "../../compiler/overlay.ts";
-import { harmlessOf, type Mutation, mutationsOf, nameOf } from "../../variants/mutants.ts";
-import { typeFaults } from "../../compiler/type-check.ts";
-import { endWith } from "../on-signal.ts";
+import { type Mutation, mutationsOf, nameOf, readEquivalentMutants } from "../../variants/mutants.ts";
 import { readArguments, wholeNumber } from "../args.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
   every: { type: "string", means: "N", says: "only every Nth change, for a sample; 1 unless told" },
@@ -29,7 +29,7 @@ export async function command(args: string[]): Promise<number> {
       : [findTarget(chaptersRoot, asked)];
   const every = wholeNumber("every", values.every, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   let unnoticed = 0;
   try {
     for (const target of targets) unnoticed += await tryMutations(grader, target, every);
@@ -44,7 +44,7 @@ export async function command(args: string[]): Promise<number> {
 async function tryMutations(grader: Grader, { slug, part }: Target, every: number): Promise<number> {
   const { root } = grader;
   const all = await mutationsOf(root, slug);
-  const harmless = harmlessOf(root, slug, all);
+  const harmless = readEquivalentMutants(root, slug, all);
   const { parts } = await loadRubric(root, slug);
   const asked = parts.find((one) => one.part === part);
   const mutations = all.filter(({ file }) => !asked || filesOf(asked).includes(file));
@@ -58,7 +58,7 @@ async function tryMutations(grader: Grader, { slug, part }: Target, every: numbe
     }
   }
   console.log(
-    `${part ?? slug}: ${counted(sample.length, "change")}, ${count.suites} caught by the suites, ${count.types} by the type checker, ${count.explained} explained, ${count.unnoticed} unnoticed`,
+    `${part ?? slug}: ${pluralize(sample.length, "change")}, ${count.suites} caught by the suites, ${count.types} by the type checker, ${count.explained} explained, ${count.unnoticed} unnoticed`,
   );
   return count.unnoticed;
 }
@@ -73,13 +73,13 @@ async function fateOf(
   const layers = layersOf(grader.root, slug, mutation);
   const isOwn = (part: PartRubric) => filesOf(part).includes(mutation.file);
   if (await isCaught(grader, slug, parts.filter(isOwn), layers)) return "suites";
-  if ((await inFolder((folder) => typeFaults(grader.root, layers, folder))).length > 0) return "types";
+  if ((await inFolder((folder) => typeCheck(grader.root, layers, folder))).length > 0) return "types";
   const others = parts.filter((part) => !isOwn(part));
   return (await isCaught(grader, slug, others, layers)) ? "suites" : "unnoticed";
 }
 
 /** The changed file over the solution. */
-function layersOf(root: string, slug: string, { file, text }: Mutation): Layers {
+function layersOf(root: string, slug: string, { file, text }: Mutation): Overlay {
   const folder = join(root, ".workbook", "mutant");
   // Of the change before, nothing may be left.
   rmSync(folder, { recursive: true, force: true });
@@ -93,11 +93,11 @@ async function isCaught(
   grader: Grader,
   chapter: string,
   parts: readonly PartRubric[],
-  layers: Layers,
+  layers: Overlay,
 ): Promise<boolean> {
   for (const { part } of parts) {
     const verdict = await grader.grade({ chapter, layers, parts: [part], stopAtFirstLoss: true });
-    if (firstLoss(verdict)) return true;
+    if (firstFailure(verdict)) return true;
   }
   return false;
 }

@@ -1,8 +1,8 @@
-import { counted } from "#lib/trace";
-import { pick, pickedPath } from "../../practice/quiz/question-bank.ts";
+import { pluralize } from "#lib/trace";
+import { chaptersIn, chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
 import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
-import { chaptersIn, chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
+import { pick, pickedPath } from "../../practice/quiz/question-bank.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 
 const kinds = {
@@ -16,11 +16,12 @@ export async function command(args: string[]): Promise<number> {
   const [asked] = positionals;
   const chapters = asked === undefined ? chaptersIn(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
   for (const slug of chapters) {
-    if (!hasTemplates(chaptersRoot, slug)) throw new Usage(`${slug} has no grader/suites/${slug}/questions.ts yet.`);
+    if (!hasTemplates(chaptersRoot, slug))
+      throw new UsageError(`${slug} has no grader/suites/${slug}/questions.ts yet.`);
     const { picked, refused } = await pick(chaptersRoot, slug, count);
     const lines = picked.map((it) => JSON.stringify(it)).join(",\n");
-    writeWhole(pickedPath(chaptersRoot, slug), `[\n${lines}\n]\n`);
-    console.log(`${slug}: ${counted(picked.length, "question")}`);
+    writeFileAtomic(pickedPath(chaptersRoot, slug), `[\n${lines}\n]\n`);
+    console.log(`${slug}: ${pluralize(picked.length, "question")}`);
     for (const [why, times] of [...refused].sort()) console.log(`  refused ${times} × ${why}`);
   }
   return 0;

@@ -1,7 +1,7 @@
 import { join } from "node:path";
-import { project } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { requoteAll } from "../../docgen/snippets.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
 /** For authors: makes what the documents quote anew. With --check it changes nothing and only tells. */
@@ -12,7 +12,7 @@ export async function command(args: string[]): Promise<number> {
   for (const { path, text, differences, faults } of await requoteAll()) {
     for (const sentence of [...faults, ...differences]) console.log(sentence);
     troubleCount += faults.length + (values.check ? differences.length : 0);
-    if (!values.check && differences.length > 0) writeWhole(join(project, path), text);
+    if (!values.check && differences.length > 0) writeFileAtomic(join(projectRoot, path), text);
   }
   const done = values.check ? "Every quotation is right." : "Every quotation is right now.";
   console.log(troubleCount === 0 ? done : `${troubleCount} to mend: see above.`);

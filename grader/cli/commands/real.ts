@@ -1,20 +1,20 @@
 import { join } from "node:path";
-import { chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { displayPath, findFile, type Overlay } from "../../compiler/overlay.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
 import { sessionStore } from "../../real/cluster/stores/session-store.ts";
 import { NoServer } from "../../real/postgres/binaries.ts";
-import { removeLeftovers } from "../../real/suite/temp-folders.ts";
-import { Fork } from "../../real/suite/worker.ts";
 import { type Play, plays } from "../../real/suite/registry.ts";
 import { closingLines, printer, sceneLines } from "../../real/suite/report.ts";
 import type { SceneResult } from "../../real/suite/result.ts";
-import { writeWhole } from "../../report/json.ts";
+import { removeLeftovers } from "../../real/suite/temp-folders.ts";
+import { Fork } from "../../real/suite/worker.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { wrap } from "../../report/wrap.ts";
-import { compile } from "../../compiler/compile-folder.ts";
-import { findFile, type Layers, shown } from "../../compiler/overlay.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
-import { besideEtcd } from "../compare-with-etcd.ts";
-import { endWith } from "../on-signal.ts";
 import { readArguments } from "../args.ts";
+import { compareWithEtcd } from "../compare-with-etcd.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 /** The learner's work on real servers. Gives no points: it shows what the points are worth. */
 export async function command(args: string[]): Promise<number> {
@@ -24,8 +24,8 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { positionals, values } = readArguments("real", args, kinds, 1);
   const play = playFor(positionals[0]);
-  if (play === "beside etcd") return await besideEtcd(values.against as string | undefined);
-  const layers = layersFor(chaptersRoot, play.slug, values.against as string | undefined);
+  if (play === "beside etcd") return await compareWithEtcd(values.against as string | undefined);
+  const layers = resolveOverlay(chaptersRoot, play.slug, values.against as string | undefined);
   try {
     return await onServers(play, layers, values.story === true);
   } catch (error) {
@@ -38,19 +38,19 @@ export async function command(args: string[]): Promise<number> {
 function playFor(asked: string | undefined): Play | "beside etcd" {
   const numbers = [...plays, sessionStore].map(({ slug }) => slug.slice(0, 2));
   const usual = `chapters ${listed(numbers)} meet real servers: npm run real ${numbers[0]}.`;
-  if (asked === undefined) throw new Usage(`Say which chapter; ${usual}`);
+  if (asked === undefined) throw new UsageError(`Say which chapter; ${usual}`);
   const { slug } = findTarget(chaptersRoot, asked);
   if (slug === sessionStore.slug) return "beside etcd";
   const play = plays.find((it) => it.slug === slug);
-  if (!play) throw new Usage(`It is not ${asked}; ${usual}`);
+  if (!play) throw new UsageError(`It is not ${asked}; ${usual}`);
   return play;
 }
 
-async function onServers(play: Play, layers: Layers, tellsAll: boolean): Promise<number> {
+async function onServers(play: Play, layers: Overlay, tellsAll: boolean): Promise<number> {
   const work = compile(play.slug, layers);
   await removeLeftovers();
   const print = printer();
-  const files = play.files.map((name) => shown(findFile(layers, name) ?? join(layers[0] ?? "", name)));
+  const files = play.files.map((name) => displayPath(findFile(layers, name) ?? join(layers[0] ?? "", name)));
   const results: SceneResult[] = [];
   const started: (() => void | Promise<void>)[] = [];
   const stopAll = async () => {
@@ -62,7 +62,7 @@ async function onServers(play: Play, layers: Layers, tellsAll: boolean): Promise
     return ending;
   };
   // Before there is anything to end, since Ctrl-C may come at any time.
-  const release = endWith(end);
+  const release = onTerminationSignal(end);
   try {
     const servers = play.chooseServers(process.env.WORKBOOK_POSTGRES);
     started.push(() => servers.close());
@@ -98,5 +98,5 @@ function writeReport(
   scenes: readonly SceneResult[],
 ): void {
   const report = { schema: 1, chapter: slug, servers, files, scenes };
-  writeWhole(join(chaptersRoot, ".workbook", "real.json"), `${JSON.stringify(report, null, 2)}\n`);
+  writeFileAtomic(join(chaptersRoot, ".workbook", "real.json"), `${JSON.stringify(report, null, 2)}\n`);
 }

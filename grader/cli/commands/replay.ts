@@ -1,11 +1,11 @@
 import { explorationIn } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
-import { chaptersRoot, findTarget, Usage } from "../../course/chapters.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
 import { replay } from "../../replay/replay.ts";
 import { Grader } from "../../runner/grader.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
-import { endWith } from "../on-signal.ts";
 import { readArguments } from "../args.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 /** Makes one run again from its string, and tells it as text. */
 export async function command(args: string[]): Promise<number> {
@@ -14,12 +14,12 @@ export async function command(args: string[]): Promise<number> {
   } as const;
   const { positionals, values } = readArguments("replay", args, kinds, 1);
   const [line] = positionals;
-  if (line === undefined) throw new Usage("Say what to replay: npm run replay -- '01/retry:7'.");
+  if (line === undefined) throw new UsageError("Say what to replay: npm run replay -- '01/retry:7'.");
   const scenario = explorationIn(line) ?? parseReplay(line).scenario;
   const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
-  const layers = layersFor(chaptersRoot, slug, values.against as string | undefined);
+  const layers = resolveOverlay(chaptersRoot, slug, values.against as string | undefined);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   try {
     const told = await replay(grader, layers, line, slug);
     for (const text of told.lines) console.log(text);

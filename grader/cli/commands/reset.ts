@@ -1,19 +1,19 @@
 import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { counted } from "#lib/trace";
-import { chaptersRoot, findTarget, pristineStubs, Usage } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
-import { shown } from "../../compiler/overlay.ts";
+import { pluralize } from "#lib/trace";
+import { displayPath } from "../../compiler/overlay.ts";
+import { chaptersRoot, findTarget, pristineStubs, UsageError } from "../../course/chapters.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
 /** Brings a chapter's stubs back. What the learner wrote is moved aside, and named; files of their own stay. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = readArguments("reset", args, {}, 1);
   const [asked] = positionals;
-  if (asked === undefined) throw new Usage("Say which chapter: npm run reset 01.");
+  if (asked === undefined) throw new UsageError("Say which chapter: npm run reset 01.");
   const { slug, part } = findTarget(chaptersRoot, asked);
   if (part !== undefined)
-    throw new Usage(`A chapter is reset as a whole: npm run reset ${slug.slice(0, 2)}.`);
+    throw new UsageError(`A chapter is reset as a whole: npm run reset ${slug.slice(0, 2)}.`);
   for (const line of resetChapter(chaptersRoot, slug, new Date())) console.log(line);
   return 0;
 }
@@ -30,13 +30,14 @@ export function resetChapter(root: string, slug: string, now: Date): string[] {
       if (readFileSync(path, "utf8") === text) continue;
       mkdirSync(aside, { recursive: true });
       renameSync(path, join(aside, file));
-      kept.push(`  ${shown(join(aside, file))}`);
+      kept.push(`  ${displayPath(join(aside, file))}`);
     }
-    writeWhole(path, text);
+    writeFileAtomic(path, text);
     restored++;
   }
-  if (restored === 0) return [`${shown(folder)} is as it was at the beginning: there is nothing to reset.`];
-  const count = counted(restored, "file");
-  if (kept.length === 0) return [`${count} of ${shown(folder)} restored.`];
-  return [`${count} of ${shown(folder)} restored. Your work is kept:`, ...kept];
+  if (restored === 0)
+    return [`${displayPath(folder)} is as it was at the beginning: there is nothing to reset.`];
+  const count = pluralize(restored, "file");
+  if (kept.length === 0) return [`${count} of ${displayPath(folder)} restored.`];
+  return [`${count} of ${displayPath(folder)} restored. Your work is kept:`, ...kept];
 }

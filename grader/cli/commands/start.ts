@@ -3,11 +3,11 @@ import { createServer as createProbe } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { InlineConfig, ViteDevServer } from "vite";
+import { builtProgram } from "../../build/bundle-cache.mjs";
+import { packedBook } from "../../course/book-archive.ts";
+import { projectRoot, UsageError } from "../../course/chapters.ts";
 import { forwardedHost } from "../../web/server/local-api.ts";
 import { servesPacked } from "../../web/server/serve-archive.ts";
-import { builtProgram } from "../../build/bundle-cache.mjs";
-import { project, Usage } from "../../course/chapters.ts";
-import { packedBook } from "../../course/book-archive.ts";
 import { readArguments } from "../args.ts";
 
 const firstPort = 4040;
@@ -16,10 +16,10 @@ const most = 20;
 /** Serves the book to this machine, until Ctrl+C. */
 export async function command(args: string[]): Promise<number> {
   readArguments("start", args, {}, 0);
-  const isHandout = !existsSync(join(project, "grader/web"));
-  if (isHandout && !existsSync(join(project, packedBook)))
-    throw new Usage("This handout has no book. Ask your instructor whether it is on a web server.");
-  const book: InlineConfig = isHandout ? servesPacked(project) : await ownBook();
+  const isHandout = !existsSync(join(projectRoot, "grader/web"));
+  if (isHandout && !existsSync(join(projectRoot, packedBook)))
+    throw new UsageError("This handout has no book. Ask your instructor whether it is on a web server.");
+  const book: InlineConfig = isHandout ? servesPacked(projectRoot) : await ownBook();
   const server = await listen(book, firstPort);
   const address = `http://127.0.0.1:${server.config.server.port}`;
   const forwarded = forwardedHost(server.config.server.port);
@@ -41,7 +41,7 @@ async function ownBook(): Promise<InlineConfig> {
 /** Serves a book at the first port that nothing else listens on, from `port` on. */
 async function listen(book: InlineConfig, port: number): Promise<ViteDevServer> {
   if (port === firstPort + most)
-    throw new Usage(
+    throw new UsageError(
       `The ports ${firstPort} to ${port - 1} are all taken: end a program that uses one of them, such as another book.`,
     );
   if (!(await isFree(port))) return await listen(book, port + 1);
@@ -50,7 +50,7 @@ async function listen(book: InlineConfig, port: number): Promise<ViteDevServer> 
   const server = await createServer({
     ...book,
     // Two books at once must not share what Vite keeps.
-    cacheDir: join(project, `.workbook/vite-${port}`),
+    cacheDir: join(projectRoot, `.workbook/vite-${port}`),
     server: { ...book.server, port, strictPort: true, ...(forwarded && { allowedHosts: [forwarded] }) },
     logLevel: "warn",
     clearScreen: false,

@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { counted } from "#lib/trace";
-import { chaptersIn, chaptersRoot, loadRubric, Usage } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
+import { pluralize } from "#lib/trace";
+import { chaptersIn, chaptersRoot, loadRubric, UsageError } from "../../course/chapters.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
 /** For authors: writes each chapter's stubs.json from exercises/. */
@@ -11,9 +11,10 @@ export async function command(args: string[]): Promise<number> {
   for (const slug of chaptersIn(chaptersRoot)) {
     const stubs = stubsOf(chaptersRoot, slug);
     for (const { part, file } of (await loadRubric(chaptersRoot, slug)).parts) {
-      if (!stubs[file]) throw new Usage(`exercises/${slug}/${file} is missing, and part ${part} needs it.`);
+      if (!stubs[file])
+        throw new UsageError(`exercises/${slug}/${file} is missing, and part ${part} needs it.`);
       if (!Object.values(stubs).some((text) => text.includes(`todo("${part}")`))) {
-        throw new Usage(
+        throw new UsageError(
           `exercises/${slug} has no todo("${part}"): is this a stub, or a learner's work? Nothing was written.`,
         );
       }
@@ -21,8 +22,8 @@ export async function command(args: string[]): Promise<number> {
     const path = join(chaptersRoot, "grader", "suites", slug, "stubs.json");
     const text = stubsText(stubs);
     const isSame = existsSync(path) && readFileSync(path, "utf8") === text;
-    if (!isSame) writeWhole(path, text);
-    console.log(`${slug}: ${counted(Object.keys(stubs).length, "file")}${isSame ? ", as they were" : ""}`);
+    if (!isSame) writeFileAtomic(path, text);
+    console.log(`${slug}: ${pluralize(Object.keys(stubs).length, "file")}${isSame ? ", as they were" : ""}`);
   }
   return 0;
 }

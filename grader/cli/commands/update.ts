@@ -1,23 +1,25 @@
 import { resolve } from "node:path";
-import { project, recordPath, Usage } from "../../course/chapters.ts";
 import { recordIn } from "../../classroom/handout/manifest.ts";
 import { readTree, updateLines, updateTree } from "../../classroom/handout/update.ts";
-import { isFolder, shown } from "../../compiler/overlay.ts";
+import { displayPath, isFolder } from "../../compiler/overlay.ts";
+import { projectRoot, recordPath, UsageError } from "../../course/chapters.ts";
 import { readArguments } from "../args.ts";
 
 /** Takes over what is new in a newer handout, for learners who have theirs as a folder. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = readArguments("update", args, {}, 1);
   const [from] = positionals;
-  const old = recordIn(project);
+  const old = recordIn(projectRoot);
   if (!old)
-    throw new Usage(`This isn't a handout (it has no ${recordPath}): update a clone with \`git pull\`.`);
+    throw new UsageError(`This isn't a handout (it has no ${recordPath}): update a clone with \`git pull\`.`);
   if (from === undefined)
-    throw new Usage("Say where the newer handout is: npm run update -- ../the-new-one.");
+    throw new UsageError("Say where the newer handout is: npm run update -- ../the-new-one.");
   const folder = resolve(from);
   if (!isFolder(folder))
-    throw new Usage(`There is no folder ${shown(folder)}: unpack the newer handout first.`);
-  if (folder === project) throw new Usage("This is the handout itself: name the folder of the newer one.");
-  for (const line of updateLines(updateTree(project, old, readTree(folder), new Date()))) console.log(line);
+    throw new UsageError(`There is no folder ${displayPath(folder)}: unpack the newer handout first.`);
+  if (folder === projectRoot)
+    throw new UsageError("This is the handout itself: name the folder of the newer one.");
+  for (const line of updateLines(updateTree(projectRoot, old, readTree(folder), new Date())))
+    console.log(line);
   return 0;
 }

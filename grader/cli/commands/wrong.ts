@@ -1,5 +1,6 @@
 import colors from "picocolors";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
+import { suggestNames } from "../../compiler/did-you-mean.ts";
 import {
   chaptersIn,
   chaptersRoot,
@@ -7,18 +8,17 @@ import {
   loadRubric,
   partOf,
   type Target,
-  Usage,
+  UsageError,
 } from "../../course/chapters.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
-import { type AnswerResult, tryAnswer } from "../../dev/check-variant.ts";
-import { WarmHost } from "../../runner/worker-pool.ts";
-import { type Answer, answerLayers, answersOf } from "../../variants/variants.ts";
+import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { WorkerPool } from "../../runner/worker-pool.ts";
 import { together } from "../../variants/authoring-error.ts";
-import { namesLike } from "../../compiler/did-you-mean.ts";
-import { endWith } from "../on-signal.ts";
-import { keepMistake } from "../save-wrong-answer.ts";
+import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
 import { readArguments, wholeNumber } from "../args.ts";
+import { onTerminationSignal } from "../on-signal.ts";
+import { saveWrongAnswer } from "../save-wrong-answer.ts";
 
 const kinds = {
   keep: {
@@ -51,7 +51,9 @@ export async function command(args: string[]): Promise<number> {
   const { keep, says } = values;
   if (typeof keep === "string") {
     if (target === undefined || names.length > 0)
-      throw new Usage("--keep needs one chapter or part, and one name: npm run wrong 12.1 -- --keep NAME");
+      throw new UsageError(
+        "--keep needs one chapter or part, and one name: npm run wrong 12.1 -- --keep NAME",
+      );
     const options = {
       name: keep,
       says: says === undefined ? undefined : String(says).replace(/\s+/g, " "),
@@ -59,7 +61,7 @@ export async function command(args: string[]): Promise<number> {
       seeds,
     };
     return await withGrader(async (grader) => {
-      for (const line of await keepMistake(grader, target, options)) console.log(line);
+      for (const line of await saveWrongAnswer(grader, target, options)) console.log(line);
       return 0;
     });
   }
@@ -70,9 +72,9 @@ export async function command(args: string[]): Promise<number> {
 }
 
 async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = false): Promise<number> {
-  const host = await WarmHost.open(chaptersRoot, { isFresh });
+  const host = await WorkerPool.open(chaptersRoot, { isFresh });
   const grader = await Grader.open({ root: chaptersRoot, host });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   try {
     return await use(grader);
   } finally {
@@ -83,38 +85,38 @@ async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = fa
 
 async function tryAll(
   grader: Grader,
-  answers: readonly Answer[],
+  answers: readonly Variant[],
   seed: number,
   seeds: number,
 ): Promise<number> {
   let unexpected = 0;
   for (const answer of answers) {
-    const result = await tryAnswer(grader, answer, seed, seeds);
+    const result = await checkVariant(grader, answer, seed, seeds);
     if (!result.isAsExpected) unexpected++;
     for (const line of resultLines(result)) console.log(line);
   }
   console.log(
-    `\n${answers.length - unexpected} of ${counted(answers.length, "answer")} treated as they should be (base seed ${seed}).`,
+    `\n${answers.length - unexpected} of ${pluralize(answers.length, "answer")} treated as they should be (base seed ${seed}).`,
   );
   return unexpected === 0 ? 0 : 1;
 }
 
 /** The answers with these names, wherever in the chapter they are; all of the chapter or part if none is named. */
-function chosen(target: Target | undefined, names: readonly string[]): Answer[] {
+function chosen(target: Target | undefined, names: readonly string[]): Variant[] {
   const slugs = target ? [target.slug] : chaptersIn(chaptersRoot);
-  const answers = together(slugs, (slug) => answersOf(chaptersRoot, slug)).flat();
+  const answers = together(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
   if (names.length === 0)
     return answers.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
   return names.flatMap((name) => {
     const found = answers.filter((answer) => [answer.name, `${answer.kind}/${answer.name}`].includes(name));
     if (found.length > 0) return found;
-    const close = namesLike(
+    const close = suggestNames(
       name,
       answers.map((answer) => answer.name),
     ).join(" or ");
     const hint =
       close === "" ? `grader/${target?.slug}/wrong and right/ have them all.` : `did you mean ${close}?`;
-    throw new Usage(`${target?.slug} has no answer ${name}: ${hint}`);
+    throw new UsageError(`${target?.slug} has no answer ${name}: ${hint}`);
   });
 }
 

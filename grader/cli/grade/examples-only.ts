@@ -2,31 +2,38 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
 import { builtText } from "../../build/bundle-cache.mjs";
-import { type Target, Usage } from "../../course/chapters.ts";
-import { type Example, examplesIn } from "../../course/doc-example.ts";
-import type { Outcome } from "../../runner/worker/journal.ts";
+import type { Overlay } from "../../compiler/overlay.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { typeCheck } from "../../compiler/type-check.ts";
+import { type Target, UsageError } from "../../course/chapters.ts";
+import { type DocExample, examplesIn } from "../../course/doc-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
-import type { Layers } from "../../compiler/overlay.ts";
-import { typeFaults } from "../../compiler/type-check.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
-import { endWith } from "../on-signal.ts";
+import type { TestOutcome } from "../../runner/worker/journal.ts";
+import { onTerminationSignal } from "../on-signal.ts";
 
 /** What `grade` does where the suites are with an instructor: everything that can be said about work without them. */
-export async function tryOut(
+export async function runExamplesOnly(
   root: string,
   targets: readonly Target[],
   against: string | undefined,
 ): Promise<number> {
   const grader = await Grader.open({ root });
-  const release = endWith(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.abandon());
   try {
     for (const { slug, part } of targets) {
       if (part !== undefined)
-        throw new Usage(`Without suites a chapter is tried as a whole: npm run grade ${slug.slice(0, 2)}.`);
+        throw new UsageError(
+          `Without suites a chapter is tried as a whole: npm run grade ${slug.slice(0, 2)}.`,
+        );
       const path = `chapters/${slug}.md`;
       const text = readFileSync(join(root, path), "utf8");
-      const tryout = await tryChapter(grader, slug, layersFor(root, slug, against), examplesIn(path, text));
+      const tryout = await tryChapter(
+        grader,
+        slug,
+        resolveOverlay(root, slug, against),
+        examplesIn(path, text),
+      );
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
       for (const line of tryoutLines(tryout)) console.log(line);
     }
@@ -41,7 +48,7 @@ export async function tryOut(
 /** What can be said about work without suites. */
 interface Tryout {
   /** Of loading the work, under "load", and of each example, under its place. */
-  readonly outcomes: ReadonlyMap<string, Pick<Outcome, "status" | "sentence" | "where">>;
+  readonly outcomes: ReadonlyMap<string, Pick<TestOutcome, "status" | "sentence" | "where">>;
   readonly types: readonly string[];
 }
 
@@ -49,8 +56,8 @@ interface Tryout {
 async function tryChapter(
   grader: Grader,
   slug: string,
-  layers: Layers,
-  examples: readonly Example[],
+  layers: Overlay,
+  examples: readonly DocExample[],
 ): Promise<Tryout> {
   const tests = ["load", ...examples.map(({ place }) => place)];
   const scripts = await Promise.all(examples.map(({ code }) => builtText(code)));
@@ -66,7 +73,7 @@ async function tryChapter(
     { chapter: slug, layers, name: "example", tests, settings },
     async ({ folder, outcomes, missing }) => {
       const none = { status: "failed", sentence: missing ?? "It was not run." } as const;
-      const types = await typeFaults(grader.root, layers, folder);
+      const types = await typeCheck(grader.root, layers, folder);
       return {
         outcomes: new Map(tests.map((name) => [name, outcomes.get(name) ?? none])),
         types: types.map(({ sentence }) => sentence),

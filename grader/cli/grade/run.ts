@@ -1,16 +1,16 @@
 import { join, resolve } from "node:path";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
+import type { Overlay } from "../../compiler/overlay.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { chaptersIn, type Target } from "../../course/chapters.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
-import { retell } from "../../replay/explain-failures.ts";
-import { tellGitHub } from "../../report/github.ts";
-import { HintMemory } from "../../report/hint-store.ts";
-import { reportOf, writeWhole } from "../../report/json.ts";
-import { type Around, chapterLines, nextStep, progress } from "../../report/terminal.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
+import { explainFailures } from "../../replay/explain-failures.ts";
+import { annotateGitHub } from "../../report/github.ts";
+import { HintStore } from "../../report/hint-store.ts";
+import { reportOf, writeFileAtomic } from "../../report/json.ts";
+import { chapterLines, nextStep, progress, type TerminalContext } from "../../report/terminal.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
-import type { Layers } from "../../compiler/overlay.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
+import { defaultSeeds } from "../../runner/worker/settings.ts";
 
 export interface GradeRequest {
   readonly root: string;
@@ -24,24 +24,24 @@ export interface GradeRequest {
 /** Grades what was asked for and prints it. Gives back the exit status. */
 export async function gradeAll(grader: Grader, request: GradeRequest): Promise<number> {
   const verdicts: ChapterVerdict[] = [];
-  const around = aroundOf(request);
+  const around = terminalContextFor(request);
   for (const target of request.targets) {
     const options = optionsFor(request, target);
-    const verdict = await retell(grader, await grader.grade(options), options.layers);
+    const verdict = await explainFailures(grader, await grader.grade(options), options.layers);
     verdicts.push(verdict);
     print(chapterLines(verdict, around(target.slug)));
   }
-  return conclude(request, verdicts);
+  return finishGrading(request, verdicts);
 }
 
 /** What the grader is to do for one target of a request. */
 export function optionsFor(
   { root, against, seed, seeds }: GradeRequest,
   { slug, part }: Target,
-): GradeOptions & { readonly layers: Layers } {
+): GradeOptions & { readonly layers: Overlay } {
   return {
     chapter: slug,
-    layers: layersFor(root, slug, against),
+    layers: resolveOverlay(root, slug, against),
     ...(part === undefined ? {} : { parts: [part] }),
     seed,
     seeds,
@@ -50,15 +50,15 @@ export function optionsFor(
 }
 
 /** Writes the report, prints the last lines, and gives back the exit status. */
-export function conclude(request: GradeRequest, verdicts: readonly ChapterVerdict[]): number {
+export function finishGrading(request: GradeRequest, verdicts: readonly ChapterVerdict[]): number {
   const { root, seed, seeds, json } = request;
-  const around = aroundOf(request);
+  const around = terminalContextFor(request);
   const report = reportOf(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
-  writeWhole(join(root, ".workbook", "report.json"), text);
-  if (json !== undefined) writeWhole(resolve(json), text);
-  const last = ["", progress(verdicts), `base seed ${seed}, ${counted(seeds, "run")} a campaign`];
-  print([...last, nextStep(verdicts, around), ...tellGitHub(report, process.env)]);
+  writeFileAtomic(join(root, ".workbook", "report.json"), text);
+  if (json !== undefined) writeFileAtomic(resolve(json), text);
+  const last = ["", progress(verdicts), `base seed ${seed}, ${pluralize(seeds, "run")} a campaign`];
+  print([...last, nextStep(verdicts, around), ...annotateGitHub(report, process.env)]);
   return statusOf(verdicts);
 }
 
@@ -71,10 +71,14 @@ export function statusOf(verdicts: readonly ChapterVerdict[]): number {
   return only.every((part) => part.status === "passed") ? 0 : 1;
 }
 
-export function aroundOf({ root, against, seeds }: GradeRequest): (slug: string) => Around {
-  const memory = new HintMemory(root);
+export function terminalContextFor({
+  root,
+  against,
+  seeds,
+}: GradeRequest): (slug: string) => TerminalContext {
+  const memory = new HintStore(root);
   return (slug) => ({
-    folder: layersFor(root, slug, against)[0] as string,
+    folder: resolveOverlay(root, slug, against)[0] as string,
     isOwnWork: against === undefined,
     ...(against === undefined ? {} : { against }),
     hintsLeft: (part) => memory.left(part),

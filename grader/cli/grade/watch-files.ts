@@ -1,8 +1,8 @@
 import { type FSWatcher, readdirSync, statSync, watch } from "node:fs";
 import { join } from "node:path";
-import type { Layers } from "../../compiler/overlay.ts";
+import type { Overlay } from "../../compiler/overlay.ts";
 
-export interface Change {
+export interface FileChange {
   /** "hash.ts", if it is known which file was saved. */
   readonly file?: string;
 }
@@ -19,7 +19,7 @@ const settleMs = 30;
  * Calls back when a file of the work has new contents. Events come at once where the system sends them; where it does not (network
  * folders, containers, WSL), the times of the files are looked at twice a second.
  */
-export function watchFolders(layers: Layers, onChange: (change: Change) => void): () => void {
+export function watchFolders(layers: Overlay, onChange: (change: FileChange) => void): () => void {
   let known = savesOf(layers);
   let settling: NodeJS.Timeout | undefined;
   const look = () => {
@@ -58,7 +58,7 @@ function watcherOf(folder: string, soon: () => void): FSWatcher | undefined {
   }
 }
 
-function savesOf(layers: Layers): Map<string, Saved> {
+function savesOf(layers: Overlay): Map<string, Saved> {
   const saves = new Map<string, Saved>();
   for (const layer of layers) {
     const stat = statSync(layer, { throwIfNoEntry: false });

@@ -1,14 +1,14 @@
 import { emitKeypressEvents } from "node:readline";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { loadRubric, partOf, type Target } from "../../course/chapters.ts";
-import { retell } from "../../replay/explain-failures.ts";
+import { explainFailures } from "../../replay/explain-failures.ts";
 import { readReport } from "../../report/json.ts";
 import { chapterLines } from "../../report/terminal.ts";
 import { Grader } from "../../runner/grader.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
-import { endWith } from "../on-signal.ts";
-import { aroundOf, conclude, type GradeRequest, optionsFor, print, statusOf } from "./run.ts";
 import { nextHint } from "../commands/hint.ts";
-import { type Change, watchFolders } from "./watch-files.ts";
+import { onTerminationSignal } from "../on-signal.ts";
+import { finishGrading, type GradeRequest, optionsFor, print, statusOf, terminalContextFor } from "./run.ts";
+import { type FileChange, watchFolders } from "./watch-files.ts";
 
 /** Grades again on every save, the changed file's parts first, on one warm vitest. */
 export async function watchChapter(request: GradeRequest, target: Target): Promise<number> {
@@ -26,7 +26,7 @@ class Session {
   readonly #target: Target;
   #status = 1;
   #isRunning = false;
-  #waiting: Change | undefined;
+  #waiting: FileChange | undefined;
   #finish: (status: number) => void = () => {};
 
   constructor(grader: Grader, request: GradeRequest, target: Target) {
@@ -37,12 +37,12 @@ class Session {
 
   async run(): Promise<number> {
     const { root, against } = this.#request;
-    const release = endWith(() => this.#grader.abandon());
+    const release = onTerminationSignal(() => this.#grader.abandon());
     const ended = new Promise<number>((done) => {
       this.#finish = done;
     });
     const stopWatching = watchFolders(
-      layersFor(root, this.#target.slug, against),
+      resolveOverlay(root, this.#target.slug, against),
       (change) => void this.#grade(change),
     );
     const stopListening = this.#listenToKeys();
@@ -56,7 +56,7 @@ class Session {
   }
 
   /** One run at a time. What is saved meanwhile is graded when the run is over. */
-  async #grade(change: Change): Promise<void> {
+  async #grade(change: FileChange): Promise<void> {
     if (this.#isRunning) {
       this.#waiting = change;
       return;
@@ -83,8 +83,8 @@ class Session {
    * What was changed is told as soon as it is known, then the whole, and then the runs that failed, made short; each takes the place of
    * the one before. Where nothing can be taken off the screen, as in a pipe, the whole is told once.
    */
-  async #verdict({ file }: Change): Promise<number> {
-    const around = aroundOf(this.#request)(this.#target.slug);
+  async #verdict({ file }: FileChange): Promise<number> {
+    const around = terminalContextFor(this.#request)(this.#target.slug);
     const options = optionsFor(this.#request, this.#target);
     const verdict = await this.#grader.gradeInTurn(options, file, (first) => {
       showOnly([...chapterLines(first, around), "", "… and the other parts"]);
@@ -93,15 +93,15 @@ class Session {
     let status = statusOf([verdict]);
     if (isScreen() || status !== 1 || this.#waiting) {
       showOnly(quick);
-      status = conclude(this.#request, [verdict]);
+      status = finishGrading(this.#request, [verdict]);
     }
     // What was saved in the meantime is of more interest than what went wrong before.
     if (status !== 1 || this.#waiting) return status;
-    const retold = await retell(this.#grader, verdict, options.layers);
+    const retold = await explainFailures(this.#grader, verdict, options.layers);
     const told = chapterLines(retold, around);
     if (isScreen() && told.join("\n") === quick.join("\n")) return status;
     showOnly(told);
-    return conclude(this.#request, [retold]);
+    return finishGrading(this.#request, [retold]);
   }
 
   #listenToKeys(): () => void {

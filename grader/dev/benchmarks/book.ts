@@ -3,12 +3,12 @@ import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, sy
 import { extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Browser } from "playwright-core";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
-const book = join(project, ".workbook/book");
+const book = join(projectRoot, ".workbook/book");
 const base = "http://book.test/";
 const types: { readonly [ending: string]: string } = {
   ".css": "text/css",
@@ -116,9 +116,9 @@ async function firstPageMs(clone: string): Promise<number> {
 /** What a reader of the book waits for. */
 export async function* bookRows(): AsyncGenerator<Row> {
   yield await inFolder(async (clone) => {
-    for (const name of readdirSync(project).filter((it) => !/^(node_modules|\.git|\.workbook)$/.test(it)))
-      cpSync(join(project, name), join(clone, name), { recursive: true });
-    symlinkSync(realpathSync(join(project, "node_modules")), join(clone, "node_modules"), "junction");
+    for (const name of readdirSync(projectRoot).filter((it) => !/^(node_modules|\.git|\.workbook)$/.test(it)))
+      cpSync(join(projectRoot, name), join(clone, name), { recursive: true });
+    symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(clone, "node_modules"), "junction");
     const times = [await firstPageMs(clone), await firstPageMs(clone), await firstPageMs(clone)];
     return {
       name: "book: the first page of `npm start` in a new clone (less is better)",
@@ -131,7 +131,7 @@ export async function* bookRows(): AsyncGenerator<Row> {
     console.error(`book: no figures: ${noBrowser}`);
     return;
   }
-  spawnSync(process.execPath, [join(project, "grader/cli.mjs"), "book"], { cwd: project });
+  spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "book"], { cwd: projectRoot });
   const browser = await openBrowser();
   try {
     const chapters = readdirSync(book).filter((name) => /^\d\d-.*\.html$/.test(name));

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
@@ -14,9 +14,9 @@ export async function* verdictRows(): AsyncGenerator<Row> {
     return processorSeconds([vitest, "run", "--root", folder]);
   });
   const baseline = { value: smallest, source: "the smallest run of vitest, just before" };
-  for (const slug of chaptersIn(project)) {
+  for (const slug of chaptersIn(projectRoot)) {
     for (const against of ["exercises", "solutions"]) {
-      const command = [join(project, "grader/cli.mjs"), "grade", slug, "--against", against];
+      const command = [join(projectRoot, "grader/cli.mjs"), "grade", slug, "--against", against];
       const value = processorSeconds(command);
       yield { name: `a verdict on ${against}/${slug}`, value, unit: "s of processor time", baseline };
     }
@@ -28,7 +28,7 @@ function processorSeconds(command: readonly string[]): number {
   const times = [1, 2, 3].map(() => {
     const script = '"$@" > /dev/null 2>&1; times';
     const { stdout } = spawnSync("sh", ["-c", script, "sh", process.execPath, ...command], {
-      cwd: project,
+      cwd: projectRoot,
       encoding: "utf8",
     });
     // The shell's own times come first, then those of its children: "0m1.250s 0m0.180s".

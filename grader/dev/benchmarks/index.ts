@@ -1,15 +1,15 @@
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 import { bookRows } from "./book.ts";
-import { checkRows } from "./linearizability.ts";
 import { exploreRows } from "./explore.ts";
-import { kernelRows } from "./simulator.ts";
-import { pictureRows } from "./viewer.ts";
-import { raftRows } from "./raft.ts";
-import { ringRows } from "./ring.ts";
-import { print, type Row } from "./result.ts";
-import { sandboxRows } from "./sandbox.ts";
-import { transactionRows } from "./transactions.ts";
 import { verdictRows } from "./grading.ts";
+import { checkRows } from "./linearizability.ts";
+import { raftRows } from "./raft.ts";
+import { print, type Row } from "./result.ts";
+import { ringRows } from "./ring.ts";
+import { sandboxRows } from "./sandbox.ts";
+import { kernelRows } from "./simulator.ts";
+import { transactionRows } from "./transactions.ts";
+import { pictureRows } from "./viewer.ts";
 import { watchRows } from "./watch.ts";
 
 const groups: { readonly [name: string]: () => Iterable<Row> | AsyncIterable<Row> } = {
@@ -30,7 +30,9 @@ const groups: { readonly [name: string]: () => Iterable<Row> | AsyncIterable<Row
 export async function bench(names: readonly string[]): Promise<void> {
   const unknown = names.find((name) => !Object.hasOwn(groups, name));
   if (unknown !== undefined)
-    throw new Usage(`There is no benchmark "${unknown}": choose from ${Object.keys(groups).join(", ")}.`);
+    throw new UsageError(
+      `There is no benchmark "${unknown}": choose from ${Object.keys(groups).join(", ")}.`,
+    );
   for (const [name, rows] of Object.entries(groups)) {
     if (names.length === 0 || names.includes(name)) for await (const row of rows()) print(row);
   }

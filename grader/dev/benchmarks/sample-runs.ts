@@ -1,7 +1,7 @@
 import { type Replay, replayString, run, type Scenario, shrink } from "#lib/nemesis";
-import { story, Trace } from "#lib/trace";
-import { project } from "../../course/chapters.ts";
-import type { Bar, PictureData } from "../../replay/viewer/data.ts";
+import { buildFailureTrace, Trace } from "#lib/trace";
+import { projectRoot } from "../../course/chapters.ts";
+import type { Bar, ViewerData } from "../../replay/viewer/data.ts";
 import { runPicture } from "../../replay/viewer/from-run.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 import { answerLayers } from "../../variants/variants.ts";
@@ -16,21 +16,21 @@ export const samples = {
 
 export type SampleName = keyof typeof samples;
 
-const made = new Map<SampleName, Promise<PictureData>>();
+const made = new Map<SampleName, Promise<ViewerData>>();
 
 /** The picture of the first seed on which the wrong answer falls. */
-export function sampleData(name: SampleName): Promise<PictureData> {
+export function sampleData(name: SampleName): Promise<ViewerData> {
   const data = made.get(name) ?? makeSample(name);
   made.set(name, data);
   return data;
 }
 
 /** As `sampleData`; with `isShrunk`, of the smallest run that falls in the same way. */
-export async function makeSample(name: SampleName, isShrunk = false): Promise<PictureData> {
+export async function makeSample(name: SampleName, isShrunk = false): Promise<ViewerData> {
   const { slug, answer, scenario: asked } = samples[name];
   const found = Object.values(await loadScenarios(slug)).find((it) => it.name === asked);
   if (!found) throw new Error(`there is no scenario ${asked}`);
-  const work = await loadWork(answerLayers(project, slug, answer));
+  const work = await loadWork(answerLayers(projectRoot, slug, answer));
   for (let seed = 1; seed <= 300; seed++) {
     const first = run(found, work, { seed, recorder: new Trace() });
     if (!first.failure) continue;
@@ -45,13 +45,17 @@ function dataOf(
   work: object,
   { seed, deviations: given }: Pick<Replay, "seed" | "deviations">,
   test: string,
-): PictureData {
+): ViewerData {
   const trace = new Trace({ states: true });
   const result = run(scenario, work, { seed, recorder: trace, ...(given && { deviations: given }) });
   const { failure, deviations = [] } = result;
   if (!failure) throw new Error("the run did not fall again");
   const isMissing = failure.kind === "eventually";
-  const told = story(trace, { deviations, isMissing, ...(failure.about && { about: failure.about }) });
+  const told = buildFailureTrace(trace, {
+    deviations,
+    isMissing,
+    ...(failure.about && { about: failure.about }),
+  });
   const replay = replayString({ scenario: scenario.name, seed, ...(given && { deviations: given }) });
   const picture = runPicture({ trace, result, failure, told, replay });
   return { part: scenario.name.slice(0, 2), test, ...picture };
@@ -68,7 +72,7 @@ export const oneOfEach: readonly Bar[] = [
 ];
 
 /** A store under all faults, until there are at least so many events. Then the run fails. */
-export function longData(eventCount: number): PictureData {
+export function longData(eventCount: number): ViewerData {
   const trace = new Trace({ states: true });
   const scenario = { ...storeScenario, faultsMs: eventCount * 4 };
   const result = run(scenario, { Store: StoreNode }, { seed: 1, recorder: trace });

@@ -1,10 +1,10 @@
 import { join } from "node:path";
-import { project } from "../../course/chapters.ts";
-import { type Launch, Life } from "../../runner/worker/sandbox-pool.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
-import { firstLoss } from "../check-variant.ts";
-import { WarmHost, type WarmHostOptions } from "../../runner/worker-pool.ts";
 import { launchOf, missing } from "../../runner/sandbox/launch.ts";
+import { type SandboxCommand, SandboxProcess } from "../../runner/worker/sandbox-pool.ts";
+import { type WarmHostOptions, WorkerPool } from "../../runner/worker-pool.ts";
+import { firstFailure } from "../check-variant.ts";
 import { best, type Row } from "./result.ts";
 
 /** The chapter with the most events, each of which has to cross into a sandbox and back. */
@@ -34,17 +34,19 @@ export async function* sandboxRows(): AsyncGenerator<Row> {
   };
 }
 
-function startAndAsk(launch: Launch): void {
-  const life = new Life(launch);
+function startAndAsk(launch: SandboxCommand): void {
+  const life = new SandboxProcess(launch);
   life.ask({ ask: "place", to: "n1" });
   life.end();
 }
 
 async function verdictSeconds(options: WarmHostOptions): Promise<number> {
   const begun = performance.now();
-  const grader = await Grader.open({ host: await WarmHost.open(project, options) });
+  const grader = await Grader.open({ host: await WorkerPool.open(projectRoot, options) });
   try {
-    const lost = firstLoss(await grader.grade({ chapter, layers: [join(project, "solutions", chapter)] }));
+    const lost = firstFailure(
+      await grader.grade({ chapter, layers: [join(projectRoot, "solutions", chapter)] }),
+    );
     if (lost) throw new Error(`The solution lost "${lost.lostTest}": ${lost.message}`);
     return (performance.now() - begun) / 1_000;
   } finally {

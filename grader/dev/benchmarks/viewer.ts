@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { limits } from "../../replay/viewer/serialize.ts";
-import { pictureHtml } from "../../replay/viewer/trace-html.ts";
+import { renderTraceHtml } from "../../replay/viewer/trace-html.ts";
 import type { Row } from "./result.ts";
 import { longData } from "./sample-runs.ts";
 
@@ -29,11 +29,11 @@ const steps = `(() => {
 
 export async function* pictureRows(): AsyncGenerator<Row> {
   const data = longData(limits.events);
-  const html = await pictureHtml(data);
+  const html = await renderTraceHtml(data);
   let madeMs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < 5; i++) {
     const start = performance.now();
-    await pictureHtml(data);
+    await renderTraceHtml(data);
     madeMs = Math.min(madeMs, performance.now() - start);
   }
   const felt = { value: feltMs, source: "the most that is not felt" };

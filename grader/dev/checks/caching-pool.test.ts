@@ -1,19 +1,19 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { project } from "../../course/chapters.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
-import { WarmHost } from "../../runner/worker-pool.ts";
-import { compile } from "../../compiler/compile-folder.ts";
-import { RememberingHost } from "./caching-pool.ts";
+import { WorkerPool } from "../../runner/worker-pool.ts";
+import { CachingPool } from "./caching-pool.ts";
 
-const root = join(project, "grader/runner/fixture");
+const root = join(projectRoot, "grader/runner/fixture");
 const chapter = "90-counter";
 const solution = join(root, "solutions", chapter);
 
 test("a part counts as passed only with the very code that it has passed with", async () => {
-  const host = new RememberingHost(await WarmHost.open(root));
+  const host = new CachingPool(await WorkerPool.open(root));
   const grader = await Grader.open({ root, host });
   onTestFinished(() => grader.close());
   await inFolder(async (folder) => {

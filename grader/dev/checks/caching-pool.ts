@@ -1,5 +1,5 @@
-import type { Host, HostResult, Job } from "../../runner/pool.ts";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import type { HostResult, Job, Pool } from "../../runner/pool.ts";
 
 /** A suite has passed with these exports, which were made of this code. */
 interface Pass {
@@ -12,11 +12,11 @@ interface Pass {
  * Runs suites on another host, and remembers with which code each suite has passed. With the same code and the same seeds, a suite does
  * exactly the same again, so a test needn't wait for that.
  */
-export class RememberingHost implements Host {
-  readonly #host: Host;
+export class CachingPool implements Pool {
+  readonly #host: Pool;
   readonly #passes: Pass[] = [];
 
-  constructor(host: Host) {
+  constructor(host: Pool) {
     this.#host = host;
   }
 
@@ -30,7 +30,7 @@ export class RememberingHost implements Host {
   }
 
   /** Whether the suite has passed with a work that differs from this one only in files that the suite doesn't reach. */
-  hasPassed(suite: string, work: CompiledWork): boolean {
+  hasPassed(suite: string, work: CompiledSubmission): boolean {
     return this.#passes.some((pass) => pass.suite === suite && pass.code === codeOf(work, pass.used));
   }
 
@@ -44,7 +44,7 @@ export class RememberingHost implements Host {
 }
 
 /** The files of these exports, and all files that they import, as one text. */
-function codeOf({ exports, files }: CompiledWork, used: readonly string[]): string {
+function codeOf({ exports, files }: CompiledSubmission, used: readonly string[]): string {
   const homes = used.map((name) => exports[name]);
   const reached = new Set(homes);
   const texts: (string | undefined)[] = [];

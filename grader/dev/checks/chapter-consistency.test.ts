@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stubsOf } from "../../cli/commands/stubs.ts";
-import { pristineStubs, project } from "../../course/chapters.ts";
+import { pristineStubs, projectRoot } from "../../course/chapters.ts";
 import { drift, missingPlaces, slugs, type Trees, treesOf } from "./chapter-consistency.ts";
 
 test.each(slugs())("%s is a text, an exercise, a solution and suites", (slug) => {
@@ -20,7 +20,7 @@ test.each(slugs())(
  * works, in CI, it means that the author of a stub forgot `npm run stubs`.
  */
 test.each(slugs())("stubs.json of %s is what exercises/ holds", (slug) => {
-  const [stubs, there] = [pristineStubs(project, slug), stubsOf(project, slug)];
+  const [stubs, there] = [pristineStubs(projectRoot, slug), stubsOf(projectRoot, slug)];
   const names = [...new Set([...Object.keys(stubs), ...Object.keys(there)])];
   const different = names
     .filter((name) => stubs[name] !== there[name])

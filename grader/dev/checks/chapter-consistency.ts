@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { loadRubric, pristineStubs, project } from "../../course/chapters.ts";
-import type { Rubric } from "../../course/rubric.ts";
 import { child, list, parse } from "../../compiler/ast.ts";
+import { loadRubric, pristineStubs, projectRoot } from "../../course/chapters.ts";
+import type { Rubric } from "../../course/rubric.ts";
 
 export interface Files {
   readonly [file: string]: string;
@@ -21,7 +21,7 @@ export interface Trees {
 /** Everything that is called NN-slug somewhere, and so should be everywhere. */
 export function slugs(): string[] {
   const found = ["chapters", "exercises", "solutions", "grader"].flatMap((top) =>
-    readdirSync(join(project, top)),
+    readdirSync(join(projectRoot, top)),
   );
   const names = found.filter((name) => /^\d\d-/.test(name)).map((name) => name.replace(/\.md$/, ""));
   return [...new Set(names)].sort();
@@ -30,15 +30,17 @@ export function slugs(): string[] {
 /** The places of the four in which a chapter is missing. */
 export function missingPlaces(slug: string): string[] {
   const places = [`chapters/${slug}.md`, `exercises/${slug}`, `solutions/${slug}`, `grader/suites/${slug}`];
-  return places.filter((place) => !existsSync(join(project, place)));
+  return places.filter((place) => !existsSync(join(projectRoot, place)));
 }
 
 export async function treesOf(slug: string): Promise<Trees> {
   return {
-    rubric: await loadRubric(project, slug),
-    stubs: pristineStubs(project, slug),
-    solution: filesIn(join(project, "solutions", slug)),
-    suites: readdirSync(join(project, "grader", "suites", slug)).filter((name) => name.endsWith(".test.ts")),
+    rubric: await loadRubric(projectRoot, slug),
+    stubs: pristineStubs(projectRoot, slug),
+    solution: filesIn(join(projectRoot, "solutions", slug)),
+    suites: readdirSync(join(projectRoot, "grader", "suites", slug)).filter((name) =>
+      name.endsWith(".test.ts"),
+    ),
   };
 }
 

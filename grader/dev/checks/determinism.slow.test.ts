@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
 import { type RunResult, run, type Scenario } from "#lib/nemesis";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 import { seedsOf } from "../../testkit/campaign.ts";
 
 const seeds = seedsOf(0, inject("thorough") ? 200 : 8);
 
-for (const slug of chaptersIn(project)) {
-  const work = await loadWork([join(project, "solutions", slug)]);
+for (const slug of chaptersIn(projectRoot)) {
+  const work = await loadWork([join(projectRoot, "solutions", slug)]);
   const campaigns = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
 
   describe(slug, () => {

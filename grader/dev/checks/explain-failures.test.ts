@@ -1,13 +1,13 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
+import type { Overlay } from "../../compiler/overlay.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import { explainFailures } from "../../replay/explain-failures.ts";
 import { replay as replayLine } from "../../replay/replay.ts";
-import { retell } from "../../replay/explain-failures.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
 import { Grader } from "../../runner/grader.ts";
 import { layersOf } from "../../runner/load-in-process.ts";
-import type { Layers } from "../../compiler/overlay.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
 
 const slug = "05-partitioning";
 const layers = layersOf(slug, `grader/suites/${slug}/wrong/done-before-safe`);
@@ -20,8 +20,8 @@ beforeAll(async () => {
 });
 afterAll(async () => await grader.close());
 
-async function retold(chapter: string, part: string, work: Layers): Promise<ChapterVerdict> {
-  return await retell(grader, await grader.grade({ chapter, layers: work, parts: [part] }), work);
+async function retold(chapter: string, part: string, work: Overlay): Promise<ChapterVerdict> {
+  return await explainFailures(grader, await grader.grade({ chapter, layers: work, parts: [part] }), work);
 }
 
 const campaign = "a shard moves while clients write to it, whatever goes wrong";
@@ -34,7 +34,7 @@ test("a run that failed is told by few deviations, with its story and its pictur
   expect(deviations?.length).toBeLessThanOrEqual(3);
   expect(story.length).toBeGreaterThan(3);
   expect(story.length).toBeLessThanOrEqual(25);
-  const page = readFileSync(join(project, picture), "utf8");
+  const page = readFileSync(join(projectRoot, picture), "utf8");
   expect(page.startsWith("<!doctype html>")).toBe(true);
   expect(page).toContain(claim);
 });

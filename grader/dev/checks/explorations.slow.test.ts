@@ -1,16 +1,19 @@
 import { expect, test } from "vitest";
 import { explore } from "#lib/explore";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { layersOf, loadExplorations, loadWork } from "../../runner/load-in-process.ts";
-import { answersOf } from "../../variants/variants.ts";
+import { listVariants } from "../../variants/variants.ts";
 
 /** A chapter's explorations on every right answer. A quick run has those of the solution too, because the chapter's suites run them. */
 async function cases(): Promise<[name: string, slug: string, work: string][]> {
   const found: [string, string, string][] = [];
-  for (const slug of chaptersIn(project)) {
-    const others = answersOf(project, slug).filter(({ kind }) => kind === "right");
+  for (const slug of chaptersIn(projectRoot)) {
+    const others = listVariants(projectRoot, slug).filter(({ kind }) => kind === "right");
     for (const name of Object.keys(await loadExplorations(slug))) {
-      for (const work of ["solutions", ...others.map((other) => `grader/suites/${slug}/right/${other.name}`)]) {
+      for (const work of [
+        "solutions",
+        ...others.map((other) => `grader/suites/${slug}/right/${other.name}`),
+      ]) {
         found.push([name, slug, work]);
       }
     }

@@ -5,11 +5,11 @@
 import { expect, inject, test } from "vitest";
 import { type Exploration, explore } from "#lib/explore";
 import { run } from "#lib/nemesis";
-import { story, Trace } from "#lib/trace";
+import { buildFailureTrace, Trace } from "#lib/trace";
 import type { Exercise } from "#protocol/12-raft";
+import { layersOf, loadWork } from "../../runner/load-in-process.ts";
 import { type Explored, exploration, explored } from "../../suites/12-raft/explorations.ts";
 import { scenarios } from "../../suites/12-raft/scenarios.ts";
-import { layersOf, loadWork } from "../../runner/load-in-process.ts";
 
 const slug = "12-raft";
 
@@ -62,7 +62,7 @@ test("the story of a configuration tells of both changes and of who led", async 
   const trace = new Trace();
   const { failure } = run(scenarios.twoChanges, work, { seed: 1, recorder: trace });
   const { about = [] } = failure ?? {};
-  const lines = story(trace, { about }).lines.join("\n");
+  const lines = buildFailureTrace(trace, { about }).lines.join("\n");
   for (const what of [
     "AddServer server = n5",
     "RemoveServer server = n1",

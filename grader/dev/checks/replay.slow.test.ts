@@ -4,13 +4,13 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { replayString, run } from "#lib/nemesis";
 import { Trace } from "#lib/trace";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 
 /** The hash that another process gives for a replay string: what it prints when the run has broken no claim. */
 async function hashElsewhere(line: string): Promise<string> {
-  const args = [join(project, "grader", "cli.mjs"), "replay", line, "--against", "solutions"];
-  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: project });
+  const args = [join(projectRoot, "grader", "cli.mjs"), "replay", line, "--against", "solutions"];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: projectRoot });
   return /trace hash ([0-9a-f]{16})/.exec(stdout)?.[1] ?? `no hash in: ${stdout}`;
 }
 
@@ -20,7 +20,7 @@ test.each([
 ])(
   "%s: the replay string of a run gives the same hash in another process, by its seed and by its deviations",
   async (slug, name, seed) => {
-    const work = await loadWork([join(project, "solutions", slug)]);
+    const work = await loadWork([join(projectRoot, "solutions", slug)]);
     const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
     if (!scenario) throw new Error(`there is no scenario ${name}`);
     const recorded = run(scenario, work, { seed, recorder: new Trace() });

@@ -3,34 +3,34 @@
  * change to a suite, `npm run wrong NN` tries the answers of its chapter at once.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, loadRubric, project } from "../../course/chapters.ts";
-import { Grader } from "../../runner/grader.ts";
-import { firstLoss } from "../check-variant.ts";
-import { WarmHost } from "../../runner/worker-pool.ts";
-import { answerLayers, answersOf } from "../../variants/variants.ts";
 import { compile } from "../../compiler/compile-folder.ts";
-import { RememberingHost } from "./caching-pool.ts";
+import { chaptersIn, loadRubric, projectRoot } from "../../course/chapters.ts";
+import { Grader } from "../../runner/grader.ts";
+import { WorkerPool } from "../../runner/worker-pool.ts";
+import { answerLayers, listVariants } from "../../variants/variants.ts";
+import { firstFailure } from "../check-variant.ts";
+import { CachingPool } from "./caching-pool.ts";
 
-const answers = chaptersIn(project).flatMap((slug) => answersOf(project, slug));
-let host: RememberingHost;
+const answers = chaptersIn(projectRoot).flatMap((slug) => listVariants(projectRoot, slug));
+let host: CachingPool;
 let grader: Grader;
 
 beforeAll(async () => {
-  host = new RememberingHost(await WarmHost.open(project));
-  grader = await Grader.open({ root: project, host });
+  host = new CachingPool(await WorkerPool.open(projectRoot));
+  grader = await Grader.open({ root: projectRoot, host });
 });
 afterAll(() => grader.close());
 
 test.each(answers.filter(({ kind }) => kind === "right"))(
   "$slug/right/$name keeps every part",
   async ({ slug, name }) => {
-    const layers = answerLayers(project, slug, name);
+    const layers = answerLayers(projectRoot, slug, name);
     const work = compile(slug, layers);
-    const all = (await loadRubric(project, slug)).parts.map(({ part }) => part);
+    const all = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
     // Most answers change a single file, and share all others with the answer before them.
     const parts = all.filter((part) => !host.hasPassed(part, work));
     expect(parts, "the parts that reach what is new in this answer").not.toEqual([]);
-    const lost = firstLoss(await grader.grade({ chapter: slug, layers, parts }));
+    const lost = firstFailure(await grader.grade({ chapter: slug, layers, parts }));
     if (lost) expect.fail(`it lost "${lost.lostTest}"\n\n${lost.message}`);
   },
 );

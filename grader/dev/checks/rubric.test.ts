@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
-import { chaptersIn, loadRubric, project, testFileOf } from "../../course/chapters.ts";
+import { chaptersIn, loadRubric, projectRoot, testFileOf } from "../../course/chapters.ts";
 import { readMarkdown } from "../../docgen/markdown.ts";
 
 let vitest: Vitest;
@@ -14,7 +14,7 @@ beforeAll(async () => {
     "test",
     {
       config: false,
-      root: project,
+      root: projectRoot,
       watch: false,
       reporters: [],
       include: ["grader/[0-9][0-9]-*/*.test.ts"],
@@ -31,13 +31,13 @@ beforeAll(async () => {
 });
 afterAll(() => vitest.close());
 
-test.each(chaptersIn(project))(
+test.each(chaptersIn(projectRoot))(
   "the rubric of %s lists the tests of its suites, in their order",
   async (slug) => {
     const listed = new Map<string, readonly string[]>();
     const found = new Map<string, readonly string[]>();
-    for (const { part, tests } of (await loadRubric(project, slug)).parts) {
-      const file = testFileOf(project, slug, part) ?? part;
+    for (const { part, tests } of (await loadRubric(projectRoot, slug)).parts) {
+      const file = testFileOf(projectRoot, slug, part) ?? part;
       const module = modules.find(({ moduleId }) => moduleId === file);
       expect(module?.errors() ?? [], `${basename(file)} does not load`).toEqual([]);
       listed.set(part, tests);
@@ -50,10 +50,10 @@ test.each(chaptersIn(project))(
   },
 );
 
-test.each(chaptersIn(project))(
+test.each(chaptersIn(projectRoot))(
   "a hint of %s is words: a question, an idea, a step, and none is the code",
   async (slug) => {
-    for (const { part, hints } of (await loadRubric(project, slug)).parts) {
+    for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
       expect(hints[0], `the first hint of ${part} asks a question`).toContain("?");
       for (const hint of hints)
         expect(hint, `a hint of ${part}`).not.toMatch(/```|\n(?!\d\. )|;\s*$|=>|\breturn\b.*;/);
@@ -62,18 +62,21 @@ test.each(chaptersIn(project))(
   },
 );
 
-test.each(chaptersIn(project))("a hint of %s sends the learner to a section that exists", async (slug) => {
-  const { headings } = readMarkdown(readFileSync(join(project, "chapters", `${slug}.md`), "utf8"));
-  // "Sizes" is enough for the section "04.1 Sizes".
-  const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
-  for (const { part, hints } of (await loadRubric(project, slug)).parts) {
-    const named = hints.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
-    for (const name of named) expect(sections, `a hint of ${part}`).toContain(name);
-  }
-});
+test.each(chaptersIn(projectRoot))(
+  "a hint of %s sends the learner to a section that exists",
+  async (slug) => {
+    const { headings } = readMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
+    // "Sizes" is enough for the section "04.1 Sizes".
+    const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
+    for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
+      const named = hints.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
+      for (const name of named) expect(sections, `a hint of ${part}`).toContain(name);
+    }
+  },
+);
 
 test("every suite is found", () => {
   const files = modules.map(({ moduleId }) => moduleId);
-  expect(files.filter((file) => !file.startsWith(join(project, "grader")))).toEqual([]);
+  expect(files.filter((file) => !file.startsWith(join(projectRoot, "grader")))).toEqual([]);
   expect(files.length).toBeGreaterThan(0);
 });

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, inject, test } from "vitest";
 import { isSkip, type RunResult, replayString, run, type Shrunk, shrink } from "#lib/nemesis";
-import { story, Trace } from "#lib/trace";
-import { project } from "../../course/chapters.ts";
+import { buildFailureTrace, Trace } from "#lib/trace";
+import { projectRoot } from "../../course/chapters.ts";
 import { layersOf, loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 import type { Rerun, Rerunning } from "./rerun.ts";
 
@@ -87,7 +87,11 @@ test("the story of a shrunk run is short and narrow, and tells each fault", () =
   for (const { name, shrunk, trace } of cases) {
     const { deviations = [], failure } = shrunk.result;
     const isMissing = failure?.kind === "eventually";
-    const told = story(trace, { ...(failure?.about && { about: failure.about }), deviations, isMissing });
+    const told = buildFailureTrace(trace, {
+      ...(failure?.about && { about: failure.about }),
+      deviations,
+      isMissing,
+    });
     expect(told.lines.length, name).toBeLessThanOrEqual(25);
     expect(told.lines.length, name).toBeGreaterThan(2);
     for (const line of told.lines) expect(line.length, `${name}: ${line}`).toBeLessThanOrEqual(120);
@@ -98,8 +102,8 @@ test("the story of a shrunk run is short and narrow, and tells each fault", () =
 });
 
 async function elsewhere(runs: readonly Rerun[]): Promise<Rerunning[]> {
-  const args = ["--import", "tsx", join(project, "grader", "checks", "rerun.ts")];
-  const child = spawn(process.execPath, args, { cwd: project, stdio: ["pipe", "pipe", "inherit"] });
+  const args = ["--import", "tsx", join(projectRoot, "grader", "checks", "rerun.ts")];
+  const child = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["pipe", "pipe", "inherit"] });
   child.stdin.end(JSON.stringify(runs));
   return JSON.parse(await text(child.stdout)) as Rerunning[];
 }

@@ -1,16 +1,16 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { project, sourceOf } from "../../course/chapters.ts";
+import { projectRoot, sourceOf } from "../../course/chapters.ts";
 import { moduleComment, modulesOfLib } from "../../docgen/doc-examples.ts";
 import { documents } from "../../docgen/snippets.ts";
 import { mayImport } from "./import-rules.ts";
-import { aboutWords, sourceFiles, untidiness } from "./source-rules.ts";
+import { aboutWords, lintSource, sourceFiles } from "./source-rules.ts";
 
 test("the source files keep the rules of the house", () => {
   const paths = sourceFiles();
   expect(paths.length).toBeGreaterThan(60);
-  expect(paths.flatMap((path) => untidiness(path, sourceOf(path)))).toEqual([]);
+  expect(paths.flatMap((path) => lintSource(path, sourceOf(path)))).toEqual([]);
 });
 
 test("documents and settings speak of the project, and not of how or where it was made", () => {
@@ -19,7 +19,7 @@ test("documents and settings speak of the project, and not of how or where it wa
 });
 
 test.each(modulesOfLib())("lib/%s has an index with a module comment", (name) => {
-  const path = join(project, "lib", name, "index.ts");
+  const path = join(projectRoot, "lib", name, "index.ts");
   expect(existsSync(path)).toBe(true);
   expect(moduleComment(readFileSync(path, "utf8"))?.trim()).toBeTruthy();
 });
@@ -51,12 +51,12 @@ test.each([
   ["lib/sim/a.ts", "const a = new Date();", "uses Date"],
   ["lib/sim/a.ts", "// FIXME: later", "undone"],
   ["lib/sim/a.ts", "// TODO later", "undone"],
-  ["grader/run/a.ts", `// see ${project}/x`, "one machine"],
+  ["grader/run/a.ts", `// see ${projectRoot}/x`, "one machine"],
   ["grader/run/a.ts", "// as issue #2 asks", "how the project was made"],
   ["lib/sim/a.ts", `${"\n".repeat(300)}const a = 1;`, "has 301 lines"],
   ["lib/sim/a.ts", `function f() {${"\n".repeat(70)}}`, "a function of 71 lines"],
 ])("%s: %s is refusalsIn", (path, text, words) => {
-  expect(untidiness(path, text).join("\n")).toContain(words);
+  expect(lintSource(path, text).join("\n")).toContain(words);
 });
 
 test.each([
@@ -73,5 +73,5 @@ test.each([
 test("ordinary code is tidy", () => {
   const text =
     "const a = 2 ** 32;\nconst b = { Date: 1 };\nconst c = Math.floor(Math.sqrt(a)) + b.Date;\nexport { a, b, c };\n";
-  expect(untidiness("lib/sim/a.ts", text)).toEqual([]);
+  expect(lintSource("lib/sim/a.ts", text)).toEqual([]);
 });

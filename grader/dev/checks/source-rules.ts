@@ -1,12 +1,12 @@
 import { readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { project } from "../../course/chapters.ts";
-import { child, isSyntax, lineAt, parse, type Syntax } from "../../compiler/ast.ts";
+import { type AstNode, child, isSyntax, lineAt, parse } from "../../compiler/ast.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { mayImport } from "./import-rules.ts";
 
 /** "lib/sim/node.ts:12 …": something that the house does not have, as a sentence. */
-export type Complaint = string;
+export type LintMessage = string;
 
 const longestFile = 300;
 const longestFunction = 70;
@@ -15,10 +15,13 @@ const longestFunction = 70;
 export function sourceFiles(): string[] {
   return ["lib", "exercises", "solutions", "grader", "chapters"]
     .flatMap((top) =>
-      readdirSync(join(project, top), { recursive: true, withFileTypes: true })
+      readdirSync(join(projectRoot, top), { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile() && /\.(ts|mjs|cjs)$/.test(entry.name))
         .map((entry) =>
-          join(entry.parentPath, entry.name).slice(project.length).replaceAll("\\", "/").replace(/^\//, ""),
+          join(entry.parentPath, entry.name)
+            .slice(projectRoot.length)
+            .replaceAll("\\", "/")
+            .replace(/^\//, ""),
         ),
     )
     .filter((path) => !path.startsWith("grader/runner/fixture/"))
@@ -26,7 +29,7 @@ export function sourceFiles(): string[] {
 }
 
 /** Everything that is wrong with a source file, by the rules of CONTRIBUTING.md. */
-export function untidiness(path: string, text: string): Complaint[] {
+export function lintSource(path: string, text: string): LintMessage[] {
   const complaints = [...aboutName(path), ...aboutWords(path, text), ...aboutLength(path, text)];
   if (!path.endsWith(".ts")) return complaints;
   const tree = parse(text);
@@ -40,10 +43,10 @@ export function untidiness(path: string, text: string): Complaint[] {
   return complaints;
 }
 
-function aboutName(path: string): Complaint[] {
+function aboutName(path: string): LintMessage[] {
   const pieces = path.split("/");
   const name = pieces.at(-1) as string;
-  const complaints: Complaint[] = [];
+  const complaints: LintMessage[] = [];
   if (!/^[a-z0-9]+(-[a-z0-9]+)*((\.slow)?\.test|\.config|\.d)?\.(tsx?|mjs|mts|cjs)$/.test(name)) {
     complaints.push(`${path}: a file's name is kebab-case`);
   }
@@ -57,7 +60,7 @@ function aboutName(path: string): Complaint[] {
 
 /** A clone may lie in a folder with a short name, so a longer name that begins with it doesn't count. */
 function namesMachine(line: string): boolean {
-  const [, ...rests] = line.split(project);
+  const [, ...rests] = line.split(projectRoot);
   const homes = [`${homedir()}/`, "C:\\Users\\"];
   return rests.some((rest) => !/^[\w-]/.test(rest)) || homes.some((home) => line.includes(home));
 }
@@ -68,8 +71,9 @@ const madeBy =
   /\bissues? #?\d+|\b(this|last|next|earlier|previous) session\b|\b(AI|LLM|coding) agents?\b|\bprompt(ed)? (the|by)\b/i;
 
 /** What no file of the project says, whatever it is written in. */
-export function aboutWords(path: string, text: string): Complaint[] {
-  if (path === "grader/dev/checks/source-rules.ts" || path === "grader/dev/checks/source-rules.test.ts") return [];
+export function aboutWords(path: string, text: string): LintMessage[] {
+  if (path === "grader/dev/checks/source-rules.ts" || path === "grader/dev/checks/source-rules.test.ts")
+    return [];
   return text.split("\n").flatMap((line, i) => {
     const at = `${path}:${i + 1}`;
     if (/\b(FIXME|XXX|HACK)\b|(\/\/|\*)\s*TODO\b/.test(line))
@@ -80,15 +84,15 @@ export function aboutWords(path: string, text: string): Complaint[] {
   });
 }
 
-function aboutLength(path: string, text: string): Complaint[] {
+function aboutLength(path: string, text: string): LintMessage[] {
   const count = text.trimEnd().split("\n").length;
   return count <= longestFile
     ? []
     : [`${path} has ${count} lines, and a file has ${longestFile} at most: part it by what it does`];
 }
 
-function aboutImports(path: string, text: string, tree: Syntax): Complaint[] {
-  const complaints: Complaint[] = [];
+function aboutImports(path: string, text: string, tree: AstNode): LintMessage[] {
+  const complaints: LintMessage[] = [];
   visit(tree, (node) => {
     const from = child(node, "source")?.value;
     if (typeof from !== "string") return;
@@ -112,7 +116,7 @@ const unequalMethods = new Set(
   ),
 );
 
-function aboutSyntax(path: string, node: Syntax, parent: Syntax | undefined): string | undefined {
+function aboutSyntax(path: string, node: AstNode, parent: AstNode | undefined): string | undefined {
   if (node.type === "TSAnyKeyword") return "says any; say unknown, or what it is";
   if (node.type === "TSEnumDeclaration") return "has an enum; write a union of strings";
   if (node.type === "ExportDefaultDeclaration" && !/(rubric|\.config)\.ts$/.test(path)) {
@@ -134,7 +138,7 @@ function aboutSyntax(path: string, node: Syntax, parent: Syntax | undefined): st
 }
 
 /** Whether a name is that of a field, or stands in a question about a value that came from elsewhere. */
-function isLabel(node: Syntax, parent: Syntax | undefined): boolean {
+function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
   if (parent?.type === "MemberExpression") return parent.property === node && parent.computed !== true;
   return (
     parent?.type === "Property" || (parent?.type === "BinaryExpression" && parent.operator === "instanceof")
@@ -142,15 +146,15 @@ function isLabel(node: Syntax, parent: Syntax | undefined): boolean {
 }
 
 /** Powers of two are exact everywhere, and so are whole powers of whole numbers that are written out. */
-function isExact(power: Syntax): boolean {
-  const isWhole = (node: Syntax | undefined) => Number.isSafeInteger(node?.value);
+function isExact(power: AstNode): boolean {
+  const isWhole = (node: AstNode | undefined) => Number.isSafeInteger(node?.value);
   const base = child(power, "left");
   return base?.value === 2 || (isWhole(base) && isWhole(child(power, "right")));
 }
 
 const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
 
-function tooLong(text: string, node: Syntax, path: string): string | undefined {
+function tooLong(text: string, node: AstNode, path: string): string | undefined {
   if (!functions.has(node.type) || isTest(path)) return undefined;
   const count = lineAt(text, node.end) - lineAt(text, node.start) + 1;
   return count <= longestFunction
@@ -160,9 +164,9 @@ function tooLong(text: string, node: Syntax, path: string): string | undefined {
 
 /** Every node, types too. */
 function visit(
-  node: Syntax,
-  look: (node: Syntax, parent: Syntax | undefined) => void,
-  parent?: Syntax,
+  node: AstNode,
+  look: (node: AstNode, parent: AstNode | undefined) => void,
+  parent?: AstNode,
 ): void {
   look(node, parent);
   for (const value of Object.values(node)) {

@@ -5,24 +5,24 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { chaptersIn, pristineStubs, project } from "../../course/chapters.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
+import { chaptersIn, pristineStubs, projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
+import { defaultSeeds } from "../../runner/worker/settings.ts";
 import { todosIn } from "./chapter-consistency.ts";
 
 let grader: Grader;
 
 beforeAll(async () => {
-  grader = await Grader.open({ root: project });
+  grader = await Grader.open({ root: projectRoot });
 });
 afterAll(() => grader.close());
 
-const chapters = chaptersIn(project);
+const chapters = chaptersIn(projectRoot);
 
 test.each(chapters)("the stubs of %s score nothing, and every part is not started", async (slug) => {
   const verdict = await inFolder(async (folder) => {
-    for (const [file, text] of Object.entries(pristineStubs(project, slug)))
+    for (const [file, text] of Object.entries(pristineStubs(projectRoot, slug)))
       writeFileSync(join(folder, file), text);
     return await grader.grade({ chapter: slug, layers: [folder] });
   });
@@ -37,7 +37,7 @@ test.each(chapters)("the stubs of %s score nothing, and every part is not starte
 });
 
 test.each(chapters)("the solution of %s has full marks", async (slug) => {
-  const layers = [join(project, "solutions", slug)];
+  const layers = [join(projectRoot, "solutions", slug)];
   const seeds = inject("thorough") ? defaultSeeds : 25;
   const verdict = await grader.grade({ chapter: slug, layers, seeds });
   const lost = verdict.parts.flatMap(({ rubric, tests }) =>
@@ -50,7 +50,7 @@ test.each(chapters)("the solution of %s has full marks", async (slug) => {
 });
 
 test("right work keeps its marks if its few runs happen to complete little", async () => {
-  const layers = [join(project, "solutions/12-raft")];
+  const layers = [join(projectRoot, "solutions/12-raft")];
   const verdict = await grader.grade({ chapter: "12-raft", layers, parts: ["12.6"], seeds: 2 });
   expect(verdict.parts.map(({ status }) => status)).toEqual(["passed"]);
 });

@@ -5,9 +5,12 @@
 import { expect, inject, test } from "vitest";
 import { type Exploration, explore } from "#lib/explore";
 import type { Exercise } from "#protocol/10-two-phase-commit";
-import { PlainCoordinator, PlainParticipant } from "../../suites/10-two-phase-commit/cluster/reference-nodes.ts";
-import { type Explored, exploration } from "../../suites/10-two-phase-commit/explorations.ts";
 import { layersOf, loadWork } from "../../runner/load-in-process.ts";
+import {
+  PlainCoordinator,
+  PlainParticipant,
+} from "../../suites/10-two-phase-commit/cluster/reference-nodes.ts";
+import { type Explored, exploration } from "../../suites/10-two-phase-commit/explorations.ts";
 
 const slug = "10-two-phase-commit";
 const one = { participantCount: 3, crashes: 1 };

@@ -3,25 +3,27 @@
  * should get. One warm grader, one base seed, only the named part, and that only up to its first loss.
  */
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
-import { defaultSeed } from "../../runner/worker/settings.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
-import { tryAnswer } from "../check-variant.ts";
-import { answersOf } from "../../variants/variants.ts";
+import { defaultSeed } from "../../runner/worker/settings.ts";
+import { listVariants } from "../../variants/variants.ts";
+import { checkVariant } from "../check-variant.ts";
 
-const chapters = chaptersIn(project);
-const all = chapters.flatMap((slug) => answersOf(project, slug)).filter(({ kind }) => kind === "wrong");
+const chapters = chaptersIn(projectRoot);
+const all = chapters
+  .flatMap((slug) => listVariants(projectRoot, slug))
+  .filter(({ kind }) => kind === "wrong");
 
 /** Tries every second answer, from the first or from the second on: two test files keep two cores at work. */
 export function tryEverySecond(first: 0 | 1): void {
   let grader: Grader;
   beforeAll(async () => {
-    grader = await Grader.open({ root: project });
+    grader = await Grader.open({ root: projectRoot });
   });
   afterAll(() => grader.close());
 
   test.each(all.filter((_, i) => i % 2 === first))("$slug/wrong/$name loses $expect.part", async (answer) => {
-    const { isAsExpected, complaint, lostTest, message } = await tryAnswer(grader, answer, defaultSeed);
+    const { isAsExpected, complaint, lostTest, message } = await checkVariant(grader, answer, defaultSeed);
     if (!isAsExpected) expect.fail(`${complaint}\n\n${lostTest}\n${message}`);
   });
 }
@@ -29,7 +31,7 @@ export function tryEverySecond(first: 0 | 1): void {
 /** Whether there is enough to try. */
 export function countAnswers(): void {
   test.each(chapters)("%s has eight wrong answers at least, and a second right one", (slug) => {
-    const kinds = answersOf(project, slug).map(({ kind }) => kind);
+    const kinds = listVariants(projectRoot, slug).map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === "wrong").length).toBeGreaterThanOrEqual(8);
     expect(kinds).toContain("right");
   });

@@ -1,11 +1,11 @@
-import { type Node, type NodeId, Solo, type Survivors } from "#lib/sim";
+import { type Node, NodeHarness, type NodeId, type Survivors } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 
 type Call = (...args: unknown[]) => unknown;
-type SentBy<Message, Timer> = ReturnType<Solo<Message, Timer>["receive"]>;
+type SentBy<Message, Timer> = ReturnType<NodeHarness<Message, Timer>["receive"]>;
 
 /** What a design did while an example called it, a line a deed, so that a claim that it breaks can be told as a story. */
-export class Account {
+export class CallLog {
   lines: string[] = [];
 
   /** The work with functions that write down their calls. A class stays as it is: its nodes are seen by `solo`. */
@@ -19,18 +19,18 @@ export class Account {
   }
 
   /** The `Solo` that claims find in #lib/sim: it writes down what its node hears and sends. */
-  solo(): typeof Solo {
+  solo(): typeof NodeHarness {
     const tell = (ms: number, who: string, what: string) =>
       this.lines.push(`${String(ms).padStart(4)} ms  ${who}  ${what}`);
     /** How much of `sent` is written down. */
     const told = new WeakMap<object, number>();
-    const tellSent = <M, T>(solo: Solo<M, T>) => {
+    const tellSent = <M, T>(solo: NodeHarness<M, T>) => {
       const { self, nowMs, sent } = solo;
       for (const { to, message } of sent.slice(told.get(solo)))
         tell(nowMs, `${self} → ${to}`, formatMessage(message));
       told.set(solo, sent.length);
     };
-    return class<Message, Timer> extends Solo<Message, Timer> {
+    return class<Message, Timer> extends NodeHarness<Message, Timer> {
       override receive(from: NodeId, message: Message): SentBy<Message, Timer> {
         tell(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
         const sent = super.receive(from, message);

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeWhole } from "../../report/json.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 
 type Names = { readonly [part: string]: readonly string[] };
 
@@ -19,7 +19,7 @@ export class CaughtMemory {
 
   add(part: string, names: readonly string[]): void {
     const all = [...new Set([...this.of(part), ...names])].sort();
-    writeWhole(this.#path, `${JSON.stringify({ ...this.#read(), [part]: all }, null, 2)}\n`);
+    writeFileAtomic(this.#path, `${JSON.stringify({ ...this.#read(), [part]: all }, null, 2)}\n`);
   }
 
   /** A memory that cannot be read is an empty one: the answers can be caught again. */

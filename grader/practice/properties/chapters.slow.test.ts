@@ -1,13 +1,13 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findTarget, loadRubric, project } from "../../course/chapters.ts";
+import { findTarget, loadRubric, projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
-import { tryClaims } from "./check.ts";
+import { checkProperties } from "./check.ts";
 
 let grader: Grader;
 beforeAll(async () => {
-  grader = await Grader.open({ root: project });
+  grader = await Grader.open({ root: projectRoot });
 });
 afterAll(() => grader.close());
 
@@ -15,14 +15,14 @@ afterAll(() => grader.close());
 test.each(["08", "10"])(
   "the course's own claims hold for all right designs of %s, and each catches a wrong one",
   async (number) => {
-    const { slug } = findTarget(project, number);
-    const parts = (await loadRubric(project, slug)).parts.map(({ part }) => part);
+    const { slug } = findTarget(projectRoot, number);
+    const parts = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
     const caught = new Map<string, number>();
-    for await (const { claims } of tryClaims(
+    for await (const { claims } of checkProperties(
       grader,
       slug,
       parts,
-      join(project, "grader", "suites", slug, "properties.ts"),
+      join(projectRoot, "grader", "suites", slug, "properties.ts"),
     )) {
       for (const { claim, refusal, caught: some } of claims) {
         expect(refusal).toBeUndefined();
@@ -34,7 +34,7 @@ test.each(["08", "10"])(
 );
 
 test("a claim about all runs that a right design breaks is refused with the shortest of these runs", async () => {
-  const folder = join(project, ".workbook/tests", `${process.pid}-refused`);
+  const folder = join(projectRoot, ".workbook/tests", `${process.pid}-refused`);
   mkdirSync(folder, { recursive: true });
   // A coordinator that has forgotten a commit answers Abort to a late copy of a vote, which changes nothing.
   const text = `import { agreement } from "#lib/check";
@@ -45,7 +45,7 @@ export const claims = () => [
       : undefined),
 ];`;
   writeFileSync(join(folder, "claims.ts"), text);
-  for await (const { claims } of tryClaims(
+  for await (const { claims } of checkProperties(
     grader,
     "10-two-phase-commit",
     ["10.6"],

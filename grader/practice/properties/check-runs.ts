@@ -1,10 +1,10 @@
-import { type Claim, DeedsOfRun, invariantsOf, Judge } from "#lib/check";
+import { ActionTracker, invariantsOf, Judge, type SafetyProperty } from "#lib/check";
 import { run, type Scenario, shrink } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
-import { story, Trace } from "#lib/trace";
+import { buildFailureTrace, Trace } from "#lib/trace";
 import { progress } from "../../runner/worker/progress.ts";
 import type { ChosenRuns } from "../../runner/worker/settings.ts";
-import type { Finding } from "./result.ts";
+import type { PropertyResult } from "./result.ts";
 
 type Scenarios = { readonly [name: string]: Scenario<unknown> };
 type Place = readonly [scenario: Scenario<unknown>, seed: number];
@@ -18,13 +18,13 @@ const mostSearched = 60_000;
 
 /** Holds claims about all that nodes do against one design. If a right design breaks a claim, the shortest run that shows it is told. */
 export function judgeRuns(
-  claims: readonly Claim[],
+  claims: readonly SafetyProperty[],
   work: unknown,
   scenarios: Scenarios,
   runs: ChosenRuns,
   areRight: boolean,
-): Omit<Finding, "design">[] {
-  const fallen = new Map<Claim, { readonly place: Place; readonly text: string }>();
+): Omit<PropertyResult, "design">[] {
+  const fallen = new Map<SafetyProperty, { readonly place: Place; readonly text: string }>();
   for (const place of placesIn(scenarios, runs)) {
     const open = claims.filter((claim) => !fallen.has(claim));
     if (open.length === 0) break;
@@ -59,9 +59,13 @@ function placesIn(scenarios: Scenarios, { own, all }: ChosenRuns): Place[] {
 }
 
 /** Makes one run, and says why claims fall in it. */
-function brokenIn([scenario, seed]: Place, work: unknown, claims: readonly Claim[]): Map<Claim, string> {
-  const broken = new Map<Claim, string>();
-  const deeds = new DeedsOfRun();
+function brokenIn(
+  [scenario, seed]: Place,
+  work: unknown,
+  claims: readonly SafetyProperty[],
+): Map<SafetyProperty, string> {
+  const broken = new Map<SafetyProperty, string>();
+  const deeds = new ActionTracker();
   const judges = new Map(claims.map((claim) => [claim, new Judge(claim)]));
   const watch: Invariant = {
     name: "the claims",
@@ -84,7 +88,7 @@ function brokenIn([scenario, seed]: Place, work: unknown, claims: readonly Claim
 
 /** The shortest run that breaks the claim. */
 function storyOf(
-  claim: Claim,
+  claim: SafetyProperty,
   work: unknown,
   [scenario, seed]: Place,
 ): { sentence: string; story: string[] } {
@@ -94,7 +98,7 @@ function storyOf(
   const trace = new Trace();
   const { failure } = run(watched, work, { seed, deviations, recorder: trace });
   const { earlier } = failure ?? {};
-  const told = story(trace, { deviations, most: 12, ...(earlier && { earlier }) });
+  const told = buildFailureTrace(trace, { deviations, most: 12, ...(earlier && { earlier }) });
   return {
     sentence: failure?.message ?? "",
     story: [...told.deviations.map((text) => `${text}.`), ...told.lines],

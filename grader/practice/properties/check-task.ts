@@ -4,21 +4,21 @@
  */
 
 import { test } from "vitest";
-import type { Claim, Claims, Example } from "#lib/check";
+import type { Claims, Example, SafetyProperty } from "#lib/check";
 import { resetRounds, stoppedAt } from "#lib/exercise";
-import { Misuse } from "#lib/sim";
+import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { bind } from "../../runner/worker/module-loader.ts";
-import { explain } from "../../runner/worker/explain-error.ts";
-import { JournalWriter } from "../../runner/worker/journal.ts";
 import { modulesFor, runsOf } from "../../runner/worker/chapter-modules.ts";
+import { explainError } from "../../runner/worker/explain-error.ts";
+import { JournalWriter } from "../../runner/worker/journal.ts";
+import { loadSubmission } from "../../runner/worker/module-loader.ts";
 import { type ClaimSettings, settings } from "../../runner/worker/settings.ts";
-import { Account } from "./call-log.ts";
-import type { Finding } from "./result.ts";
+import { CallLog } from "./call-log.ts";
 import { judgeRuns } from "./check-runs.ts";
+import type { PropertyResult } from "./result.ts";
 
 const { claims: given, journal = "" } = settings();
-const account = new Account();
+const account = new CallLog();
 /** Claims that a right design has refused: one is enough. */
 const refused = new Set<string>();
 
@@ -32,18 +32,18 @@ for (const design of Object.keys(given?.designs ?? {})) {
   });
 }
 
-type Result = Omit<Finding, "design">;
+type Result = Omit<PropertyResult, "design">;
 
 async function tried(
   design: string,
   { file, designs, runs, names, areRight }: ClaimSettings,
 ): Promise<Result[]> {
   const code = designs[design] as ClaimSettings["file"];
-  const work = await bind(code, await modulesFor(code.libraries));
+  const work = await loadSubmission(code, await modulesFor(code.libraries));
   const all = await claimsFor(work, file);
   const left = all.filter(({ name }) => !refused.has(name) && (names?.includes(name) ?? true));
   const found = left.flatMap((claim) => ("holds" in claim ? triedExample(claim, file) : []));
-  const invariants = left.filter((claim): claim is Claim => "facts" in claim);
+  const invariants = left.filter((claim): claim is SafetyProperty => "facts" in claim);
   if (invariants.length > 0) {
     const { scenarios } = await runsOf(code.slug);
     found.push(...judgeRuns(invariants, work, scenarios, runs, areRight));
@@ -59,17 +59,19 @@ async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Cla
   const libraries = await modulesFor(file.libraries);
   const sim = libraries["#lib/sim"];
   if (sim) libraries["#lib/sim"] = { ...sim, Solo: account.solo() };
-  const { claims: make } = await bind(file, libraries);
+  const { claims: make } = await loadSubmission(file, libraries);
   const all: unknown = typeof make === "function" ? make(account.work(work)) : make;
   const path = file.files[0]?.path;
   if (!Array.isArray(all))
-    throw new Misuse(`\`claims\` in ${path} should give a list of claims, but it gives ${formatValue(all)}.`);
+    throw new MisuseError(
+      `\`claims\` in ${path} should give a list of claims, but it gives ${formatValue(all)}.`,
+    );
   const names = new Set<string>();
   for (const [i, claim] of all.entries()) {
     if (typeof claim?.holds !== "function" && typeof claim?.facts !== "function")
-      throw new Misuse(`Claim ${i + 1} in ${path} is none: write example(…), agreement(…) or never(…).`);
+      throw new MisuseError(`Claim ${i + 1} in ${path} is none: write example(…), agreement(…) or never(…).`);
     if (names.has(claim.name))
-      throw new Misuse(`${path} has two claims called "${claim.name}": give one of them another name.`);
+      throw new MisuseError(`${path} has two claims called "${claim.name}": give one of them another name.`);
     names.add(claim.name);
   }
   return all;
@@ -95,7 +97,7 @@ function triedExample({ name, holds }: Example, file: ClaimSettings["file"]): Re
 
 /** What was thrown, and where in the claims. Where in the design stays a secret. */
 function complaint(error: Error, path: string): string {
-  const { sentence, where } = explain(error);
+  const { sentence, where } = explainError(error);
   const isInClaims = where?.startsWith(`${path}:`);
   if (isInClaims) return `${sentence} (${where})`;
   return where === undefined

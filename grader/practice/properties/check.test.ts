@@ -2,16 +2,16 @@ import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { compileFiles } from "../../compiler/compile-files.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { Grader } from "../../runner/grader.ts";
-import { prepare } from "../../compiler/compile-files.ts";
+import { checkProperties } from "./check.ts";
 import { firstClaims } from "./starter.ts";
+import { ranges, summarizeCheck } from "./summary.ts";
 import { trialLines } from "./terminal.ts";
-import { ranges, told } from "./summary.ts";
-import { tryClaims } from "./check.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
-const shelf = join(project, ".workbook/tests", `${process.pid}-claims`);
+const shelf = join(projectRoot, ".workbook/tests", `${process.pid}-claims`);
 const path = join(shelf, "claims.ts");
 let grader: Grader;
 
@@ -31,8 +31,8 @@ async function said(claims: string, before: readonly string[] = []): Promise<str
     `import { example } from "#lib/check";\nexport const claims = ({ add }) => ${claims};\n`,
   );
   const lines: string[] = [];
-  for await (const trial of tryClaims(grader, "90-counter", ["90.1"], path))
-    lines.push(...trialLines("90.1 Add", told(trial, before)));
+  for await (const trial of checkProperties(grader, "90-counter", ["90.1"], path))
+    lines.push(...trialLines("90.1 Add", summarizeCheck(trial, before)));
   return stripVTControlCharacters(lines.join("\n"));
 }
 
@@ -76,9 +76,14 @@ test.each([
 });
 
 test("a learner begins with a claim that can be tried", () => {
-  for (const slug of chaptersIn(project)) {
-    const files = [{ file: "claims.ts", path, text: firstClaims(project, slug) }];
-    const [file] = prepare({ slug, files, indexes: [], libraries: ["check", "query", "sim", "sql"] }).files;
+  for (const slug of chaptersIn(projectRoot)) {
+    const files = [{ file: "claims.ts", path, text: firstClaims(projectRoot, slug) }];
+    const [file] = compileFiles({
+      slug,
+      files,
+      indexes: [],
+      libraries: ["check", "query", "sim", "sql"],
+    }).files;
     expect(file?.refusal).toBeUndefined();
     expect(file?.code).toContain("claims");
   }

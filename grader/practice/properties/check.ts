@@ -1,14 +1,14 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project, testFileOf, Usage } from "../../course/chapters.ts";
-import { type ChosenRuns, type ClaimSettings, defaultSeeds } from "../../runner/worker/settings.ts";
+import { type CompiledSubmission, compileFiles } from "../../compiler/compile-files.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { displayPath, type Overlay } from "../../compiler/overlay.ts";
+import { projectRoot, testFileOf, UsageError } from "../../course/chapters.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { limitsFor } from "../../runner/limits.ts";
-import { type Answer, answerLayers, answersOf } from "../../variants/variants.ts";
-import { compile } from "../../compiler/compile-folder.ts";
-import { type Layers, shown } from "../../compiler/overlay.ts";
-import { type CompiledWork, prepare } from "../../compiler/compile-files.ts";
-import type { Finding } from "./result.ts";
+import { type ChosenRuns, type ClaimSettings, defaultSeeds } from "../../runner/worker/settings.ts";
+import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
+import type { PropertyResult } from "./result.ts";
 
 /** A wrong answer of a part. */
 export interface Wrong {
@@ -26,11 +26,11 @@ export interface Caught extends Wrong {
 export interface ClaimResult {
   readonly claim: string;
   /** What a right design did that breaks the claim. */
-  readonly refusal: Finding | undefined;
+  readonly refusal: PropertyResult | undefined;
   readonly caught: readonly Caught[];
 }
 
-export interface Trial {
+export interface PropertyCheck {
   /** "12.1" */
   readonly part: string;
   readonly wrong: readonly Wrong[];
@@ -41,15 +41,15 @@ export interface Trial {
 const mostDeeds = 4;
 
 /** Tries the claims of a file on a chapter's right designs, and those that hold for all of them on the wrong answers of some parts. */
-export async function* tryClaims(
+export async function* checkProperties(
   grader: Grader,
   slug: string,
   parts: readonly string[],
   path: string,
-): AsyncGenerator<Trial> {
+): AsyncGenerator<PropertyCheck> {
   const { root } = grader;
-  const answers = answersOf(root, slug);
-  const layersOf = (some: readonly Answer[]) =>
+  const answers = listVariants(root, slug);
+  const layersOf = (some: readonly Variant[]) =>
     new Map(some.map(({ name }) => [name, answerLayers(root, slug, name)]));
   const file = readClaims(slug, path);
   const right = layersOf(answers.filter(({ kind }) => kind === "right"));
@@ -73,21 +73,21 @@ export async function* tryClaims(
   }
 }
 
-function caughtIn(broken: readonly Finding[], wrong: Wrong): Caught[] {
+function caughtIn(broken: readonly PropertyResult[], wrong: Wrong): Caught[] {
   const found = broken.find(({ design }) => design === wrong.name);
   if (!found) return [];
   return [{ ...wrong, deeds: found.sentence ? [found.sentence] : found.story.slice(-mostDeeds) }];
 }
 
-const isBroken = ({ came }: Finding): boolean => came !== "holds";
+const isBroken = ({ came }: PropertyResult): boolean => came !== "holds";
 
 /** The file with a chapter's claims, ready to be brought to life. */
-function readClaims(slug: string, path: string): CompiledWork {
-  const work = prepare({
+function readClaims(slug: string, path: string): CompiledSubmission {
+  const work = compileFiles({
     slug,
-    files: [{ file: "claims.ts", path: shown(path), text: readFileSync(path, "utf8") }],
+    files: [{ file: "claims.ts", path: displayPath(path), text: readFileSync(path, "utf8") }],
     indexes: ['export { claims } from "./claims.ts";'],
-    libraries: readdirSync(join(project, "lib")),
+    libraries: readdirSync(join(projectRoot, "lib")),
   });
   // It lives beside a design, which has the chapter's name.
   return { ...work, slug: "claims" };
@@ -106,9 +106,9 @@ function runsFor(root: string, slug: string, parts: readonly string[]): ChosenRu
 async function findings(
   grader: Grader,
   slug: string,
-  layers: ReadonlyMap<string, Layers>,
+  layers: ReadonlyMap<string, Overlay>,
   given: Omit<ClaimSettings, "designs">,
-): Promise<Finding[]> {
+): Promise<PropertyResult[]> {
   const designs = Object.fromEntries([...layers].map(([name, its]) => [name, compile(slug, its)]));
   const task = {
     chapter: slug,
@@ -129,7 +129,7 @@ async function findings(
     // The watchdog would name a line of the design.
     const sentence = (failed?.sentence ?? missing)?.replace(/ The last line that ran was .*$/, "");
     if (given.areRight && sentence !== undefined)
-      throw new Usage(failed?.where === undefined ? sentence : `${sentence} (${failed.where})`);
-    return told.map((line) => JSON.parse(line) as Finding);
+      throw new UsageError(failed?.where === undefined ? sentence : `${sentence} (${failed.where})`);
+    return told.map((line) => JSON.parse(line) as PropertyResult);
   });
 }

@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Connect } from "vite";
-import { Usage } from "../../course/chapters.ts";
-import { writeWhole } from "../../report/json.ts";
+import { UsageError } from "../../course/chapters.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
-import { firstClaims } from "./starter.ts";
 import { ownClaims, triedClaims } from "./learner-file.ts";
+import { firstClaims } from "./starter.ts";
 import type { ToldTrial } from "./summary.ts";
 
 /** What the page asks for. */
@@ -18,7 +18,7 @@ export interface ClaimsToTry {
 }
 
 /** What the page hears, a line of JSON each: what came of a part, or a sentence about what is wrong with the file. */
-export type Said = ToldTrial | string;
+export type PropertyResponse = ToldTrial | string;
 
 /**
  * `npm run claim` for the book's pages: `GET /claims/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
@@ -32,11 +32,11 @@ export function claims(root: string): Connect.NextHandleFunction {
     if (request.method !== "POST") return response.end(JSON.stringify(firstClaims(root, slug)));
     // Every browser names the page that asks, and another page's requests have been refused before.
     if (request.headers.origin === undefined) return next();
-    const say = (said: Said) => response.write(`${JSON.stringify(said)}\n`);
+    const say = (said: PropertyResponse) => response.write(`${JSON.stringify(said)}\n`);
     try {
       const asked = JSON.parse(await text(request)) as ClaimsToTry;
       const path = ownClaims(root, slug);
-      writeWhole(path, asked.text);
+      writeFileAtomic(path, asked.text);
       const grader = await Grader.open({ root });
       // The reader has left the page, or the book is ended.
       response.once("close", () => grader.abandon());
@@ -46,7 +46,7 @@ export function claims(root: string): Connect.NextHandleFunction {
         await grader.close();
       }
     } catch (error) {
-      if (!(error instanceof Usage)) return next(error);
+      if (!(error instanceof UsageError)) return next(error);
       say(error.message);
     }
     response.end();

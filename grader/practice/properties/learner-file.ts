@@ -1,13 +1,13 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { writeWhole } from "../../report/json.ts";
+import { typeCheck } from "../../compiler/type-check.ts";
+import { writeFileAtomic } from "../../report/json.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
-import { typeFaults } from "../../compiler/type-check.ts";
-import { firstClaims } from "./starter.ts";
 import { CaughtMemory } from "./caught-store.ts";
-import { type ToldTrial, told } from "./summary.ts";
-import { tryClaims } from "./check.ts";
+import { checkProperties } from "./check.ts";
+import { firstClaims } from "./starter.ts";
+import { summarizeCheck, type ToldTrial } from "./summary.ts";
 
 /** Where a learner's claims about a chapter are, for `npm run claim` and for the book. */
 export const ownClaims = (root: string, slug: string) => join(root, "exercises", slug, "claims.ts");
@@ -16,7 +16,7 @@ export const ownClaims = (root: string, slug: string) => join(root, "exercises",
 export function beginClaims(root: string, slug: string): boolean {
   const path = ownClaims(root, slug);
   if (existsSync(path)) return false;
-  writeWhole(path, firstClaims(root, slug));
+  writeFileAtomic(path, firstClaims(root, slug));
   return true;
 }
 
@@ -31,11 +31,11 @@ export async function* triedClaims(
   path: string,
 ): AsyncGenerator<ToldTrial | string> {
   const { root } = grader;
-  const types = inFolder((folder) => typeFaults(root, [dirname(path)], folder, [path]));
+  const types = inFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
   const memory = new CaughtMemory(root);
-  for await (const trial of tryClaims(grader, slug, parts, path)) {
+  for await (const trial of checkProperties(grader, slug, parts, path)) {
     const { part, claims } = trial;
-    yield told(trial, memory.of(part));
+    yield summarizeCheck(trial, memory.of(part));
     memory.add(
       part,
       claims.flatMap(({ caught }) => caught.map(({ name }) => name)),

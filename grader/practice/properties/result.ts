@@ -1,5 +1,5 @@
 /** What came of one claim on one design. */
-export interface Finding {
+export interface PropertyResult {
   readonly design: string;
   readonly claim: string;
   readonly came: "holds" | "falls" | "throws";

@@ -1,6 +1,6 @@
-import { counted } from "#lib/trace";
-import type { Finding } from "./result.ts";
-import type { Caught, ClaimResult, Trial } from "./check.ts";
+import { pluralize } from "#lib/trace";
+import type { Caught, ClaimResult, PropertyCheck } from "./check.ts";
+import type { PropertyResult } from "./result.ts";
 
 /** What came of a learner's claims about a part, in words. A wrong answer has a name here only if a claim has caught it. */
 export interface ToldTrial {
@@ -25,7 +25,7 @@ export interface ToldClaim {
 }
 
 /** `before`: the names of the wrong answers that earlier claims have caught. */
-export function told({ part, wrong, claims }: Trial, before: readonly string[]): ToldTrial {
+export function summarizeCheck({ part, wrong, claims }: PropertyCheck, before: readonly string[]): ToldTrial {
   const all = claims.flatMap((claim) => claim.caught);
   const caught = wrong.flatMap((it) => all.find(({ name }) => name === it.name) ?? []);
   const names = new Set([...caught.map(({ name }) => name), ...before]);
@@ -43,11 +43,11 @@ export function told({ part, wrong, claims }: Trial, before: readonly string[]):
 function toldClaim({ claim, refusal, caught }: ClaimResult, count: number): ToldClaim {
   if (refusal) return { claim, catches: "", isUseful: false, refusal: toldRefusal(refusal) };
   const numbers = caught.length > 0 ? `: ${ranges(caught.map(({ number }) => number))}` : "";
-  const catches = `catches ${caught.length} of ${counted(count, "wrong answer")}${numbers}`;
+  const catches = `catches ${caught.length} of ${pluralize(count, "wrong answer")}${numbers}`;
   return { claim, catches, isUseful: caught.length > 0 };
 }
 
-function toldRefusal({ came, sentence, story }: Finding): NonNullable<ToldClaim["refusal"]> {
+function toldRefusal({ came, sentence, story }: PropertyResult): NonNullable<ToldClaim["refusal"]> {
   const says = came === "throws" ? [] : ["This claim refuses a right design, which did this:"];
   return { says: sentence === "" ? says : [...says, sentence], story };
 }

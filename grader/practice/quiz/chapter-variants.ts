@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Template } from "../../course/question.ts";
 import { loadWork } from "../../runner/load-in-process.ts";
-import { answerLayers, answersOf } from "../../variants/variants.ts";
+import { answerLayers, listVariants } from "../../variants/variants.ts";
 import type { Works } from "./generate.ts";
 
 const templatesPath = (root: string, slug: string) => join(root, "grader", "suites", slug, "questions.ts");
@@ -28,7 +28,7 @@ export class ChapterWorks {
 
   async for({ name }: Template<object>): Promise<Works<object>> {
     const part = name.split("/")[0];
-    const answers = answersOf(this.#root, this.#slug);
+    const answers = listVariants(this.#root, this.#slug);
     const right = answers.filter(({ kind }) => kind === "right");
     const wrong = answers.filter(({ expect }) => expect?.part === part);
     const load = (some: typeof answers) => Promise.all(some.map((it) => this.#load(it.name)));

@@ -5,7 +5,7 @@ import { supplyOf } from "./question-source.ts";
 const most = 60;
 
 /** Questions of a chapter with their runs and answers, from the easiest to the hardest: for a page, which can't make them itself. */
-export async function wholeQuestions(root: string, slug: string): Promise<Question[]> {
+export async function questionsForWeb(root: string, slug: string): Promise<Question[]> {
   const { all, make } = supplyOf(root, slug);
   const count = Math.min(most, all.length);
   const made: Question[] = [];

@@ -1,6 +1,12 @@
 import { resetRounds } from "#lib/exercise";
 import { Stream } from "#lib/random";
-import type { Asked, Draw, Picked, Question, Template } from "../../course/question.ts";
+import type {
+  Draw,
+  GeneratedQuestion,
+  Question,
+  QuestionBankEntry,
+  Template,
+} from "../../course/question.ts";
 
 /** What questions are made of. */
 export interface Works<Work> {
@@ -19,7 +25,11 @@ const mostChoices = 4;
 const mostLines = 25;
 
 /** The question that a template makes from a seed; or the reason why it makes none. */
-export function made<Work>(template: Template<Work>, seed: number, works: Works<Work>): Question | string {
+export function generateQuestion<Work>(
+  template: Template<Work>,
+  seed: number,
+  works: Works<Work>,
+): Question | string {
   const asked = template.make(works.shown, { ...drawOf(template, seed), isTold: true });
   if (!asked) return "nothing to ask";
   if (asked.run.length > mostLines) return "too long";
@@ -42,11 +52,11 @@ export function made<Work>(template: Template<Work>, seed: number, works: Works<
 }
 
 /** A question that was picked before, made again; undefined if its template has changed since, and asks nothing from this seed. */
-export function madeAgain<Work>(
+export function regenerateQuestion<Work>(
   template: Template<Work>,
   seed: number,
   work: Work,
-  picked: Pick<Picked, "missed" | "wrong">,
+  picked: Pick<QuestionBankEntry, "missed" | "wrong">,
 ): Question | undefined {
   const asked = template.make(work, { ...drawOf(template, seed), isTold: true });
   return asked && questionOf(template, seed, asked, picked);
@@ -55,8 +65,8 @@ export function madeAgain<Work>(
 function questionOf<Work>(
   template: Template<Work>,
   seed: number,
-  { setting, run, question, answer, next, because }: Asked,
-  { missed, wrong }: Pick<Picked, "missed" | "wrong">,
+  { setting, run, question, answer, next, because }: GeneratedQuestion,
+  { missed, wrong }: Pick<QuestionBankEntry, "missed" | "wrong">,
 ): Question {
   // In an order that says nothing.
   const choices = [answer, ...wrong.filter((it) => !saysTheSame(it, answer))].sort(inOrder);
@@ -75,12 +85,17 @@ function questionOf<Work>(
 }
 
 /** Whether other work has come to the same question: another hash, for example, gives another ring. A run that isn't told is empty. */
-function isSame({ question, run }: Asked, other: Asked): boolean {
+function isSame({ question, run }: GeneratedQuestion, other: GeneratedQuestion): boolean {
   return other.question === question && (other.run.length === 0 || other.run.join("\n") === run.join("\n"));
 }
 
 /** Wrong work may throw, wherever it is called. Then it foresees nothing. */
-function askedIn<Work>(template: Template<Work>, seed: number, work: Work, future = 0): Asked | undefined {
+function askedIn<Work>(
+  template: Template<Work>,
+  seed: number,
+  work: Work,
+  future = 0,
+): GeneratedQuestion | undefined {
   try {
     return template.make(work, drawOf(template, seed, future));
   } catch {
@@ -94,7 +109,7 @@ function drawOf({ name }: { readonly name: string }, seed: number, future = 0): 
 }
 
 /** A few wrong answers: first those that wrong work gives, the most frequent one before the others. */
-function othersOf({ answer, others }: Asked, missed: readonly string[]): string[] {
+function othersOf({ answer, others }: GeneratedQuestion, missed: readonly string[]): string[] {
   const times = new Map<string, number>();
   for (const it of missed) times.set(it, (times.get(it) ?? 0) + 1);
   const often = [...times.keys()].sort((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0));

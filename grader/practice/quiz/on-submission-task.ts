@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { test } from "vitest";
 import { questionsOf, workOf } from "../../runner/worker/chapter-modules.ts";
 import { settings } from "../../runner/worker/settings.ts";
-import { madeAgain } from "./generate.ts";
+import { regenerateQuestion } from "./generate.ts";
 
 const { ask } = settings();
 
@@ -16,7 +16,7 @@ for (const [i, picked] of (ask?.picked ?? []).entries()) {
     if (!ask) return;
     const [name, seed] = picked.id.split(":");
     const template = (await questionsOf(ask.slug)).templates.find((it) => it.name === name);
-    const question = template && madeAgain(template, Number(seed), await workOf(ask.slug), picked);
+    const question = template && regenerateQuestion(template, Number(seed), await workOf(ask.slug), picked);
     if (question) writeFileSync(join(ask.folder, `${i}.json`), JSON.stringify(question));
   });
 }

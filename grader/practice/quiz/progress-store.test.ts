@@ -1,29 +1,29 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
-import { Foreseen } from "./progress-store.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import { QuizProgress } from "./progress-store.ts";
 
 let root = "";
 beforeEach(() => {
-  mkdirSync(join(project, ".workbook"), { recursive: true });
-  root = mkdtempSync(join(project, ".workbook", "memory-"));
+  mkdirSync(join(projectRoot, ".workbook"), { recursive: true });
+  root = mkdtempSync(join(projectRoot, ".workbook", "memory-"));
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 test("an answer is remembered", () => {
-  new Foreseen(root).answered("12.1/vote:1", true, "2026-12-30");
-  expect(new Foreseen(root).all).toEqual({ "12.1/vote:1": { right: 1, due: "2026-12-31" } });
+  new QuizProgress(root).answered("12.1/vote:1", true, "2026-12-30");
+  expect(new QuizProgress(root).all).toEqual({ "12.1/vote:1": { right: 1, due: "2026-12-31" } });
 });
 
 test("a memory that can't be read is put aside, with a sentence, and isn't lost", () => {
   mkdirSync(join(root, ".workbook"));
   writeFileSync(join(root, ".workbook", "foreseen.json"), '{ "12.1/vote:1": ');
-  const memory = new Foreseen(root);
+  const memory = new QuizProgress(root);
   expect(memory.trouble).toMatch(
     /foreseen\.json can't be read, so all questions are new again\. The file is now /,
   );
   memory.answered("12.1/vote:2", false, "2026-12-30");
   expect(readdirSync(join(root, ".workbook"))).toHaveLength(2);
-  expect(new Foreseen(root).trouble).toBeUndefined();
+  expect(new QuizProgress(root).trouble).toBeUndefined();
 });

@@ -1,13 +1,13 @@
 import { existsSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
-import { writeWhole } from "../../report/json.ts";
-import { shown } from "../../compiler/overlay.ts";
-import { after, isKnown, type Known } from "./spaced-repetition.ts";
+import { displayPath } from "../../compiler/overlay.ts";
+import { writeFileAtomic } from "../../report/json.ts";
+import { isKnown, nextReview, type ReviewState } from "./spaced-repetition.ts";
 
 /** Which questions a reader has answered, and when each comes back. It stays on this machine. */
-export class Foreseen {
+export class QuizProgress {
   readonly #path: string;
-  readonly #known: { [id: string]: Known };
+  readonly #known: { [id: string]: ReviewState };
   /** A sentence, if there was a memory that can't be read. */
   readonly trouble: string | undefined;
 
@@ -18,26 +18,26 @@ export class Foreseen {
     if (found) return;
     const aside = this.#path.replace(".json", `-${Date.now()}.json`);
     renameSync(this.#path, aside);
-    this.trouble = `${shown(this.#path)} can't be read, so all questions are new again. The file is now ${shown(aside)}.`;
+    this.trouble = `${displayPath(this.#path)} can't be read, so all questions are new again. The file is now ${displayPath(aside)}.`;
   }
 
   /** By their ids: "12.3/survives:7". */
-  get all(): { readonly [id: string]: Known } {
+  get all(): { readonly [id: string]: ReviewState } {
     return this.#known;
   }
 
   /** Keeps an answer. */
   answered(id: string, isRight: boolean, today: string): void {
-    this.#known[id] = after(this.#known[id], isRight, today);
-    writeWhole(this.#path, `${JSON.stringify(this.#known, null, 1)}\n`);
+    this.#known[id] = nextReview(this.#known[id], isRight, today);
+    writeFileAtomic(this.#path, `${JSON.stringify(this.#known, null, 1)}\n`);
   }
 }
 
-function read(path: string): { [id: string]: Known } | undefined {
+function read(path: string): { [id: string]: ReviewState } | undefined {
   try {
     const found: unknown = JSON.parse(readFileSync(path, "utf8"));
     const isTable = typeof found === "object" && found !== null && Object.values(found).every(isKnown);
-    return isTable ? (found as { [id: string]: Known }) : undefined;
+    return isTable ? (found as { [id: string]: ReviewState }) : undefined;
   } catch {
     return undefined;
   }

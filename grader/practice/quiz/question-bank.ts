@@ -1,13 +1,14 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Picked, Question } from "../../course/question.ts";
-import { made } from "./generate.ts";
+import type { Question, QuestionBankEntry } from "../../course/question.ts";
 import { ChapterWorks, templatesOf } from "./chapter-variants.ts";
+import { generateQuestion } from "./generate.ts";
 
-export const pickedPath = (root: string, slug: string) => join(root, "grader", "suites", slug, "questions.json");
+export const pickedPath = (root: string, slug: string) =>
+  join(root, "grader", "suites", slug, "questions.json");
 
 /** The questions of a chapter that were picked, the easiest first; none if it has none. */
-export function pickedIn(root: string, slug: string): readonly Picked[] {
+export function readQuestionBank(root: string, slug: string): readonly QuestionBankEntry[] {
   const path = pickedPath(root, slug);
   return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : [];
 }
@@ -20,10 +21,10 @@ export async function pick(
   root: string,
   slug: string,
   count: number,
-): Promise<{ picked: Picked[]; refused: Map<string, number> }> {
+): Promise<{ picked: QuestionBankEntry[]; refused: Map<string, number> }> {
   const works = new ChapterWorks(root, slug);
   const refused = new Map<string, number>();
-  const picked: Picked[] = [];
+  const picked: QuestionBankEntry[] = [];
   const texts = new Set<string>();
   const kinds = (await templatesOf(root, slug)).map((template) => ({
     template,
@@ -37,7 +38,7 @@ export async function pick(
       const found = next(
         kind,
         texts,
-        (seed) => made(template, seed, { ...all, wrong: all.wrong.slice(0, mostWrong) }),
+        (seed) => generateQuestion(template, seed, { ...all, wrong: all.wrong.slice(0, mostWrong) }),
         (why) => {
           refused.set(`${template.name}: ${why}`, (refused.get(`${template.name}: ${why}`) ?? 0) + 1);
         },
@@ -57,7 +58,7 @@ function next(
   texts: Set<string>,
   make: (seed: number) => Question | string,
   refuse: (why: string) => void,
-): Picked | undefined {
+): QuestionBankEntry | undefined {
   for (let tries = 0; tries < mostTries; tries++) {
     const question = make(++kind.seed);
     if (typeof question === "string") {

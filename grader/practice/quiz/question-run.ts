@@ -1,6 +1,6 @@
 import { Stream } from "#lib/random";
 import { type AnyApplication, type AnyNode, app, type Context, type NodeId, Simulation } from "#lib/sim";
-import { type ToldLine, Trace, toldLines } from "#lib/trace";
+import { formatTraceLines, type ToldLine, Trace } from "#lib/trace";
 import type { Draw } from "../../course/question.ts";
 import { runText } from "../../replay/trace-text.ts";
 
@@ -57,7 +57,7 @@ class Voice<Message> {
  * A small run for a question. It is played up to the moment of the question, `stop`. What comes then must not depend on how quick the
  * network and the clocks are, because a reader can't know that: so in each future they are different.
  */
-export class Play<Message extends object> {
+export class QuestionRun<Message extends object> {
   readonly sim: Simulation;
   readonly #options: PlayOptions;
   readonly #draw: Draw;
@@ -162,7 +162,7 @@ export class Play<Message extends object> {
 
   #lines(): ToldLine[] {
     const { show, hide } = this.#options;
-    const lines = toldLines(this.#trace, show === undefined ? {} : { show: this.#present(show) });
+    const lines = formatTraceLines(this.#trace, show === undefined ? {} : { show: this.#present(show) });
     return lines
       .filter(({ who, what }) => what !== `timer ${look}` && !hide?.test(`${who}  ${what}`))
       .map((line) => (line.note === "on its way at the end" ? { ...line, note: onItsWay } : line));

@@ -1,26 +1,33 @@
 import { expect, inject, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
-import type { Picked } from "../../course/question.ts";
-import { made } from "./generate.ts";
-import { pickedIn } from "./question-bank.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import type { QuestionBankEntry } from "../../course/question.ts";
 import { ChapterWorks, hasTemplates, templatesOf } from "./chapter-variants.ts";
+import { generateQuestion } from "./generate.ts";
+import { readQuestionBank } from "./question-bank.ts";
 
-const chapters = chaptersIn(project).filter((slug) => hasTemplates(project, slug));
+const chapters = chaptersIn(projectRoot).filter((slug) => hasTemplates(projectRoot, slug));
 /** So many of its questions are made again. `npm run questions` has tried them all, also with wrong answers. */
 const count = inject("thorough") ? 6 : 1;
 
 test.each(chapters)("the questions of %s have one answer, whatever the network does", async (slug) => {
-  const [picked, templates] = [pickedIn(project, slug), await templatesOf(project, slug)];
+  const [picked, templates] = [readQuestionBank(projectRoot, slug), await templatesOf(projectRoot, slug)];
   expect(picked.length).toBeGreaterThanOrEqual(200);
-  const works = new ChapterWorks(project, slug);
+  const works = new ChapterWorks(projectRoot, slug);
   for (let i = 0; i < count; i++) {
-    const { id, wrong } = picked[Math.floor((picked.length * (i + 0.5)) / count)] as Picked;
+    const { id, wrong } = picked[Math.floor((picked.length * (i + 0.5)) / count)] as QuestionBankEntry;
     const [name, seed] = id.split(":");
     const template = templates.find((it) => it.name === name);
-    expect(template, `grader/suites/${slug}/questions.ts has no ${name} any more: npm run questions`).toBeDefined();
+    expect(
+      template,
+      `grader/suites/${slug}/questions.ts has no ${name} any more: npm run questions`,
+    ).toBeDefined();
     if (!template) continue;
     const right = inject("thorough") ? (await works.for(template)).right : [];
-    const question = made(template, Number(seed), { shown: await works.solution(), right, wrong: [] });
+    const question = generateQuestion(template, Number(seed), {
+      shown: await works.solution(),
+      right,
+      wrong: [],
+    });
     expect(question, `${id}: npm run questions`).toMatchObject({ id });
     if (typeof question === "string") continue;
     // A wrong choice that is right would be a trap.

@@ -1,5 +1,5 @@
 /** What is known of a question that was answered. The page of the book uses the same rules, so nothing here needs Node. */
-export interface Known {
+export interface ReviewState {
   /** How often the answer was right since it was last wrong. */
   readonly right: number;
   /** The day on which the question comes back: "2026-12-24". */
@@ -9,7 +9,7 @@ export interface Known {
 /** After so many days a question comes back when it was right once, twice, … */
 const days = [1, 3, 7, 21, 60];
 
-export function after(known: Known | undefined, isRight: boolean, today: string): Known {
+export function nextReview(known: ReviewState | undefined, isRight: boolean, today: string): ReviewState {
   // A second answer on the same day shows that the first one is remembered, and no more.
   if (isRight && known && known.due > today) return known;
   const right = isRight ? (known?.right ?? 0) + 1 : 0;
@@ -29,8 +29,8 @@ function later(day: string, count: number): string {
 }
 
 /** Whether something that was read has the form of `Known`. */
-export function isKnown(found: unknown): found is Known {
-  const { right, due } = (found ?? {}) as Partial<Known>;
+export function isKnown(found: unknown): found is ReviewState {
+  const { right, due } = (found ?? {}) as Partial<ReviewState>;
   return Number.isInteger(right) && /^\d{4}-\d\d-\d\d$/.test(due ?? "");
 }
 
@@ -47,15 +47,15 @@ const places = [0, 0.5, 0.25, 0.75];
  * programs are right. Kinds in which the reader was wrong come first. Later questions of a kind are easy and hard in turn, because the
  * easiest are often one question with other numbers.
  */
-export function chosen<Q extends Choosable>(
+export function chooseQuestions<Q extends Choosable>(
   questions: readonly Q[],
-  known: { readonly [id: string]: Known },
+  known: { readonly [id: string]: ReviewState },
   today: string,
   count: number,
 ): Q[] {
   const due = questions
     .filter(({ id }) => (known[id]?.due ?? "9") <= today)
-    .sort((a, b) => ((known[a.id] as Known).due < (known[b.id] as Known).due ? -1 : 1));
+    .sort((a, b) => ((known[a.id] as ReviewState).due < (known[b.id] as ReviewState).due ? -1 : 1));
   const kindOf = (id: string) => id.split(":")[0] as string;
   const [met, lost] = [new Map<string, number>(), new Set<string>()];
   for (const [id, { right }] of Object.entries(known)) {
@@ -79,7 +79,7 @@ export function chosen<Q extends Choosable>(
 
 /** How far a reader has come with some questions: how many were answered, and of how many the last answer was right. */
 export function foreseenIn(
-  known: { readonly [id: string]: Known },
+  known: { readonly [id: string]: ReviewState },
   chapter: string,
 ): { asked: number; foreseen: number } {
   const all = Object.entries(known).filter(([id]) => id.startsWith(`${chapter}.`));

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import { afterAll, expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { isAlive } from "../../runner/is-alive.ts";
 import { etcdVersion } from "./compare/etcd.ts";
 import { wholeMove } from "./operator.ts";
@@ -22,7 +22,7 @@ class Terminal {
 
   constructor(chapter: string, ...options: string[]) {
     const args = ["grader/cli.mjs", "cluster", chapter, "--nodes", "3", "--against", "solutions", ...options];
-    this.child = spawn(process.execPath, args, { cwd: project, env: { ...process.env, NO_COLOR: "1" } });
+    this.child = spawn(process.execPath, args, { cwd: projectRoot, env: { ...process.env, NO_COLOR: "1" } });
     started.push(this.child);
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream.on("data", (text) => {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { type AnyNode, app, type Context } from "#lib/sim";
 import { DiskFile } from "../file-disk.ts";
-import { Machine } from "../node-runtime.ts";
+import { NodeRuntime } from "../node-runtime.ts";
 import { nodeOf, Part, type Standing } from "./composite-node.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
@@ -23,7 +23,7 @@ test("each part finds its own disk again, and many changes are summed up", async
   };
   const standing: Standing = { type: "Standing", text: "serves", rank: 0, isReady: true };
   const disk = new DiskFile(join(shelf, "disk"));
-  const machine = new Machine({
+  const machine = new NodeRuntime({
     self: "n1",
     peers: [],
     disk,

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { helpLines, readDeed } from "./console-commands.ts";
+import { helpLines, parseConsoleCommand } from "./console-commands.ts";
 
 const ids = ["n1", "n2", "n3"];
-const read = (line: string) => readDeed(line, ids, "n2");
+const read = (line: string) => parseConsoleCommand(line, ids, "n2");
 
 test("a line is read, and names the leader and all nodes", () => {
   expect(read("kill leader")).toEqual({ deed: "kill", nodes: ["n2"] });
@@ -21,10 +21,10 @@ test("a line that can't be read gets one sentence that says what to write", () =
   expect(() => read("lose n1 200%")).toThrow("lose n1 10%");
   expect(() => read("wait long")).toThrow("wait 3");
   expect(() => read("explode")).toThrow("write help");
-  expect(() => readDeed("kill leader", ids, undefined)).toThrow("No node leads now: name a node.");
+  expect(() => parseConsoleCommand("kill leader", ids, undefined)).toThrow("No node leads now: name a node.");
 });
 
 test("the help tells every deed in the form in which it can be written", () => {
   for (const line of helpLines)
-    expect(readDeed(line.slice(2, 26), ["n1", "n2", "n3", "n4", "n5"], "n1")).toBeDefined();
+    expect(parseConsoleCommand(line.slice(2, 26), ["n1", "n2", "n3", "n4", "n5"], "n1")).toBeDefined();
 });

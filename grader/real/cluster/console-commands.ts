@@ -1,7 +1,7 @@
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 
 /** What a person may do to a cluster, or a script. Nodes are named by their ids. */
-export type Deed =
+export type ConsoleCommand =
   | { readonly deed: "kill" | "start" | "pause" | "go"; readonly nodes: readonly string[] }
   /** From each of the first to each of the others, and back. */
   | { readonly deed: "cut"; readonly groups: readonly (readonly string[])[] }
@@ -38,7 +38,11 @@ export const helpLines: readonly string[] = words.map(helpLine);
 export const stepLines: readonly string[] = steps.map(helpLine);
 
 /** Reads a line. Gives nothing for an empty line or a comment, and throws a Usage for what it can't read. */
-export function readDeed(line: string, ids: readonly string[], leader: string | undefined): Deed | undefined {
+export function parseConsoleCommand(
+  line: string,
+  ids: readonly string[],
+  leader: string | undefined,
+): ConsoleCommand | undefined {
   const [deed = "", ...rest] = line.replace(/#.*/, "").trim().split(/\s+/);
   const nodes = (names: readonly string[]) => nodesIn(deed, names, ids, leader);
   switch (deed) {
@@ -75,10 +79,10 @@ export function readDeed(line: string, ids: readonly string[], leader: string | 
     case "status":
     case "help":
     case "quit":
-      if (rest.length > 0) throw new Usage(`"${deed}" stands alone: leave out "${rest.join(" ")}".`);
+      if (rest.length > 0) throw new UsageError(`"${deed}" stands alone: leave out "${rest.join(" ")}".`);
       return { deed };
     default:
-      throw new Usage(`There is no "${deed}": write help to see what there is.`);
+      throw new UsageError(`There is no "${deed}": write help to see what there is.`);
   }
 }
 
@@ -91,9 +95,9 @@ function nodesIn(
   if (names.length === 0) throw wrong(deed);
   return names.flatMap((name) => {
     if (name === "all") return ids;
-    if (name === "leader" && leader === undefined) throw new Usage("No node leads now: name a node.");
+    if (name === "leader" && leader === undefined) throw new UsageError("No node leads now: name a node.");
     const id = name === "leader" ? leader! : name;
-    if (!ids.includes(id)) throw new Usage(`There is no node "${name}": there are ${ids.join(", ")}.`);
+    if (!ids.includes(id)) throw new UsageError(`There is no node "${name}": there are ${ids.join(", ")}.`);
     return [id];
   });
 }
@@ -106,7 +110,7 @@ function groupsIn(
   if (groups.length !== 2) throw wrong("split");
   const [one = [], other = []] = groups.map((group) => nodes(group.trim().split(/\s+/).filter(Boolean)));
   const both = one.find((id) => other.includes(id));
-  if (both !== undefined) throw new Usage(`${both} can't be on both sides.`);
+  if (both !== undefined) throw new UsageError(`${both} can't be on both sides.`);
   return [one, other];
 }
 
@@ -116,7 +120,7 @@ function numberIn(deed: string, word: string | undefined, pattern: RegExp): numb
   return Number(digits);
 }
 
-function wrong(deed: string): Usage {
+function wrong(deed: string): UsageError {
   const [form] = words.find(([it]) => it.startsWith(deed)) ?? [`${deed} n3`];
-  return new Usage(`"${deed}" is written like this: ${form}`);
+  return new UsageError(`"${deed}" is written like this: ${form}`);
 }

@@ -1,23 +1,23 @@
 import { setTimeout as pause } from "node:timers/promises";
-import { counted } from "#lib/trace";
-import { Usage } from "../../course/chapters.ts";
-import { type Deed, helpLines, readDeed, stepLines } from "./console-commands.ts";
-import { Keeper, type KeeperOptions, type News } from "./supervisor.ts";
-import { Load } from "./workload/generator.ts";
-import { workloadFor } from "./workload/workloads.ts";
+import { pluralize } from "#lib/trace";
+import { UsageError } from "../../course/chapters.ts";
+import { type ConsoleCommand, helpLines, parseConsoleCommand, stepLines } from "./console-commands.ts";
 import { Operator, repeatMs } from "./operator.ts";
 import { homesOf, move } from "./stores/migration-store.ts";
-import type { Store } from "./stores/store.ts";
 import { storeOf } from "./stores/registry.ts";
+import type { Store } from "./stores/store.ts";
+import { type KeeperOptions, Supervisor, type SupervisorEvent } from "./supervisor.ts";
+import { Load } from "./workload/generator.ts";
+import { workloadFor } from "./workload/workloads.ts";
 
 const startMs = 30_000;
 const lastAnswersMs = 3_000;
 /** What changes nothing for the nodes. */
-const idle: ReadonlySet<Deed["deed"]> = new Set(["load", "wait", "status", "help", "quit"]);
+const idle: ReadonlySet<ConsoleCommand["deed"]> = new Set(["load", "wait", "status", "help", "quit"]);
 
 /** A cluster, its clients, and what is done to them, line by line. */
 export class Session {
-  readonly keeper: Keeper;
+  readonly keeper: Supervisor;
   load: Load | undefined;
   /** Why the learner's code can't go on, if it can't. */
   broken: string | undefined;
@@ -40,7 +40,7 @@ export class Session {
   constructor(options: Omit<KeeperOptions, "hear">, print: (line: string) => void) {
     this.#print = print;
     this.#store = storeOf(options.slug);
-    this.keeper = new Keeper({ ...options, hear: (news) => this.#hear(news) });
+    this.keeper = new Supervisor({ ...options, hear: (news) => this.#hear(news) });
     if (this.#store === move) this.#operator = new Operator(homesOf("new", this.keeper.ids));
     this.#canClose = options.written.includes("18.6");
   }
@@ -65,12 +65,12 @@ export class Session {
   /** Does what a line says. False ends the session. */
   async obey(line: string): Promise<boolean> {
     try {
-      const deed = readDeed(line, this.keeper.ids, this.keeper.leader);
+      const deed = parseConsoleCommand(line, this.keeper.ids, this.keeper.leader);
       if (deed && !idle.has(deed.deed)) this.#done = { line: line.trim(), ms: performance.now() };
       if (deed) await this.#do(deed);
       return deed?.deed !== "quit";
     } catch (error) {
-      if (!(error instanceof Usage)) throw error;
+      if (!(error instanceof UsageError)) throw error;
       this.#print(error.message);
       return true;
     }
@@ -93,7 +93,7 @@ export class Session {
       if (state !== "up" || !counts || !standing) return `${place}  ${state}`;
       const { syncs, messages, processorMs } = counts;
       const seconds = (processorMs / 1_000).toFixed(1);
-      const told = `${counted(syncs, "sync")}, ${counted(messages, "message")}, ${seconds} s busy`;
+      const told = `${pluralize(syncs, "sync")}, ${pluralize(messages, "message")}, ${seconds} s busy`;
       return `${place}  ${standing.text.padEnd(18)}  ${told}`;
     });
     const { clientCount = 0 } = this.load ?? {};
@@ -102,14 +102,14 @@ export class Session {
       ...(clientCount === 0
         ? []
         : [
-            `${counted(clientCount, "client")}, ${counted(this.load!.answersSince(performance.now() - 1_000), "answer")} in the last second`,
+            `${pluralize(clientCount, "client")}, ${pluralize(this.load!.answersSince(performance.now() - 1_000), "answer")} in the last second`,
           ]),
       ...(this.#operator ? [this.#operator.status] : []),
       ...(this.#troubles.size === 0 ? [] : [`Until you write mend: ${[...this.#troubles].join(", ")}`]),
     ];
   }
 
-  async #do(deed: Deed): Promise<void> {
+  async #do(deed: ConsoleCommand): Promise<void> {
     const { keeper } = this;
     switch (deed.deed) {
       case "kill":
@@ -164,9 +164,9 @@ export class Session {
   /** The prompt doesn't wait for the step, because the step may wait for a node that a person has to start. */
   #plan(words: string): void {
     const operator = this.#operator;
-    if (!operator) throw new Usage(`"${words}" is for the gateways of chapter 18: npm run cluster 18.`);
+    if (!operator) throw new UsageError(`"${words}" is for the gateways of chapter 18: npm run cluster 18.`);
     if (words.startsWith("close") && !this.#canClose)
-      throw new Usage("To close the old store, write 18.6 first: see `npm run grade 18`.");
+      throw new UsageError("To close the old store, write 18.6 first: see `npm run grade 18`.");
     operator.plan(words);
     this.#repeating ??= setInterval(() => {
       for (const id of operator.gateways) {
@@ -193,7 +193,7 @@ export class Session {
     return all.every(({ state, standing }) => state === "up" && standing?.isReady === true);
   }
 
-  #hear(news: News): void {
+  #hear(news: SupervisorEvent): void {
     this.#wake();
     const { id } = news;
     if (news.news === "up") return;

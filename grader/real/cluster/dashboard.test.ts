@@ -2,7 +2,7 @@ import { createInterface } from "node:readline";
 import { PassThrough, Writable } from "node:stream";
 import { expect, test } from "vitest";
 import { Stream } from "#lib/random";
-import { View } from "./dashboard.ts";
+import { Dashboard } from "./dashboard.ts";
 
 /** As much of a terminal as readline and the view use. */
 class Terminal extends Writable {
@@ -70,7 +70,7 @@ test("what a person writes stays whole while the state changes above", () => {
     const [terminal, keys] = [new Terminal(), new PassThrough()];
     const lines = createInterface({ input: keys, output: terminal, terminal: true, prompt: "> " });
     let state = ["n1  leads", "n2  follows"];
-    const view = new View(lines, terminal, () => state);
+    const view = new Dashboard(lines, terminal, () => state);
     const said = ["Write help."];
     view.print("Write help.");
     let typed = "";

@@ -15,7 +15,7 @@ const freeRows = 3;
  * The state of a cluster, right above the line on which a person writes. What is printed goes above the view, and stays there. The view
  * is written over in place, so the text that a person is writing never moves.
  */
-export class View {
+export class Dashboard {
   readonly #lines: Interface;
   readonly #screen: Screen;
   readonly #look: () => readonly string[];

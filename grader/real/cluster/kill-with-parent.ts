@@ -6,7 +6,7 @@ import { isAlive } from "../../runner/is-alive.ts";
  * Ends a process as soon as this one is gone, even if this one gets SIGKILL. The process can't always see to that itself: it may stand
  * still, or run another program. So a shell waits for the end of a pipe whose other end is here.
  */
-export function guard(child: ChildProcess): void {
+export function killWithParent(child: ChildProcess): void {
   // Windows has no such shell, and can't make a process stand still either.
   if (process.platform === "win32" || child.pid === undefined) return;
   const shell = spawn("sh", ["-c", 'read -r line; kill -9 "$0"', String(child.pid)], {

@@ -2,9 +2,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
-import { storeOf } from "./stores/registry.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { worksFor } from "./load-chapters.ts";
+import { storeOf } from "./stores/registry.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
@@ -20,13 +20,13 @@ function workWith(left: string): string {
 
 test("a chapter that isn't written yet doesn't run, and a sentence says what comes first", async () => {
   const folder = workWith('todo("13.2")');
-  await expect(worksFor(project, storeOf("13-replicated-kv"), folder)).rejects.toThrow(
+  await expect(worksFor(projectRoot, storeOf("13-replicated-kv"), folder)).rejects.toThrow(
     "To run chapter 13 as processes, write 13.2 first: see `npm run grade 13`.",
   );
 });
 
 test("what a store can do without may be left to do", async () => {
-  const { written } = await worksFor(project, storeOf("13-replicated-kv"), workWith('todo("13.5")'));
+  const { written } = await worksFor(projectRoot, storeOf("13-replicated-kv"), workWith('todo("13.5")'));
   expect(written).toContain("13.4");
   expect(written).not.toContain("13.5");
 });
@@ -35,14 +35,14 @@ test("a given part stands in for a skipped chapter, although the solutions are t
   const folder = workWith("0");
   mkdirSync(join(folder, "12-raft"));
   writeFileSync(join(folder, "12-raft", "election.ts"), 'export const elect = () => todo("12.1");');
-  const { written, works, given } = await worksFor(project, storeOf("13-replicated-kv"), folder);
+  const { written, works, given } = await worksFor(projectRoot, storeOf("13-replicated-kv"), folder);
   expect(works.map(({ slug }) => slug)).toEqual(["13-replicated-kv"]);
   expect(written.filter((part) => part.startsWith("12"))).toEqual([]);
   expect(given).toEqual(["You haven't written 12.1 yet, so a given log stands in for your Raft."]);
 });
 
 test("nothing stands in for a chapter that is written", async () => {
-  const { works, given } = await worksFor(project, storeOf("13-replicated-kv"), "solutions");
+  const { works, given } = await worksFor(projectRoot, storeOf("13-replicated-kv"), "solutions");
   expect(works.map(({ slug }) => slug)).toEqual(["12-raft", "13-replicated-kv"]);
   expect(given).toEqual([]);
 });

@@ -1,15 +1,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { builtProtocol } from "../../build/bundle-cache.mjs";
-import { Usage } from "../../course/chapters.ts";
-import { type CompiledWork, compile } from "../../compiler/compile-folder.ts";
-import { filesOf, findFile, isFolder, type Layers } from "../../compiler/overlay.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
+import { type CompiledSubmission, compile } from "../../compiler/compile-folder.ts";
+import { filesOf, findFile, isFolder, type Overlay } from "../../compiler/overlay.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { UsageError } from "../../course/chapters.ts";
 import type { Store } from "./stores/store.ts";
 
 /** What the processes of a store run. */
 export interface StoreWorks {
-  readonly works: readonly CompiledWork[];
+  readonly works: readonly CompiledSubmission[];
   readonly protocols: { readonly [slug: string]: string };
   /** The parts that are written: "12.1". */
   readonly written: readonly string[];
@@ -29,14 +29,14 @@ const standIns: { readonly [slug: string]: string } = {
  * store builds on, that chapter is left out, and the store uses a given part. Throws a Usage if the chapter itself isn't written.
  */
 export async function worksFor(root: string, { slug, needs }: Store, against?: string): Promise<StoreWorks> {
-  const works: CompiledWork[] = [];
+  const works: CompiledSubmission[] = [];
   const protocols: { [slug: string]: string } = {};
   const written: string[] = [];
   const given: string[] = [];
   for (const [needed, parts] of Object.entries(needs)) {
     // A folder with the work of one chapter need not have that of the others.
     const hasOwn = needed === slug || against === "solutions" || isFolder(join(against ?? "", needed));
-    const layers = layersFor(root, needed, hasOwn ? against : undefined);
+    const layers = resolveOverlay(root, needed, hasOwn ? against : undefined);
     const missing = parts.find((part) => !writtenIn(needed, layers).includes(part));
     if (missing !== undefined) {
       if (needed === slug) throw notWritten(missing);
@@ -50,15 +50,15 @@ export async function worksFor(root: string, { slug, needs }: Store, against?: s
   return { works, protocols, written, given };
 }
 
-function notWritten(part: string): Usage {
+function notWritten(part: string): UsageError {
   const chapter = part.slice(0, 2);
-  return new Usage(
+  return new UsageError(
     `To run chapter ${chapter} as processes, write ${part} first: see \`npm run grade ${chapter}\`.`,
   );
 }
 
 /** The parts of a chapter that no `todo` is left of. */
-function writtenIn(slug: string, layers: Layers): string[] {
+function writtenIn(slug: string, layers: Overlay): string[] {
   const texts = filesOf(layers).map((file) => readFileSync(findFile(layers, file)!, "utf8"));
   const number = slug.slice(0, 2);
   const parts = Array.from({ length: mostParts }, (_, i) => `${number}.${i + 1}`);

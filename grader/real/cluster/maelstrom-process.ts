@@ -2,7 +2,7 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { builtProgram } from "../../build/bundle-cache.mjs";
 import { newFolder, removeFolder } from "../suite/temp-folders.ts";
-import { guard } from "./kill-with-parent.ts";
+import { killWithParent } from "./kill-with-parent.ts";
 import type { FromMember, MaelstromOrder, StoreOrder } from "./node-protocol.ts";
 
 /** Runs one node, which has this process's stdin and stdout, until Maelstrom closes them. Gives the exit status. */
@@ -10,7 +10,7 @@ export async function runForMaelstrom(plan: Omit<StoreOrder, "folder">): Promise
   const program = await builtProgram("member");
   const folder = newFolder();
   const child = fork(program, [], { execArgv: [], stdio: ["inherit", "inherit", "inherit", "ipc"] });
-  guard(child);
+  killWithParent(child);
   child.on("message", (words: FromMember) => {
     if (words.says === "fault") console.error(words.why);
   });

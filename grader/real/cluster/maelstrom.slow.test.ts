@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import type { Json } from "#lib/sim";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 
 /* What Maelstrom does, as far as its protocol goes: it starts the nodes, is their network, and asks as its workload lin-kv does. */
 
@@ -52,7 +52,7 @@ async function ask(
 test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut off", async () => {
   for (const id of ids) {
     const args = ["grader/cli.mjs", "cluster", "12", "--maelstrom", "--against", "solutions"];
-    const node = spawn(process.execPath, args, { cwd: project, stdio: ["pipe", "pipe", "inherit"] });
+    const node = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["pipe", "pipe", "inherit"] });
     createInterface({ input: node.stdout! }).on("line", (line) => route(JSON.parse(line)));
     nodes.set(id, node);
   }

@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import type { KvInput } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { printTo } from "../../runner/worker/console.ts";
-import { Host, type HostAnswer } from "./node-host.ts";
+import { type HostAnswer, NodeHost } from "./node-host.ts";
 import type { MaelstromOrder } from "./node-protocol.ts";
 
 /*
@@ -43,7 +43,7 @@ export async function speakMaelstrom(order: MaelstromOrder, onFault: (why: strin
   };
   const early: Envelope[] = [];
   hear = (envelope) => void early.push(envelope);
-  const host = await Host.start({
+  const host = await NodeHost.start({
     order,
     self,
     members,
@@ -62,7 +62,7 @@ export async function speakMaelstrom(order: MaelstromOrder, onFault: (why: strin
 
 /** A node that doesn't lead hands a request on, once, and the leader answers the client. */
 async function answer(
-  host: Host,
+  host: NodeHost,
   say: (dest: string, told: object) => void,
   from: string,
   told: Body,

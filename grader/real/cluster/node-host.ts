@@ -1,17 +1,17 @@
 import { randomBytes } from "node:crypto";
 import { app, type Json, type NodeId } from "#lib/sim";
-import { bind, realmOf } from "../../runner/worker/module-loader.ts";
-import { explain } from "../../runner/worker/explain-error.ts";
+import { explainError } from "../../runner/worker/explain-error.ts";
 import { libraries } from "../../runner/worker/lib-modules.ts";
-import { evaluated } from "../../runner/worker/load-script.ts";
+import { loadBundle } from "../../runner/worker/load-script.ts";
+import { instantiateSubmission, loadSubmission } from "../../runner/worker/module-loader.ts";
 import { DiskFile } from "../file-disk.ts";
-import { Machine } from "../node-runtime.ts";
-import type { Wish } from "./api/listener.ts";
-import type { Confirmation } from "./operator.ts";
+import { NodeRuntime } from "../node-runtime.ts";
+import type { ClientRequest } from "./api/listener.ts";
 import type { Standing } from "./composite-node.ts";
-import type { Reply, Works } from "./stores/store.ts";
-import { storeOf } from "./stores/registry.ts";
 import type { StoreOrder } from "./node-protocol.ts";
+import type { Confirmation } from "./operator.ts";
+import { storeOf } from "./stores/registry.ts";
+import type { Reply, Works } from "./stores/store.ts";
 
 export type HostAnswer =
   | { readonly output: Json }
@@ -37,8 +37,8 @@ export interface HostOptions {
 const patienceMs = { keys: 2_000, SQL: 20_000, nothing: 0 };
 
 /** A node of a store in this process, with its clients. How messages get to it and away from it is up to its owner. */
-export class Host {
-  readonly machine: Machine;
+export class NodeHost {
+  readonly machine: NodeRuntime;
   readonly disk: DiskFile;
   readonly #patienceMs: number;
   readonly #waiting = new Map<string, (reply: Reply) => void>();
@@ -50,7 +50,7 @@ export class Host {
     const has = (part: string) => written.has(part);
     this.disk = new DiskFile(disk);
     this.#patienceMs = patienceMs[store.speaks];
-    this.machine = new Machine({
+    this.machine = new NodeRuntime({
       self,
       peers: members,
       newLife: async () => () => store.node({ works, self, members, electionMs: order.electionMs, has }),
@@ -65,21 +65,21 @@ export class Host {
       },
       onFault({ message, error }) {
         const thrown = error instanceof Error ? error : { name: "Broken", message };
-        const { sentence, where, status } = explain(thrown);
+        const { sentence, where, status } = explainError(thrown);
         if (status === "not-started") onFault(sentence, true);
         else onFault(where === undefined ? message : `${sentence} (${where})`, false);
       },
     });
   }
 
-  static async start(options: HostOptions): Promise<Host> {
-    const host = new Host(await worksFrom(options.order), options);
+  static async start(options: HostOptions): Promise<NodeHost> {
+    const host = new NodeHost(await worksFrom(options.order), options);
     await host.machine.start();
     return host;
   }
 
   /** One client. If it has given up on a request, it goes on under another name, because the answer may still come. */
-  newClient(): (wish: Wish) => Promise<HostAnswer> {
+  newClient(): (wish: ClientRequest) => Promise<HostAnswer> {
     const newName = () => randomBytes(6).toString("hex");
     let [client, seq] = [newName(), 0];
     return (input) =>
@@ -110,10 +110,10 @@ export class Host {
 async function worksFrom({ works, protocols }: StoreOrder): Promise<Works> {
   const exports: { [slug: string]: unknown } = {};
   for (const work of works) {
-    const protocol = evaluated(protocols[work.slug]!, (name) => libraries[name]);
-    await bind(work, { ...libraries, [`#protocol/${work.slug}`]: protocol });
+    const protocol = loadBundle(protocols[work.slug]!, (name) => libraries[name]);
+    await loadSubmission(work, { ...libraries, [`#protocol/${work.slug}`]: protocol });
     // A store can't import a protocol's functions, because a handout may lack the chapter.
-    exports[work.slug] = Object.assign({}, await realmOf(work.slug), protocol);
+    exports[work.slug] = Object.assign({}, await instantiateSubmission(work.slug), protocol);
   }
   return exports;
 }

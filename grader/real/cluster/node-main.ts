@@ -1,12 +1,12 @@
 import { join } from "node:path";
 import { app } from "#lib/sim";
 import { printTo } from "../../runner/worker/console.ts";
-import { type AskStore, openDoor } from "./api/listener.ts";
-import { Host } from "./node-host.ts";
-import { Links } from "./peer-links.ts";
+import { type AskStore, listen } from "./api/listener.ts";
 import { speakMaelstrom } from "./maelstrom.ts";
+import { NodeHost } from "./node-host.ts";
+import type { ClusterOrder, FromMember, NodeConfig, ToMember } from "./node-protocol.ts";
+import { Links } from "./peer-links.ts";
 import { storeOf } from "./stores/registry.ts";
-import type { ClusterOrder, FromMember, Order, ToMember } from "./node-protocol.ts";
 
 /*
  * What one process of a cluster runs: a node on real time, with a file for its disk, its links to the other processes, and a door for
@@ -18,7 +18,7 @@ const countsMs = 500;
 // Ctrl-C goes to all processes of a terminal, and the keeper sees to the end of this one.
 for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
 process.on("disconnect", () => process.exit());
-process.once("message", (order: Order) => {
+process.once("message", (order: NodeConfig) => {
   const start = "maelstrom" in order ? speakMaelstrom(order, end) : run(order);
   start.catch((error) => end(error.stack ?? String(error)));
 });
@@ -36,7 +36,7 @@ async function run(order: ClusterOrder): Promise<void> {
   const { self, ports, doors, folder } = order;
   printTo((line) => say({ says: "printed", line }));
   const links = new Links(self, ports);
-  const host = await Host.start({
+  const host = await NodeHost.start({
     order,
     self,
     members: Object.keys(ports),
@@ -57,7 +57,7 @@ async function run(order: ClusterOrder): Promise<void> {
       return { port: answer.leader === null ? null : (doors[answer.leader] ?? null) };
     };
   };
-  if (speaks !== "nothing") await openDoor(doors[self]!, speaks, newClient);
+  if (speaks !== "nothing") await listen(doors[self]!, speaks, newClient);
   process.on("message", (told: ToMember) => {
     if ("troubles" in told) links.trouble(told.troubles);
     else machine.receive(app, told);

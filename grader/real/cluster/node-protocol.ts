@@ -1,13 +1,13 @@
 import type { NodeId } from "#lib/sim";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
-import type { Ports, Trouble } from "./peer-links.ts";
-import type { Confirmation, Instruction } from "./operator.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { Standing } from "./composite-node.ts";
+import type { Confirmation, Instruction } from "./operator.ts";
+import type { LinkFault, Ports } from "./peer-links.ts";
 
 /** The store that a process runs a node of. */
 export interface StoreOrder {
   readonly slug: string;
-  readonly works: readonly CompiledWork[];
+  readonly works: readonly CompiledSubmission[];
   /** For each of these chapters, the script of its protocol. */
   readonly protocols: { readonly [slug: string]: string };
   /** The parts that are written: "12.1". */
@@ -30,10 +30,10 @@ export interface MaelstromOrder extends StoreOrder {
 }
 
 /** What a process is told first. */
-export type Order = ClusterOrder | MaelstromOrder;
+export type NodeConfig = ClusterOrder | MaelstromOrder;
 
 /** Later, it is told what is wrong on its way to others, and what the operator wants of its gateway. */
-export type ToMember = { readonly troubles: { readonly [to: NodeId]: Trouble } } | Instruction;
+export type ToMember = { readonly troubles: { readonly [to: NodeId]: LinkFault } } | Instruction;
 
 export interface Counts {
   readonly syncs: number;

@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Close, Enter, Entered, Fill, Filled } from "#protocol/18-from-one-node-to-many";
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 
 export type Instruction = Enter | Fill | Close;
 export type Confirmation = Entered | Filled;
@@ -56,7 +56,7 @@ export class Operator {
   /** Adds a step to those that are still to do. Throws a Usage if it can't come next. */
   plan(words: string): void {
     const step = this.#possible.find((it) => it === words);
-    if (!step) throw new Usage(`"${words}" can't come next. ${this.#advice}`);
+    if (!step) throw new UsageError(`"${words}" can't come next. ${this.#advice}`);
     this.#steps.push(step);
   }
 

@@ -11,7 +11,7 @@ export interface Ports {
 }
 
 /** What is wrong on the way to another machine. */
-export interface Trouble {
+export interface LinkFault {
   readonly isCut?: boolean;
   readonly lateMs?: number;
   /** The share of the messages that are lost, from 0 to 1. */
@@ -30,7 +30,7 @@ export class Links {
   readonly #self: NodeId;
   readonly #ports: Ports;
   readonly #sockets = new Map<NodeId, Socket>();
-  #troubles: { readonly [to: NodeId]: Trouble } = {};
+  #troubles: { readonly [to: NodeId]: LinkFault } = {};
 
   constructor(self: NodeId, ports: Ports) {
     this.#self = self;
@@ -53,7 +53,7 @@ export class Links {
     for (const to in this.#ports) if (to !== this.#self) this.#connect(to);
   }
 
-  trouble(troubles: { readonly [to: NodeId]: Trouble }): void {
+  trouble(troubles: { readonly [to: NodeId]: LinkFault }): void {
     this.#troubles = troubles;
   }
 

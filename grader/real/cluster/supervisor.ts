@@ -3,22 +3,22 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { NodeId } from "#lib/sim";
 import { builtProgram } from "../../build/bundle-cache.mjs";
-import { Usage } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
 import { newFolder, removeFolder } from "../suite/temp-folders.ts";
-import { guard } from "./kill-with-parent.ts";
-import { loopback, type Ports, type Trouble } from "./peer-links.ts";
-import type { Confirmation, Instruction } from "./operator.ts";
 import type { Standing } from "./composite-node.ts";
+import { killWithParent } from "./kill-with-parent.ts";
 import type { ClusterOrder, Counts, FromMember, StoreOrder, ToMember } from "./node-protocol.ts";
+import type { Confirmation, Instruction } from "./operator.ts";
+import { type LinkFault, loopback, type Ports } from "./peer-links.ts";
 
 /** How a process is. */
-export interface Seen {
+export interface ProcessStatus {
   state: "down" | "starting" | "up" | "paused";
   standing: Standing | undefined;
   counts: Counts | undefined;
 }
 
-export type News =
+export type SupervisorEvent =
   | {
       readonly news: "standing" | "printed" | "broken" | "not started";
       readonly id: NodeId;
@@ -29,20 +29,20 @@ export type News =
 
 export interface KeeperOptions extends Omit<StoreOrder, "folder"> {
   readonly count: number;
-  readonly hear: (news: News) => void;
+  readonly hear: (news: SupervisorEvent) => void;
 }
 
 const firstPort = 7_201;
 const lastPort = 7_991;
 
 /** Keeps the processes of a cluster: it starts them, does to them what it is told, and leaves none behind. */
-export class Keeper {
-  readonly seen = new Map<NodeId, Seen>();
+export class Supervisor {
+  readonly seen = new Map<NodeId, ProcessStatus>();
   doors: Ports = {};
   readonly #options: KeeperOptions;
   readonly #folder = newFolder();
   readonly #processes = new Map<NodeId, ChildProcess>();
-  readonly #troubles = new Map<NodeId, Map<NodeId, Trouble>>();
+  readonly #troubles = new Map<NodeId, Map<NodeId, LinkFault>>();
   #ports: Ports = {};
   #program = "";
 
@@ -77,7 +77,7 @@ export class Keeper {
     if (seen.state !== "down") return;
     const { count: _, hear, ...order } = this.#options;
     const child = fork(this.#program, [], { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
-    guard(child);
+    killWithParent(child);
     this.#processes.set(id, child);
     Object.assign(seen, { state: "starting", standing: undefined, counts: undefined });
     let lastWords = "";
@@ -123,9 +123,9 @@ export class Keeper {
   }
 
   /** From now on, this is wrong on the way from each of some nodes to each of others. */
-  trouble(from: readonly NodeId[], to: readonly NodeId[], trouble: Trouble): void {
+  trouble(from: readonly NodeId[], to: readonly NodeId[], trouble: LinkFault): void {
     for (const sender of from) {
-      const all = this.#troubles.get(sender) ?? new Map<NodeId, Trouble>();
+      const all = this.#troubles.get(sender) ?? new Map<NodeId, LinkFault>();
       for (const receiver of to) all.set(receiver, { ...all.get(receiver), ...trouble });
       this.#troubles.set(sender, all);
       this.#tellTroubles(sender);
@@ -147,7 +147,12 @@ export class Keeper {
     await removeFolder(this.#folder);
   }
 
-  #signal(id: NodeId, signal: NodeJS.Signals, from: Seen["state"], to: Seen["state"]): void {
+  #signal(
+    id: NodeId,
+    signal: NodeJS.Signals,
+    from: ProcessStatus["state"],
+    to: ProcessStatus["state"],
+  ): void {
     const seen = this.seen.get(id)!;
     if (seen.state === from && this.#processes.get(id)?.kill(signal)) seen.state = to;
   }
@@ -191,7 +196,7 @@ export async function freePorts(count: number): Promise<number> {
     const wanted = Array.from({ length: count }, (_, i) => [port + i, port + 1_000 + i]).flat();
     if ((await Promise.all(wanted.map(isFree))).every(Boolean)) return port;
   }
-  throw new Usage(`All ports from ${firstPort} to ${lastPort} are in use: end another cluster first.`);
+  throw new UsageError(`All ports from ${firstPort} to ${lastPort} are in use: end another cluster first.`);
 }
 
 async function isFree(port: number): Promise<boolean> {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 
 /** No server can be had; the message says why, and what to do. */
 export class NoServer extends Error {
@@ -24,7 +24,7 @@ const holdsServer = (folder: string) =>
 
 /** On the PATH, where Debian keeps it, and in node_modules. */
 function usualPlaces(): string[] {
-  return [...(process.env.PATH ?? "").split(delimiter), ...debians(), ...embeddeds(project)];
+  return [...(process.env.PATH ?? "").split(delimiter), ...debians(), ...embeddeds(projectRoot)];
 }
 
 /** PostgreSQL in the folder that was named, or in the first of the places that has it. */
@@ -83,13 +83,13 @@ function foldersIn(path: string): string[] {
 }
 
 /** Who runs a server: PostgreSQL refuses root, so root steps down to a user that may do little. */
-export interface Person {
+export interface OsUser {
   readonly name: string;
   readonly uid: number;
   readonly gid: number;
 }
 
-export function personForServers(): Person | undefined {
+export function personForServers(): OsUser | undefined {
   if (process.getuid?.() !== 0) return undefined;
   for (const name of ["postgres", "nobody"]) {
     const [uid, gid] = ["-u", "-g"].map((which) => Number(output("id", which, name)));

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { findBinaries } from "./binaries.ts";
 
 test("where PostgreSQL is nowhere, the command says how to get it", () => {
@@ -17,7 +17,7 @@ test.each([
   ["postgres://127.0.0.1:1/a postgres://127.0.0.1:1/b", "so it needs some of its own", "03"],
 ])("without servers the command says what to do, status 2: %s", async (named, sentence, chapter = "10") => {
   const { status, stderr } = spawnSync(process.execPath, ["grader/cli.mjs", "real", chapter], {
-    cwd: project,
+    cwd: projectRoot,
     env: { ...process.env, WORKBOOK_POSTGRES: named },
     encoding: "utf8",
   });

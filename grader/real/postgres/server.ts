@@ -6,8 +6,8 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
-import { type Binaries, NoServer, type Person } from "./binaries.ts";
 import { removeFolder } from "../suite/temp-folders.ts";
+import { type Binaries, NoServer, type OsUser } from "./binaries.ts";
 
 const startMs = 60_000;
 
@@ -17,7 +17,7 @@ export interface ServerOptions {
   readonly folder: string;
   readonly password: string;
   readonly binaries: Binaries;
-  readonly person: Person | undefined;
+  readonly person: OsUser | undefined;
 }
 
 /** One PostgreSQL server of our own, on a loopback port. */

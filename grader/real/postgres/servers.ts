@@ -2,10 +2,10 @@ import { randomBytes } from "node:crypto";
 import { chownSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
-import { Bank } from "./two-phase-commit/bank.ts";
-import { findBinaries, NoServer, personForServers } from "./binaries.ts";
 import { newFolder, removeFolder, removeNow } from "../suite/temp-folders.ts";
+import { findBinaries, NoServer, personForServers } from "./binaries.ts";
 import { Server } from "./server.ts";
+import { Bank } from "./two-phase-commit/bank.ts";
 
 export const serverNames = ["p1", "p2"] as const;
 export type ServerName = (typeof serverNames)[number];

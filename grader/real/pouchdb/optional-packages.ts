@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { NoServer } from "../postgres/binaries.ts";
-import { newFolder, removeFolder } from "../suite/temp-folders.ts";
 import type { Servers } from "../postgres/servers.ts";
+import { newFolder, removeFolder } from "../suite/temp-folders.ts";
 
 const names = ["pouchdb-core", "pouchdb-adapter-memory", "pouchdb-adapter-http", "pouchdb-replication"];
 const version = "9.0.0";
@@ -41,7 +41,7 @@ export async function loadPouch(): Promise<(name: string) => Pouch> {
 
 /** Why there is no PouchDB here; undefined if there is one. */
 export function whyNoPouch(): string | undefined {
-  if (names.every((name) => existsSync(join(project, "node_modules", name)))) return undefined;
+  if (names.every((name) => existsSync(join(projectRoot, "node_modules", name)))) return undefined;
   const packages = names.map((name) => `${name}@${version}`).join(" ");
   return `This needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`;
 }
@@ -51,7 +51,7 @@ export function choosePouch(): Servers {
   const why = whyNoPouch();
   if (why !== undefined) throw new NoServer(why);
   const folder = newFolder();
-  const about = readFileSync(join(project, "node_modules", "pouchdb-core", "package.json"), "utf8");
+  const about = readFileSync(join(projectRoot, "node_modules", "pouchdb-core", "package.json"), "utf8");
   return {
     folder,
     open: async () => `PouchDB ${JSON.parse(about).version}: Alice's desktop and her laptop`,

@@ -3,16 +3,16 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
-import { project } from "../../course/chapters.ts";
-import { realmOf } from "../../runner/worker/module-loader.ts";
-import { readMarkdown } from "../../docgen/markdown.ts";
-import { answerLayers } from "../../variants/variants.ts";
 import { compile } from "../../compiler/compile-folder.ts";
-import type { Layers } from "../../compiler/overlay.ts";
-import { layersFor } from "../../compiler/resolve-target.ts";
+import type { Overlay } from "../../compiler/overlay.ts";
+import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import { readMarkdown } from "../../docgen/markdown.ts";
+import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
+import { answerLayers } from "../../variants/variants.ts";
+import { bindWork } from "../postgres/two-phase-commit/load-coordinator.ts";
 import { sceneLines } from "../suite/report.ts";
 import type { SceneResult } from "../suite/result.ts";
-import { bindWork } from "../postgres/two-phase-commit/load-coordinator.ts";
 import { whyNoPouch } from "./optional-packages.ts";
 import { playPouch, pouchScenes } from "./scenarios.ts";
 
@@ -20,9 +20,9 @@ const chapter = "16-nosql-models";
 const missing = whyNoPouch();
 if (missing !== undefined) console.log(`Chapter 16 with PouchDB was skipped: ${missing}`);
 
-async function played(layers: Layers, scenes = pouchScenes): Promise<SceneResult[]> {
+async function played(layers: Overlay, scenes = pouchScenes): Promise<SceneResult[]> {
   await bindWork(compile(chapter, layers));
-  const work = (await realmOf(chapter)) as unknown as Exercise;
+  const work = (await instantiateSubmission(chapter)) as unknown as Exercise;
   const results: SceneResult[] = [];
   for await (const result of playPouch(work, undefined, scenes)) results.push(result);
   return results;
@@ -30,9 +30,9 @@ async function played(layers: Layers, scenes = pouchScenes): Promise<SceneResult
 
 describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
   test("PouchDB chooses the winners of the solution, as the chapter shows", async () => {
-    const results = await played(layersFor(project, chapter, "solutions"));
+    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
-    const text = readFileSync(join(project, "chapters", `${chapter}.md`), "utf8");
+    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = readMarkdown(
       text.slice(text.indexOf("## With a real database"), text.indexOf("## Break it")),
     );
@@ -48,7 +48,7 @@ describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
     ["a-long-line-wins-deleted", 2],
   ])("%s fails in scene %i", async (name, number) => {
     const [result] = await played(
-      answerLayers(project, chapter, name),
+      answerLayers(projectRoot, chapter, name),
       pouchScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining("(invariant") });

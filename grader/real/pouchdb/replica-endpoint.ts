@@ -3,8 +3,8 @@ import type { AddressInfo } from "node:net";
 import type { Json } from "#lib/sim";
 import type { Exercise, Revision, RevisionId } from "#protocol/16-nosql-models";
 import type { Doing } from "../node-runtime.ts";
+import type { EventLog } from "../suite/event-log.ts";
 import { Broken } from "../suite/result.ts";
-import type { Story } from "../suite/event-log.ts";
 
 interface Reply {
   readonly status?: number;
@@ -24,11 +24,11 @@ interface Written extends Body {
  * A server that replicates as CouchDB does: https://docs.couchdb.org/en/stable/replication/protocol.html. The learner's `merge` and `winner`
  * decide what becomes of the documents.
  */
-export class Hub {
+export class ReplicaEndpoint {
   /** What the learner's code has thrown. PouchDB only hears that the server has failed. */
   fault: Broken | undefined;
   readonly #work: Exercise;
-  readonly #story: Story;
+  readonly #story: EventLog;
   readonly #doing: Doing;
   readonly #leaves = new Map<string, readonly Revision[]>();
   /** The ids of the documents, in the order of their changes. */
@@ -36,7 +36,7 @@ export class Hub {
   readonly #checkpoints = new Map<string, Body>();
   readonly #server: Server;
 
-  constructor(work: Exercise, story: Story, doing: Doing) {
+  constructor(work: Exercise, story: EventLog, doing: Doing) {
     this.#work = work;
     this.#story = story;
     this.#doing = doing;

@@ -1,16 +1,16 @@
 import { Stream } from "#lib/random";
 import type { Exercise } from "#protocol/16-nosql-models";
 import type { Doing } from "../node-runtime.ts";
+import { EventLog } from "../suite/event-log.ts";
 import { Broken, type SceneResult } from "../suite/result.ts";
-import { Story } from "../suite/event-log.ts";
-import { Hub } from "./replica-endpoint.ts";
 import { loadPouch, type Pouch, type PouchDocument } from "./optional-packages.ts";
+import { ReplicaEndpoint } from "./replica-endpoint.ts";
 
 /** Alice's two devices, and the server between them. */
 interface Devices {
   readonly desktop: Pouch;
   readonly laptop: Pouch;
-  readonly hub: Hub;
+  readonly hub: ReplicaEndpoint;
   /** Both devices get everything. */
   sync(): Promise<void>;
 }
@@ -116,8 +116,8 @@ export async function* playPouch(
 ): AsyncGenerator<SceneResult> {
   const newPouch = await loadPouch();
   for (const { title, play } of scenes) {
-    const story = new Story();
-    const hub = new Hub(work, story, doing);
+    const story = new EventLog();
+    const hub = new ReplicaEndpoint(work, story, doing);
     const url = await hub.open();
     const [desktop, laptop] = [newPouch("desktop"), newPouch("laptop")];
     const sync = async () => {

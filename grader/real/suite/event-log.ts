@@ -6,7 +6,7 @@ interface Line {
 }
 
 /** What happened in a scene, a line each, and a way to wait until something has. */
-export class Story {
+export class EventLog {
   readonly #lines: Line[] = [];
   #wake = () => {};
 

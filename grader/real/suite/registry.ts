@@ -2,16 +2,11 @@ import type { Exercise } from "#protocol/03-leader-follower";
 import type * as queries from "#protocol/06-cross-shard-queries";
 import type * as htap from "#protocol/15-htap";
 import type * as documents from "#protocol/16-nosql-models";
-import { realmOf } from "../../runner/worker/module-loader.ts";
-import type { CompiledWork } from "../../compiler/compile-folder.ts";
+import type { CompiledSubmission } from "../../compiler/compile-folder.ts";
+import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
 import type { Doing } from "../node-runtime.ts";
-import { choosePouch } from "../pouchdb/optional-packages.ts";
-import { playPouch, pouchScenes } from "../pouchdb/scenarios.ts";
 import { columnScenes, playColumns } from "../postgres/htap/scenarios.ts";
-import { playAll } from "./run.ts";
 import { playReplicas, replicaScenes } from "../postgres/replication/scenarios.ts";
-import type { SceneResult } from "./result.ts";
-import { scenes } from "../postgres/two-phase-commit/scenarios.ts";
 import {
   chooseReplicas,
   chooseRowStore,
@@ -25,6 +20,11 @@ import {
 } from "../postgres/servers.ts";
 import { playShards, shardScenes } from "../postgres/sharding/scenarios.ts";
 import { bindWork, coordinatorOf } from "../postgres/two-phase-commit/load-coordinator.ts";
+import { scenes } from "../postgres/two-phase-commit/scenarios.ts";
+import { choosePouch } from "../pouchdb/optional-packages.ts";
+import { playPouch, pouchScenes } from "../pouchdb/scenarios.ts";
+import type { SceneResult } from "./result.ts";
+import { playAll } from "./run.ts";
 
 /** What `npm run real` plays of a chapter. */
 export interface Play {
@@ -38,7 +38,7 @@ export interface Play {
   /** `named` is what WORKBOOK_POSTGRES says. */
   chooseServers(named: string | undefined): Servers;
   /** `work` is the learner's, and `doing` hears what it is called for. */
-  play(servers: Servers, work: CompiledWork, doing: Doing): AsyncGenerator<SceneResult>;
+  play(servers: Servers, work: CompiledSubmission, doing: Doing): AsyncGenerator<SceneResult>;
 }
 
 export const plays: readonly Play[] = [
@@ -52,7 +52,7 @@ export const plays: readonly Play[] = [
     chooseServers: chooseReplicas,
     async *play(servers, work, doing) {
       await bindWork(work, doing);
-      yield* playReplicas(servers, (await realmOf(work.slug)) as unknown as Exercise, doing);
+      yield* playReplicas(servers, (await instantiateSubmission(work.slug)) as unknown as Exercise, doing);
     },
   },
   {
@@ -66,7 +66,12 @@ export const plays: readonly Play[] = [
     async *play(servers, work, doing) {
       await bindWork(work, doing);
       const given = (await import(`#protocol/${work.slug}`)) as typeof queries;
-      yield* playShards(servers, (await realmOf(work.slug)) as unknown as queries.Exercise, given, doing);
+      yield* playShards(
+        servers,
+        (await instantiateSubmission(work.slug)) as unknown as queries.Exercise,
+        given,
+        doing,
+      );
     },
   },
   {
@@ -91,7 +96,11 @@ export const plays: readonly Play[] = [
     chooseServers: chooseRowStore,
     async *play(servers, work, doing) {
       await bindWork(work, doing);
-      yield* playColumns(servers, (await realmOf(work.slug)) as unknown as htap.Exercise, doing);
+      yield* playColumns(
+        servers,
+        (await instantiateSubmission(work.slug)) as unknown as htap.Exercise,
+        doing,
+      );
     },
   },
   {
@@ -104,7 +113,7 @@ export const plays: readonly Play[] = [
     chooseServers: choosePouch,
     async *play(_servers, work, doing) {
       await bindWork(work, doing);
-      yield* playPouch((await realmOf(work.slug)) as unknown as documents.Exercise, doing);
+      yield* playPouch((await instantiateSubmission(work.slug)) as unknown as documents.Exercise, doing);
     },
   },
 ];

@@ -1,5 +1,5 @@
 import colors from "picocolors";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import { wrap } from "../../report/wrap.ts";
 import type { Play } from "./registry.ts";
 import type { SceneResult } from "./result.ts";
@@ -18,7 +18,7 @@ export function sceneLines({ title, status, sentence, story }: SceneResult, tell
   if (status !== "failed" && !(tellsAll && status === "passed")) return lines;
   const shown = story.slice(-longestStory);
   const left = story.length - shown.length;
-  const before = left > 0 ? [`        … ${counted(left, "line")} before`] : [];
+  const before = left > 0 ? [`        … ${pluralize(left, "line")} before`] : [];
   return ["", ...lines, "", ...before, ...shown.map((line) => `        ${line}`), ""];
 }
 
@@ -45,9 +45,9 @@ export function closingLines(
   if (of("not-started").length > 0) return ["", ...next("write")];
   const played = results.length - of("skipped").length;
   const syncs = results.reduce((total, { syncCount = 0 }) => total + syncCount, 0);
-  const ended = `${of("passed").length} of ${counted(played, "scene")} ended as they should`;
+  const ended = `${of("passed").length} of ${pluralize(played, "scene")} ended as they should`;
   const left = scenes.length - results.length;
-  const forced = syncs > 0 ? `; the coordinator forced its file to the disk ${counted(syncs, "time")}` : "";
+  const forced = syncs > 0 ? `; the coordinator forced its file to the disk ${pluralize(syncs, "time")}` : "";
   const told = left > 0 ? `${ended}; the other ${left} were not played.` : `${ended}${forced}.`;
   return ["", ...wrap(told, 0), ...(of("failed").length > 0 ? next("fix") : [])];
 }

@@ -1,4 +1,4 @@
-import { explain, type Thrown } from "../../runner/worker/explain-error.ts";
+import { explainError, type SerializedError } from "../../runner/worker/explain-error.ts";
 
 /** How a scene ended. */
 export interface SceneResult {
@@ -25,8 +25,8 @@ export class Broken extends Error {
   }
 
   /** What the learner's code has thrown. */
-  static by(thrown: Thrown): Broken {
-    const { sentence, where, status } = explain(thrown);
+  static by(thrown: SerializedError): Broken {
+    const { sentence, where, status } = explainError(thrown);
     return new Broken(
       where === undefined ? sentence : `${sentence} (${where})`,
       status === "not-started" ? "todo" : "wrong",

@@ -1,10 +1,10 @@
 import type { Doing } from "../node-runtime.ts";
-import { Broken, type SceneResult } from "./result.ts";
-import { Rig } from "../postgres/two-phase-commit/harness.ts";
-import type { Scene } from "../postgres/two-phase-commit/scenario.ts";
-import { scenes } from "../postgres/two-phase-commit/scenarios.ts";
 import type { Servers } from "../postgres/servers.ts";
+import { TwoPhaseHarness } from "../postgres/two-phase-commit/harness.ts";
 import type { NewCoordinator } from "../postgres/two-phase-commit/load-coordinator.ts";
+import type { RealScenario } from "../postgres/two-phase-commit/scenario.ts";
+import { scenes } from "../postgres/two-phase-commit/scenarios.ts";
+import { Broken, type SceneResult } from "./result.ts";
 
 /** Plays the scenes one after another. What is not written yet is told once. */
 export async function* playAll(
@@ -15,7 +15,10 @@ export async function* playAll(
   let isPatient = true;
   for (const scene of scenes) {
     const { voteMs } = scene;
-    const result = await play(scene, new Rig({ servers, newCoordinator, doing, isPatient, voteMs }));
+    const result = await play(
+      scene,
+      new TwoPhaseHarness({ servers, newCoordinator, doing, isPatient, voteMs }),
+    );
     yield result;
     if (result.status === "not-started") return;
     if (result.isLate) isPatient = false;
@@ -23,7 +26,7 @@ export async function* playAll(
 }
 
 /** One scene, from empty tables to empty tables. */
-export async function play(scene: Scene, rig: Rig): Promise<SceneResult> {
+export async function play(scene: RealScenario, rig: TwoPhaseHarness): Promise<SceneResult> {
   const { title, killsServer } = scene;
   const result = (status: SceneResult["status"], sentence: string, isLate = false): SceneResult => {
     const { story, disk } = rig;

@@ -1,8 +1,8 @@
 import { printTo } from "../../runner/worker/console.ts";
-import { startLifeline } from "../../runner/worker/heartbeat.ts";
-import { playOf } from "./registry.ts";
+import { startHeartbeat } from "../../runner/worker/heartbeat.ts";
 import type { Killer, Servers } from "../postgres/servers.ts";
-import type { FromFork, Task, ToFork, Wish } from "./worker-protocol.ts";
+import { playOf } from "./registry.ts";
+import type { FromFork, ServerControlRequest, Task, ToFork } from "./worker-protocol.ts";
 
 /*
  * Runs in a fork: plays the scenes with the learner's code, and says what comes of it. The servers belong to the process that started
@@ -25,7 +25,7 @@ function say(words: FromFork): void {
 }
 
 async function perform(task: Task): Promise<void> {
-  startLifeline(task.folder);
+  startHeartbeat(task.folder);
   setInterval(() => say({ says: "beat" }), beatMs);
   printTo((line) => say({ says: "printed", line }));
   try {
@@ -55,7 +55,10 @@ function serversFor({ folder, urls, canKill }: Task): Servers {
   };
 }
 
-async function wish(deed: Wish["deed"], server: Wish["server"]): Promise<void> {
+async function wish(
+  deed: ServerControlRequest["deed"],
+  server: ServerControlRequest["server"],
+): Promise<void> {
   const number = wishes.size + 1;
   await new Promise<void>((done, failed) => {
     wishes.set(number, (why) => (why === undefined ? done() : failed(new Error(why))));

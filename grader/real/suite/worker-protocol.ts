@@ -1,10 +1,10 @@
-import type { CompiledWork } from "../../compiler/compile-folder.ts";
-import type { SceneResult } from "./result.ts";
+import type { CompiledSubmission } from "../../compiler/compile-folder.ts";
 import type { Killer } from "../postgres/servers.ts";
+import type { SceneResult } from "./result.ts";
 
 /** What a fork is told to play. */
 export interface Task {
-  readonly work: CompiledWork;
+  readonly work: CompiledSubmission;
   readonly folder: string;
   readonly urls: { readonly [server: string]: string };
   /** Whether a server may be killed: the fork asks for it, and who started the servers does it. */
@@ -12,7 +12,7 @@ export interface Task {
 }
 
 /** A deed that a fork asks for, by a number that comes back with the answer. */
-export interface Wish {
+export interface ServerControlRequest {
   readonly says: "wish";
   readonly number: number;
   readonly deed: keyof Killer;
@@ -28,7 +28,7 @@ export type FromFork =
   | { readonly says: "doing"; readonly what: string | undefined }
   | { readonly says: "printed"; readonly line: string }
   | { readonly says: "result"; readonly result: SceneResult }
-  | Wish
+  | ServerControlRequest
   | { readonly says: "done" }
   /** It failed, and the learner's code is not to blame. */
   | { readonly says: "fault"; readonly why: string };

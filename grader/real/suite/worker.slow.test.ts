@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, describe, expect, test } from "vitest";
-import { project } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/chapters.ts";
 import { whyNoServer } from "../postgres/binaries.ts";
 
 const chapter = "10-two-phase-commit";
@@ -16,7 +16,7 @@ afterAll(() => rmSync(shelf, { recursive: true }));
 function spoilt(name: string, method: string, line: string): string {
   const folder = join(shelf, name.replaceAll(" ", "-"));
   mkdirSync(folder);
-  cpSync(join(project, "solutions", chapter), folder, { recursive: true });
+  cpSync(join(projectRoot, "solutions", chapter), folder, { recursive: true });
   const path = join(folder, "coordinator.ts");
   const text = readFileSync(path, "utf8");
   const begin = text.indexOf(`  ${method}(ctx: `);
@@ -28,7 +28,7 @@ function spoilt(name: string, method: string, line: string): string {
 /** The command, and what is left of it when it has ended: interrupted, if that is wanted, so long after it made its folder. */
 async function real(folder: string, interruptedMs?: number) {
   const child = spawn(process.execPath, ["grader/cli.mjs", "real", "10", "--against", folder], {
-    cwd: project,
+    cwd: projectRoot,
     env: { ...process.env, NO_COLOR: "1" },
   });
   let output = "";
@@ -94,7 +94,7 @@ describe.skipIf(whyNoServer() !== undefined)("a coordinator that does not come b
 });
 
 test.skipIf(whyNoServer() !== undefined)("Ctrl-C before the servers run leaves nothing either", async () => {
-  const { status, output, left } = await real(join(project, "solutions"), 100);
+  const { status, output, left } = await real(join(projectRoot, "solutions"), 100);
   expect(output).not.toMatch(/does not start|initdb failed/);
   expect([status, left]).toEqual([130, []]);
 });

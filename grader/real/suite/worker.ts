@@ -1,12 +1,12 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { chargedMs, pulseOf } from "../../runner/worker/heartbeat-file.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
-import { limitsFor, seconds } from "../../runner/limits.ts";
 import { sitesOf } from "../../compiler/compile-files.ts";
+import { limitsFor, seconds } from "../../runner/limits.ts";
+import { chargedMs, readHeartbeat } from "../../runner/worker/heartbeat-file.ts";
+import { defaultSeeds } from "../../runner/worker/settings.ts";
+import type { Servers } from "../postgres/servers.ts";
 import { playOf } from "./registry.ts";
 import type { SceneResult } from "./result.ts";
-import type { Servers } from "../postgres/servers.ts";
-import type { FromFork, Task, ToFork, Wish } from "./worker-protocol.ts";
+import type { FromFork, ServerControlRequest, Task, ToFork } from "./worker-protocol.ts";
 
 const limits = limitsFor(defaultSeeds);
 /** Only what no count of rounds can stop ever meets it. */
@@ -110,7 +110,7 @@ export class Fork {
     if (this.#child.connected) this.#child.send(words);
   }
 
-  async #grant({ number, deed, server }: Wish, killer: Servers["killer"]): Promise<void> {
+  async #grant({ number, deed, server }: ServerControlRequest, killer: Servers["killer"]): Promise<void> {
     try {
       await killer?.[deed](server);
       this.#tell({ done: number });
@@ -122,7 +122,7 @@ export class Fork {
   /** Time counts as the fork gets it, by its pulse. */
   #watchdog(folder: string): () => void {
     const pid = this.#child.pid ?? 0;
-    let [last, pulse, silent, callCount] = [performance.now(), pulseOf(folder, pid), 0, 0];
+    let [last, pulse, silent, callCount] = [performance.now(), readHeartbeat(folder, pid), 0, 0];
     let isHeard = false;
     this.#child.on("message", ({ says }: FromFork) => {
       if (says === "doing") callCount++;
@@ -130,7 +130,7 @@ export class Fork {
     });
     return () => {
       const [now, before] = [performance.now(), pulse];
-      pulse = pulseOf(folder, pid);
+      pulse = readHeartbeat(folder, pid);
       // Before its first beat it loads what is ours.
       if (isHeard || this.#doing !== undefined) silent += chargedMs(now - last, before, pulse);
       last = now;
@@ -145,7 +145,7 @@ export class Fork {
   }
 
   #causeOfDeath({ work, folder }: Task): string {
-    const place = sitesOf(work)[pulseOf(folder, this.#child.pid ?? 0)?.site ?? -1];
+    const place = sitesOf(work)[readHeartbeat(folder, this.#child.pid ?? 0)?.site ?? -1];
     const heard = place === undefined ? "" : ` The last line that ran was ${place}.`;
     if (this.#killed !== undefined) return `${this.#killed}${heard}`;
     if (this.#doing === undefined && !/heap|memory/.test(this.#lastWords)) {

@@ -1,7 +1,7 @@
-import type { Row, StateChange } from "#lib/trace";
+import type { StateChange, TraceRow } from "#lib/trace";
 
 /** Everything that a picture shows, as JSON. */
-export interface PictureData {
+export interface ViewerData {
   /** "05.5 Move". */
   readonly part: string;
   /** The title of the test. */
@@ -19,7 +19,7 @@ export interface PictureData {
   readonly knew: readonly string[];
   /** Who was there, in the order in which they are drawn. */
   readonly lanes: readonly Lane[];
-  readonly rows: readonly Row[];
+  readonly rows: readonly TraceRow[];
   readonly states: readonly StateChange[];
   readonly operations: readonly Bar[];
 }
@@ -46,4 +46,4 @@ export interface Bar {
 }
 
 /** What a run leaves for its picture: the grader knows the part and the test. */
-export type RunPicture = Omit<PictureData, "part" | "test">;
+export type RunPicture = Omit<ViewerData, "part" | "test">;

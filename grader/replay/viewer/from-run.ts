@@ -1,7 +1,7 @@
 import type { Operation } from "#lib/history";
 import type { RunResult } from "#lib/nemesis";
 import type { Failure, NodeId } from "#lib/sim";
-import { formatMessage, formatValue, type Row, type Story, type Trace } from "#lib/trace";
+import { type FailureTrace, formatMessage, formatValue, type Trace, type TraceRow } from "#lib/trace";
 import type { Bar, Lane, RunPicture } from "./data.ts";
 
 export interface RunToShow {
@@ -9,7 +9,7 @@ export interface RunToShow {
   readonly trace: Trace;
   readonly result: Pick<RunResult, "nodes" | "history">;
   readonly failure: Failure;
-  readonly told: Story;
+  readonly told: FailureTrace;
   /** The string that makes the run again. */
   readonly replay: string;
 }
@@ -33,7 +33,7 @@ export function runPicture({ trace, result, failure, told, replay }: RunToShow):
 }
 
 /** The clients first, then each node, with the application beside it: requests go from left to right. */
-function lanesOf(rows: readonly Row[], nodes: readonly NodeId[]): Lane[] {
+function lanesOf(rows: readonly TraceRow[], nodes: readonly NodeId[]): Lane[] {
   const names = new Set(nodes);
   for (const { actor, peer } of rows) for (const name of [actor, peer]) if (name) names.add(name);
   const apps = [...names].filter((name) => name.endsWith(appEnding));

@@ -6,10 +6,10 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { longData, oneOfEach, type SampleName, sampleData } from "../../dev/benchmarks/sample-runs.ts";
 import { noBrowser, openBrowser } from "./chromium.ts";
-import type { PictureData } from "./data.ts";
-import { hostileData, hostileTexts } from "./xss-fixtures.ts";
+import type { ViewerData } from "./data.ts";
 import { limits } from "./serialize.ts";
-import { pictureHtml } from "./trace-html.ts";
+import { renderTraceHtml } from "./trace-html.ts";
+import { hostileData, hostileTexts } from "./xss-fixtures.ts";
 
 if (noBrowser !== undefined) {
   if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
@@ -34,10 +34,10 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  async function open(data: PictureData, options: Parameters<Browser["newPage"]>[0] = {}): Promise<Page> {
+  async function open(data: ViewerData, options: Parameters<Browser["newPage"]>[0] = {}): Promise<Page> {
     trouble = [];
     const path = join(folder, "picture.html");
-    writeFileSync(path, await pictureHtml(data));
+    writeFileSync(path, await renderTraceHtml(data));
     const page = await browser.newPage({ viewport: { width: 1400, height: 900 }, ...options });
     page.on("console", (message) => trouble.push(message.text()));
     page.on("pageerror", (error) => trouble.push(String(error)));

@@ -1,9 +1,9 @@
-import { formatValue, type Row, type StateChange } from "#lib/trace";
-import type { PictureData } from "./data.ts";
+import { formatValue, type StateChange, type TraceRow } from "#lib/trace";
+import type { ViewerData } from "./data.ts";
 
 /** A row as the page reads it: kind, ms, actor, cause, peer, note, payload. Names are places in `names`; the payload may be missing. */
 export type PackedRow = readonly [
-  kind: Row["kind"],
+  kind: TraceRow["kind"],
   ms: number,
   actor: number,
   cause: number,
@@ -22,7 +22,7 @@ export type PackedChange = readonly [
 ];
 
 /** What is inlined in the page. */
-export interface Packed extends Omit<PictureData, "rows" | "states"> {
+export interface Packed extends Omit<ViewerData, "rows" | "states"> {
   /** The first one is empty, and stands for no node. */
   readonly names: readonly string[];
   readonly rows: readonly PackedRow[];
@@ -43,7 +43,7 @@ export interface Limits {
 export const limits: Limits = { events: 10_000, characters: 16_000_000, payload: 20_000 };
 
 /** Whether a row has a line of its own in the picture. The others are what its handler did. */
-export function isEvent(kind: Row["kind"]): boolean {
+export function isEvent(kind: TraceRow["kind"]): boolean {
   return kind !== "send" && kind !== "write" && kind !== "sync" && kind !== "log";
 }
 
@@ -51,7 +51,7 @@ export function isEvent(kind: Row["kind"]): boolean {
  * The JSON text of `Packed`, safe inside a script element. A run too long to be drawn loses its beginning: what fell is
  * at the end. States that were reached before are kept, and causes that were cut off are −1.
  */
-export function pack(data: PictureData, within: Limits = limits): string {
+export function pack(data: ViewerData, within: Limits = limits): string {
   const { rows, states, ...rest } = data;
   const payloads = new Payloads(within.payload);
   const first = firstKept(rows, states, payloads, within);
@@ -80,13 +80,13 @@ export function inScript(json: string): string {
   );
 }
 
-function isArrival({ kind }: Row): boolean {
+function isArrival({ kind }: TraceRow): boolean {
   return kind === "message" || kind === "lost";
 }
 
 /** Backwards, until it is enough; from an event on, so that no effect stands without the event that it comes from. */
 function firstKept(
-  rows: readonly Row[],
+  rows: readonly TraceRow[],
   states: readonly StateChange[],
   payloads: Payloads,
   { events, characters }: Limits,
@@ -96,7 +96,7 @@ function firstKept(
   let kept = 0;
   let change = states.length;
   for (let i = rows.length - 1; i >= 0 && kept < events; i--) {
-    const row = rows[i] as Row;
+    const row = rows[i] as TraceRow;
     left -= 60 + (isArrival(row) ? 0 : (payloads.text(row.payload)?.length ?? 0));
     for (; change > 0 && (states[change - 1] as StateChange).row >= row.number; change--) {
       left -= 40 + ((states[change - 1] as StateChange).text?.length ?? 0);

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { History } from "#lib/history";
-import { type Row, type StateChange, Trace } from "#lib/trace";
+import { type StateChange, Trace, type TraceRow } from "#lib/trace";
 import { sampleData, samples } from "../../dev/benchmarks/sample-runs.ts";
-import type { PictureData } from "./data.ts";
-import { hostileTexts } from "./xss-fixtures.ts";
-import { limits, type Packed, pack } from "./serialize.ts";
-import { pictureHtml } from "./trace-html.ts";
+import type { ViewerData } from "./data.ts";
 import { runPicture } from "./from-run.ts";
+import { limits, type Packed, pack } from "./serialize.ts";
+import { renderTraceHtml } from "./trace-html.ts";
+import { hostileTexts } from "./xss-fixtures.ts";
 
-const empty: PictureData = {
+const empty: ViewerData = {
   part: "05.5 Move",
   test: "a test",
   claim: "a claim",
@@ -23,7 +23,7 @@ const empty: PictureData = {
   operations: [],
 };
 
-function row(number: number, kind: Row["kind"], cause = -1, payload?: unknown): Row {
+function row(number: number, kind: TraceRow["kind"], cause = -1, payload?: unknown): TraceRow {
   return { number, kind, ms: number, actor: "n1", peer: undefined, cause, payload, note: undefined };
 }
 
@@ -77,7 +77,7 @@ describe("a packed run", () => {
     expect(rest).toEqual({ ...JSON.parse(JSON.stringify(oldRest)), eventsLeftOut: 0 });
     expect(rows.length).toBe(oldRows.length);
     for (const [i, [kind, ms, actor, cause, peer, note, payload]] of rows.entries()) {
-      const old = oldRows[i] as Row;
+      const old = oldRows[i] as TraceRow;
       const isArrival = kind === "message" || kind === "lost";
       const known = isArrival && payload === undefined ? rows[cause]?.[6] : payload;
       const now = {
@@ -188,7 +188,7 @@ describe("a picture", () => {
       rows,
       states,
     };
-    const html = await pictureHtml(data);
+    const html = await renderTraceHtml(data);
     expect(html.match(/<script/g)?.length).toBe(2);
     expect(html.match(/<\/script/g)?.length).toBe(2);
     expect(/<!--|<img|[\u2028\u2029\p{Surrogate}]/u.test(html)).toBe(false);
@@ -203,7 +203,7 @@ describe("a picture", () => {
   });
 
   test("lets its own script and style in, and nothing else", async () => {
-    const html = await pictureHtml(empty);
+    const html = await renderTraceHtml(empty);
     const policy = /Content-Security-Policy" content="([^"]+)"/.exec(html)?.[1] ?? "";
     expect(policy).toMatch(
       /^default-src 'none'; script-src 'sha256-[^']+'; style-src 'sha256-[^']+'; base-uri 'none'; form-action 'none'$/,
@@ -214,6 +214,6 @@ describe("a picture", () => {
   test("is small for a small run", async () => {
     const names = Object.keys(samples) as (keyof typeof samples)[];
     for (const name of names)
-      expect((await pictureHtml(await sampleData(name))).length).toBeLessThan(400_000);
+      expect((await renderTraceHtml(await sampleData(name))).length).toBeLessThan(400_000);
   });
 });

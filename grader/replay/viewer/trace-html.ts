@@ -1,13 +1,13 @@
 import { createHash } from "node:crypto";
 import { pageParts } from "./assets.ts";
-import type { PictureData } from "./data.ts";
+import type { ViewerData } from "./data.ts";
 import { pack } from "./serialize.ts";
 
 /**
  * A page that shows a failing run: one file that needs nothing else, asks the network for nothing, and takes whatever
  * nodes sent or stored as text. Rejects only if the page's own script cannot be built.
  */
-export async function pictureHtml(data: PictureData): Promise<string> {
+export async function renderTraceHtml(data: ViewerData): Promise<string> {
   const { script, style } = await pageParts();
   const policy = [
     "default-src 'none'",
@@ -23,7 +23,7 @@ export async function pictureHtml(data: PictureData): Promise<string> {
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escaped(`${data.part}: ${data.claim}`)}</title>
+<title>${escapeHtml(`${data.part}: ${data.claim}`)}</title>
 <style>${style}</style>
 </head>
 <body>
@@ -40,7 +40,7 @@ function hashOf(text: string): string {
 }
 
 /** Text for an element of the page's head. Halves of signs have no bytes, so a file cannot hold them. */
-export function escaped(text: string): string {
+export function escapeHtml(text: string): string {
   return text
     .replace(/\p{Surrogate}/gu, "\ufffd")
     .replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`)

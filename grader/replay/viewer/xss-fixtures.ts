@@ -1,5 +1,5 @@
-import type { Row } from "#lib/trace";
-import type { PictureData } from "./data.ts";
+import type { TraceRow } from "#lib/trace";
+import type { ViewerData } from "./data.ts";
 
 /** Texts that would do harm, or be lost, if a page took them for anything but text. */
 export const hostileTexts: readonly string[] = [
@@ -18,8 +18,8 @@ export const hostileTexts: readonly string[] = [
 ];
 
 /** A run in which everything has every hostile text for its name, its type, its value and its note. */
-export function hostileData(): PictureData {
-  const rows = hostileTexts.flatMap((text, i): Row[] => {
+export function hostileData(): ViewerData {
+  const rows = hostileTexts.flatMap((text, i): TraceRow[] => {
     const row = { number: 3 * i, ms: i, actor: text, peer: text, cause: -1, note: text };
     const fields = { type: text, [text]: [text], nested: JSON.parse(`{${JSON.stringify(text)}: 1}`) };
     return [
@@ -39,7 +39,10 @@ export function hostileData(): PictureData {
     story: hostileTexts,
     knew: hostileTexts,
     lanes: hostileTexts.map((name) => ({ name, kind: "node" })),
-    rows: [...rows, { ...(rows[0] as Row), number: rows.length, kind: "violation", actor: "", cause: 0 }],
+    rows: [
+      ...rows,
+      { ...(rows[0] as TraceRow), number: rows.length, kind: "violation", actor: "", cause: 0 },
+    ],
     states: hostileTexts.map((text, i) => ({ row: 3 * i, actor: text, where: "memory", field: text, text })),
     operations: hostileTexts.map((text, id) => {
       const words = { process: text, input: text, output: text };

@@ -3,12 +3,12 @@ import { chmodSync, closeSync, mkdtempSync, openSync, rmSync, writeFileSync } fr
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { Launch } from "../worker/sandbox-pool.ts";
-import { launchOf } from "./launch.ts";
+import type { SandboxCommand } from "../worker/sandbox-pool.ts";
 import { escapes, type Outside, type Probed } from "./escape-probes.ts";
+import { launchOf } from "./launch.ts";
 
 /** What is known of one promise of the sandbox. `why` is empty if it is kept. */
-export interface Finding {
+export interface SandboxCheck {
   readonly promise: string;
   readonly why: string;
 }
@@ -20,7 +20,7 @@ const patienceMs = 60_000;
  * Tries to get out of a sandbox, in every way that we know. An escape that gives no answer counts as one that succeeded. `launch` is how
  * the probes are started: in a sandbox, unless a test says otherwise.
  */
-export async function examine(launch?: Launch): Promise<Finding[]> {
+export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxCheck[]> {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
   const servers = [createServer(), createServer()] as const;
   try {
@@ -59,7 +59,10 @@ async function listening(
 }
 
 /** Starts the probes with a file of ours left open, as a careless program above us would. */
-async function hear(launch: Launch, outside: Outside): Promise<{ probed: Probed[]; lastWords: string }> {
+async function hear(
+  launch: SandboxCommand,
+  outside: Outside,
+): Promise<{ probed: Probed[]; lastWords: string }> {
   const filter = openSync(launch.filter, "r");
   const careless = 'exec 198<"$0"; exec "$@"';
   const child = spawn("/bin/bash", ["--norc", "-c", careless, outside.file, launch.command, ...launch.args], {

@@ -1,11 +1,11 @@
-import { languageObjects } from "../worker/intrinsics-check.ts";
+import { listIntrinsics } from "../worker/intrinsics-check.ts";
 
 /**
  * The language as the work finds it can't be changed: the program around it uses the same one, and counts rounds with it. A field that
  * errors and objects inherit stays open to assignment, because classes of errors set their own name.
  */
 export function harden(): void {
-  const objects = new Set<unknown>([...languageObjects(), Buffer]);
+  const objects = new Set<unknown>([...listIntrinsics(), Buffer]);
   for (const object of [...objects]) objects.add((object as { prototype?: unknown }).prototype);
   for (const object of [...objects])
     if (typeof object === "object" && object) objects.add(Object.getPrototypeOf(object));
@@ -24,8 +24,8 @@ const harmless = new Set(
 );
 
 /** Takes away what else Node adds: with `process`, for example, the work could write answers of its own, and say that it took no rounds. */
-export function lock(): void {
-  const language = new Set(languageObjects());
+export function removeNodeGlobals(): void {
+  const language = new Set(listIntrinsics());
   // Not by reading them, because Node loads some when they are read.
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(globalThis)))
     if (!harmless.has(name) && !language.has(value)) Reflect.deleteProperty(globalThis, name);

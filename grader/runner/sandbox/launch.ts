@@ -2,8 +2,8 @@ import { execFileSync, type SpawnSyncReturns, spawnSync } from "node:child_proce
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { builtForSandbox } from "../../build/bundle-cache.mjs";
-import { project } from "../../course/chapters.ts";
-import type { Launch } from "../worker/sandbox-pool.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import type { SandboxCommand } from "../worker/sandbox-pool.ts";
 import { filterFor } from "./seccomp.ts";
 
 /** Descriptors that others have left open, and Node doesn't close, would lead out of the sandbox. bubblewrap hands them on. */
@@ -44,9 +44,9 @@ export function missing(): string | undefined {
  * How a program of ours is started in a sandbox: with bubblewrap, without a network, other processes, a home or any file but Node's own.
  * The program is what `builtForSandbox` calls it.
  */
-export async function launchOf(name: "sandbox" | "probes" = "sandbox"): Promise<Launch> {
+export async function launchOf(name: "sandbox" | "probes" = "sandbox"): Promise<SandboxCommand> {
   const program = await builtForSandbox(name);
-  const folder = join(project, ".workbook", "sandbox");
+  const folder = join(projectRoot, ".workbook", "sandbox");
   mkdirSync(folder, { recursive: true });
   const filter = join(folder, "filter");
   // All of it at once, because another grader may be starting a sandbox with it.

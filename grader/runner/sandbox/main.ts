@@ -14,23 +14,23 @@ import * as random from "#lib/random";
 import * as sim from "#lib/sim";
 import * as sql from "#lib/sql";
 import * as trace from "#lib/trace";
-import { bind, faultsOf, listenToLoading } from "../worker/module-loader.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { forgetOutput, printTo, unshownLines } from "../worker/console.ts";
 import { evaluate } from "../worker/evaluate.ts";
-import { useSettings } from "../worker/settings.ts";
+import { faultsOf, listenToLoading, loadSubmission } from "../worker/module-loader.ts";
 import {
   type Birth,
+  decodeValue,
+  encodeValue,
   type Kept,
   methodsOf,
-  packed,
   type Reply,
   type Request,
-  unpacked,
   type Given as Values,
   Wire,
 } from "../worker/sandbox-protocol.ts";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
-import { harden, lock } from "./harden.ts";
+import { useSettings } from "../worker/settings.ts";
+import { harden, removeNodeGlobals } from "./harden.ts";
 
 const lib = { check, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
 const libraries = Object.fromEntries(
@@ -80,7 +80,7 @@ function keep(object: object): Kept {
 }
 
 async function load(request: Extract<Request, { ask: "load" }>): Promise<unknown> {
-  const compiled = request.work as CompiledWork;
+  const compiled = request.work as CompiledSubmission;
   useSettings({ seed: 0, seeds: 0, broken: request.broken });
   const protocol = {};
   const given = (id: string) => libraries[id];
@@ -90,13 +90,16 @@ async function load(request: Extract<Request, { ask: "load" }>): Promise<unknown
   );
   const modules: { [id: string]: unknown } = { ...libraries, [`#protocol/${compiled.slug}`]: protocol };
   listenToLoading((file) => file !== undefined && ask({ question: "loading", file }));
-  work = await bind(compiled, Object.fromEntries(compiled.libraries.map((id) => [id, modules[id]])));
+  work = await loadSubmission(
+    compiled,
+    Object.fromEntries(compiled.libraries.map((id) => [id, modules[id]])),
+  );
   return faultsOf(compiled.slug);
 }
 
 function valuesOf(given: readonly Values[]): unknown[] {
   return given.map(([value, isFrozen]) => {
-    const found = unpacked(value, () => undefined);
+    const found = decodeValue(value, () => undefined);
     return isFrozen ? frozen(found) : found;
   });
 }
@@ -110,13 +113,13 @@ function frozen(value: unknown): unknown {
 function call({ name, on, given }: Extract<Request, { ask: "call" }>, reply: Reported): void {
   const values = valuesOf(given);
   const holder = on === undefined ? work : (kept.get(on) as { [name: string]: unknown });
-  reply.value = packed(
+  reply.value = encodeValue(
     Reflect.apply(holder[name] as Callable, on === undefined ? undefined : holder, values),
     keep,
   );
   const changed = given.flatMap(([before, isFrozen], place) => {
     if (isFrozen || typeof before !== "object" || before === null) return [];
-    const now = packed(values[place]);
+    const now = encodeValue(values[place]);
     return stringify(now) === stringify(before) ? [] : [[place, now] as const];
   });
   if (changed.length > 0) reply.changed = changed;
@@ -163,7 +166,7 @@ function born(id: number, { self, cells, first, entries }: Birth): Actor {
     return true;
   };
   const actor = sim.newActor(self, 0, () => kept.get(id) as sim.AnyNode);
-  actor.ctx = new sim.Recording(self, new Given(0), image, knows);
+  actor.ctx = new sim.RecordingContext(self, new Given(0), image, knows);
   actors.set(id, actor);
   return actor;
 }
@@ -281,6 +284,6 @@ async function serve(): Promise<void> {
 sim.installTraps();
 harden();
 // The tests leave it open, so that hostile work comes as far as the other walls.
-if (argv[2] !== "unlocked") lock();
+if (argv[2] !== "unlocked") removeNodeGlobals();
 listen();
 void serve();

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
-import { type GradeOptions, Grader } from "../grader.ts";
-import { WarmHost } from "../worker-pool.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
 import { answerLayers } from "../../variants/variants.ts";
-import { examine } from "./doctor.ts";
+import { type GradeOptions, Grader } from "../grader.ts";
+import { WorkerPool } from "../worker-pool.ts";
+import { checkSandbox } from "./doctor.ts";
 import { launchOf, missing } from "./launch.ts";
 
 const lacks = missing();
@@ -12,13 +12,13 @@ if (lacks) console.log(`The sandboxes were skipped: ${lacks}`);
 
 describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   test("no escape succeeds", async () => {
-    expect((await examine()).filter(({ why }) => why !== "")).toEqual([]);
+    expect((await checkSandbox()).filter(({ why }) => why !== "")).toEqual([]);
   });
 
   test("no escape succeeds where /proc/sys is read-only, as in a container", () => {
     const script = 'mount --bind -o ro /proc/sys /proc/sys && exec "$0" grader/cli.mjs doctor';
     const args = ["--map-root-user", "--mount", "sh", "-c", script, process.execPath];
-    const { status, stdout, stderr } = spawnSync("unshare", args, { cwd: project, encoding: "utf8" });
+    const { status, stdout, stderr } = spawnSync("unshare", args, { cwd: projectRoot, encoding: "utf8" });
     expect(status, stdout + stderr).toBe(0);
   });
 
@@ -35,12 +35,12 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     const launch = await launchOf("probes");
     const program = launch.args[launch.args.indexOf("/work.cjs") - 1] as string;
     const bare = { ...launch, command: process.execPath, args: [program] };
-    expect((await examine(bare)).filter(({ why }) => why !== "the escape succeeded")).toEqual([]);
+    expect((await checkSandbox(bare)).filter(({ why }) => why !== "the escape succeeded")).toEqual([]);
   });
 
   test("a sandbox that does not start keeps no promise", async () => {
     const launch = { ...(await launchOf("probes")), command: "/bin/false" };
-    expect((await examine(launch)).filter(({ why }) => why === "")).toEqual([]);
+    expect((await checkSandbox(launch)).filter(({ why }) => why === "")).toEqual([]);
   });
 
   // Few runs: each event has to cross, and what crosses is the same in all of them.
@@ -48,7 +48,9 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
 
   async function isJudgedAlike(options: GradeOptions): Promise<void> {
     const home = await Grader.open();
-    const away = await Grader.open({ host: await WarmHost.open(project, { launch: await launchOf() }) });
+    const away = await Grader.open({
+      host: await WorkerPool.open(projectRoot, { launch: await launchOf() }),
+    });
     try {
       expect(await away.grade(options)).toEqual(await home.grade(options));
     } finally {
@@ -56,8 +58,8 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     }
   }
 
-  test.each(chaptersIn(project))("the solution of %s gets the verdict that it gets at home", (chapter) =>
-    isJudgedAlike({ chapter, layers: [`${project}/solutions/${chapter}`], seeds }),
+  test.each(chaptersIn(projectRoot))("the solution of %s gets the verdict that it gets at home", (chapter) =>
+    isJudgedAlike({ chapter, layers: [`${projectRoot}/solutions/${chapter}`], seeds }),
   );
 
   // Two read too much from a disk, which no effect tells. The third sends to a node that only the fork knows to be missing.
@@ -66,6 +68,6 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     ["16-nosql-models", "16.6", "no-filter"],
     ["18-from-one-node-to-many", "18.3", "stores-by-the-names-of-phases"],
   ])("the wrong answer %s, %s, %s gets the verdict that it gets at home", (chapter, part, name) =>
-    isJudgedAlike({ chapter, parts: [part], layers: answerLayers(project, chapter, name), seeds }),
+    isJudgedAlike({ chapter, parts: [part], layers: answerLayers(projectRoot, chapter, name), seeds }),
   );
 });

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { Grader } from "../grader.ts";
-import { WarmHost } from "../worker-pool.ts";
+import { WorkerPool } from "../worker-pool.ts";
 import { launchOf, missing } from "./launch.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
@@ -15,7 +15,7 @@ const lacks = missing();
 if (lacks) console.log(`The sandbox was skipped: ${lacks}`);
 
 test.skipIf(lacks !== undefined)("work in a sandbox gets the verdict that it gets at home", async () => {
-  const host = await WarmHost.open(root, { launch: await launchOf() });
+  const host = await WorkerPool.open(root, { launch: await launchOf() });
   const [home, away] = [await Grader.open({ root }), await Grader.open({ root, host })];
   writeFileSync(
     join(folder, "add.ts"),

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { RunawayLoop } from "#lib/exercise";
-import { explain } from "./explain-error.ts";
+import { explainError } from "./explain-error.ts";
 
 const copy = "Messages and values from the disk are frozen, so change a copy: { ...message, … }.";
 const copyOfList = "Messages and values from the disk are frozen, so change a copy: [...items].";
@@ -30,12 +30,12 @@ test.each<[(message: Loose) => unknown, string]>([
   [(message) => (message.items[0] = 3), copyOfList],
 ])("what is frozen: %s", (change, sentence) => {
   const error = thrownBy(change);
-  expect(explain(error).sentence).toBe(sentence);
+  expect(explainError(error).sentence).toBe(sentence);
   const inRun = {
     name: "Broken",
     message: `onMessage of Add from c1 on n1 threw TypeError: ${error.message}`,
   };
-  expect(explain(inRun).sentence).toBe(sentence);
+  expect(explainError(inRun).sentence).toBe(sentence);
 });
 
 test.each([
@@ -46,17 +46,17 @@ test.each([
   ["property 1 is non-configurable and can't be deleted", copyOfList],
   ["can't define array index property past the end of an array with non-writable length", copyOfList],
 ])("what is frozen, in Firefox's words: %s", (message, sentence) => {
-  expect(explain({ name: "TypeError", message }).sentence).toBe(sentence);
+  expect(explainError({ name: "TypeError", message }).sentence).toBe(sentence);
 });
 
 test("a TypeError of another kind keeps its words", () => {
   const message = "onStart on n1 threw TypeError: Cannot read properties of undefined (reading 'a')";
-  expect(explain({ name: "Broken", message }).sentence).toBe(message);
+  expect(explainError({ name: "Broken", message }).sentence).toBe(message);
 });
 
 test("what ended a run has the sentence that it has elsewhere", () => {
   const run = { name: "Broken", claim: "n1 handles every event", replay: "90/add:1" };
-  const inRun = (message: string) => explain({ ...run, message });
+  const inRun = (message: string) => explainError({ ...run, message });
   const notLoaded = "exercises/90-counter/add.ts:2 does not parse: expected a semicolon.";
   expect(inRun(`onStart on c1 threw NotLoaded: ${notLoaded}`)).toEqual({
     status: "failed",
@@ -65,16 +65,16 @@ test("what ended a run has the sentence that it has elsewhere", () => {
   });
   const overflow = "Maximum call stack size exceeded";
   expect(inRun(`onTimer on n1 threw RangeError: ${overflow}`)).toMatchObject({
-    sentence: explain({ name: "RangeError", message: overflow }).sentence,
+    sentence: explainError({ name: "RangeError", message: overflow }).sentence,
     replay: "90/add:1",
   });
   const { name, message } = new RunawayLoop("add.ts:3");
-  const loop = explain({ name, message }).sentence;
+  const loop = explainError({ name, message }).sentence;
   expect(inRun(`onMessage of Add from c1 on n1 threw RunawayLoop: ${message}`).sentence).toBe(loop);
   expect(inRun("A loop at add.ts:3 had to be stopped, on n1").sentence).toBe(loop);
 });
 
 test("what the grader could not decide is nobody's failure", () => {
-  const outcome = explain({ name: "Undecided", message: "The search had no end." });
+  const outcome = explainError({ name: "Undecided", message: "The search had no end." });
   expect(outcome).toEqual({ status: "error", kind: "Undecided", sentence: "The search had no end." });
 });

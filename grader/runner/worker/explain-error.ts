@@ -1,9 +1,9 @@
 import { RunawayLoop } from "#lib/exercise";
+import type { TestOutcome } from "./journal.ts";
 import { originalPlace } from "./module-loader.ts";
-import type { Outcome } from "./journal.ts";
 
 /** An error as vitest hands it on: plain data with the fields that it had. */
-export interface Thrown {
+export interface SerializedError {
   readonly name?: string | undefined;
   readonly message?: string | undefined;
   readonly stack?: string | undefined;
@@ -16,13 +16,13 @@ export interface Thrown {
 const ourOwn = new Set(["NotLoaded", "Misuse", "RunawayLoop"]);
 
 /** What a learner is told about an error: one sentence, and where to look. Never a stack. */
-export function explain(thrown: Thrown): Outcome {
+export function explainError(thrown: SerializedError): TestOutcome {
   const name = thrown.name ?? "Error";
   const message = (thrown.message ?? String(thrown)).trim();
   const behind = name === "Broken" ? behindRun(message) : { name, message };
   // The frame on top of a stack that overflowed is where the function begins; the one below is the call.
   const where = placeOf(thrown, isOverflow(behind) ? 1 : 0);
-  const failed = (sentence: string): Outcome => ({
+  const failed = (sentence: string): TestOutcome => ({
     status: "failed",
     kind: name,
     sentence,
@@ -99,11 +99,11 @@ function located(sentence: string, where: string | undefined): { where?: string 
 
 /** The first place in the learner's files that an error, or the error behind it, went through. */
 export function placeOf(error: unknown, skipped = 0): string | undefined {
-  for (let thrown = error as Thrown | undefined, depth = 0; thrown && depth < 5; depth++) {
+  for (let thrown = error as SerializedError | undefined, depth = 0; thrown && depth < 5; depth++) {
     const places = placesIn(thrown.stack);
     const found = places[skipped] ?? places[0];
     if (found) return found;
-    thrown = (thrown.error ?? thrown.cause) as Thrown | undefined;
+    thrown = (thrown.error ?? thrown.cause) as SerializedError | undefined;
   }
   return undefined;
 }

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** What a fork's lifeline notes ten times a second, also when the work never comes back. */
-export interface Pulse {
+export interface Heartbeat {
   /** The number of the loop or function of the work that ran last; -1 if none did. */
   readonly site: number;
   /** How long the fork has had a processor, in ms. */
@@ -20,7 +20,7 @@ export function pulseFile(folder: string, pid: number): string {
 }
 
 /** The last pulse of a fork; undefined if it has none yet. */
-export function pulseOf(folder: string, pid: number): Pulse | undefined {
+export function readHeartbeat(folder: string, pid: number): Heartbeat | undefined {
   try {
     const numbers = readFileSync(pulseFile(folder, pid), "utf8").split(" ").map(Number);
     const [site = Number.NaN, processorMs = 0, idleMs = 0, residentBytes = 0, oftenAt = -1] = numbers;
@@ -37,7 +37,11 @@ const leastShare = 1 / 30;
  * How much of the time that has passed counts against a fork: what it computed, and a third of what it idled. A fork that waits for a
  * processor on a busy machine pays next to nothing, so a verdict does not depend on what else runs there.
  */
-export function chargedMs(passedMs: number, before: Pulse | undefined, now: Pulse | undefined): number {
+export function chargedMs(
+  passedMs: number,
+  before: Heartbeat | undefined,
+  now: Heartbeat | undefined,
+): number {
   const computedMs = (now?.processorMs ?? 0) - (before?.processorMs ?? 0);
   const idleMs = (now?.idleMs ?? 0) - (before?.idleMs ?? 0);
   return Math.min(passedMs, Math.max(computedMs, idleMs * idleShare, passedMs * leastShare));

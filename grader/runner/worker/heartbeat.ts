@@ -1,6 +1,6 @@
 import { SHARE_ENV, Worker } from "node:worker_threads";
 import { pulseFile } from "./heartbeat-file.ts";
-import { site } from "./last-location.ts";
+import { lastLocation } from "./last-location.ts";
 
 const beatMs = 100;
 let thread: Worker | undefined;
@@ -9,15 +9,15 @@ let thread: Worker | undefined;
  * Starts a thread that goes on when the work never comes back. It notes the fork's pulse in a folder, and ends the fork when the grader is
  * gone, so that none is left to spin.
  */
-export function startLifeline(folder: string): void {
+export function startHeartbeat(folder: string): void {
   const file = pulseFile(folder, process.pid);
-  site[0] = -1;
+  lastLocation[0] = -1;
   if (thread) {
     thread.postMessage(file);
     return;
   }
   thread = new Worker(new URL("./heartbeat-thread.cjs", import.meta.url), {
-    workerData: { shared: site.buffer, parent: process.ppid, file, beatMs },
+    workerData: { shared: lastLocation.buffer, parent: process.ppid, file, beatMs },
     // The heap's limit is for the work, not for a thread that needs nothing.
     resourceLimits: { maxOldGenerationSizeMb: 16 },
     execArgv: [],
@@ -26,6 +26,6 @@ export function startLifeline(folder: string): void {
   thread.unref();
   // This only runs when the main thread has nothing else to do, and has a processor.
   setInterval(() => {
-    site[1] = (site[1] ?? 0) + 1;
+    lastLocation[1] = (lastLocation[1] ?? 0) + 1;
   }, beatMs).unref();
 }

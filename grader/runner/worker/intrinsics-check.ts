@@ -1,5 +1,5 @@
 /** The language's own objects. What Node adds to them changes by itself. */
-export function languageObjects(): unknown[] {
+export function listIntrinsics(): unknown[] {
   const names =
     /^(Array|ArrayBuffer|BigInt|Boolean|DataView|Error|Function|JSON|Map|Math|Number|Object|Promise|Proxy|Reflect|RegExp|Set|String|Symbol|WeakMap|WeakSet|\w+Array|\w+Error|parseInt|parseFloat|isNaN|isFinite)$/;
   return Object.getOwnPropertyNames(globalThis)
@@ -11,7 +11,7 @@ export function languageObjects(): unknown[] {
  * Notes what some objects are made of, two steps deep, to see later whether the work has changed them: the next suite would find what this
  * one has left.
  */
-export class Untouched {
+export class IntrinsicsSnapshot {
   readonly #seen: [object, PropertyKey[], unknown[]][] = [];
 
   constructor(roots: readonly unknown[]) {

@@ -2,7 +2,7 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeSync }
 import { join } from "node:path";
 
 /** How one test ended, in words. */
-export interface Outcome {
+export interface TestOutcome {
   /** `error`: the grader could not judge it, and the work is not to blame. */
   readonly status: "passed" | "failed" | "not-started" | "skipped" | "error";
   /** What was promised and what happened instead. */
@@ -23,12 +23,12 @@ export interface Outcome {
 }
 
 /** One line of a fork's journal. */
-export type Entry =
+export type JournalEntry =
   | { readonly event: "fork"; readonly pid: number; readonly suite: string }
   | { readonly event: "loading"; readonly file: string | undefined }
   | { readonly event: "start"; readonly test: string }
   | { readonly event: "progress"; readonly soFar: string }
-  | { readonly event: "end"; readonly test: string; readonly outcome: Outcome }
+  | { readonly event: "end"; readonly test: string; readonly outcome: TestOutcome }
   | { readonly event: "output"; readonly line: string }
   | { readonly event: "more-output"; readonly count: number }
   | { readonly event: "told"; readonly lines: readonly string[] }
@@ -47,7 +47,7 @@ export class JournalWriter {
   constructor(folder: string) {
     this.#file = openSync(join(folder, `${process.pid}-${begun}.jsonl`), "a");
   }
-  write(entry: Entry): void {
+  write(entry: JournalEntry): void {
     writeSync(this.#file, `${JSON.stringify(entry)}\n`);
   }
   close(): void {
@@ -59,7 +59,7 @@ export class JournalWriter {
 export interface ForkJournal {
   readonly pid: number;
   readonly suite: string;
-  readonly outcomes: ReadonlyMap<string, Outcome>;
+  readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** The test that has begun and not ended. */
   readonly running: string | undefined;
   /** How far that test is, as it has said last. */
@@ -81,7 +81,7 @@ export function readJournals(folder: string): ForkJournal[] {
 }
 
 function readJournal(text: string): ForkJournal | undefined {
-  const outcomes = new Map<string, Outcome>();
+  const outcomes = new Map<string, TestOutcome>();
   const output: string[] = [];
   const told: string[] = [];
   let [pid, suite, moreOutput, done] = [0, "", 0, false];
@@ -108,9 +108,9 @@ function readJournal(text: string): ForkJournal | undefined {
   return { pid, suite, outcomes, running, soFar, loading, output, moreOutput, told, done };
 }
 
-function parseEntry(line: string): Entry | undefined {
+function parseEntry(line: string): JournalEntry | undefined {
   try {
-    return JSON.parse(line) as Entry;
+    return JSON.parse(line) as JournalEntry;
   } catch {
     return undefined;
   }

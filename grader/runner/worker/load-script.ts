@@ -7,7 +7,7 @@ type Body = (exports: object, require: (id: string) => unknown) => void;
 const scripts = new Map<string, Script>();
 
 /** Brings a built script to life, each time anew, with what it may import. Gives back its exports. */
-export function evaluated(path: string, given: (id: string) => unknown): object {
+export function loadBundle(path: string, given: (id: string) => unknown): object {
   const script = scripts.get(path) ?? read(path);
   scripts.set(path, script);
   const exports = {};

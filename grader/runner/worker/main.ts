@@ -6,41 +6,41 @@
 import { createRequire } from "node:module";
 import * as exercise from "#lib/exercise";
 import * as sim from "#lib/sim";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
-import * as account from "./test-notes.ts";
-import { inSandboxes } from "./sandbox-proxy.ts";
-import * as binding from "./module-loader.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import * as modules from "./chapter-modules.ts";
 import * as learnersConsole from "./console.ts";
 import * as explain from "./explain-error.ts";
+import { startHeartbeat } from "./heartbeat.ts";
+import { IntrinsicsSnapshot, listIntrinsics } from "./intrinsics-check.ts";
 import * as journal from "./journal.ts";
 import { libraries } from "./lib-modules.ts";
-import { startLifeline } from "./heartbeat.ts";
-import * as modules from "./chapter-modules.ts";
-import { beginTest, endTest } from "./test-outcome.ts";
-import * as progress from "./progress.ts";
+import { loadBundle } from "./load-script.ts";
 import * as realms from "./module-instances.ts";
-import type { Launch } from "./sandbox-pool.ts";
-import { evaluated } from "./load-script.ts";
+import * as binding from "./module-loader.ts";
+import * as progress from "./progress.ts";
+import type { SandboxCommand } from "./sandbox-pool.ts";
+import { createSandboxProxy } from "./sandbox-proxy.ts";
 import * as settings from "./settings.ts";
-import { languageObjects, Untouched } from "./intrinsics-check.ts";
+import * as account from "./test-notes.ts";
+import { beginTest, endTest } from "./test-outcome.ts";
 
 /** What the grader asks a fork for. */
-export interface Order {
+export interface WorkerRequest {
   /** "05.2", or a task: "retell". */
   readonly suite: string;
-  readonly work: CompiledWork;
+  readonly work: CompiledSubmission;
   readonly settings: settings.RunSettings;
   /** If given, the work runs in sandboxes, and not in the fork. */
-  readonly launch?: Launch | undefined;
+  readonly launch?: SandboxCommand | undefined;
   /** The paths of built scripts: the chapter's suites and protocol, and the grader's tasks. */
   readonly scripts: { readonly suites: string; readonly protocol: string; readonly tasks: string };
 }
 
 /** What a fork says when a suite is over. */
-export interface Report {
+export interface WorkerResponse {
   readonly suite: string;
   /** Errors outside of tests. */
-  readonly errors: readonly explain.Thrown[];
+  readonly errors: readonly explain.SerializedError[];
   readonly passed: readonly string[];
   readonly skipped: readonly string[];
   readonly names: readonly string[];
@@ -75,11 +75,11 @@ const shared: Modules = {
 };
 const node = createRequire(import.meta.url);
 
-async function run(order: Order): Promise<Omit<Report, "isSpoilt">> {
+async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt">> {
   const { suite } = order;
   const writer = begin(order);
   const tests: Test[] = [];
-  const errors: explain.Thrown[] = [];
+  const errors: explain.SerializedError[] = [];
   const used = new Set<string>();
   try {
     await load(order, tests, used);
@@ -115,14 +115,14 @@ async function run(order: Order): Promise<Omit<Report, "isSpoilt">> {
 }
 
 /** Forgets the suite before, and opens a journal. */
-function begin({ suite, settings: given }: Order): journal.JournalWriter {
+function begin({ suite, settings: given }: WorkerRequest): journal.JournalWriter {
   const { journal: folder = "" } = given;
   settings.useSettings(given);
   exercise.resetRounds();
   journal.beginJournal();
   const writer = new journal.JournalWriter(folder);
   writer.write({ event: "fork", pid: process.pid, suite });
-  startLifeline(folder);
+  startHeartbeat(folder);
   learnersConsole.forgetOutput();
   learnersConsole.printTo((line) => writer.write({ event: "output", line }));
   progress.tellProgressTo((soFar) => writer.write({ event: "progress", soFar }));
@@ -132,7 +132,7 @@ function begin({ suite, settings: given }: Order): journal.JournalWriter {
 
 /** Brings the work to life, and then the suite, which names its tests. */
 async function load(
-  { suite, work, scripts, launch }: Order,
+  { suite, work, scripts, launch }: WorkerRequest,
   tests: Test[],
   used: Set<string>,
 ): Promise<void> {
@@ -142,18 +142,18 @@ async function load(
     vitest: { test: (name: string, run: () => unknown) => tests.push({ name, run }) },
   };
   const given = (id: string) => (id in modulesHere ? modulesHere[id] : node(id));
-  modulesHere[protocol] = evaluated(scripts.protocol, given);
+  modulesHere[protocol] = loadBundle(scripts.protocol, given);
   const needed = Object.fromEntries(work.libraries.map((id) => [id, modulesHere[id]]));
   const exports = launch
-    ? await binding.hold(work.slug, await inSandboxes(work, scripts.protocol, launch))
-    : await binding.bind(work, needed);
+    ? await binding.hold(work.slug, await createSandboxProxy(work, scripts.protocol, launch))
+    : await binding.loadSubmission(work, needed);
   modulesHere[`#work/${work.slug}`] = noting(exports, used);
-  const filesOf = (path: string) => (evaluated(path, given) as Files).files;
+  const filesOf = (path: string) => (loadBundle(path, given) as Files).files;
   modules.loadWith(async (id) => {
     if (id in modulesHere) return modulesHere[id];
     return id === "scenarios" || id === "questions"
       ? await filesOf(scripts.suites)[id]?.()
-      : evaluated(id, given);
+      : loadBundle(id, given);
   });
   const [, part] = /^\d\d\.(\d+)$/.exec(suite) ?? [];
   const start = part === undefined ? filesOf(scripts.tasks)[suite] : filesOf(scripts.suites)[part];
@@ -174,7 +174,7 @@ function noting(exports: Modules, used: Set<string>): Modules {
   return noted;
 }
 
-async function thrownBy(run: () => unknown): Promise<explain.Thrown[]> {
+async function thrownBy(run: () => unknown): Promise<explain.SerializedError[]> {
   try {
     await run();
     return [];
@@ -183,18 +183,19 @@ async function thrownBy(run: () => unknown): Promise<explain.Thrown[]> {
   }
 }
 
-function plain(error: unknown): explain.Thrown {
+function plain(error: unknown): explain.SerializedError {
   return typeof error === "object" && error !== null ? error : { name: "Error", message: String(error) };
 }
 
 /** What crosses to another process of an error. */
-function sendable(error: unknown): explain.Thrown {
+function sendable(error: unknown): explain.SerializedError {
   const { name, message, stack } = plain(error);
   return { name, message, stack };
 }
 
 const { exit } = process;
-const say = (message: { stray: explain.Thrown } | { report: Report }) => process.send?.(message);
+const say = (message: { stray: explain.SerializedError } | { report: WorkerResponse }) =>
+  process.send?.(message);
 process.exit = ((code: unknown) => {
   throw new Error(`process.exit unexpectedly called with "${code}"`);
 }) as never;
@@ -204,9 +205,9 @@ process.on("disconnect", () => exit(0));
 
 // They are the simulator's own, and stay.
 sim.installTraps();
-const untouched = new Untouched([...languageObjects(), ...Object.values(libraries)]);
+const untouched = new IntrinsicsSnapshot([...listIntrinsics(), ...Object.values(libraries)]);
 
-process.on("message", async (order: Order) => {
+process.on("message", async (order: WorkerRequest) => {
   const report = await run(order);
   say({ report: { ...report, isSpoilt: !untouched.isSo() } });
 });

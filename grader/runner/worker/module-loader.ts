@@ -1,13 +1,13 @@
 import { enter, resetRounds, round, stoppedAt, todo } from "#lib/exercise";
-import type { CompiledFile, CompiledWork } from "../../compiler/compile-files.ts";
-import type { Bound, Exports } from "./submission-exports.ts";
+import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
 import { learnersConsole } from "./console.ts";
 import { evaluate } from "./evaluate.ts";
+import { lastLocation } from "./last-location.ts";
 import { settings } from "./settings.ts";
-import { site } from "./last-location.ts";
+import type { Exports, LoadedSubmission } from "./submission-exports.ts";
 
 /** A file of the work could not be loaded, or lacks an export. The message says which, why, and what to do. */
-export class NotLoaded extends Error {
+export class ModuleLoadError extends Error {
   override readonly name = "NotLoaded";
 }
 
@@ -32,7 +32,7 @@ interface Scope extends Guards {
 }
 const scopeNames: readonly (keyof Scope)[] = ["__import", "__export", "__round", "__enter", "console"];
 
-const works = new Map<string, Bound>();
+const works = new Map<string, LoadedSubmission>();
 let onLoading: (file: string | undefined) => void = () => {};
 
 /** Tells the listener which file is being loaded for the first time, and then that none is. */
@@ -47,12 +47,15 @@ export function originalPlace(path: string, line: number): string | undefined {
 }
 
 /** Called by the module that stands for `#work/NN-slug`: the exports of the work, each bound apart. */
-export async function bind(work: CompiledWork, libraries: { [name: string]: unknown }): Promise<Exports> {
+export async function loadSubmission(
+  work: CompiledSubmission,
+  libraries: { [name: string]: unknown },
+): Promise<Exports> {
   return await hold(work.slug, new BoundWork(work, libraries));
 }
 
 /** From here on, this is the chapter's work. */
-export async function hold(slug: string, bound: Bound): Promise<Exports> {
+export async function hold(slug: string, bound: LoadedSubmission): Promise<Exports> {
   works.set(slug, bound);
   const first = await bound.realm();
   onLoading(undefined);
@@ -69,7 +72,7 @@ export function tellLoading(file: string): void {
  * The work again, with module variables of its own: what one node keeps outside of itself, another does not find.
  * The test file must have imported `#work/NN-slug`.
  */
-export async function realmOf(number: string): Promise<Exports> {
+export async function instantiateSubmission(number: string): Promise<Exports> {
   const [, work] = [...works].find(([slug]) => slug.startsWith(number)) ?? [];
   if (!work) throw new Error(`import the #work of chapter ${number} before asking for a realm of it`);
   return await work.realm();
@@ -80,8 +83,8 @@ export function faultsOf(slug: string): string[] {
   return [...(works.get(slug)?.faults ?? [])];
 }
 
-class BoundWork implements Bound {
-  readonly #work: CompiledWork;
+class BoundWork implements LoadedSubmission {
+  readonly #work: CompiledSubmission;
   readonly #libraries: { [name: string]: object } = {};
   /** Files that failed in one realm: they would in all, and a runaway loop takes its time. */
   readonly #failures = new Map<string, string>();
@@ -92,7 +95,7 @@ class BoundWork implements Bound {
   readonly faults = new Set<string>();
   readonly #guards: ReadonlyMap<string, Guards>;
 
-  constructor(work: CompiledWork, libraries: { [name: string]: unknown }) {
+  constructor(work: CompiledSubmission, libraries: { [name: string]: unknown }) {
     this.#work = work;
     for (const name in libraries) this.#libraries[name] = { ...(libraries[name] as object) };
     // The count of rounds is not the work's to set back.
@@ -114,11 +117,11 @@ class BoundWork implements Bound {
 
   /** A life of all the files: each is loaded once, in order, and a failure stays with the file that has it. */
   async realm(): Promise<Exports> {
-    const loaded = new Map<string, Exports | NotLoaded>();
+    const loaded = new Map<string, Exports | ModuleLoadError>();
     const result: Exports = {};
     for (const [name, file] of Object.entries(this.#work.exports)) {
       const exports = await this.#load(file, loaded);
-      if (exports instanceof NotLoaded) result[name] = this.#standIn(exports.message);
+      if (exports instanceof ModuleLoadError) result[name] = this.#standIn(exports.message);
       else if (name in exports) result[name] = exports[name];
       else
         result[name] = this.#standIn(
@@ -133,13 +136,16 @@ class BoundWork implements Bound {
     return standIn(why);
   }
 
-  async #load(name: string, loaded: Map<string, Exports | NotLoaded>): Promise<Exports | NotLoaded> {
+  async #load(
+    name: string,
+    loaded: Map<string, Exports | ModuleLoadError>,
+  ): Promise<Exports | ModuleLoadError> {
     // A file that is being loaded further up gives what it has so far, as ES modules in a circle do.
     const known = loaded.get(name);
     if (known) return known;
     const file = this.#work.files.find((candidate) => candidate.file === name);
     const failed = (why: string) => {
-      const failure = new NotLoaded(why);
+      const failure = new ModuleLoadError(why);
       this.#failures.set(name, why);
       loaded.set(name, failure);
       return failure;
@@ -169,14 +175,14 @@ class BoundWork implements Bound {
       this.#waiting.delete(exports);
       return exports;
     } catch (error) {
-      return failed(error instanceof NotLoaded ? error.message : this.#sentence(file, error));
+      return failed(error instanceof ModuleLoadError ? error.message : this.#sentence(file, error));
     } finally {
       resetRounds();
       stoppedAt();
     }
   }
 
-  #scope(file: CompiledFile, exports: Exports, loaded: Map<string, Exports | NotLoaded>): Scope {
+  #scope(file: CompiledFile, exports: Exports, loaded: Map<string, Exports | ModuleLoadError>): Scope {
     return {
       __import: async (from, wanted) => {
         const given = await this.#import(
@@ -213,26 +219,26 @@ class BoundWork implements Bound {
     file: CompiledFile,
     from: string,
     names: string[],
-    loaded: Map<string, Exports | NotLoaded>,
+    loaded: Map<string, Exports | ModuleLoadError>,
   ): Promise<Exports> {
     const library = this.#libraries[from] as Exports | undefined;
     if (library) {
       const missing = names.find((name) => name !== "default" && name !== "*" && !(name in library));
       if (missing)
-        throw new NotLoaded(`${file.path} imports ${missing} from ${from}, which has no such export.`);
+        throw new ModuleLoadError(`${file.path} imports ${missing} from ${from}, which has no such export.`);
       return library;
     }
     if (!from.startsWith("./")) return {};
     const target = await this.#load(from.slice(2), loaded);
-    if (target instanceof NotLoaded) throw new NotLoaded(target.message);
+    if (target instanceof ModuleLoadError) throw new ModuleLoadError(target.message);
     const missing = names.find((name) => name !== "*" && !(name in target));
     if (missing && this.#isDone(from, loaded)) {
-      throw new NotLoaded(`${file.path} imports ${missing} from "${from}", which does not export it.`);
+      throw new ModuleLoadError(`${file.path} imports ${missing} from "${from}", which does not export it.`);
     }
     return target;
   }
 
-  #isDone(from: string, loaded: Map<string, Exports | NotLoaded>): boolean {
+  #isDone(from: string, loaded: Map<string, Exports | ModuleLoadError>): boolean {
     return Object.keys(loaded.get(from.slice(2)) ?? {}).length > 0;
   }
 
@@ -266,11 +272,11 @@ class BoundWork implements Bound {
 function guardsFor(sites: readonly string[], before: number): Guards {
   return {
     __round: (number, count) => {
-      site[0] = before + number;
+      lastLocation[0] = before + number;
       countRound(sites[number] as string, count);
     },
     __enter: (number) => {
-      site[0] = before + number;
+      lastLocation[0] = before + number;
       countEntry(sites[number] as string);
     },
   };
@@ -283,7 +289,7 @@ function define(exports: Exports, name: string, read: () => unknown): void {
 /** Takes the place of an export that is not there: calling it, or making one, says why. */
 function standIn(why: string): () => never {
   return function notLoaded(): never {
-    throw new NotLoaded(why);
+    throw new ModuleLoadError(why);
   };
 }
 

@@ -2,12 +2,12 @@ import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { closeSync, constants, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { lastLocation } from "./last-location.ts";
 import { tellLoading } from "./module-loader.ts";
-import { site } from "./last-location.ts";
 import { type Question, type Reply, type Request, Wire } from "./sandbox-protocol.ts";
 
 /** How a sandbox is started. It crosses into the forks, so it is data. */
-export interface Launch {
+export interface SandboxCommand {
   readonly command: string;
   readonly args: readonly string[];
   /** Read by the command as its descriptor 3. */
@@ -18,7 +18,7 @@ export interface Launch {
 const mostBytes = 64e6;
 
 /** A process in a sandbox, with the work in it. */
-export class Life {
+export class SandboxProcess {
   readonly #process: ChildProcess;
   readonly #wire: Wire;
   #free: number[] = [];
@@ -29,7 +29,7 @@ export class Life {
   run: object | undefined;
   node: string | undefined;
 
-  constructor({ command, args, filter }: Launch) {
+  constructor({ command, args, filter }: SandboxCommand) {
     const [request, reply] = pipes();
     const program = openSync(filter, "r");
     this.#process = spawn(command, args, {
@@ -65,13 +65,13 @@ export class Life {
 
   /** Waits for the answer. A fork whose sandbox dies, dies too, as it would have died with the work inside: the grader knows what to say. */
   say(text: string, hear: Listener = () => null): Reply {
-    site[2] = this.#process.pid ?? 0;
+    lastLocation[2] = this.#process.pid ?? 0;
     this.#wire.send(text);
     for (;;) {
       const message = parsed(this.#wire.receive());
       if (message === undefined) this.#lost();
       if (!("question" in message)) {
-        site[2] = 0;
+        lastLocation[2] = 0;
         this.#isReady = true;
         return message;
       }
@@ -135,19 +135,19 @@ const leastCount = 6;
 const mostCount = 24;
 
 /** The sandboxes of one piece of work. */
-export class Sandboxes {
-  readonly #launch: Launch;
+export class SandboxPool {
+  readonly #launch: SandboxCommand;
   readonly #load: string;
   /** Those for nodes and objects, the oldest first. */
-  readonly #lives: Life[] = [];
+  readonly #lives: SandboxProcess[] = [];
   #turn = 0;
   /** It starts while others are at work. */
-  #spare: Life | undefined;
-  #functions: Life | undefined;
+  #spare: SandboxProcess | undefined;
+  #functions: SandboxProcess | undefined;
   readonly #makers = new Set<string>();
 
   /** `load` is the request that brings the work to life. */
-  constructor(launch: Launch, load: string) {
+  constructor(launch: SandboxCommand, load: string) {
     this.#launch = launch;
     this.#load = load;
   }
@@ -155,7 +155,7 @@ export class Sandboxes {
   /** Loads the work where its functions are called. Each of its files is told when its turn comes. */
   first(files: readonly string[]): Reply {
     const waiting = new Set(files);
-    this.#functions ??= new Life(this.#launch);
+    this.#functions ??= new SandboxProcess(this.#launch);
     return this.#functions.say(this.#load, (question) => {
       if ("file" in question && waiting.delete(question.file)) tellLoading(question.file);
       return null;
@@ -167,12 +167,12 @@ export class Sandboxes {
     this.#makers.add(name);
   }
 
-  forCall(name: string): Life {
-    return this.#makers.has(name) ? this.forNode(undefined) : (this.#functions as Life);
+  forCall(name: string): SandboxProcess {
+    return this.#makers.has(name) ? this.forNode(undefined) : (this.#functions as SandboxProcess);
   }
 
   /** A process that has not yet had a node in this run. Each run begins with the oldest ones, because V8 has compiled most of those. */
-  forNode(run: object | undefined): Life {
+  forNode(run: object | undefined): SandboxProcess {
     const free = run ? this.#lives.find((it) => it.run !== run) : this.#lives[this.#turn++ % leastCount];
     const life = free ?? this.#added();
     life.run = run ?? life.run;
@@ -184,11 +184,11 @@ export class Sandboxes {
     for (const life of [...this.#lives, this.#spare, this.#functions]) life?.end();
   }
 
-  #added(): Life {
+  #added(): SandboxProcess {
     if (this.#lives.length >= mostCount) this.#endCrashed();
-    const life = this.#spare ?? new Life(this.#launch);
+    const life = this.#spare ?? new SandboxProcess(this.#launch);
     // After those that take turns, few runs need another.
-    this.#spare = this.#lives.length < leastCount - 1 ? new Life(this.#launch) : undefined;
+    this.#spare = this.#lives.length < leastCount - 1 ? new SandboxProcess(this.#launch) : undefined;
     life.say(this.#load);
     this.#lives.push(life);
     return life;

@@ -70,7 +70,7 @@ export interface Kept {
  */
 
 /** A value as JSON can carry it. `keep` takes objects with methods; without it they cross as their fields. */
-export function packed(value: unknown, keep?: (object: object) => Kept): unknown {
+export function encodeValue(value: unknown, keep?: (object: object) => Kept): unknown {
   switch (typeof value) {
     case "string":
     case "boolean":
@@ -91,7 +91,7 @@ function special(kind: string, value: unknown): { $: readonly unknown[] } {
 }
 
 function packedObject(object: object, keep: ((object: object) => Kept) | undefined): unknown {
-  const pack = (value: unknown) => packed(value, keep);
+  const pack = (value: unknown) => encodeValue(value, keep);
   if (Array.isArray(object)) return Array.from(object, pack);
   if (object instanceof Map)
     return special(
@@ -106,9 +106,9 @@ function packedObject(object: object, keep: ((object: object) => Kept) | undefin
 }
 
 /** The value that was packed. `found` gives something that stands for an object which was kept. */
-export function unpacked(value: unknown, found: (kept: Kept) => unknown): unknown {
+export function decodeValue(value: unknown, found: (kept: Kept) => unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const unpack = (item: unknown) => unpacked(item, found);
+  const unpack = (item: unknown) => decodeValue(item, found);
   if (Array.isArray(value)) return value.map(unpack);
   if (Object.hasOwn(value, "$")) return unpackedSpecial((value as { $: unknown }).$, found);
   const result: { [name: string]: unknown } = {};
@@ -119,7 +119,7 @@ export function unpacked(value: unknown, found: (kept: Kept) => unknown): unknow
 
 function unpackedSpecial(given: unknown, found: (kept: Kept) => unknown): unknown {
   const [kind, value] = Array.isArray(given) ? given : [];
-  const unpack = (item: unknown) => unpacked(item, found);
+  const unpack = (item: unknown) => decodeValue(item, found);
   const items = Array.isArray(value) ? value : [];
   const pairs = items.map((pair) => (Array.isArray(pair) ? pair.map(unpack) : [])) as [unknown, unknown][];
   switch (kind) {

@@ -5,31 +5,35 @@
 
 import { readFileSync } from "node:fs";
 import { countRounds, round, roundLimit, todo } from "#lib/exercise";
-import { type Context, type Disk, type DiskWrite, misuse, privateFields, runAtWork } from "#lib/sim";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
-import type { Bound, Exports } from "./submission-exports.ts";
+import { type Context, type Disk, type DiskWrite, misuse, privateFields, runUserCode } from "#lib/sim";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { countUnshown, learnersConsole } from "./console.ts";
-import { type Launch, type Life, Sandboxes } from "./sandbox-pool.ts";
-import { settings } from "./settings.ts";
+import { type SandboxCommand, SandboxPool, type SandboxProcess } from "./sandbox-pool.ts";
 import {
   type Birth,
+  decodeValue,
+  encodeValue,
   type Given,
   isCallable,
   type Kept,
   own,
-  packed,
   plain,
   type Reply,
-  unpacked,
 } from "./sandbox-protocol.ts";
+import { settings } from "./settings.ts";
+import type { Exports, LoadedSubmission } from "./submission-exports.ts";
 
 type AnyContext = Context<unknown, unknown>;
 
-let sandboxes: Sandboxes | undefined;
+let sandboxes: SandboxPool | undefined;
 let current = "";
 
 /** The work, with each life of each node in a process of its own. */
-export async function inSandboxes(work: CompiledWork, protocol: string, launch: Launch): Promise<Bound> {
+export async function createSandboxProxy(
+  work: CompiledSubmission,
+  protocol: string,
+  launch: SandboxCommand,
+): Promise<LoadedSubmission> {
   const load = JSON.stringify({
     ask: "load",
     work,
@@ -39,7 +43,7 @@ export async function inSandboxes(work: CompiledWork, protocol: string, launch: 
   });
   // What a process has learned of one submission must not help another.
   if (load !== current) sandboxes?.close();
-  if (load !== current || !sandboxes) sandboxes = new Sandboxes(launch, load);
+  if (load !== current || !sandboxes) sandboxes = new SandboxPool(launch, load);
   current = load;
   const { value, printed, morePrinted } = sandboxes.first(work.files.map(({ file }) => file));
   const exports: Exports = {};
@@ -56,7 +60,7 @@ export async function inSandboxes(work: CompiledWork, protocol: string, launch: 
 }
 
 /** Called, it is a function of the work; after `new`, a node. */
-function standIn(name: string, all: Sandboxes): unknown {
+function standIn(name: string, all: SandboxPool): unknown {
   function given(...values: unknown[]): unknown {
     return new.target ? new ApartNode(all, name, values) : called(all.forCall(name), name, values);
   }
@@ -65,7 +69,7 @@ function standIn(name: string, all: Sandboxes): unknown {
   return given;
 }
 
-function called(life: Life, name: string, values: readonly unknown[], on?: number): unknown {
+function called(life: SandboxProcess, name: string, values: readonly unknown[], on?: number): unknown {
   const reply = life.ask({ ask: "call", name, given: values.map(give), ...(on !== undefined && { on }) });
   finish(reply);
   for (const [place, now] of reply.changed ?? []) {
@@ -73,10 +77,10 @@ function called(life: Life, name: string, values: readonly unknown[], on?: numbe
     if (Number.isInteger(place))
       restore(
         values[place],
-        unpacked(now, () => undefined),
+        decodeValue(now, () => undefined),
       );
   }
-  return unpacked(reply.value, (kept) => {
+  return decodeValue(reply.value, (kept) => {
     sandboxes?.makes(name);
     return held(life, kept);
   });
@@ -84,7 +88,7 @@ function called(life: Life, name: string, values: readonly unknown[], on?: numbe
 
 function give(value: unknown): Given {
   const isFrozen = typeof value === "object" && value !== null && Object.isFrozen(value);
-  return isFrozen ? [packed(value), 1] : [packed(value)];
+  return isFrozen ? [encodeValue(value), 1] : [encodeValue(value)];
 }
 
 /** A function that changes its arguments must be found out, so what it did there is done here. */
@@ -98,7 +102,7 @@ function restore(mine: unknown, now: unknown): void {
 }
 
 /** An object with methods, such as a ring. */
-function held(life: Life, { id, methods }: Kept): object {
+function held(life: SandboxProcess, { id, methods }: Kept): object {
   const object: { [name: string]: unknown } = {};
   for (const name of methods.filter(isCallable)) {
     const method = (...values: unknown[]) => called(life, name, values, id);
@@ -110,7 +114,7 @@ function held(life: Life, { id, methods }: Kept): object {
 
 /** One life of a node, or another object of a class of the work. */
 class ApartNode {
-  readonly #life: Life;
+  readonly #life: SandboxProcess;
   readonly #id: number;
   #isBorn = false;
   /** Random numbers that it may use next. It gets them with each event, because to ask for one takes as long as an event. */
@@ -120,8 +124,8 @@ class ApartNode {
   /** Whether its random numbers begin anew with each event, as they do in an exploration. Known from the second event on. */
   #drawsAnew: boolean | undefined;
 
-  constructor(all: Sandboxes, name: string, values: readonly unknown[]) {
-    this.#life = all.forNode(runAtWork());
+  constructor(all: SandboxPool, name: string, values: readonly unknown[]) {
+    this.#life = all.forNode(runUserCode());
     this.#id = this.#life.nextId();
     const reply = this.#life.ask({ ask: "make", name, id: this.#id, given: values.map(give) });
     this.#life.holds(this, this.#id);
@@ -218,7 +222,7 @@ function birthOf(ctx: AnyContext): Birth {
 }
 
 /** Asks the node's own context for what the sandbox says that the node did: there each value is checked and copied, as it always is. */
-function make(ctx: AnyContext, effect: { readonly [field: string]: unknown }, life: Life): void {
+function make(ctx: AnyContext, effect: { readonly [field: string]: unknown }, life: SandboxProcess): void {
   switch (effect.effect) {
     case "send":
       try {

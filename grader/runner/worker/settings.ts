@@ -1,5 +1,5 @@
-import type { Picked } from "../../course/question.ts";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import type { QuestionBankEntry } from "../../course/question.ts";
 
 /** What a run is told from outside. It crosses into the forks, so it is data. */
 export interface RunSettings {
@@ -20,7 +20,11 @@ export interface RunSettings {
   /** For what a failing run is told by. */
   readonly retell?: RetellSettings;
   /** For questions about the work: which ones, and the folder for `0.json`, `1.json` … */
-  readonly ask?: { readonly slug: string; readonly folder: string; readonly picked: readonly Picked[] };
+  readonly ask?: {
+    readonly slug: string;
+    readonly folder: string;
+    readonly picked: readonly QuestionBankEntry[];
+  };
   /** For a chapter without suites: the examples that it prints, each a built script of its own. */
   readonly tried?: { readonly slug: string; readonly examples: readonly TriedExample[] };
   /** For `npm run claim`. */
@@ -29,9 +33,9 @@ export interface RunSettings {
 
 export interface ClaimSettings {
   /** The file with the claims. */
-  readonly file: CompiledWork;
+  readonly file: CompiledSubmission;
   /** The designs to try them on, by the names of their tests. */
-  readonly designs: { readonly [test: string]: CompiledWork };
+  readonly designs: { readonly [test: string]: CompiledSubmission };
   readonly runs: ChosenRuns;
   /** Only the claims with these names; all unless told. */
   readonly names?: readonly string[];

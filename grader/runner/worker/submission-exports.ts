@@ -2,7 +2,7 @@
 export type Exports = { [name: string]: unknown };
 
 /** A work that was brought to life, here or in a sandbox. */
-export interface Bound {
+export interface LoadedSubmission {
   /** What of it could not be loaded, and why. */
   readonly faults: ReadonlySet<string>;
   /** Whether a path is one of its files. */

@@ -6,13 +6,13 @@ import {
   resetRounds,
   stoppedAt,
 } from "#lib/exercise";
-import { takeAccounts } from "./test-notes.ts";
-import { explain, type Thrown } from "./explain-error.ts";
-import type { Outcome } from "./journal.ts";
+import { explainError, type SerializedError } from "./explain-error.ts";
+import type { TestOutcome } from "./journal.ts";
+import { takeTestNotes } from "./test-notes.ts";
 
 /** What a test that ended has to say. */
 export interface Ended {
-  readonly outcome: Outcome;
+  readonly outcome: TestOutcome;
   /** The first part whose `todo` was reached, even if the work caught the error. */
   readonly todo: string | undefined;
   /** Where a loop had to be stopped, even if the work caught the error. */
@@ -22,13 +22,13 @@ export interface Ended {
 /** Forgets what earlier tests have left. */
 export function beginTest(): void {
   forgetTodos();
-  takeAccounts();
+  takeTestNotes();
   stoppedAt();
   resetRounds();
 }
 
 /** Judges a test by what it threw and by what it reached. */
-export function endTest(errors: readonly Thrown[]): Ended {
+export function endTest(errors: readonly SerializedError[]): Ended {
   resetRounds();
   const [todo] = reachedTodos();
   const runaway = stoppedAt();
@@ -37,12 +37,13 @@ export function endTest(errors: readonly Thrown[]): Ended {
 
 /** A test that reached a `todo` is not started, whatever it led to; a loop that was stopped explains what came after it. */
 function outcomeOf(
-  errors: readonly Thrown[],
+  errors: readonly SerializedError[],
   todo: string | undefined,
   runaway: string | undefined,
-): Outcome {
-  if (todo !== undefined) return explain(new NotImplemented(todo));
+): TestOutcome {
+  if (todo !== undefined) return explainError(new NotImplemented(todo));
   const first = errors.find((error) => error.name === "Broken") ?? errors[0];
-  if (runaway !== undefined && !first?.message?.includes(runaway)) return explain(new RunawayLoop(runaway));
-  return first === undefined ? { status: "passed", sentence: takeAccounts() } : explain(first);
+  if (runaway !== undefined && !first?.message?.includes(runaway))
+    return explainError(new RunawayLoop(runaway));
+  return first === undefined ? { status: "passed", sentence: takeTestNotes() } : explainError(first);
 }

@@ -5,14 +5,14 @@
 
 import { afterAll, afterEach, beforeEach, expect, inject } from "vitest";
 import { NotImplemented, RunawayLoop, resetRounds } from "#lib/exercise";
-import { listenToLoading } from "./module-loader.ts";
 import { printTo, unshownLines } from "./console.ts";
-import type { Thrown } from "./explain-error.ts";
+import type { SerializedError } from "./explain-error.ts";
+import { startHeartbeat } from "./heartbeat.ts";
 import { JournalWriter } from "./journal.ts";
-import { startLifeline } from "./heartbeat.ts";
-import { beginTest, endTest } from "./test-outcome.ts";
+import { listenToLoading } from "./module-loader.ts";
 import { tellProgressTo } from "./progress.ts";
 import { type RunSettings, useSettings } from "./settings.ts";
+import { beginTest, endTest } from "./test-outcome.ts";
 
 declare module "vitest" {
   interface ProvidedContext {
@@ -32,7 +32,7 @@ const suite = inject("suites")[expect.getState().testPath ?? ""] ?? "";
 if (folder !== undefined) {
   const journal = new JournalWriter(folder);
   journal.write({ event: "fork", pid: process.pid, suite });
-  startLifeline(folder);
+  startHeartbeat(folder);
   printTo((line) => journal.write({ event: "output", line }));
 
   tellProgressTo((soFar) => journal.write({ event: "progress", soFar }));
@@ -53,7 +53,7 @@ if (folder !== undefined) {
     // vitest comes here for tests that were skipped, too: those have nothing to report.
     if (running !== task.name) return;
     running = undefined;
-    const errors = (task.result?.errors ?? []) as Thrown[];
+    const errors = (task.result?.errors ?? []) as SerializedError[];
     const { outcome, todo, runaway } = endTest(errors);
     if (outcome.status !== "passed") isLost = true;
     journal.write({ event: "end", test: task.name, outcome });

@@ -8,7 +8,7 @@ import {
   type Observed,
 } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { anOrder, listed, objection, orders, told, without } from "./unit/1-explain-history.ts";
 
 const exercise: Exercise = work;
@@ -19,7 +19,7 @@ function judge(history: CounterHistory, order: readonly string[]): void {
   const answer: unknown = exercise.explains(history, order);
   const text = `explains(history, [${order.join(", ")}]) returned ${JSON.stringify(answer)}, and should return`;
   const reason = why?.replace("your order", "this order") ?? "every client was told what this order gives";
-  claim(answer === (why === undefined), `${text} ${why === undefined}: ${reason}.\n${listed(history)}`);
+  assertThat(answer === (why === undefined), `${text} ${why === undefined}: ${reason}.\n${listed(history)}`);
 }
 
 function check(name: HistoryName): void {
@@ -27,31 +27,31 @@ function check(name: HistoryName): void {
   const verdict: unknown = exercise.verdict(name);
   const answer = (verdict ?? {}) as { possible?: unknown; order?: unknown; blame?: unknown };
   if (answer.possible === true) {
-    claim(
+    assertThat(
       Array.isArray(answer.order),
       `${name}: a verdict { possible: true } needs an order, a list of names, and yours is ${JSON.stringify(verdict)}.`,
     );
     const why = objection(history, answer.order as string[]);
-    claim(
+    assertThat(
       why === undefined,
       `${name}: one machine cannot have worked in the order [${(answer.order as string[]).join(", ")}]: ${why} (${told(history)}).`,
     );
     return;
   }
-  claim(
+  assertThat(
     answer.possible === false,
     `${name}: a verdict has possible: true or possible: false, and yours is ${JSON.stringify(verdict)}.`,
   );
-  claim(
+  assertThat(
     anOrder(history) === undefined,
     `${name}: you say that no order explains it, and there is one (${told(history)}).`,
   );
   const blamed = history.find((operation) => operation.name === answer.blame);
-  claim(
+  assertThat(
     blamed !== undefined && blamed.answer !== null,
     `${name}: blame names an operation that was answered, and ${JSON.stringify(answer.blame)} is none (${told(history)}).`,
   );
-  claim(
+  assertThat(
     anOrder(without(history, (blamed as Observed).name)) !== undefined,
     `${name}: ${blamed?.name} is not the one to blame: had it been told any other value, there would still be no order (${told(history)}).`,
   );

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise, Request } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { campaign, claim, same, stage } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import { checkApart, checkCut, checkKept, checkMany, checkNames, checkOvertaken } from "./unit/4-memory.ts";
 import { addOf, remains, ServerBench, told } from "./unit/server-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -17,12 +17,16 @@ function bench(): ServerBench {
 test("the first copy of an Add is done, and gets an answer", () => {
   const server = bench();
   const first = server.add("c1", 1, "seats", 5);
-  same(told(first), "Counted 5 to c1 (request 1)", "What s1 sent after c1 added 5 to seats, which was 0");
+  assertEqual(
+    told(first),
+    "Counted 5 to c1 (request 1)",
+    "What s1 sent after c1 added 5 to seats, which was 0",
+  );
   const second = server.add("c1", 2, "seats", -7);
-  same(told(second), "Refused to c1 (request 2)", "What s1 sent when c1 would take 7 from 5 seats");
-  same(server.valueOf("seats"), 5, "seats, after 5 were added and 7 were refused");
+  assertEqual(told(second), "Refused to c1 (request 2)", "What s1 sent when c1 would take 7 from 5 seats");
+  assertEqual(server.valueOf("seats"), 5, "seats, after 5 were added and 7 were refused");
   const third = server.add("c1", 3, "seats", -5);
-  same(told(third), "Counted 0 to c1 (request 3)", "What s1 sent when c1 took all of 5 seats");
+  assertEqual(told(third), "Counted 0 to c1 (request 3)", "What s1 sent when c1 took all of 5 seats");
 });
 
 test("a later copy changes nothing and gets the same answer (invariant 6)", () => {
@@ -31,11 +35,11 @@ test("a later copy changes nothing and gets the same answer (invariant 6)", () =
   server.add("c2", 9, "seats", 10, 1);
   const again = server.add("c1", 1, "seats", 5);
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 15,
     `c1 added 5, c2 added 10, and a copy of c1's request 1 came: seats is ${value}, not 15.`,
   );
-  same(told(again), told(first), "The answer to the copy of request 1, after c2 had added 10");
+  assertEqual(told(again), told(first), "The answer to the copy of request 1, after c2 had added 10");
 });
 
 test("a refused Add stays refused (invariants 4 and 6)", () => {
@@ -43,7 +47,7 @@ test("a refused Add stays refused (invariants 4 and 6)", () => {
   server.add("c1", 1, "seats", -3);
   server.add("c2", 9, "seats", 10, 1);
   const again = server.add("c1", 1, "seats", -3);
-  claim(
+  assertThat(
     again[0]?.message.type === "Refused" && server.valueOf("seats") === 10,
     `c1 was Refused when it would take 3 from 0 seats, and believes that they never will be taken. Then c2 added 10, and a copy of the refused request came: s1 sent ${told(again)}, and seats is ${server.valueOf("seats")}.`,
   );
@@ -53,13 +57,17 @@ test("an Add that was done stays done (invariant 6)", () => {
   const server = bench();
   server.add("c1", 1, "seats", 10);
   const first = server.add("c1", 2, "seats", -10, 1);
-  same(told(first), "Counted 0 to c1 (request 2)", "The answer to request 2, which took all of 10 seats");
+  assertEqual(
+    told(first),
+    "Counted 0 to c1 (request 2)",
+    "The answer to request 2, which took all of 10 seats",
+  );
   const again = server.add("c1", 2, "seats", -10, 1);
-  same(told(again), told(first), "The answer to a copy of request 2");
+  assertEqual(told(again), told(first), "The answer to a copy of request 2");
   server.add("c2", 9, "seats", 25, 1);
   const late = server.add("c1", 2, "seats", -10, 1);
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 25 && told(late) === told(first),
     `c1's request 2 took all of 10 seats and was told Counted 0. c2 added 25, and a copy of request 2 came: s1 sent ${told(late)}, and seats is ${value}, not 25.`,
   );
@@ -70,7 +78,7 @@ test("two requests of one client don't mix (invariant 6)", () => {
   const first = server.add("c1", 1, "seats", 1);
   const second = server.add("c1", 2, "seats", 2, 1);
   const third = server.add("c1", 3, "seats", 4, 1);
-  same(
+  assertEqual(
     told(third),
     "Counted 7 to c1 (request 3)",
     "The answer to c1's third request, while it still waits for its first",
@@ -79,12 +87,12 @@ test("two requests of one client don't mix (invariant 6)", () => {
     server.solo.receive("c1", copy),
   );
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 7,
     `c1 waits for requests 1, 2 and 3, which added 1, 2 and 4. Copies of all three came: seats is ${value}, not 7.`,
   );
   for (const [i, answer] of [first, second, third].entries()) {
-    same(
+    assertEqual(
       told(copies[i] ?? []),
       told(answer),
       `The answer to the copy of request ${i + 1}, for which c1 still waits`,
@@ -96,27 +104,27 @@ test("the same number from two clients means two requests (invariant 6)", () => 
   const server = bench();
   server.add("c1", 1, "seats", 5);
   const other = server.add("c2", 1, "seats", 2);
-  same(
+  assertEqual(
     told(other),
     "Counted 7 to c2 (request 1)",
     "The answer to c2's request 1, which adds 2, after c1's request 1 added 5",
   );
   const again = server.add("c1", 1, "seats", 5);
-  same(told(again), "Counted 5 to c1 (request 1)", "The answer to a copy of c1's request 1");
+  assertEqual(told(again), "Counted 5 to c1 (request 1)", "The answer to a copy of c1's request 1");
 });
 
 test("a Read returns the present value and changes nothing", () => {
   const server = bench();
   server.add("c1", 1, "seats", 5);
   const read: Request = { type: "Read", request: 2, oldest: 2, counter: "seats" };
-  same(
+  assertEqual(
     told(server.solo.receive("c1", read)),
     "Counted 5 to c1 (request 2)",
     "The answer to a Read of seats, which is 5",
   );
   server.add("c2", 1, "seats", 1);
   const sent = server.read("c2", 2, "seats");
-  same(told(sent), "Counted 6 to c2 (request 2)", "The answer to a Read of seats, which is 6 by now");
+  assertEqual(told(sent), "Counted 6 to c2 (request 2)", "The answer to a Read of seats, which is 6 by now");
 });
 
 test("the server recognizes a copy after a crash (invariant 6)", () => {
@@ -127,21 +135,25 @@ test("the server recognizes a copy after a crash (invariant 6)", () => {
     server.add("c2", 1, "seats", 3),
   ];
   server.crash();
-  same(server.valueOf("seats"), 8, "seats, which c2 was told is 8, after s1 crashed and started again");
+  assertEqual(
+    server.valueOf("seats"),
+    8,
+    "seats, which c2 was told is 8, after s1 crashed and started again",
+  );
   const again = [
     server.add("c1", 1, "seats", 5),
     server.add("c1", 2, "seats", -9, 1),
     server.add("c2", 1, "seats", 3),
   ];
   for (const [i, answer] of answers.entries()) {
-    same(
+    assertEqual(
       told(again[i] ?? []),
       told(answer),
       "The answer to a copy that came after s1 had crashed and started again",
     );
   }
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 8,
     `5 and 3 were added, s1 crashed, and copies of all requests came: seats is ${value}, not 8.`,
   );
@@ -158,15 +170,15 @@ test("the change of an Add and its answer are safe together or not at all (invar
       const again = server.add("c1", 1, "seats", 5);
       const value = server.valueOf("seats");
       const story = `seats was 1. s1 got request 1 of c1, which adds 5, and crashed ${cut.when}; seats was ${between} then. A copy of the request came, s1 sent ${told(again)}, and seats is ${value}`;
-      claim(
+      assertThat(
         value !== 11,
         `${story}: the Add was done twice. The value was on the disk without the memory of the request.`,
       );
-      claim(
+      assertThat(
         value === 6,
         `${story}, not 6: the Add is lost. The memory of the request was on the disk without its value.`,
       );
-      same(told(again), "Counted 6 to c1 (request 1)", "The answer to the copy after the crash");
+      assertEqual(told(again), "Counted 6 to c1 (request 1)", "The answer to the copy after the crash");
     }
   }
 });
@@ -179,7 +191,7 @@ test("no answer leaves before it is safe (invariants 2 and 4)", () => {
       const done = server.addAndCrash("c1", addOf(1, "seats", 5), count, survive);
       isWhole = done.isWhole;
       const value = server.valueOf("seats");
-      claim(
+      assertThat(
         done.sent.length === 0 || value === 6,
         `s1 sent ${told(done.sent)} and crashed ${done.when}. After its restart seats is ${value}: the answer left before its value was safe.`,
       );
@@ -191,7 +203,7 @@ test("no answer leaves before it is safe (invariants 2 and 4)", () => {
       if (refused.sent.length === 0) continue;
       server.add("c2", 1, "seats", 9);
       const again = server.add("c1", 1, "seats", -5);
-      claim(
+      assertThat(
         again[0]?.message.type === "Refused",
         `s1 refused request 1 of c1 and crashed ${refused.when}. After its restart c2 added 9 seats, a copy of request 1 came, and s1 sent ${told(again)}: the refusal was not safe on the disk when it left.`,
       );
@@ -208,7 +220,7 @@ test("an answer is kept while its client waits for it, however old it is (invari
     for (let i = 1; i <= 200; i++) server.add("c2", hour * 1000 + i, "rows", 1);
     const again = server.add("c1", 1, "seats", 5);
     const value = server.valueOf("seats");
-    claim(
+    assertThat(
       value === 5 && told(again) === "Counted 5 to c1 (request 1)",
       `c1 still waits for the answer to request 1. A copy of it came ${hour} hours after the first, and s1 sent ${told(again)}; seats is ${value}, not 5.`,
     );
@@ -224,7 +236,7 @@ test("an answer is forgotten when its client no longer waits for it (invariant 7
     const size = sizeOf(server);
     // Two counters, two clients (an observer reads too), and at most four answers that are waited for.
     const limit = 2000 + 200 * (2 + 3 + 4);
-    claim(
+    assertThat(
       size <= limit,
       `After ${number} requests of c1, which waits for one answer at a time, and ${Math.floor(number / 3)} of c2, which waits for at most three, the disk holds ${size} characters: ${limit} would be enough for the counters and for what is waited for.`,
     );
@@ -242,18 +254,18 @@ test("a late copy below oldest does nothing (invariant 6)", () => {
   server.add("c1", 2, "rows", 1, 2);
   const late = server.add("c1", 1, "seats", 5);
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 5,
     `c1's request 1 added 5 to seats. Its request 2, for rows, said that it waits for nothing below 2. Then a late copy of request 1 came, and seats is ${value}, not 5: the Add was done again.`,
   );
-  same(
+  assertEqual(
     told(late),
     "nothing",
     "What s1 sent for a late copy of request 1, whose answer c1 no longer waits for",
   );
   server.crash();
   server.add("c1", 1, "seats", 5);
-  same(
+  assertEqual(
     server.valueOf("seats"),
     5,
     "seats, after s1 crashed, started again, and got one more late copy of request 1",
@@ -269,7 +281,7 @@ test("a late message doesn't bring back an older oldest (invariant 6)", () => {
   server.add("c1", 1, "seats", 1);
   server.add("c1", 2, "seats", 8, 1);
   const value = server.valueOf("seats");
-  claim(
+  assertThat(
     value === 7,
     `A copy of c1's request 4 said oldest: 4. Request 5, which c1 had sent before that copy, said oldest: 1 and came after it; then came late copies of requests 1 and 2. They do nothing, so seats should be 7, and is ${value}.`,
   );
@@ -288,13 +300,13 @@ test("two clients don't mix, whatever their names (invariants 6 and 7)", () => c
 test("a counter may have any name", () => checkNames(make));
 
 test("after a lost reply, nothing counts twice", () => {
-  stage(scenarios.copies, exercise);
+  runScenario(scenarios.copies, exercise);
 });
 
 test("after a crash between the disk and the reply, nothing counts twice", () => {
-  stage(scenarios.between, exercise);
+  runScenario(scenarios.between, exercise);
 });
 
 test("every Add counts at most once and every answer is true, whatever goes wrong", async () => {
-  await campaign(scenarios.once, exercise);
+  await fuzz(scenarios.once, exercise);
 });

@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { NodeHarness } from "#lib/sim";
 import { type Add, type Exercise, histories, type ServerMessage } from "#protocol/01-first-node";
 
 const server = { self: "s1", peers: ["c1", "c11"] };
@@ -19,7 +19,7 @@ export const claims = ({ explains, Server, OnceServer }: Exercise): Claims => [
 
   example("what a client was told is still true after a crash, wherever the crash falls", () =>
     [1, 2, 3, 4, 5].every((effectCount) => {
-      const s1 = new Solo(new Server(), server);
+      const s1 = new NodeHarness(new Server(), server);
       const told = s1.receiveAndCrash("c1", add(1, 10), effectCount);
       s1.restart(new Server());
       const [answer] = s1.receive("c1", add(2, 1));
@@ -28,14 +28,14 @@ export const claims = ({ explains, Server, OnceServer }: Exercise): Claims => [
   ),
 
   example("all answers to an addition are the same, whatever happened in between", () => {
-    const s1 = new Solo(new OnceServer(), server);
+    const s1 = new NodeHarness(new OnceServer(), server);
     s1.receive("c1", add(1, -10));
     for (const client of ["c1", "c11"]) s1.receive(client, add(2, 10));
     s1.crash();
     s1.restart(new OnceServer());
     for (const again of [add(1, -10), add(2, 10)]) s1.receive("c1", again);
     const answers = s1.sent.map(({ message }) => (message.type === "Counted" ? message.value : message.type));
-    return isSame(answers, ["Refused", 10, 20, "Refused", 10]);
+    return jsonEquals(answers, ["Refused", 10, 20, "Refused", 10]);
   }),
 
   agreement<ServerMessage>("a request number names only one request, ever", (deed) => {

@@ -1,8 +1,8 @@
 import type { AnyNode } from "#lib/sim";
 import type { ClientMessage, Exercise, FrontMessage, Observed, ServerMessage } from "#protocol/01-first-node";
-import { orders } from "../../practice/quiz/choices.ts";
-import { Play } from "../../practice/quiz/question-run.ts";
 import type { Template } from "../../course/question.ts";
+import { orders } from "../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../practice/quiz/question-run.ts";
 
 /** What some clients saw. Could one machine have answered so? */
 const oneMachine: Template<Exercise> = {
@@ -83,7 +83,7 @@ function repeats(part: "01.2" | "01.4"): Template<Exercise> {
     make(work, draw) {
       const { random } = draw;
       const isOnce = part === "01.4";
-      const play = new Play<ServerMessage>(draw, {
+      const play = new QuestionRun<ServerMessage>(draw, {
         nodes: { s1: () => new (isOnce ? work.OnceServer : work.Server)() as AnyNode },
         clients: ["c1", "c2"],
         show: ["request", "amount", "value"],
@@ -148,7 +148,7 @@ const deadline: Template<Exercise> = {
   name: "01.3/deadline",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<ClientMessage>(draw, {
+    const play = new QuestionRun<ClientMessage>(draw, {
       nodes: {
         c1: () => new work.Client({ server: "s1", baseMs: 40, capMs: 200 }) as AnyNode,
         s1: () => new work.OnceServer() as AnyNode,
@@ -222,7 +222,7 @@ const chain: Template<Exercise> = {
   name: "01.5/chain",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<FrontMessage>(draw, {
+    const play = new QuestionRun<FrontMessage>(draw, {
       nodes: { f: () => new work.Front({ backend: "b", marginMs: 30 }) as AnyNode },
       clients: ["c1", "b"],
       show: ["withinMs", "outcome", "value"],

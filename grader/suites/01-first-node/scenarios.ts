@@ -5,10 +5,10 @@ import type { Exercise, Operation } from "#protocol/01-first-node";
 import { clientClaims } from "./cluster/client-invariants.ts";
 import { type Asked, Endpoint, type Pace, Program, toServer } from "./cluster/clients.ts";
 import { allEnd, clientConfig, lastIsAnswered, manyAsks } from "./cluster/clusters.ts";
-import { amountOf, onceClaims } from "./cluster/once-invariants.ts";
 import { playgrounds } from "./cluster/figure-scenarios.ts";
-import { TrustedServer } from "./cluster/servers.ts";
+import { amountOf, onceClaims } from "./cluster/once-invariants.ts";
 import { between, copies, dead, hidden, late, lost, slow, twice } from "./cluster/scripted-scenarios.ts";
+import { TrustedServer } from "./cluster/servers.ts";
 
 const faultsMs = 3000;
 /** A machine that stands still, or whose timers run slow, cannot keep a deadline, however well it is programmed. */

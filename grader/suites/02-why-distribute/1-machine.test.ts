@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { nearestRank } from "./cluster/report.ts";
 import { listed, near } from "./unit/numbers.ts";
 
@@ -12,7 +12,7 @@ function demandRank(values: readonly number[], percent: number): void {
   const right = nearestRank(values, percent);
   const got = percentile(values, percent);
   const ascending = Float64Array.from(values).sort();
-  claim(
+  assertThat(
     got === right,
     `percentile(${listed(values)}, ${percent}) is ${got}, but it should be ${right} (invariant 1). In ascending order the values are ${listed([...ascending])}, and ${percent} % of ${values.length} is ${(percent * values.length) / 100}`,
   );
@@ -56,7 +56,7 @@ test("the 100th percentile is the largest value, and of a single value every per
 test("the caller's list stays as it was", () => {
   const values = [30, 10, 20];
   demandRank(values, 50);
-  claim(
+  assertThat(
     values.join() === "30,10,20",
     `percentile([30, 10, 20], 50) changed the list to ${listed(values)}: it belongs to the caller, so sort a copy`,
   );
@@ -71,7 +71,7 @@ test("the busy share is the work that arrives in a second", () => {
     [12.5, 40, 0.5],
   ] as const) {
     const got = busyShare(perS, serviceMs);
-    claim(
+    assertThat(
       near(got, share),
       `busyShare(${perS}, ${serviceMs}) is ${got}, but it should be ${share}: in each second, ${perS} requests bring ${perS * serviceMs} ms of work`,
     );
@@ -86,7 +86,7 @@ test("a system holds as many requests as arrive during one latency", () => {
     [3, 500, 1.5],
   ] as const) {
     const got = inSystem(perS, latencyMs);
-    claim(
+    assertThat(
       near(got, count),
       `inSystem(${perS}, ${latencyMs}) is ${got}, but it should be ${count}: while one request is there, for ${latencyMs} ms, ${count} others arrive`,
     );

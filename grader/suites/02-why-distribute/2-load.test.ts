@@ -1,11 +1,11 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as latencies from "./unit/2-latencies.ts";
 import * as questions from "./unit/2-questions.ts";
 import { LoadBench } from "./unit/load-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { LoadGenerator }: Exercise = work;
 
@@ -35,9 +35,9 @@ test("an answer that comes twice counts once", () => latencies.countsOnce(bench)
 test("a late copy of an answer doesn't change the next measurement", () => latencies.forgetsTheOld(bench));
 
 test("the report shows that the server stood still for a second", () => {
-  stage(scenarios.stall, work);
+  runScenario(scenarios.stall, work);
 });
 
 test("every question is asked in time and counts once, even if answers are late and repeated", async () => {
-  await campaign(scenarios.load, work, { minCompleted: 2 });
+  await fuzz(scenarios.load, work, { minCompleted: 2 });
 });

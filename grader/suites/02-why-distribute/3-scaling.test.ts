@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { admitsDefeat, findsTheCheapest } from "./unit/3-clusters.ts";
 import { carried, demandFit, laws, lawText, peakOf } from "./unit/3-law.ts";
 import { near } from "./unit/numbers.ts";
@@ -12,7 +12,7 @@ test("the throughput of a cluster follows the law", () => {
   for (const law of laws) {
     for (const nodes of [1, 2, 3, 10, 64]) {
       const [got, right] = [exercise.throughput(law, nodes), carried(law, nodes)];
-      claim(
+      assertThat(
         near(got, right),
         `throughput(${lawText(law)}, ${nodes}) is ${got}, and by the law it is ${right} (invariant 5)`,
       );
@@ -32,12 +32,12 @@ test("no other number of nodes carries more than the most useful one", () => {
   for (const law of [...laws, ...others]) {
     const got = exercise.mostUseful(law);
     const most = peakOf(law);
-    claim(
+    assertThat(
       Number.isInteger(got) && got >= 1,
       `mostUseful(${lawText(law)}) is ${got}: it should be ${most}, a whole number of nodes (invariant 5)`,
     );
     const [found, best] = [carried(law, got), carried(law, most)];
-    claim(
+    assertThat(
       near(found, best),
       `mostUseful(${lawText(law)}) is ${got}, which carries ${found.toFixed(2)} requests a second. ${most} ${most === 1 ? "node carries" : "nodes carry"} ${best.toFixed(2)} (invariant 5)`,
     );

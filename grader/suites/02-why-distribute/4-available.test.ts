@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Layout } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { downShare } from "./unit/4-states.ts";
 import { near } from "./unit/numbers.ts";
 
@@ -15,7 +15,7 @@ const percent = (share: number): string => `${Number((100 * share).toPrecision(7
 function demandUp(layout: Layout, needed: number, why: string): void {
   const got = upShare(layout, needed);
   const down = downShare(layout, needed);
-  claim(
+  assertThat(
     Number.isFinite(got) && Math.abs(1 - got - down) <= 1e-6 * down + 1e-13,
     `upShare(${formatValue(layout)}, ${needed}) is ${got}, but it should be ${1 - down}: ${why} (invariant 7). So too few machines are up for ${percent(down)} of the time, and not for ${percent(1 - got)}`,
   );
@@ -77,12 +77,12 @@ test("a system that needs all of its parts is down when one of them is down", ()
       shares.length > 4
         ? `There are ${shares.length} parts, each up for ${percent(shares[0] ?? 0)} of the time`
         : `The parts are up for ${shares.map(percent).join(", ")} of the time`;
-    claim(
+    assertThat(
       near(got, right),
       `inRow says that all parts are up for ${percent(got)} of the time, but it should be ${percent(right)} (invariant 7). ${shown}`,
     );
   }
-  claim(
+  assertThat(
     inRow([]) === 1,
     `inRow([]) is ${inRow([])}, but it should be 1: a system without parts has no part that is down`,
   );
@@ -96,7 +96,7 @@ test("the minutes down are those of a year with 365 days", () => {
     [0, 525_600],
   ] as const) {
     const got = minutesDown(up);
-    claim(
+    assertThat(
       Math.abs(got - minutes) < 1e-6,
       `minutesDown(${up}) is ${got}, but it should be ${minutes}: a year of 365 days has 525,600 minutes`,
     );

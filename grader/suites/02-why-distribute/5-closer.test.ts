@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import { type Exercise, type Placement, roundTrips } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { hasItsCopies, isFastest, placementText, rightReadMs, rightWriteMs } from "./unit/5-places.ts";
 
 const exercise: Exercise = work;
@@ -18,7 +18,7 @@ function demandWrite(placement: Placement, why: string): void {
   for (const user of regions) {
     const got = exercise.writeMs(roundTrips, placement, user);
     const right = rightWriteMs(roundTrips, placement, user);
-    claim(
+    assertThat(
       got === right,
       `By writeMs, a write from ${user} takes ${got} ms, but it should be ${right} ms: ${why} (invariant 8). The copies: ${placementText(placement)}`,
     );
@@ -35,7 +35,7 @@ test("a read goes to the nearest copy, be that the leader or not", () => {
     for (const user of regions) {
       const got = exercise.readMs(roundTrips, placement, user);
       const right = rightReadMs(roundTrips, placement, user);
-      claim(
+      assertThat(
         got === right,
         `By readMs, a read from ${user} takes ${got} ms, but it should be ${right} ms: the nearest copy answers (invariant 8). The copies: ${placementText(placement)}`,
       );

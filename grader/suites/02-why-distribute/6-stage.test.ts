@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import { type Demand, type Exercise, machines, meets, type Stage } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import {
   centsOf,
   demandText,
@@ -20,7 +20,7 @@ test("a plan meets every demand", () =>
   eachRecommended(
     exercise,
     ({ task, found: { plan } }) => {
-      claim(
+      assertThat(
         meets(plan, task.demand, task.machines),
         `recommend gave ${planText(plan)}, which does not meet the demand (invariant 9). ${demandText(task)}`,
       );
@@ -31,7 +31,7 @@ test("a plan meets every demand", () =>
 test("no lower stage meets every demand", () =>
   eachRecommended(exercise, ({ task, found: { plan }, lowest }) => {
     const least = leastOf(lowest, task.demand, task.machines);
-    claim(
+    assertThat(
       plan.stage === lowest,
       `recommend gave ${planText(plan)}, and the least that meets the demand is ${least && planText(least)} (invariant 10). ${demandText(task)}`,
     );
@@ -41,12 +41,12 @@ test("no plan of the same stage has fewer shards, or costs less with as few", ()
   eachRecommended(exercise, ({ task, found: { plan } }) => {
     const least = leastOf(plan.stage, task.demand, task.machines);
     const gave = `recommend gave ${planText(plan)}, for ${centsOf(plan, task.machines)} cents an hour`;
-    claim(
+    assertThat(
       least !== undefined,
       `${gave}, and no plan of that stage meets the demand (invariant 9). ${demandText(task)}`,
     );
     const leastCents = centsOf(least, task.machines);
-    claim(
+    assertThat(
       plan.shards === least.shards && centsOf(plan, task.machines) === leastCents,
       `${gave}. It should be ${planText(least)}, for ${leastCents}: first the fewest shards, then the lowest price (invariant 10). ${demandText(task)}`,
     );
@@ -56,7 +56,7 @@ test("if no plan meets the demand, the result is null", () => {
   for (const more of [{ regions: 9 }, { dataGb: 4e6 }, { writesPerS: 5e6 }, { readsPerS: 2e8 }]) {
     const task = { demand: { ...small, ...more }, machines };
     const found = exercise.recommend(task.demand, machines);
-    claim(
+    assertThat(
       found === null,
       `recommend gave ${found ? planText(found.plan) : String(found)}, but it should be null: no plan meets the demand (invariant 9). ${demandText(task)}`,
     );
@@ -67,12 +67,12 @@ test("if no plan meets the demand, the result is null", () => {
 function demandSome(because: readonly (keyof Demand)[], lowest: Stage, asked: string): void {
   const gave = `The demand needs stage ${lowest}, and recommend gave`;
   if (lowest === 1) {
-    claim(
+    assertThat(
       because.length === 0,
       `${gave} reasons for it: ${because.join(", ")}. No stage is lower, so there is nothing to explain (invariant 11). ${asked}`,
     );
   } else {
-    claim(because.length > 0, `${gave} no reason for it (invariant 11). ${asked}`);
+    assertThat(because.length > 0, `${gave} no reason for it (invariant 11). ${asked}`);
   }
 }
 
@@ -82,7 +82,7 @@ test("without the reasons, a lower stage is enough", () =>
     if (lowest === 1) return;
     const rest = stageFor(without(task.demand, because), task.machines);
     const reasons = because.join(", ");
-    claim(
+    assertThat(
       rest !== undefined && rest < lowest,
       `recommend gave these reasons for stage ${lowest}: ${reasons}. Without ${reasons} it is still stage ${lowest}, so there is another reason (invariant 11). ${demandText(task)}`,
     );
@@ -95,7 +95,7 @@ test("with any one of the reasons, no lower stage is enough", () =>
       const others = because.filter((it) => it !== name);
       const rest = stageFor(without(task.demand, others), task.machines);
       const kept = others.length > 0 ? `drop ${others.join(", ")} and keep ${name}` : `keep ${name}`;
-      claim(
+      assertThat(
         rest === lowest,
         `recommend gave these reasons for stage ${lowest}: ${because.join(", ")}. But ${name} is no reason: if you ${kept}, stage ${rest} is enough (invariant 11). ${demandText(task)}`,
       );

@@ -1,5 +1,5 @@
-import { type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, machines, roundTrips } from "#protocol/02-why-distribute";
 
 const scaling = { perS: 1_000, contention: 0.05, crosstalk: 0.01 };
@@ -8,14 +8,14 @@ const isNear = (a: number, b: number) => Math.abs(a - b) < 1e-9;
 export const claims = ({ percentile, LoadGenerator, throughput, mostUseful, ...work }: Exercise): Claims => [
   example("a percentile is a value that was measured, and not a value between two", () => {
     const latencies = [120, 4, 5, 1];
-    return isSame(
+    return jsonEquals(
       [25, 50, 51, 100].map((percent) => percentile(latencies, percent)),
       [1, 4, 5, 120],
     );
   }),
 
   example("a latency counts from the moment at which the question was due", () => {
-    const generator = new Solo(new LoadGenerator({ server: "s1", connections: 1 }), {
+    const generator = new NodeHarness(new LoadGenerator({ server: "s1", connections: 1 }), {
       self: "g1",
       peers: ["s1"],
     });
@@ -24,7 +24,7 @@ export const claims = ({ percentile, LoadGenerator, throughput, mostUseful, ...w
     generator.receive("s1", { type: "Answer", n: 0 });
     generator.advance(1);
     const [end] = generator.receive("s1", { type: "Answer", n: 1 });
-    return isSame(end?.message, { type: "Measured", count: 2, medianMs: 41, p99Ms: 50, maxMs: 50 });
+    return jsonEquals(end?.message, { type: "Measured", count: 2, medianMs: 41, p99Ms: 50, maxMs: 50 });
   }),
 
   example("one node more or less than the most useful number carries no more", () => {
@@ -46,6 +46,6 @@ export const claims = ({ percentile, LoadGenerator, throughput, mostUseful, ...w
   example("a plan has the lowest stage that is enough, and names each demand that is a reason for it", () => {
     const shop = { dataGb: 100, readsPerS: 2_000, writesPerS: 200, up: 0.9999, regions: 3, anyRows: true };
     const found = work.recommend(shop, machines);
-    return found?.plan.stage === 2 && isSame([...found.because].sort(), ["regions", "up"]);
+    return found?.plan.stage === 2 && jsonEquals([...found.because].sort(), ["regions", "up"]);
   }),
 ];

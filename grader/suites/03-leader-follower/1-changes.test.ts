@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Batch, Change, Copy, Exercise, Insert, Row, Statement } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { claim, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
 
 const { applyBatch, isRepeatable }: Exercise = work;
 
@@ -37,7 +37,7 @@ function told(statement: Statement): string {
 
 function judges(statement: Statement, right: boolean, why: string): void {
   const answer: unknown = isRepeatable(statement);
-  claim(
+  assertThat(
     answer === right,
     `${told(statement)}: ${why}. isRepeatable should be ${right}, but it is ${answer} (invariant 1)`,
   );
@@ -108,7 +108,7 @@ const sorted = (rows: readonly Row[]): Row[] => [...rows].sort((a, b) => (a.id <
 function apply(copy: Copy, batch: Batch): Copy {
   const before = JSON.stringify([copy, batch]);
   const next = applyBatch(copy, batch);
-  claim(
+  assertThat(
     JSON.stringify([copy, batch]) === before,
     "applyBatch changed the copy or the batch that it was given: return a new copy",
   );
@@ -129,7 +129,7 @@ test("a batch changes rows, adds rows and removes rows", () => {
     { id: "nowhere", row: null },
   ];
   const copy = apply({ next: 4, rows }, { index: 4, changes });
-  same(copy.next, 5, "Batch 4 was applied. The index of the batch that the copy needs next");
+  assertEqual(copy.next, 5, "Batch 4 was applied. The index of the batch that the copy needs next");
   const right = [
     { id: "a", n: 1 },
     { id: "b", m: 0 },
@@ -138,8 +138,8 @@ test("a batch changes rows, adds rows and removes rows", () => {
   ];
   const text =
     'The table had the rows a, b, "" and constructor. The batch replaced b, removed "", added __proto__, and removed a row that was not there. The rows';
-  same(sorted(copy.rows), sorted(right), text);
-  same(
+  assertEqual(sorted(copy.rows), sorted(right), text);
+  assertEqual(
     apply({ next: 0, rows: [] }, { index: 0, changes: [] }),
     { next: 1, rows: [] },
     "The copy after batch 0, which changes no row",
@@ -150,14 +150,14 @@ test("a batch is applied once, and in its place", () => {
   const copy: Copy = { next: 10, rows: [{ id: "a", n: 10 }] };
   const batch = (index: number): Batch => ({ index, changes: [{ id: "a", row: { id: "a", n: index } }] });
   for (const index of [0, 2, 9]) {
-    same(
+    assertEqual(
       apply(copy, batch(index)),
       copy,
       `Batch ${index} comes again to a copy that needs batch 10 (invariant 2). The copy`,
     );
   }
   for (const index of [11, 100]) {
-    same(
+    assertEqual(
       apply(copy, batch(index)),
       copy,
       `Batch ${index} comes to a copy that needs batch 10 first (invariant 2). The copy`,
@@ -183,6 +183,6 @@ test("a copy that gets every batch at some time, and some twice, has the leader'
       }
     }
     const text = `30 batches came, some of them twice, early or late (random table ${seed}). The rows of the copy (invariant 1)`;
-    same(sorted(copy.rows), sorted([...leader.values()]), text);
+    assertEqual(sorted(copy.rows), sorted([...leader.values()]), text);
   }
 });

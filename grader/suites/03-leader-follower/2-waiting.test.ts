@@ -2,7 +2,7 @@ import { test } from "vitest";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Progress, Promised, Rule, Wait } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { Broken, claim, same } from "../../testkit/index.ts";
+import { AssertionFailure, assertEqual, assertThat } from "../../testkit/index.ts";
 import { roundTripMs, timeWrites } from "./cluster/wan.ts";
 
 const { isSafe, promiseOf, writeMs }: Exercise = work;
@@ -39,7 +39,7 @@ function judges(
       : `${id} has written ${written}, flushed ${flushed}, applied ${applied}`,
   );
   const answer: unknown = isSafe(it, 10, progress);
-  claim(
+  assertThat(
     answer === right,
     `${told(it)}. Connected: ${all.join("; ") || "no follower"}. ${why}. For position 10, isSafe should be ${right}, but it is ${answer} (invariant 4)`,
   );
@@ -90,7 +90,7 @@ test("only the position that the rule names counts", () => {
 
 test("a rule promises what it waits for, and no more", () => {
   const promise = (it: Rule, right: Promised) =>
-    same(promiseOf(it), right, `${told(it)}. What that promises`);
+    assertEqual(promiseOf(it), right, `${told(it)}. What that promises`);
   promise({ wait: "none" }, { leaderLost: false, powerLostToo: false, readableThere: false });
   for (const wait of ["first", "any"] as const) {
     promise(rule(wait, 1, ["n2", "n3"], "written"), {
@@ -110,7 +110,7 @@ test("a rule promises what it waits for, and no more", () => {
 test("a write takes as long as the slowest follower that it has to wait for", () => {
   const trips = { n2: 120, n3: 9, n4: 50, n5: 200 };
   const takes = (it: Rule, right: number, why: string) => {
-    same(
+    assertEqual(
       writeMs(it, 3, trips),
       right,
       `Round trips: n2 120 ms, n3 9 ms, n4 50 ms, n5 200 ms; own disk: 3 ms. ${told(it)}. ${why}. A write takes`,
@@ -134,12 +134,12 @@ test("a run takes as long as the formula says", () => {
   for (const it of rules) {
     const { measuredMs, failure } = timeWrites(it, work);
     if (failure) {
-      throw new Broken(
+      throw new AssertionFailure(
         `${told(it)}. A leader asked your isSafe, and not every write was acknowledged: ${failure}`,
       );
     }
     const formula = writeMs(it, 0, roundTripMs);
-    claim(
+    assertThat(
       measuredMs === formula,
       `${told(it)}, with followers 50, 120 and 200 ms away. writeMs says ${formula} ms. With your isSafe, a write took ${measuredMs} ms`,
     );

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/3-leader.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-leader.ts";
 
 const { Leader }: Exercise = work;
 
@@ -31,9 +31,9 @@ test("no row is lost when the log is cut, wherever a crash falls", () => {
 });
 
 test("on a calm network, each entry goes to each follower once", () => {
-  stage(scenarios.quietLeader, work, { minCompleted: 100 });
+  runScenario(scenarios.quietLeader, work, { minCompleted: 100 });
 });
 
 test("two clients write, whatever goes wrong", async () => {
-  await campaign(scenarios.leader, work, { minCompleted: 40 });
+  await fuzz(scenarios.leader, work, { minCompleted: 40 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/4-follower.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-follower.ts";
 
 const { Follower }: Exercise = work;
 
@@ -22,9 +22,9 @@ test("a snapshot takes the place of the whole table, if it is further", () => ru
 test("a reply says where the table is, and how far the leader was", () => rules.saysHowFarItIs(Follower));
 
 test("two followers copy a leader on a calm network", () => {
-  stage(scenarios.quietFollower, work, { minCompleted: 150 });
+  runScenario(scenarios.quietFollower, work, { minCompleted: 150 });
 });
 
 test("two followers copy a leader, whatever goes wrong", async () => {
-  await campaign(scenarios.follower, work, { minCompleted: 100 });
+  await fuzz(scenarios.follower, work, { minCompleted: 100 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/5-reader.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/5-reader.ts";
 
 const { Reader }: Exercise = work;
 
@@ -22,9 +22,9 @@ test("a read is as fresh as the application wants it", () => rules.boundsStalene
 test("each of several open requests gets its own answer", () => rules.answersEach(Reader));
 
 test("on a calm network, followers answer most reads", () => {
-  stage(scenarios.quietReader, work, { minCompleted: 150 });
+  runScenario(scenarios.quietReader, work, { minCompleted: 150 });
 });
 
 test("an application never goes back in time, whatever goes wrong", async () => {
-  await campaign(scenarios.reader, work, { minCompleted: 60 });
+  await fuzz(scenarios.reader, work, { minCompleted: 60 });
 });

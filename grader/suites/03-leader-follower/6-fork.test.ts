@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise, Log } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { claim, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
 
 const { forkPoint, furthest }: Exercise = work;
 
@@ -15,7 +15,7 @@ const told = (it: Log): string =>
 function leads(logs: { readonly [server: string]: Log }, right: readonly string[], why: string): void {
   const answer = furthest(logs);
   const all = Object.entries(logs).map(([id, it]) => `${id || '""'} has ${told(it)}`);
-  claim(
+  assertThat(
     right.includes(answer),
     `${all.join("; ")}. ${why}, so the next leader should be ${right.map((id) => id || '""').join(" or ")}, and furthest says ${answer} (invariant 11)`,
   );
@@ -53,7 +53,7 @@ function forks(mine: Log, theirs: Log, right: number, why: string): void {
     [mine, theirs],
     [theirs, mine],
   ] as const) {
-    same(
+    assertEqual(
       forkPoint(one, other),
       right,
       `One log has ${told(one)}, the other ${told(other)}. ${why}. Up to where they are equal`,
@@ -95,7 +95,7 @@ test("of many logs that leaders wrote and cut, the fork is found where the entri
     if (right < Math.min(logs[0]!.length, logs[1]!.length)) forked++;
     forks(one, other, right, "Their entries were compared one by one");
   }
-  claim(forked > 15, `The random logs prove little: only ${forked} of 60 forked`);
+  assertThat(forked > 15, `The random logs prove little: only ${forked} of 60 forked`);
 });
 
 /** What two of three servers have after some epochs. Each leader copies its log to one other server, and both then write on alone. */

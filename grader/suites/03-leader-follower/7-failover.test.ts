@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as choosing from "./unit/7-choosing.ts";
 import * as rules from "./unit/7-failover.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Failover }: Exercise = work;
 
@@ -15,7 +15,7 @@ test("no server is promoted while the others alone may have an acknowledged writ
 
 test("the furthest of the fenced servers is promoted", () => {
   choosing.choosesFurthest(Failover);
-  stage(scenarios.behind, work);
+  runScenario(scenarios.behind, work);
 });
 
 test("an answer counts for the epoch that it names", () => rules.countsByEpoch(Failover));
@@ -43,14 +43,14 @@ test("all others are told whom to follow, also after a crash", () => rules.bring
 test("a failover gives way to a newer epoch", () => rules.givesWay(Failover));
 
 test("the old leader is cut off and writes on, and comes back", () => {
-  stage(scenarios.lost, work, { minCompleted: 1_000 });
-  stage(scenarios.notLost, work);
+  runScenario(scenarios.lost, work, { minCompleted: 1_000 });
+  runScenario(scenarios.notLost, work);
 });
 
 test("two failovers at once, and no acknowledged write is lost, whatever goes wrong", async () => {
-  await campaign(scenarios.failover, work, { minCompleted: 15 });
+  await fuzz(scenarios.failover, work, { minCompleted: 15 });
 });
 
 test("two failovers of asynchronous servers, and no loss without a warning", async () => {
-  await campaign(scenarios.asynchronous, work, { minCompleted: 15 });
+  await fuzz(scenarios.asynchronous, work, { minCompleted: 15 });
 });

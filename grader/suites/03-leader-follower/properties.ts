@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, StreamMessage } from "#protocol/03-leader-follower";
 
 const servers = { self: "n1", peers: ["n2", "n3", "c1"] };
@@ -26,12 +26,13 @@ export const claims = ({ applyBatch, Leader, Follower, Failover, furthest, forkP
     ];
     const [early, now, late] = [6, 7, 8].map((index) => applyBatch(copy, { index, changes }));
     return (
-      isSame([early, late], [copy, copy]) && isSame(now, { next: 8, rows: [{ id: "cup", color: "red" }] })
+      jsonEquals([early, late], [copy, copy]) &&
+      jsonEquals(now, { next: 8, rows: [{ id: "cup", color: "red" }] })
     );
   }),
 
   example("a leader that waits for two followers doesn't count one of them twice", () => {
-    const n1 = new Solo(new Leader({ waitFor: 2, keep: 10, entriesPerMessage: 10 }), servers);
+    const n1 = new NodeHarness(new Leader({ waitFor: 2, keep: 10, entriesPerMessage: 10 }), servers);
     for (const id of ["n2", "n3"]) n1.receive(id, { type: "StartReplication", after: 0 });
     n1.receive("c1", write(1, "a"));
     for (let i = 0; i < 2; i++) n1.receive("n2", { type: "Status", flushed: 1 });
@@ -43,7 +44,7 @@ export const claims = ({ applyBatch, Leader, Follower, Failover, furthest, forkP
   example("a crash takes nothing back that a follower has confirmed, wherever it falls", () =>
     [1, 2, 3, 4, 5].every((effectCount) => {
       const config = { leader: "n2", retryMs: 100 };
-      const n1 = new Solo(new Follower(config), servers);
+      const n1 = new NodeHarness(new Follower(config), servers);
       const news = { type: "Entries", after: 0, entries: [{ key: "x", value: "a" }], end: 1 } as const;
       const told = n1.receiveAndCrash("n2", news, effectCount);
       n1.restart(new Follower(config));
@@ -68,7 +69,7 @@ export const claims = ({ applyBatch, Leader, Follower, Failover, furthest, forkP
 
   example("only one server is told to lead an epoch, even if a further one answers later", () => {
     const config = { waitFor: 1, allowLoss: false, patienceMs: 500, retryMs: 100 };
-    const m = new Solo(new Failover({ ...config, arbiter: "a", servers: ["n1", "n2", "n3"] }), {
+    const m = new NodeHarness(new Failover({ ...config, arbiter: "a", servers: ["n1", "n2", "n3"] }), {
       self: "m",
       peers: ["a", "n1", "n2", "n3"],
     });

@@ -2,9 +2,9 @@ import { faultKinds, type Scenario, scenario } from "#lib/nemesis";
 import type { Simulation } from "#lib/sim";
 import type { Exercise } from "#protocol/03-leader-follower";
 import { type FailoverPlan, failoverCluster } from "./cluster/failover.ts";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { followerCluster } from "./cluster/follower.ts";
 import { leaderCluster } from "./cluster/leader.ts";
-import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { readerCluster } from "./cluster/reader.ts";
 import type { ServerMessage } from "./cluster/server.ts";
 

@@ -1,8 +1,8 @@
 import { test } from "vitest";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, Row, Sizes } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { claim, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
 import { row, rowText, version, versionText } from "./unit/replica-harness.ts";
 
 const { canStill, isNewer, isQuorum, newest, promises, sizesFor }: Exercise = work;
@@ -33,7 +33,7 @@ test("reads meet writes if no W replicas and R replicas can miss each other", ()
     )[0];
     const got = promises(sizes).readsMeetWrites;
     const names = (them: readonly number[]) => them.map((i) => `n${i}`).join(", ");
-    claim(
+    assertThat(
       got === !missed,
       missed
         ? `With ${sizesText(sizes)} a write may be on ${names(missed.write)} and a read may ask ${names(missed.read)}: readsMeetWrites should be false, and it is ${got}`
@@ -45,14 +45,22 @@ test("reads meet writes if no W replicas and R replicas can miss each other", ()
 test("the replicas that an operation doesn't need may be down", () => {
   for (const sizes of choices) {
     const { writeDown, readDown } = promises(sizes);
-    same(writeDown, sizes.n - sizes.w, `writeDown for ${sizesText(sizes)}, where a write needs W of the N`);
-    same(readDown, sizes.n - sizes.r, `readDown for ${sizesText(sizes)}, where a read needs R of the N`);
+    assertEqual(
+      writeDown,
+      sizes.n - sizes.w,
+      `writeDown for ${sizesText(sizes)}, where a write needs W of the N`,
+    );
+    assertEqual(
+      readDown,
+      sizes.n - sizes.r,
+      `readDown for ${sizesText(sizes)}, where a read needs R of the N`,
+    );
   }
 });
 
 test("an acknowledged write survives the loss of all but one of its W disks", () => {
   for (const sizes of choices) {
-    same(
+    assertEqual(
       promises(sizes).lostDisks,
       sizes.w - 1,
       `lostDisks for ${sizesText(sizes)}, where an acknowledged write is sure to be on W disks`,
@@ -65,7 +73,7 @@ test("the sizes are the smallest that survive the given failures", () => {
     for (const readDown of [0, 1, 2, 3, 4]) {
       const fit = choices.concat(upTo(8).flatMap((w) => upTo(8).map((r) => ({ n: 8, w, r }))));
       const best = fit.find(({ n, w, r }) => w + r > n && n - w >= writeDown && n - r >= readDown);
-      same(
+      assertEqual(
         sizesFor(writeDown, readDown),
         best,
         `The smallest N, with its W and R, so that reads meet writes, writes succeed with ${writeDown} down and reads with ${readDown} down`,
@@ -86,7 +94,7 @@ test("with six copies in three zones, writes survive the loss of a zone, and rea
     [6, 0, 0, true],
   ] as const) {
     const got = canStill([2, 2, 2], needed, zonesLost, moreLost);
-    claim(
+    assertThat(
       got === wanted,
       `Of three zones with 2 copies each, ${zonesLost} are lost and ${moreLost} more copies: ${6 - 2 * zonesLost - moreLost} are left, and ${needed} are needed, so canStill should be ${wanted}, and it is ${got}`,
     );
@@ -106,9 +114,9 @@ test("the lost zones are the worst ones to lose", () => {
     [[5], 3, 0, 2, true],
   ] as const) {
     const got = canStill(copies, needed, zonesLost, moreLost);
-    claim(
+    assertThat(
       got === wanted,
-      `Zones with ${copies.join(", ")} copies lose ${counted(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed: canStill should be ${wanted}, and it is ${got}`,
+      `Zones with ${copies.join(", ")} copies lose ${pluralize(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed: canStill should be ${wanted}, and it is ${got}`,
     );
   }
 });
@@ -116,7 +124,7 @@ test("the lost zones are the worst ones to lose", () => {
 test("the given list of zones isn't changed", () => {
   const copies = [1, 3, 2];
   canStill(copies, 2, 1, 0);
-  same(copies, [1, 3, 2], "The list that canStill was given, after the call");
+  assertEqual(copies, [1, 3, 2], "The list that canStill was given, after the call");
 });
 
 test("a version is newer by its counter, then by its node (invariant 5)", () => {
@@ -134,7 +142,7 @@ test("a version is newer by its counter, then by its node (invariant 5)", () => 
     [version(0, "n1"), null, true],
   ] as const) {
     const got = isNewer(a, b);
-    claim(
+    assertThat(
       got === wanted,
       `isNewer(${versionText(a)}, ${versionText(b)}) should be ${wanted}, and it is ${got} (invariant 5)`,
     );
@@ -156,7 +164,7 @@ test("the newest row wins, wherever it stands and however many are older (invari
     [[late, dead], late],
   ] as (readonly [(Row | null)[], Row | null])[]) {
     const got = newest(rows);
-    claim(
+    assertThat(
       rowText(got) === rowText(wanted),
       `The newest of [${rows.map(rowText).join("; ")}] should be ${rowText(wanted)}, and it is ${rowText(got)} (invariant 5)`,
     );
@@ -185,7 +193,7 @@ test("a quorum counts different members, and exactly enough is enough (invariant
     [["constructor", "", "__proto__"], 1, false, three],
   ] as const) {
     const got = isQuorum(repliers, members, needed);
-    claim(
+    assertThat(
       got === wanted,
       `${repliers.join(", ") || "No node"} replied, and ${needed} of ${members.join(", ")} are needed: isQuorum should be ${wanted}, and it is ${got} (invariant 1)`,
     );

@@ -1,13 +1,13 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as coordinator from "./unit/2-coordinator.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { lossStories, scenarios } from "./scenarios.ts";
 import * as open from "./unit/2-concurrent-requests.ts";
+import * as coordinator from "./unit/2-coordinator.ts";
 import * as outcome from "./unit/2-outcomes.ts";
 import * as replica from "./unit/2-replica.ts";
 import * as ending from "./unit/answered-once.ts";
-import { lossStories, scenarios } from "./scenarios.ts";
 
 const { Replica }: Exercise = work;
 
@@ -73,13 +73,13 @@ test("if two writes of one key are open at the same time, each stores its own ro
 test("an operation doesn't wait for others (invariant 8)", () => open.eachInTime(Replica));
 
 test("without faults, every operation succeeds", () => {
-  stage(scenarios.calm, work, { minCompleted: 16 });
+  runScenario(scenarios.calm, work, { minCompleted: 16 });
 });
 
 test("an acknowledged write survives the loss of any W - 1 disks (invariant 3)", () => {
-  for (const story of lossStories) stage(story, work, { minCompleted: 4 });
+  for (const story of lossStories) runScenario(story, work, { minCompleted: 4 });
 });
 
 test("reads see every acknowledged write, whatever goes wrong (invariants 1 to 8)", async () => {
-  await campaign(scenarios.quorum, work, { minCompleted: 13 });
+  await fuzz(scenarios.quorum, work, { minCompleted: 13 });
 });

@@ -2,7 +2,8 @@ import { test } from "vitest";
 import { canonical } from "#lib/sim";
 import type { Exercise, Found, Message, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, claim, same, stage } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import {
   lateAnswers,
   onlyReadsRepair,
@@ -11,7 +12,6 @@ import {
   repairsWhereTold,
 } from "./unit/3-repair.ts";
 import { Bench, isEqual, plain, replyText, row, rowText } from "./unit/replica-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -49,7 +49,7 @@ function found(rows: readonly (Row | null)[]): Found[] {
 test("a replica that is behind gets the newest row", () => {
   for (const [rows, behind] of tables) {
     const got = exercise.repairsOf(found(rows)).map(({ to }) => to);
-    same(
+    assertEqual(
       [...new Set(got)].sort(),
       behind.map((i) => `n${i + 1}`),
       `${foundText(found(rows))}: who is to be sent a row (invariant 9)`,
@@ -60,7 +60,7 @@ test("a replica that is behind gets the newest row", () => {
 test("a repair has the newest row, with its version (invariants 5 and 9)", () => {
   for (const [rows, , wanted] of tables) {
     for (const { to, row: got } of exercise.repairsOf(found(rows))) {
-      claim(
+      assertThat(
         canonical(got) === canonical(wanted),
         `${foundText(found(rows))}: ${to} should be sent ${rowText(wanted)}, and it is ${rowText(got)}: a repair makes no new version (invariants 5 and 9)`,
       );
@@ -71,7 +71,7 @@ test("a repair has the newest row, with its version (invariants 5 and 9)", () =>
 test("replicas that agree need no repair", () => {
   for (const rows of [[], [null, null], [a1], [b2, b2, b2], [dead, dead]]) {
     const got = exercise.repairsOf(found(rows));
-    same(got, [], `${foundText(found(rows)) || "No replica has answered"}: the repairs`);
+    assertEqual(got, [], `${foundText(found(rows)) || "No replica has answered"}: the repairs`);
   }
 });
 
@@ -87,7 +87,7 @@ function bench(mine: Row | null, rows: { readonly [node: string]: Row }): Bench 
 function read(n1: Bench, nodes: readonly string[]): void {
   const id = n1.ask("get", "x");
   n1.run(nodes, soon);
-  claim(
+  assertThat(
     n1.read(id)?.outcome === "ok",
     `n1 and ${nodes.join(", ")} answer get x, but n1 gave ${replyText(n1.read(id))}`,
   );
@@ -98,7 +98,7 @@ function makesRepairs(): void {
   const n1 = bench(c2, { n2: a1 });
   read(n1, ["n2"]);
   const theirs = n1.peers.get("n2")?.get("x");
-  claim(
+  assertThat(
     isEqual(theirs?.version, c2.version) && theirs?.value === "c",
     `n1 has ${rowText(c2)} and n2 answered ${rowText(a1)}. After get x, n2 should have ${rowText(c2)}, and it has ${rowText(theirs)} (invariant 9)`,
   );
@@ -109,14 +109,14 @@ test("a read repairs the replicas that it found out of date (invariant 9)", () =
   const ahead = bench(a1, { n2: c2 });
   read(ahead, ["n2"]);
   const mine = ahead.fetch("x");
-  claim(
+  assertThat(
     isEqual(mine?.version, c2.version) && mine?.value === "c",
     `n1, which coordinates, has ${rowText(a1)} and n2 answered ${rowText(c2)}. After get x, n1 should have ${rowText(c2)}, and it has ${rowText(mine)} (invariant 9)`,
   );
   const empty = bench(c2, {});
   read(empty, ["n2"]);
   const new2 = empty.peers.get("n2")?.get("x");
-  claim(
+  assertThat(
     isEqual(new2?.version, c2.version),
     `n1 has ${rowText(c2)} and n2 answered that it has no row. After get x, n2 should have ${rowText(c2)}, and it has ${rowText(new2)} (invariant 9)`,
   );
@@ -129,7 +129,7 @@ test("a repair keeps the version of the row that was found (invariant 5)", () =>
     const n1 = bench(newer, { n2: a1 });
     read(n1, ["n2"]);
     for (const { to, message } of n1.sent("Store")) {
-      claim(
+      assertThat(
         isEqual(message.version, newer.version) && message.value === newer.value,
         `get x found ${rowText(newer)} at n1 and ${rowText(a1)} at n2. n1 sent ${to} Store with ${rowText(message)}: a read writes nothing new (invariant 5)`,
       );
@@ -162,7 +162,7 @@ test("a replica that answers after the read is over is repaired too (invariant 9
       ["n2", n1.peers.get("n2")?.get("x")],
       ["n3", n1.peers.get("n3")?.get("x")],
     ] as const) {
-      claim(
+      assertThat(
         isEqual(it?.version, c2.version),
         `n1 had ${rowText(mine)}, n2 answered ${rowText(second)}, get x was over, and then n3 answered ${rowText(third)}, before timeoutMs. ${node} should have ${rowText(c2)}, and it has ${rowText(it)} (invariant 9)`,
       );
@@ -184,7 +184,10 @@ test("a read of replicas that agree sends no Store", () => {
     read(n1, ["n2", "n3"]);
     n1.advance(2 * plain.timeoutMs);
     const count = n1.sent("Store").length;
-    claim(count === 0, `All three have ${rowText(it)}. One get x sent ${count} Stores, and none is needed`);
+    assertThat(
+      count === 0,
+      `All three have ${rowText(it)}. One get x sent ${count} Stores, and none is needed`,
+    );
   }
   repairsWhereTold(Replica);
 });
@@ -197,7 +200,7 @@ test("a read doesn't wait for its repairs", () => {
     for (const { to, message } of n1.sent("Fetch", "n2")) n1.receive(to, n1.replyOf(to, message) as Message);
     n1.advance(25);
   }
-  claim(
+  assertThat(
     n1.read(id)?.value === "c",
     `n2 answered the Fetch of get x, and confirmed no Store: get x should give c, but n1 gave ${replyText(n1.read(id))}`,
   );
@@ -212,7 +215,7 @@ test("a read sends a repair once, and the next read sends it again if it was los
   n1.run(["n2", "n3"], 2 * plain.timeoutMs);
   for (const to of ["n2", "n3"]) {
     const count = n1.sent("Store", to).length;
-    claim(
+    assertThat(
       count <= 1,
       `A get x found n2 and n3 out of date, and the network delivered their answers twice. n1 should send ${to} one Store, but it sent ${count}: if that is lost, the next read repairs ${to}`,
     );
@@ -228,16 +231,16 @@ test("a repair never replaces something newer (invariant 6)", () => {
   n1.store(newer);
   n1.run(["n2"], soon);
   const mine = n1.fetch("x");
-  claim(
+  assertThat(
     isEqual(mine?.version, newer.version),
     `n1 had ${rowText(a1)} and asked for x. Then Store came with ${rowText(newer)}, and then n2's answer, ${rowText(b2)}. Now n1 should have ${rowText(newer)}, and it has ${rowText(mine)} (invariant 6)`,
   );
 });
 
 test("after a read, a replica that missed a write has it (invariant 9)", () => {
-  stage(scenarios.missed, exercise, { minCompleted: 3 });
+  runScenario(scenarios.missed, exercise, { minCompleted: 3 });
 });
 
 test("when the faults are over, the replicas that answered a read agree (invariants 1 to 9)", async () => {
-  await campaign(scenarios.repair, exercise, { minCompleted: 10 });
+  await fuzz(scenarios.repair, exercise, { minCompleted: 10 });
 });

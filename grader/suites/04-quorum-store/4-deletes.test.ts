@@ -1,7 +1,8 @@
 import { test } from "vitest";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, claim, stage } from "../../testkit/index.ts";
+import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as collecting from "./unit/4-collect.ts";
 import { counterOutlivesCrashes } from "./unit/4-counter.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
@@ -16,7 +17,6 @@ import {
   rowText,
   versionText,
 } from "./unit/replica-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -45,12 +45,15 @@ test("a delete writes a tombstone with a version of its own (invariants 3 and 5)
   const id = n1.ask("delete", "x");
   n1.run(["n2"], soon);
   const [reply, theirs, mine] = [n1.written(id), n1.peers.get("n2")?.get("x"), n1.fetch("x")];
-  claim(reply?.outcome === "ok", `n1 and n2 answer: delete x should be ok, but n1 gave ${replyText(reply)}`);
+  assertThat(
+    reply?.outcome === "ok",
+    `n1 and n2 answer: delete x should be ok, but n1 gave ${replyText(reply)}`,
+  );
   for (const [node, it] of [
     ["n1", mine],
     ["n2", theirs],
   ] as const) {
-    claim(
+    assertThat(
       it?.value === null && isEqual(it.version, reply.version) && isBelow(value.version, it.version),
       `x had version ${versionText(value.version)}. Delete x was acknowledged with version ${versionText(reply.version)}, and ${node} has ${rowText(it)}: it should have a tombstone of that version, newer than the value (invariants 3 and 5)`,
     );
@@ -61,7 +64,7 @@ test("a key that never existed can be deleted", () => {
   const n1 = n1With();
   const id = n1.ask("delete", "x");
   n1.run(["n2"], soon);
-  claim(
+  assertThat(
     n1.written(id)?.outcome === "ok" && n1.fetch("x")?.value === null,
     `n1 and n2 have no row of x, and answer: delete x should be ok and leave a tombstone (a put may be on its way), but n1 gave ${replyText(n1.written(id))} and ${rowText(n1.fetch("x"))}`,
   );
@@ -74,7 +77,7 @@ test("a delete waits for W, like a put (invariants 1 and 7)", () => {
     n1.answer(["n2"], 2, five.replicas);
     n1.advance(25);
   }
-  claim(
+  assertThat(
     n1.written(id)?.outcome === "info",
     `Of five replicas, n1 and n2 have the tombstone, and W is 3: the outcome of delete x should be info, but n1 gave ${replyText(n1.written(id))} (invariants 1 and 7)`,
   );
@@ -95,7 +98,7 @@ test("a tombstone is newer than the rows before it, and older than the rows afte
     const id = n1.ask("get", "x");
     n1.run(["n2"], soon);
     const reply = n1.read(id);
-    claim(
+    assertThat(
       reply?.outcome === "ok" && reply.value === wanted.value && isEqual(reply.version, wanted.version),
       `n1 has ${rowText(mine)} and n2 answered ${rowText(theirs)}: get x should give ${wanted.value ?? "nothing"}, version ${versionText(wanted.version)}, but n1 gave ${replyText(reply)} (invariant 10)`,
     );
@@ -104,7 +107,7 @@ test("a tombstone is newer than the rows before it, and older than the rows afte
 
 test("a value that arrives late doesn't undo a delete (invariants 6 and 10)", () => {
   const n1 = n1With(tombstone, value);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `A tombstone ${versionText(tombstone.version)} came to n1, and then Store with ${rowText(value)}: it should have the tombstone, and it has ${rowText(n1.fetch("x"))} (invariants 6 and 10)`,
   );
@@ -118,19 +121,19 @@ test("Collect goes to every replica when all have confirmed the tombstone, and n
     n1.advance(plain.retryMs / 2);
   }
   const version = n1.written(id)?.version;
-  claim(
+  assertThat(
     version !== undefined && version !== null,
     `n1 and n2 have the tombstone: ${replyText(n1.written(id))}`,
   );
   const early = n1.sent("Collect")[0];
-  claim(
+  assertThat(
     early === undefined,
     `n1 and n2 have confirmed the tombstone of x, and n3 has not: it may still have the value. n1 sent Collect to ${early?.to} (invariant 10)`,
   );
   n1.run(["n2", "n3"], plain.timeoutMs - n1.solo.nowMs - 1);
   for (const to of ["n2", "n3"]) {
     const got = n1.sent("Collect", to)[0]?.message;
-    claim(
+    assertThat(
       isEqual(got?.version, version) && got?.key === "x",
       `n1, n2 and n3 have confirmed the tombstone of x, version ${versionText(version)}, before timeoutMs was over: ${to} should be sent Collect for it, and it was sent ${got ? `Collect ${got.key} ${versionText(got.version)}` : "none"}`,
     );
@@ -148,11 +151,11 @@ test("only tombstones are collected", () => {
   n1.ask("put", "x", "a");
   n1.run(["n2", "n3"], 2 * plain.timeoutMs);
   const got = n1.sent("Collect")[0];
-  claim(got === undefined, `All replicas have put x = a, and n1 sent Collect to ${got?.to}`);
+  assertThat(got === undefined, `All replicas have put x = a, and n1 sent Collect to ${got?.to}`);
   n1.store(row("x", 9, "n2", "b"));
   collect(n1, row("x", 9, "n2", "b"));
   n1.advance(2 * graceMs);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === "b",
     `n1 has x = b (9, n2), and Collect came for that version, which is no tombstone: n1 should keep it, and it has ${rowText(n1.fetch("x"))}`,
   );
@@ -161,13 +164,13 @@ test("only tombstones are collected", () => {
 test("without Collect, or without a graceMs, a tombstone stays (invariant 10)", () => {
   const n1 = n1With(value, tombstone);
   n1.advance(3 * graceMs);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `No Collect came, and after ${3 * graceMs} ms n1 has ${rowText(n1.fetch("x"))} where the tombstone was (invariant 10)`,
   );
   n1.crash();
   n1.advance(3 * graceMs);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `No Collect came; n1 crashed and started again, and after ${3 * graceMs} ms it has ${rowText(n1.fetch("x"))} where the tombstone was: a replica that missed it may still have the value (invariant 10)`,
   );
@@ -176,14 +179,14 @@ test("without Collect, or without a graceMs, a tombstone stays (invariant 10)", 
   collect(never, tombstone);
   never.advance(3 * graceMs);
   const got = never.fetch("x");
-  claim(
+  assertThat(
     got?.value === null,
     `graceMs is null, and Collect came: n1 should keep the tombstone, and it has ${rowText(got)}`,
   );
   const asked = new Bench(Replica, plain);
   asked.ask("delete", "x");
   asked.run(["n2", "n3"], 2 * plain.timeoutMs);
-  claim(
+  assertThat(
     asked.sent("Collect").length === 0,
     "graceMs is null, so tombstones stay forever, but n1 sent Collect after a delete",
   );
@@ -193,17 +196,17 @@ test("a tombstone is removed graceMs after Collect, and not before (invariant 10
   const n1 = n1With(value, tombstone);
   collect(n1, tombstone);
   n1.advance(graceMs - 1);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `Collect came ${graceMs - 1} ms ago, and graceMs is ${graceMs}: n1 should still have the tombstone, and it has ${rowText(n1.fetch("x"))} (invariant 10)`,
   );
   n1.store(value);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `A late Store with ${rowText(value)} came to n1 within graceMs, and undid the delete: n1 has ${rowText(n1.fetch("x"))} (invariant 10)`,
   );
   n1.advance(2);
-  claim(
+  assertThat(
     n1.fetch("x") === null,
     `Collect came ${graceMs + 1} ms ago, and graceMs is ${graceMs}: nothing of x should be left at n1, and it has ${rowText(n1.fetch("x"))}`,
   );
@@ -219,7 +222,7 @@ test("a crash doesn't shorten graceMs (invariant 10)", () => {
   n1.store(value);
   n1.advance(graceMs / 2 - 10);
   n1.store(value);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `Collect came, n1 crashed and started again, and ${graceMs - 10} ms after Collect a late Store came with ${rowText(value)}: n1 should have the tombstone, and it has ${rowText(n1.fetch("x"))} (invariant 10)`,
   );
@@ -232,7 +235,7 @@ test("a wrong clock doesn't shorten graceMs (invariant 10)", () => {
   n1.crash();
   n1.advance(graceMs - 10);
   n1.store(value);
-  claim(
+  assertThat(
     n1.fetch("x")?.value === null,
     `Collect came; n1's clock was set forward by ${2 * graceMs} ms, n1 crashed and started again, and ${graceMs - 10} ms after Collect a late Store came with ${rowText(value)}: n1 should have the tombstone, and it has ${rowText(n1.fetch("x"))} (invariant 10)`,
   );
@@ -252,7 +255,7 @@ test("a value that was written after the delete stays (invariant 3)", () => {
       if (!isBefore) n1.store(since);
       n1.advance(graceMs + 1);
       const got = n1.fetch("x");
-      claim(
+      assertThat(
         isEqual(got?.version, since.version) && got?.value === since.value,
         `Collect came for the tombstone ${versionText(tombstone.version)}, and ${isBefore ? "before" : "after"} that Store with ${rowText(since)}. After graceMs n1 should have ${rowText(since)}, and it has ${rowText(got)} (invariants 3 and 10)`,
       );
@@ -269,7 +272,7 @@ test("when a tombstone has been removed, the next write is still newer than it w
     const id = n1.ask("put", "x", "b");
     n1.run(["n2"], soon);
     const version = n1.written(id)?.version;
-    claim(
+    assertThat(
       version !== undefined && version !== null && isBelow(tombstone.version, version),
       `n1 has dropped the tombstone ${versionText(tombstone.version)}${crashes ? ", crashed and started again" : ""}. No replica that answered has a row of x, and put x = b got version ${versionText(version)}: n3, whose grace is not over, takes the tombstone for newer (invariants 5 and 10)`,
     );
@@ -290,9 +293,9 @@ test("after timeoutMs, a Delete sends nothing more (invariant 8)", () => {
 });
 
 test("a replica that missed the delete doesn't bring the value back (invariant 10)", () => {
-  stage(scenarios.comeback, exercise, { minCompleted: 5 });
+  runScenario(scenarios.comeback, exercise, { minCompleted: 5 });
 });
 
 test("a deleted value stays deleted, whatever goes wrong (invariants 1 to 10)", async () => {
-  await campaign(scenarios.deletes, exercise, { minCompleted: 15 });
+  await fuzz(scenarios.deletes, exercise, { minCompleted: 15 });
 });

@@ -1,7 +1,8 @@
 import { test } from "vitest";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, claim, same, stage } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import {
   answersWithTheNewest,
   asksSparesLate,
@@ -24,7 +25,6 @@ import {
   rowText,
   versionText,
 } from "./unit/replica-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -65,12 +65,12 @@ test("each silent replica gets a spare of its own, as long as there are spares",
     const what = `${answered.join(", ") || "None"} of ${all.join(", ")} answered, and the spares are ${spares.join(", ") || "none"}`;
     const homes = [...new Set(got.map(({ home }) => home))];
     const stand = [...new Set(got.map(({ spare }) => spare))];
-    claim(
+    assertThat(
       homes.every((home) => silent.includes(home)) && stand.every((spare) => spares.includes(spare)),
       `${what}: spares stand in for replicas that are silent, and fallbacks gives ${JSON.stringify(got)}`,
     );
     const count = Math.min(silent.length, spares.length);
-    same(
+    assertEqual(
       [got.length, homes.length, stand.length],
       [count, count, count],
       `${what}: how many pairs there are, how many replicas in them and how many spares`,
@@ -98,17 +98,17 @@ function handedTo(n4: Bench, home: string): readonly Row[] {
 test("a hint reaches its home with its version (invariant 5)", () => {
   const n4 = spare({ home: "n3", row: first });
   const reply = n4.sent("HintReply", "n1")[0]?.message;
-  claim(
+  assertThat(
     reply?.home === "n3" && isEqual(reply.version, first.version),
     `n1 sent n4 a hint of ${rowText(first)} for n3, and HintReply for it should come back at once`,
   );
   const rows = handedTo(n4, "n3");
-  claim(
+  assertThat(
     rows.length > 0,
     `n4 has a hint for n3, and sent it no Store within ${2 * handOffMs} ms, where handOffMs is ${handOffMs} (invariant 11)`,
   );
   const strange = rows.find((it) => !isEqual(it.version, first.version) || it.value !== first.value);
-  claim(
+  assertThat(
     !strange,
     `The hint for n3 is ${rowText(first)}, and n4 sent it Store with ${rowText(strange)} (invariant 5)`,
   );
@@ -117,13 +117,13 @@ test("a hint reaches its home with its version (invariant 5)", () => {
 test("a hint is kept until its home has confirmed it (invariant 11)", () => {
   const n4 = spare({ home: "n3", row: first });
   for (let i = 0; i < 4; i++) {
-    claim(
+    assertThat(
       handedTo(n4, "n3").length > 0,
       `n4 has a hint for n3, who has confirmed nothing for ${2 * i * handOffMs} ms, and now n4 tries no more: n3 may come back tomorrow (invariant 11)`,
     );
   }
   n4.crash();
-  claim(
+  assertThat(
     handedTo(n4, "n3").length > 0,
     "n4 had a hint for n3, crashed and started again, and sends n3 no Store any more (invariant 11)",
   );
@@ -132,7 +132,7 @@ test("a hint is kept until its home has confirmed it (invariant 11)", () => {
     it.receive("n3", { type: "StoreReply", key: "x", version: confirmed.version });
     it.advance(handOffMs + 1);
     const late = handedTo(it, "n3");
-    claim(
+    assertThat(
       late.length === 0,
       `The hint for n3 is ${rowText(first)}. n3 has confirmed x ${versionText(confirmed.version)}, and n4 goes on sending it ${late.map(rowText).join(", ")}`,
     );
@@ -153,7 +153,7 @@ test("only the home's own confirmation ends a hint (invariant 11)", () => {
   ] as const) {
     const n4 = spare({ home: "n11", row: second });
     n4.receive(from, { type: "StoreReply", key, version });
-    claim(
+    assertThat(
       handedTo(n4, "n11").length > 0,
       `n4 has a hint of ${rowText(second)} for n11. ${from} confirmed ${key} ${versionText(version)}, and n4 took that for n11's confirmation of x ${versionText(second.version)} (invariant 11)`,
     );
@@ -170,7 +170,7 @@ test("of two hints for the same home and key, the newer is kept (invariants 6 an
     const n4 = spare(...rows.map((it) => ({ home: "n3", row: it })));
     const last = handedTo(n4, "n3").at(-1);
     const best = rows.reduce((a, b) => (isBelow(a.version, b.version) ? b : a));
-    claim(
+    assertThat(
       isEqual(last?.version, best.version),
       `Hints for n3 came to n4 with ${rows.map(rowText).join(", then ")}, and the last that it sends n3 is ${rowText(last)} (invariants 6 and 11)`,
     );
@@ -178,7 +178,7 @@ test("of two hints for the same home and key, the newer is kept (invariants 6 an
   everyHintIsConfirmed(Replica, strict);
   const both = spare({ home: "n2", row: first }, { home: "n3", row: first });
   const [two, three] = [both, both].map((n4, i) => handedTo(n4, ["n2", "n3"][i] as string).length);
-  claim(
+  assertThat(
     two !== 0 && three !== 0,
     `n4 has a hint for n2 and one for n3, of the same row. In 4 × ${handOffMs} ms it sent n2 ${two} Stores and n3 ${three} (invariant 11)`,
   );
@@ -192,7 +192,7 @@ test("what a spare has confirmed survives a crash at any moment (invariants 2 an
     const sent = n4.receiveAndCrash("n1", hint, crash);
     if (!sent.some(({ message }) => message.type === "HintReply")) continue;
     const rows = [...n4.sent("Store", "n3").map((it) => it.message), ...handedTo(n4, "n3")];
-    claim(
+    assertThat(
       rows.length > 0,
       `n4 confirmed a hint for n3; ${crash.text}; after its restart it has nothing for n3 (invariants 2 and 11)`,
     );
@@ -205,14 +205,14 @@ test("a replica that is silent for retryMs costs a hint, and one that answers co
   n1.run(["n2", "n4", "n5"], 3 * retryMs);
   const version = n1.written(id)?.version;
   const hints = n1.sent("Hint");
-  claim(
+  assertThat(
     hints.some(({ message }) => message.home === "n3"),
     `n1 and n2 have put x = a, and n3 has been silent for ${3 * retryMs} ms, or would have been asked by now: a spare should be sent a hint for it`,
   );
   const strange = hints.find(
     ({ message }) => message.home !== "n3" || message.value !== "a" || !isEqual(message.version, version),
   );
-  claim(
+  assertThat(
     !strange,
     `Only n3 was silent for put x = a ${versionText(version)}, and n1 sent ${strange?.to} a hint of ${rowText(strange?.message)} for ${strange?.message.home} (invariant 5)`,
   );
@@ -220,7 +220,7 @@ test("a replica that is silent for retryMs costs a hint, and one that answers co
   const calm = new Bench(Replica, strict);
   calm.ask("put", "x", "a");
   calm.run(["n2", "n3"], 3 * retryMs);
-  claim(
+  assertThat(
     calm.sent("Hint").length === 0,
     `Every replica answered at once, and n1 sent ${calm.sent("Hint").length} hints`,
   );
@@ -234,7 +234,7 @@ test("in a strict quorum, a hint doesn't count (invariants 1 and 4)", () => {
     n1.advance(25);
   }
   const reply = n1.written(id);
-  claim(
+  assertThat(
     reply?.outcome === "info",
     `sloppy is false. Of the replicas only n1 has put x = a, and n4 and n5 have hints: its outcome should be info, since a read of n2 and n3 would not see it, but n1 gave ${replyText(reply)} (invariants 1 and 4)`,
   );
@@ -257,7 +257,7 @@ test("in a sloppy quorum, W different nodes are enough, and fewer are not (invar
     }
     const got = n1.written(id);
     const isRight = got?.outcome === outcome || (outcome === "fail" && got?.outcome === "info");
-    claim(
+    assertThat(
       isRight,
       `sloppy is true, W = ${w}. n2 and n3 are silent, ${["n1 itself", ...up].join(" and ")} answer, each twice: the outcome of put x = a should be ${outcome}, but n1 gave ${replyText(got)} (invariants 1 and 3)`,
     );
@@ -286,14 +286,14 @@ test("after timeoutMs, a Put sends nothing more (invariant 8)", () => {
 });
 
 test("a write succeeds while two of three replicas are offline, and they get it when they are back (invariant 11)", () => {
-  stage(scenarios.away, exercise, { minCompleted: 4 });
+  runScenario(scenarios.away, exercise, { minCompleted: 4 });
 });
 
 test("hints don't bring a deleted value back (invariant 10)", () => {
-  stage(scenarios.hintedComeback, exercise, { minCompleted: 5 });
-  stage(scenarios.oldHint, exercise, { minCompleted: 3 });
+  runScenario(scenarios.hintedComeback, exercise, { minCompleted: 5 });
+  runScenario(scenarios.oldHint, exercise, { minCompleted: 3 });
 });
 
 test("hints reach their homes, whatever goes wrong (invariants 3, 5 and 11)", async () => {
-  await campaign(scenarios.sloppy, exercise, { minCompleted: 9 });
+  await fuzz(scenarios.sloppy, exercise, { minCompleted: 9 });
 });

@@ -1,12 +1,21 @@
 import { test } from "vitest";
 import { canonical } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, claim, stage } from "../../testkit/index.ts";
-import { changed, compareMs, many, Pair, pairConfig } from "./unit/6-pair-harness.ts";
-import { Bench, isBelow, isEqual, plain, row, rowText, version, versionText } from "./unit/replica-harness.ts";
+import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import { changed, compareMs, many, Pair, pairConfig } from "./unit/6-pair-harness.ts";
+import {
+  Bench,
+  isBelow,
+  isEqual,
+  plain,
+  row,
+  rowText,
+  version,
+  versionText,
+} from "./unit/replica-harness.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -14,11 +23,11 @@ const { Replica } = exercise;
 test("equal rows have equal hashes, whatever their order", () => {
   const rows = many(200);
   const [a, b] = [exercise.treeHashes(rows), exercise.treeHashes([...rows].reverse())];
-  claim(
+  assertThat(
     typeof a[""] === "string" && a[""] !== "",
     'treeHashes of 200 rows has no hash at the path "", which is the root',
   );
-  claim(
+  assertThat(
     canonical(a) === canonical(b),
     "treeHashes of 200 rows and of the same rows in reverse order should be equal, and they are not",
   );
@@ -47,7 +56,7 @@ test("if two lists of rows differ in anything, their roots differ (invariant 12)
     const [a, b] = [one, other].map((rows) => exercise.treeHashes([...rest, ...rows])[""]);
     const told = (rows: readonly Row[]) =>
       rows.map((it) => `${it.key} = ${rowText(it)}`).join() || "no row of x";
-    claim(
+    assertThat(
       a !== b,
       `Besides 50 equal rows, one replica has ${told(one)} and the other ${told(other)}: their roots should differ, and both are ${a} (invariant 12)`,
     );
@@ -61,7 +70,7 @@ test("a row changes only the hashes on its way to the root", () => {
     const after = exercise.treeHashes(rows.map((it, k) => (k === i ? { ...it, value: "changed" } : it)));
     const paths = [...new Set([...Object.keys(before), ...Object.keys(after)])];
     const count = paths.filter((path) => before[path] !== after[path]).length;
-    claim(
+    assertThat(
       count >= 1 && count <= 16,
       `One of 2,000 rows was changed, and ${count} hashes with it: at most 16 should lie on its way to the root`,
     );
@@ -73,7 +82,7 @@ test("the hash of a row depends on its key (invariant 12)", () => {
   for (let i = 0; i < 600; i++) {
     const key = `user:${i}`;
     const root = exercise.treeHashes([{ ...base, key }])[""];
-    claim(
+    assertThat(
       !keys.has(root),
       `One replica has only ${keys.get(root)} = ${rowText(base)}, and the other only ${key} = ${rowText(base)}: their roots should differ, and both are ${root} (invariant 12)`,
     );
@@ -114,7 +123,7 @@ test("after a comparison, two replicas agree, whichever began (invariant 12)", (
         for (const [i, bench] of pair.benches.entries()) {
           const had = (i === 0 ? first : second).find((it) => it.key === key);
           const got = bench.fetch(key);
-          claim(
+          assertThat(
             isEqual(got?.version, best.version) && got?.value === best.value,
             `Of ${key}, n1 had ${rowText(first.find((it) => it.key === key))} and n2 ${rowText(second.find((it) => it.key === key))}. They compared themselves, n${starter + 1} first, and ${bench.self}, which had ${rowText(had)}, has ${rowText(got)} (invariants 6 and 12)`,
           );
@@ -130,7 +139,7 @@ test("rows that a comparison has brought survive a crash (invariant 12)", () => 
   pair.compare(1);
   pair.benches[0].crash();
   const got = pair.benches[0].fetch("x");
-  claim(
+  assertThat(
     got?.value === "new",
     `n1 had ${rowText(older)} and got ${rowText(newer)} from n2; it crashed and started again, and has ${rowText(got)}`,
   );
@@ -142,13 +151,16 @@ test("a write is newer than a tombstone that a comparison brought, even if the t
   pair.compare(0);
   pair.compare(1);
   const [n1] = pair.benches;
-  claim(n1.fetch("x")?.value === null, `n2 had ${rowText(tombstone)}, and n1 has ${rowText(n1.fetch("x"))}`);
+  assertThat(
+    n1.fetch("x")?.value === null,
+    `n2 had ${rowText(tombstone)}, and n1 has ${rowText(n1.fetch("x"))}`,
+  );
   n1.receive("n2", { type: "Collect", key: "x", version: tombstone.version });
   n1.advance(pairConfig.graceMs + 1);
   const id = n1.ask("put", "x", "b");
   n1.run(["n2"], 3 * plain.retryMs);
   const got = n1.written(id)?.version;
-  claim(
+  assertThat(
     got !== undefined && got !== null && isBelow(tombstone.version, got),
     `n1 got ${rowText(tombstone)} from n2, and dropped it when its grace was over. Then put x = b got version ${versionText(got)}: n2 may still have the tombstone, which is newer (invariant 5)`,
   );
@@ -158,9 +170,9 @@ test("two replicas that agree notice it with at most 300 bytes", () => {
   for (const count of [0, 10, 500]) {
     const pair = new Pair(Replica, many(count), many(count));
     pair.compare(0);
-    claim(
+    assertThat(
       pair.bytes > 0 && pair.bytes <= 300,
-      `n1 and n2 have the same ${count} rows. To find it out they sent each other ${counted(pair.messageCount, "message")} of ${pair.bytes} bytes: 300 should do, and none is too few (invariant 12)`,
+      `n1 and n2 have the same ${count} rows. To find it out they sent each other ${pluralize(pair.messageCount, "message")} of ${pair.bytes} bytes: 300 should do, and none is too few (invariant 12)`,
     );
   }
 });
@@ -173,9 +185,9 @@ test("the bytes of a comparison grow with the difference, not with the data (inv
       pair.compare(0);
       pair.compare(1);
       const most = 1000 + 3000 * differing;
-      claim(
+      assertThat(
         pair.bytes <= most,
-        `Of ${count} rows, ${differing === 1 ? "one differs" : `${differing} differ`}. n1 and n2 sent each other ${counted(pair.messageCount, "message")} of ${pair.bytes} bytes: at most ${most} are allowed, 1,000 and 3,000 for each row that differs (invariant 12)`,
+        `Of ${count} rows, ${differing === 1 ? "one differs" : `${differing} differ`}. n1 and n2 sent each other ${pluralize(pair.messageCount, "message")} of ${pair.bytes} bytes: at most ${most} are allowed, 1,000 and 3,000 for each row that differs (invariant 12)`,
       );
     }
   }
@@ -191,39 +203,39 @@ test("a replica compares its rows with each of the others, again and again", () 
         const isSent = bench.everSent
           .slice(before)
           .some((it) => it.to === to && it.message.type === "Compare");
-        claim(
+        assertThat(
           isSent,
           `compareMs is ${compareMs}, and within ${40 * compareMs} ms${when} ${self} sent no Compare to ${to} (invariant 12)`,
         );
       }
       bench.crash();
     }
-    claim(
+    assertThat(
       !bench.solo.sent.some(({ to, message }) => to === self && message.type === "Compare"),
       `${self} sent itself Compare: it should compare itself with one of the other replicas (invariant 12)`,
     );
   }
   const alone = new Bench(Replica, { ...plain, replicas: ["n1"], w: 1, r: 1, compareMs });
   alone.advance(2 * compareMs);
-  claim(
+  assertThat(
     alone.solo.sent.every(({ message }) => message.type !== "Compare"),
     "n1 is the only replica and has no other replica to compare itself with, but it sent Compare",
   );
   const stranger = new Bench(Replica, { ...plain, compareMs }, "n6");
   stranger.advance(40 * compareMs);
-  claim(
+  assertThat(
     stranger.sent("Compare").length === 0,
     "n6 is no replica and has nothing to compare, and it sent Compare",
   );
   const never = new Bench(Replica, plain);
   never.advance(40 * compareMs);
-  claim(never.sent("Compare").length === 0, "compareMs is null, and n1 sent Compare");
+  assertThat(never.sent("Compare").length === 0, "compareMs is null, and n1 sent Compare");
 });
 
 test("without faults, all replicas come to agree (invariant 12)", () => {
-  stage(scenarios.quietAntiEntropy, exercise, { minCompleted: 15 });
+  runScenario(scenarios.quietAntiEntropy, exercise, { minCompleted: 15 });
 });
 
 test("when the faults are over, all replicas agree, even about keys that no client reads (invariants 1 to 12)", async () => {
-  await campaign(scenarios.antiEntropy, exercise, { minCompleted: 12 });
+  await fuzz(scenarios.antiEntropy, exercise, { minCompleted: 12 });
 });

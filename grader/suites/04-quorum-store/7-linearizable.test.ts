@@ -2,11 +2,11 @@ import { test } from "vitest";
 import { canonical } from "#lib/sim";
 import type { Exercise, Found, ReplicaConfig, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { campaign, claim, stage } from "../../testkit/index.ts";
+import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import { eachVersionOnItsOwn, eachWritesBack } from "./unit/7-reads.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
 import { Bench, five, isEqual, plain, replyText, row, rowText, versionText } from "./unit/replica-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -37,13 +37,13 @@ test("the newest row is written back unless W replicas are known to have it (inv
   ] as const) {
     const found: Found[] = rows.map((it: Row | null, i) => ({ node: `n${i + 1}`, row: it }));
     const got = exercise.rowToWriteBack(found, w);
-    claim(
+    assertThat(
       canonical(got) === canonical(wanted),
       `${found.map((it) => `${it.node} has ${rowText(it.row)}`).join(", ")}, and W is ${w}: ${wanted ? `${rowText(wanted)} is to be written back` : "nothing is to be written back"}, and rowToWriteBack gives ${got ? rowText(got) : "null"} (invariant 13)`,
     );
   }
   const twice = [late, late].map((it) => ({ node: "n2", row: it }));
-  claim(
+  assertThat(
     exercise.rowToWriteBack(twice, 2) !== null,
     "n2 is in the list twice with the newest row, and W is 2: one replica has it, so it is to be written back (invariant 1)",
   );
@@ -64,7 +64,7 @@ function readWith(newest: Row, confirming: readonly string[], ms: number, more: 
 }
 
 function isWrittenBack(n1: Bench, newest: Row): void {
-  claim(
+  assertThat(
     n1.sent("Store").length > 0,
     `get x found ${rowText(newest)} at n2 alone, and n1 sent no Store (invariant 13)`,
   );
@@ -73,7 +73,7 @@ function isWrittenBack(n1: Bench, newest: Row): void {
 test("a read returns nothing that fewer than W replicas have safe (invariant 13)", () => {
   for (const { w, r } of [config, { w: 4, r: 2 }]) {
     const { n1, id } = readWith(late, r < w ? ["n2"] : [], timeoutMs - 2 * retryMs, { w, r });
-    claim(
+    assertThat(
       n1.read(id) === undefined,
       `N = 5, W = ${w}, R = ${r}. n2 has ${rowText(late)}, n1 can store it, and no other replica has confirmed it. The next read may not meet these two, but n1 answered ${replyText(n1.read(id))} (invariant 13)`,
     );
@@ -82,7 +82,7 @@ test("a read returns nothing that fewer than W replicas have safe (invariant 13)
 
 test("a replica that was only sent a repair doesn't count (invariants 1 and 13)", () => {
   const { n1, id } = readWith(late, [], timeoutMs - 2 * retryMs, { readRepair: true });
-  claim(
+  assertThat(
     n1.read(id) === undefined,
     `readRepair is true, too. N = 5, W = 3. n2 has ${rowText(late)}, n1 and n3 answered ${rowText(old)}, and only n1 can have stored what n1 sent since. But n1 answered ${replyText(n1.read(id))} (invariants 1 and 13)`,
   );
@@ -94,7 +94,7 @@ test("a row that is written back keeps its version (invariant 5)", () => {
     const strange = n1
       .sent("Store")
       .find(({ message }) => message.value !== newest.value || !isEqual(message.version, newest.version));
-    claim(
+    assertThat(
       strange === undefined,
       `get x found ${rowText(newest)}, and n1 sent ${strange?.to} Store with ${rowText(strange?.message)}: writing back makes no new version (invariant 5)`,
     );
@@ -107,7 +107,7 @@ test("a read returns the newest row when W replicas have it (invariants 4 and 13
     const { n1, id } = readWith(newest, ["n2", "n3"], 4 * retryMs);
     const reply = n1.read(id);
     isWrittenBack(n1, newest);
-    claim(
+    assertThat(
       reply?.outcome === "ok" && reply.value === newest.value && isEqual(reply.version, newest.version),
       `n2 has ${rowText(newest)}, and n1, n2 and n3 have it safe by now, W = 3: get x should give ${newest.value ?? "nothing"}, but n1 gave ${replyText(reply)} (invariants 4 and 13)`,
     );
@@ -117,7 +117,7 @@ test("a read returns the newest row when W replicas have it (invariants 4 and 13
 test("a read that can't write back fails (invariants 8 and 13)", () => {
   const { n1, id } = readWith(late, [], timeoutMs + 10);
   const reply = n1.read(id);
-  claim(
+  assertThat(
     reply?.outcome === "fail",
     `n2 has ${rowText(late)}, and for ${timeoutMs} ms no replica confirmed the Store of it: get x should fail, but n1 gave ${replyText(reply)} (invariants 8 and 13)`,
   );
@@ -152,7 +152,7 @@ test("a read counts only confirmations of the row that it writes back (invariant
     for (const { message } of n1.sent("Fetch", from))
       n1.receive(from, { type: "FetchReply", op: message.op, key: "x", row: old });
   }
-  claim(
+  assertThat(
     n1.read(id) === undefined,
     `get x writes back ${rowText(late)}, and W is 3. n3, n4 and n5 confirmed ${versionText(old.version)} and (${late.version.counter}, n1) of x, and ${versionText(late.version)} of y, and answered its Fetch with ${rowText(old)}: only n1 and n2 can have it, but n1 answered ${replyText(n1.read(id))} (invariants 1 and 13)`,
   );
@@ -160,7 +160,7 @@ test("a read counts only confirmations of the row that it writes back (invariant
 
 test("a row may be written back to any replicas, even to those that hadn't answered", () => {
   const { n1, id } = readWith(late, ["n4", "n5"], 5 * retryMs);
-  claim(
+  assertThat(
     n1.read(id)?.value === "new",
     `n2 and n3 answered get x and then fell silent, and n1, n4 and n5 can store ${rowText(late)}, which are W = 3: it should give new, but n1 gave ${replyText(n1.read(id))} (invariant 8)`,
   );
@@ -171,7 +171,7 @@ test("if a row that is written back gets lost, it is sent again", () => {
   isWrittenBack(n1, late);
   n1.run(["n2", "n3", "n4", "n5"], 2 * retryMs);
   const reply = n1.read(id);
-  claim(
+  assertThat(
     reply?.value === "new",
     `The first Stores of get x were lost, and then all replicas could be reached for ${2 * retryMs} ms: it should give new, but n1 gave ${replyText(reply)} (invariant 8)`,
   );
@@ -191,7 +191,7 @@ test("if the replicas agree or have nothing, a read succeeds as well", () => {
     const id = n1.ask("get", "x");
     n1.run(["n2", "n3"], 3 * retryMs);
     const reply = n1.read(id);
-    claim(
+    assertThat(
       reply?.outcome === "ok" && reply.value === (it?.value ?? null),
       `n1, n2 and n3 have ${rowText(it)}: get x should give ${it?.value ?? "nothing"}, but n1 gave ${replyText(reply)} (invariant 4)`,
     );
@@ -199,13 +199,13 @@ test("if the replicas agree or have nothing, a read succeeds as well", () => {
 });
 
 test("a later read doesn't return an older value (invariant 13)", () => {
-  stage(scenarios.writtenBack, exercise, { minCompleted: 3 });
+  runScenario(scenarios.writtenBack, exercise, { minCompleted: 3 });
 });
 
 test("a single machine could have given all the answers, whatever goes wrong (invariants 1 to 8 and 13)", async () => {
-  await campaign(scenarios.linearizable, exercise, { minCompleted: 13 });
+  await fuzz(scenarios.linearizable, exercise, { minCompleted: 13 });
 });
 
 test("a deleted value stays deleted with every part switched on (invariants 1 to 13)", async () => {
-  await campaign(scenarios.everything, exercise, { minCompleted: 13 });
+  await fuzz(scenarios.everything, exercise, { minCompleted: 13 });
 });

@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 
 const config: ReplicaConfig = {
@@ -26,12 +26,14 @@ export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): Cla
 
   example("a replica that has confirmed a row still has it, wherever a crash falls", () =>
     [1, 2, 3, 4, 5].every((effectCount) => {
-      const n1 = new Solo(new Replica(config), self);
+      const n1 = new NodeHarness(new Replica(config), self);
       const row = { key: "x", version: { counter: 3, node: "n2" }, value: "a" };
       const told = n1.receiveAndCrash("n2", { type: "Store", ...row }, effectCount);
       n1.restart(new Replica(config));
       const [reply] = n1.receive("n3", { type: "Fetch", op: "n3-1", key: "x" });
-      return told.length === 0 || (reply?.message.type === "FetchReply" && isSame(reply.message.row, row));
+      return (
+        told.length === 0 || (reply?.message.type === "FetchReply" && jsonEquals(reply.message.row, row))
+      );
     }),
   ),
 
@@ -53,7 +55,7 @@ export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): Cla
   }),
 
   example("a write that only one replica has confirmed is unknown, and not failed", () => {
-    const n1 = new Solo(new Replica({ ...config, w: 3 }), self);
+    const n1 = new NodeHarness(new Replica({ ...config, w: 3 }), self);
     const [fetch] = n1.receive(app, { type: "Put", id: 1, key: "x", value: "a" });
     if (fetch?.message.type !== "Fetch") return false;
     for (const id of ["n2", "n3"]) n1.receive(id, { ...fetch.message, type: "FetchReply", row: null });

@@ -1,9 +1,9 @@
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import { choices } from "../../practice/quiz/choices.ts";
 import type { Template } from "../../course/question.ts";
+import { choices } from "../../practice/quiz/choices.ts";
 import { plain, row, versionText } from "./cluster/rows.ts";
 import { thenOld, told } from "./questions/runs.ts";
 import { bring, names, type Rows, read, store } from "./questions/store.ts";
@@ -122,12 +122,12 @@ const sizes: Template<Exercise> = {
       [
         "How many replicas may be down, so that reads and writes still work?",
         Math.min(writeDown, readDown),
-        `A write needs ${counted(w, "replica")}, and a read needs ${counted(r, "replica")}. So ${Math.max(w, r)} of the ${n} must be up.`,
+        `A write needs ${pluralize(w, "replica")}, and a read needs ${pluralize(r, "replica")}. So ${Math.max(w, r)} of the ${n} must be up.`,
       ],
       [
         "How many disks may be lost, whichever they are, so that no acknowledged write is lost?",
         lostDisks,
-        `An acknowledged write is on ${counted(w, "disk")}, and one has to be left.`,
+        `An acknowledged write is on ${pluralize(w, "disk")}, and one has to be left.`,
       ],
       [
         "Does each read hear at least one replica that has the last acknowledged write?",

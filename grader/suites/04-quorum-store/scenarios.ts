@@ -1,11 +1,11 @@
 import { faultKinds, type RunSetting, scenario } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
-import { comeback, missed, oldHint } from "./cluster/outage-scenarios.ts";
 import { clientsOf, type Plan, withAgreement, withCollection, withLastReads } from "./cluster/clusters.ts";
 import { lossStories } from "./cluster/disk-loss.ts";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { away, sloppyCluster } from "./cluster/hint-clusters.ts";
 import { linearCluster, newThenOld } from "./cluster/linearizable.ts";
-import { playgrounds } from "./cluster/figure-scenarios.ts";
+import { comeback, missed, oldHint } from "./cluster/outage-scenarios.ts";
 import { plain } from "./cluster/rows.ts";
 
 export { lossStories };

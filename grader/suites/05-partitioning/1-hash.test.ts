@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import { type Exercise, type SlotTable, slotCount } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 import { countIn, keyFamilies, nodeNames, oddTexts, shown, unevenness, unevenText } from "./unit/keys.ts";
 
 const { hashKey, joinSlots, leaveSlots, nodeByModulo, slotOf, spreadSlots }: Exercise = work;
@@ -26,11 +26,11 @@ test("a hash is a whole number from 0 to 2³² − 1, for any string", () => {
   for (const key of [...oddKeys, ...Object.values(families).flatMap((keys) => keys.slice(0, 500))]) {
     const hash = hashKey(key);
     const isNegative = Number.isInteger(hash) && hash < 0;
-    claim(
+    assertThat(
       !isNegative,
       `hashKey(${shown(key)}) is ${hash}, and ${hash} % 8 is ${hash % 8}: no node and no slot has a negative number`,
     );
-    claim(
+    assertThat(
       Number.isInteger(hash) && hash < 2 ** 32,
       `hashKey(${shown(key)}) is ${String(hash)}: it should be a whole number from 0 to 2³² − 1`,
     );
@@ -42,7 +42,7 @@ test("a key always has the same hash", () => {
   const first = keys.map((key) => hashKey(key));
   for (const [i, key] of [...keys.entries()].reverse()) {
     const again = hashKey(key);
-    claim(
+    assertThat(
       again === first[i],
       `hashKey(${shown(key)}) was ${first[i]} and is ${again} now: two routers would look for the key in two places`,
     );
@@ -56,7 +56,7 @@ test("different keys hardly ever have the same hash", () => {
     if (different >= keys.length - 1) continue;
     const second = hashes.findIndex((hash, i) => hashes.indexOf(hash) < i);
     const pair = `${shown(keys[hashes.indexOf(hashes[second] as number)] ?? "")} and ${shown(keys[second] ?? "")}`;
-    claim(
+    assertThat(
       false,
       `${keys.length} keys (${family}) have ${different} different hashes: all keys with the same hash stay together forever, however many nodes there are. Two of them are ${pair}`,
     );
@@ -68,7 +68,7 @@ test("hash % n spreads every family of keys evenly", () => {
     const hashes = hashesOf(family);
     for (const n of [2, 7, 16, 100, 1_024]) {
       const counts = countIn(hashes, n, (hash) => ((hash % n) + n) % n);
-      claim(
+      assertThat(
         unevenness(counts) < 6,
         `${keys.length} keys (${family}) over hash % ${n}, so ${n} nodes: ${unevenText(counts)}`,
       );
@@ -81,7 +81,7 @@ test("the high bits of a hash spread them evenly as well", () => {
     const hashes = hashesOf(family);
     for (const n of [2, 16, 100, 1_024]) {
       const counts = countIn(hashes, n, (hash) => Math.floor(((hash >>> 0) / 2 ** 32) * n));
-      claim(
+      assertThat(
         unevenness(counts) < 6,
         `${keys.length} keys (${family}), by the high bits (hash / 2³² × ${n}), so ${n} equal pieces of the range: ${unevenText(counts)}`,
       );
@@ -100,7 +100,7 @@ test("mod N names a node from 0 to N − 1, the same for equal hashes", () => {
   ];
   for (const [hash, nodeCount, node] of table) {
     const got = nodeByModulo(hash, nodeCount);
-    claim(
+    assertThat(
       got === node,
       `nodeByModulo(${hash}, ${nodeCount}) is ${got}: ${hash} modulo ${nodeCount} is ${node}`,
     );
@@ -111,7 +111,7 @@ test("from 8 to 9 nodes, mod N moves eight keys in nine", () => {
   const random = new Stream(8, "modulo");
   const hashes = Array.from({ length: 20_000 }, () => random.int(2 ** 32));
   const moved = hashes.filter((hash) => nodeByModulo(hash, 8) !== nodeByModulo(hash, 9)).length;
-  claim(
+  assertThat(
     Math.abs(moved / hashes.length - 8 / 9) < 0.01,
     `Of 20,000 keys, ${moved} moved from 8 nodes to 9: with the hash modulo the number of nodes it should be about 17,778`,
   );
@@ -122,9 +122,12 @@ test("a slot is a whole number from 0 to 16,383, and all slots have the same num
   const hashes = [0, 1, 2 ** 32 - 1, ...Array.from({ length: 100_000 }, () => random.int(2 ** 32))];
   const slots = hashes.map((hash) => slotOf(hash));
   const stray = slots.findIndex((slot) => !(Number.isInteger(slot) && slot >= 0 && slot < slotCount));
-  claim(stray === -1, `slotOf(${hashes[stray]}) is ${slots[stray]}: slots go from 0 to ${slotCount - 1}`);
+  assertThat(
+    stray === -1,
+    `slotOf(${hashes[stray]}) is ${slots[stray]}: slots go from 0 to ${slotCount - 1}`,
+  );
   const counts = countIn(slots, slotCount, (slot) => slot);
-  claim(
+  assertThat(
     unevenness(counts) < 6,
     `${hashes.length} even hashes over ${slotCount} slots: ${unevenText(counts)}. Each slot stands for the same number of hashes`,
   );
@@ -149,12 +152,12 @@ test("a node that joins gets its fair share, and nothing else moves", () => {
     isWhole(slots, `The table after ${joined} joined`);
     const moved = before.filter((_, slot) => slots[slot] !== before[slot]).length;
     const stray = before.findIndex((node, slot) => slots[slot] !== node && slots[slot] !== joined);
-    claim(
+    assertThat(
       stray === -1,
       `When ${joined} joined, slot ${stray} went from ${before[stray]} to ${slots[stray]}: only the node that joins gets slots (invariant 2)`,
     );
     const share = slotCount / (count + 1);
-    claim(
+    assertThat(
       moved >= Math.floor(share) && moved <= Math.ceil(share),
       `When ${joined} joined ${count} nodes, ${moved} slots moved: its fair share is ${slotCount} / ${count + 1}, about ${Math.round(share)}`,
     );
@@ -171,12 +174,12 @@ test("a node that leaves gives its slots to all others, and nothing else moves",
     slots = leaveSlots(slots, left);
     isWhole(slots, `The table after ${left} left`);
     const stray = before.findIndex((node, slot) => node !== left && slots[slot] !== node);
-    claim(
+    assertThat(
       stray === -1,
       `When ${left} left, slot ${stray} went from ${before[stray]} to ${slots[stray]}: only the slots of the node that leaves move (invariant 2)`,
     );
     const orphan = slots.indexOf(left);
-    claim(orphan === -1, `${left} has left, and slot ${orphan} still belongs to it`);
+    assertThat(orphan === -1, `${left} has left, and slot ${orphan} still belongs to it`);
     isEven(slots, nodes, `The table after ${left} left`);
   }
 });
@@ -185,12 +188,12 @@ test("the old table isn't changed", () => {
   const slots = even(4);
   const copy = [...slots];
   joinSlots(slots, "n3");
-  claim(
+  assertThat(
     copy.every((node, i) => slots[i] === node),
     "joinSlots changed the table that it was given: give a new one",
   );
   leaveSlots(slots, "n2");
-  claim(
+  assertThat(
     copy.every((node, i) => slots[i] === node),
     "leaveSlots changed the table that it was given: give a new one",
   );
@@ -206,13 +209,13 @@ function even(count: number): SlotTable {
 }
 
 function isWhole(slots: SlotTable, what: string): void {
-  claim(
+  assertThat(
     Array.isArray(slots),
     `${what} is ${String(slots)}: it should be an array of ${slotCount} node names`,
   );
-  claim(slots.length === slotCount, `${what} has ${slots.length} slots: it should have ${slotCount}`);
+  assertThat(slots.length === slotCount, `${what} has ${slots.length} slots: it should have ${slotCount}`);
   const free = slots.findIndex((node) => typeof node !== "string");
-  claim(free === -1, `${what}: slot ${free} has no owner`);
+  assertThat(free === -1, `${what}: slot ${free} has no owner`);
 }
 
 function isEven(slots: SlotTable, nodes: readonly string[], what: string): void {
@@ -221,7 +224,7 @@ function isEven(slots: SlotTable, nodes: readonly string[], what: string): void 
   const counts = nodes.map((node) => owned.get(node) ?? 0);
   const most = counts.indexOf(Math.max(...counts));
   const least = counts.indexOf(Math.min(...counts));
-  claim(
+  assertThat(
     (counts[most] as number) - (counts[least] as number) <= 1,
     `${what}: ${nodes[most]} has ${counts[most]} slots and ${nodes[least]} has ${counts[least]}, and they should differ by one at most`,
   );

@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise, Ring } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { claim, rounds, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat, countSteps } from "../../testkit/index.ts";
 import { nodeNames, oddTexts, shown } from "./unit/keys.ts";
 
 const { createRing }: Exercise = work;
@@ -21,7 +21,7 @@ function ringOf(virtualNodes: number, nodes: readonly string[]): Ring {
  */
 function ownerOf(ring: Ring, key: string): string | null {
   let owner: string | null = null;
-  rounds(() => {
+  countSteps(() => {
     owner = ring.owner(key);
   });
   return owner;
@@ -29,7 +29,7 @@ function ownerOf(ring: Ring, key: string): string | null {
 
 function preferredOf(ring: Ring, key: string, count: number): string[] {
   let nodes: string[] = [];
-  rounds(() => {
+  countSteps(() => {
     nodes = ring.preferred(key, count);
   });
   return nodes;
@@ -37,11 +37,11 @@ function preferredOf(ring: Ring, key: string, count: number): string[] {
 
 test("an empty ring has no owners", () => {
   const ring = createRing(8);
-  same(ring.owner("user:1"), null, "The owner of a key on a ring without nodes");
-  same(ring.preferred("user:1", 3), [], "The preference list on a ring without nodes");
+  assertEqual(ring.owner("user:1"), null, "The owner of a key on a ring without nodes");
+  assertEqual(ring.preferred("user:1", 3), [], "The preference list on a ring without nodes");
   ring.add("n1");
   ring.remove("n1");
-  same(ring.owner("user:1"), null, "The owner of a key when the only node has left");
+  assertEqual(ring.owner("user:1"), null, "The owner of a key when the only node has left");
 });
 
 test("every key has an owner, all around the ring", () => {
@@ -50,7 +50,7 @@ test("every key has an owner, all around the ring", () => {
     const ring = ringOf(1, nodeNames(count));
     for (const key of keys) {
       const owner = ownerOf(ring, key);
-      claim(
+      assertThat(
         typeof owner === "string" && nodeNames(count).includes(owner),
         `On a ring of ${nodeNames(count).join(", ")} the owner of ${shown(key)} is ${String(owner)}, and it should be one of them: after the last point comes the first`,
       );
@@ -63,7 +63,7 @@ test("a key always has the same owner", () => {
   const first = keys.map((key) => ownerOf(ring, key));
   const again = keys.map((key) => ownerOf(ring, key));
   const i = first.findIndex((owner, index) => owner !== again[index]);
-  claim(
+  assertThat(
     i === -1,
     `The owner of ${shown(keys[i] ?? "")} was ${first[i]}, and now it is ${again[i]}, but no node joined or left`,
   );
@@ -81,12 +81,12 @@ test("when a node joins, each key that moves goes to this node", () => {
       const owner = ownerOf(ring, key);
       if (owner === before[i]) continue;
       moved++;
-      claim(
+      assertThat(
         owner === "joining",
         `When a node joined ${nodes.length} others, ${shown(key)} went from ${before[i]} to ${owner}: only the node that joins gets keys (invariant 2)`,
       );
     }
-    claim(moved > 0, `No key of ${keys.length} went to the node that joined ${nodes.length} others`);
+    assertThat(moved > 0, `No key of ${keys.length} went to the node that joined ${nodes.length} others`);
   }
 });
 
@@ -100,8 +100,8 @@ test("when a node leaves, only its own keys move", () => {
     ring.remove(leaving);
     for (const [i, key] of keys.entries()) {
       const owner = ownerOf(ring, key);
-      claim(owner !== leaving, `${leaving} has left, and still owns ${shown(key)}`);
-      claim(
+      assertThat(owner !== leaving, `${leaving} has left, and still owns ${shown(key)}`);
+      assertThat(
         owner === before[i] || before[i] === leaving,
         `When ${leaving} left, ${shown(key)} went from ${before[i]} to ${owner}: only the keys of ${leaving} should move (invariant 2)`,
       );
@@ -125,7 +125,7 @@ test("two rings with the same nodes agree, whatever happened to them before", ()
     for (const key of keys) {
       const here = ownerOf(first, key);
       const there = ownerOf(second, key);
-      claim(
+      assertThat(
         here === there,
         `Two rings with the nodes ${nodes.join(", ")} disagree: one says that ${here} owns ${shown(key)}, and one, whose nodes joined in the order ${order.join(", ")}, says ${there} (invariant 1)`,
       );
@@ -139,13 +139,13 @@ test("a node that joins twice, or leaves without being there, changes nothing", 
   ring.add("n2");
   ring.remove("n");
   let i = keys.findIndex((key, index) => preferredOf(ring, key, 4).join() !== before[index]);
-  claim(
+  assertThat(
     i === -1,
     `After add("n2") of a node that was there, and remove("n") of one that was not, the preference list of ${shown(keys[i] ?? "")} changed from ${before[i]}`,
   );
   ring.remove("n2");
   i = keys.findIndex((key) => ownerOf(ring, key) === "n2");
-  claim(
+  assertThat(
     i === -1,
     `n2 was added twice and removed once, and still owns ${shown(keys[i] ?? "")}: it joined only once`,
   );
@@ -154,7 +154,7 @@ test("a node that joins twice, or leaves without being there, changes nothing", 
 test("a lookup takes O(log n) steps", () => {
   const small = costOf(ringOf(16, nodeNames(4)));
   const large = costOf(ringOf(128, nodeNames(128)));
-  claim(
+  assertThat(
     large <= small + 40,
     `A lookup among 64 points takes ${small} rounds of loops and calls of functions, and one among 16,384 takes ${large}: that should be at most 40 more`,
   );
@@ -179,7 +179,7 @@ test("a node's share is within 1 ± 4/√V of the fair one", () => {
     // The keys are a sample: four standard deviations, as for the points.
     const most = 4 * Math.sqrt(1 / virtualNodes + nodes.length / many.length);
     for (const [node, count] of counts) {
-      claim(
+      assertThat(
         Math.abs(count / ideal - 1) <= most,
         `With ${virtualNodes} points a node, ${node} has ${(count / ideal).toFixed(2)} times its fair share of the keys: it should be 1 ± ${(4 / Math.sqrt(virtualNodes)).toFixed(2)} (invariant 3)`,
       );
@@ -190,18 +190,18 @@ test("a node's share is within 1 ± 4/√V of the fair one", () => {
 test("a preference list begins with the owner, and its nodes are different", () => {
   for (const virtualNodes of [1, 8, 64]) {
     const ring = ringOf(virtualNodes, nodeNames(6));
-    same(preferredOf(ring, "user:1", 0), [], 'preferred("user:1", 0): none was asked for');
+    assertEqual(preferredOf(ring, "user:1", 0), [], 'preferred("user:1", 0): none was asked for');
     for (const key of keys) {
       const list = preferredOf(ring, key, 3);
-      claim(
+      assertThat(
         new Set(list).size === list.length,
         `The preference list of ${shown(key)} is ${list.join(", ")}: three copies on it are not on three nodes (invariant 4)`,
       );
-      claim(
+      assertThat(
         list.length === 3,
         `preferred(${shown(key)}, 3) on a ring of six nodes has ${list.length}: ${list.join(", ")}`,
       );
-      claim(
+      assertThat(
         list[0] === ownerOf(ring, key),
         `The preference list of ${shown(key)} is ${list.join(", ")}, and its owner is ${ownerOf(ring, key)}: the owner comes first`,
       );
@@ -212,7 +212,7 @@ test("a preference list begins with the owner, and its nodes are different", () 
 test("if there are fewer nodes than asked for, the preference list has all of them", () => {
   const ring = ringOf(16, nodeNames(3));
   for (const key of keys.slice(0, 500)) {
-    same(
+    assertEqual(
       [...preferredOf(ring, key, 5)].sort(),
       nodeNames(3).sort(),
       `preferred(${shown(key)}, 5) on a ring of ${nodeNames(3).join(", ")}, sorted`,
@@ -231,7 +231,7 @@ test("when the owner leaves, the next of the preference list takes over", () => 
       const list = lists[i] as string[];
       const rest = list.filter((node) => node !== leaving);
       const now = preferredOf(ring, key, 3).slice(0, rest.length);
-      claim(
+      assertThat(
         now.join() === rest.join(),
         `The preference list of ${shown(key)} was ${list.join(", ")}; ${leaving} left, and now it begins with ${now.join(", ")}: the others should keep their order`,
       );
@@ -243,7 +243,7 @@ test("when the owner leaves, the next of the preference list takes over", () => 
 function costOf(ring: Ring): number {
   ring.owner("first");
   const sample = keys.slice(0, 200);
-  const used = rounds(() => {
+  const used = countSteps(() => {
     for (const key of sample) ring.owner(key);
   });
   return Math.round(used / sample.length);

@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise, Range } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { claim, rounds, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat, countSteps } from "../../testkit/index.ts";
 import {
   bounds,
   covers,
@@ -24,9 +24,9 @@ test("the split key is the median, and both sides get some keys", () => {
   for (const size of [2, 3, 4, 9, 10, 101]) {
     const keys = numbered(size);
     const at = splitKey(keys);
-    claim(at !== null, `splitKey of ${size} different keys is null`);
+    assertThat(at !== null, `splitKey of ${size} different keys is null`);
     const left = keys.filter((key) => key < at).length;
-    claim(
+    assertThat(
       Math.abs(2 * left - size) <= 1,
       `splitKey of ${size} keys is ${shown(at)}: ${left} keys go to the left and ${size - left} to the right`,
     );
@@ -39,20 +39,20 @@ test("equal keys stay together, and the halves are as even as they can be", () =
     const keys = [...sample];
     const at = splitKey(keys);
     const best = Math.min(...possibleCuts(keys).map((cut) => Math.abs(2 * cut - keys.length)));
-    claim(
+    assertThat(
       at !== null,
       `splitKey of ${shownList(keys)} is null: ${shown(keys[0] ?? "")} can go to the left and ${shown(keys.at(-1) ?? "")} to the right`,
     );
     const left = keys.filter((key) => key < at).length;
-    claim(
+    assertThat(
       left > 0,
       `splitKey of ${shownList(keys)} is ${shown(at)}: no key is less than that, so the left side is empty`,
     );
-    claim(
+    assertThat(
       left < keys.length,
       `splitKey of ${shownList(keys)} is ${shown(at)}: all keys are less, so the right side is empty`,
     );
-    claim(
+    assertThat(
       Math.abs(2 * left - keys.length) === best,
       `splitKey of ${shownList(keys)} is ${shown(at)}: ${left} go to the left and ${keys.length - left} to the right, and there is a more even cut`,
     );
@@ -62,33 +62,33 @@ test("equal keys stay together, and the halves are as even as they can be", () =
 test("a shard without two different keys can't be split", () => {
   for (const keys of [[], ["a"], ["a", "a", "a", "a"]]) {
     const at = splitKey(keys);
-    claim(
+    assertThat(
       at === null,
       `splitKey of ${shownList(keys)} is ${shownBound(at)}: one side would be empty, so it should be null`,
     );
   }
   const store = createRangeStore();
   store.put("k", "v");
-  same(store.split(store.shards()[0]?.shard ?? ""), null, "split of a shard that holds one key");
-  same(store.split("no such shard"), null, "split of a shard that is not there");
-  same(store.shards().length, 1, "The number of shards after two splits that cannot be");
+  assertEqual(store.split(store.shards()[0]?.shard ?? ""), null, "split of a shard that holds one key");
+  assertEqual(store.split("no such shard"), null, "split of a shard that is not there");
+  assertEqual(store.shards().length, 1, "The number of shards after two splits that cannot be");
 });
 
 test("a new store has one shard without bounds, and keeps values", () => {
   const store = createRangeStore();
   const shards = store.shards().map(({ from, to, rowCount }) => ({ from, to, rowCount }));
-  same(shards, [{ from: null, to: null, rowCount: 0 }], "The shards of a new store");
+  assertEqual(shards, [{ from: null, to: null, rowCount: 0 }], "The shards of a new store");
   for (const text of ["k", ...oddTexts]) {
     const key = shown(text);
-    same(store.get(text), null, `get(${key}) before any put of it`);
+    assertEqual(store.get(text), null, `get(${key}) before any put of it`);
     const shard = store.put(text, "1");
-    same(shard, store.shards()[0]?.shard, "The shard that took the put");
+    assertEqual(shard, store.shards()[0]?.shard, "The shard that took the put");
     store.put(text, "");
-    same(store.get(text), "", `get(${key}) after put(${key}, "1") and put(${key}, "")`);
-    same(store.shards()[0]?.rowCount, 1, "The rows after two puts of one key");
-    same(store.delete(text), true, `delete(${key}) of a key that is there`);
-    same(store.delete(text), false, `delete(${key}) of a key that is not there any more`);
-    same(store.get(text), null, `get(${key}) after the delete`);
+    assertEqual(store.get(text), "", `get(${key}) after put(${key}, "1") and put(${key}, "")`);
+    assertEqual(store.shards()[0]?.rowCount, 1, "The rows after two puts of one key");
+    assertEqual(store.delete(text), true, `delete(${key}) of a key that is there`);
+    assertEqual(store.delete(text), false, `delete(${key}) of a key that is not there any more`);
+    assertEqual(store.get(text), null, `get(${key}) after the delete`);
   }
 });
 
@@ -98,11 +98,11 @@ test("a key on a boundary belongs to the shard on its right", () => {
   for (const shard of store.shards()) {
     if (shard.from === null) continue;
     const took = store.put(shard.from, "again");
-    claim(
+    assertThat(
       took === shard.shard,
       `${took} took the key ${shown(shard.from)}, and ${shard.shard} begins with that key: a range has its \`from\` and not its \`to\` (invariant 5)`,
     );
-    same(
+    assertEqual(
       store.get(shard.from),
       "again",
       `get(${shown(shard.from)}), the first key of its shard, after a put`,
@@ -114,10 +114,10 @@ test("a split loses no row, and gives each row to one side", () => {
   const { store, rows } = filled(createRangeStore, 200);
   splitTimes(store, 12);
   for (const [key, value] of rows) {
-    same(store.get(key), value, `get(${shown(key)}) after twelve splits (invariant 5)`);
+    assertEqual(store.get(key), value, `get(${shown(key)}) after twelve splits (invariant 5)`);
   }
   const total = store.shards().reduce((sum, shard) => sum + shard.rowCount, 0);
-  same(total, rows.size, "The rows of all shards together, after twelve splits (invariant 5)");
+  assertEqual(total, rows.size, "The rows of all shards together, after twelve splits (invariant 5)");
 });
 
 test("the shards cover all keys, without a gap and without an overlap", () => {
@@ -140,14 +140,17 @@ test("a split halves a shard, and gives the right half a new id", () => {
     const right = store.split(largest.shard);
     const shards = store.shards();
     const left = shards.findIndex(({ shard }) => shard === largest.shard);
-    claim(left !== -1, `${largest.shard} was split, and no shard has its id now: the left half keeps it`);
-    claim(
+    assertThat(
+      left !== -1,
+      `${largest.shard} was split, and no shard has its id now: the left half keeps it`,
+    );
+    assertThat(
       right !== null && !used.has(right),
       `The right half of ${largest.shard} is called ${right}: that id is not new`,
     );
-    same(shards[left + 1]?.shard, right, `The right neighbor of ${largest.shard} after its split`);
+    assertEqual(shards[left + 1]?.shard, right, `The right neighbor of ${largest.shard} after its split`);
     const counts = [shards[left]?.rowCount ?? 0, shards[left + 1]?.rowCount ?? 0] as const;
-    claim(
+    assertThat(
       counts[0] + counts[1] === largest.rowCount && Math.abs(counts[0] - counts[1]) <= 1,
       `${largest.shard} had ${largest.rowCount} rows; its halves have ${counts[0]} and ${counts[1]}: a split at the median loses none, and gives each half as many, or one more`,
     );
@@ -161,7 +164,8 @@ test("keys are in the order of their code units", () => {
   for (const key of new Stream(7, "mixed").shuffle(mixed)) store.put(key, `value of ${key}`);
   splitTimes(store, 5);
   sameKeys(store.scan(null, null), mixed, "The keys of a scan of everything");
-  for (const key of mixed) same(store.get(key), `value of ${key}`, `get(${shown(key)}) after five splits`);
+  for (const key of mixed)
+    assertEqual(store.get(key), `value of ${key}`, `get(${shown(key)}) after five splits`);
   for (const [from, to] of [
     ["10", "9"],
     ["B", "a"],
@@ -181,7 +185,7 @@ test("a scan returns the rows from its lower boundary on, without the upper one,
     const expected = [...rows]
       .filter(([key]) => inside({ from, to }, key))
       .sort((one, other) => (one[0] < other[0] ? -1 : 1));
-    same(
+    assertEqual(
       store.scan(from, to).rows,
       expected,
       `scan(${shownBound(from)}, ${shownBound(to)}) after nine splits`,
@@ -202,13 +206,13 @@ test("a scan reads the shards that overlap, and no others", () => {
         (to === null || shard.from === null || shard.from < to) &&
         (from === null || shard.to === null || from < shard.to),
     );
-    same(
+    assertEqual(
       store.scan(from, to).shards,
       expected.map(({ shard }) => shard),
       `The shards that scan(${shownBound(from)}, ${shownBound(to)}) read`,
     );
   }
-  same(
+  assertEqual(
     store.scan("k050", "k050"),
     { rows: [], shards: [] },
     "A scan of an empty range, which reads no shard",
@@ -220,8 +224,8 @@ test("a scan of one shard doesn't look at the rows of all shards", () => {
   splitTimes(store, 31);
   const one = store.shards()[10] as Range & { rowCount: number };
   store.scan(null, null);
-  const used = rounds(() => store.scan(one.from, one.to));
-  claim(
+  const used = countSteps(() => store.scan(one.from, one.to));
+  assertThat(
     used < 3_000,
     `A scan of one shard of 32, with ${one.rowCount} rows of 4,000, took ${used} rounds of loops and calls of functions: it should look at the rows of that shard only`,
   );
@@ -232,34 +236,34 @@ test("a merge joins a shard with its right neighbor, under its own id", () => {
   splitTimes(store, 5);
   const before = store.shards();
   const [left, right] = [before[2], before[3]] as [(typeof before)[0], (typeof before)[0]];
-  same(store.merge(left.shard), true, `merge(${left.shard}), which has a right neighbor`);
+  assertEqual(store.merge(left.shard), true, `merge(${left.shard}), which has a right neighbor`);
   const merged = store.shards()[2];
-  same(
+  assertEqual(
     merged,
     { ...left, to: right.to, rowCount: left.rowCount + right.rowCount },
     `${left.shard} after it was merged with ${right.shard}`,
   );
   covers(store, `after ${left.shard} and ${right.shard} were merged`);
   for (const [key, value] of rows)
-    same(store.get(key), value, `get(${shown(key)}) after the merge (invariant 5)`);
-  same(
+    assertEqual(store.get(key), value, `get(${shown(key)}) after the merge (invariant 5)`);
+  assertEqual(
     store.merge(store.shards().at(-1)?.shard as string),
     false,
     "merge of the last shard, which has no right neighbor",
   );
-  same(store.merge("no such shard"), false, "merge of a shard that is not there");
-  same(store.shards().length, before.length - 1, "The number of shards after one merge");
+  assertEqual(store.merge("no such shard"), false, "merge of a shard that is not there");
+  assertEqual(store.shards().length, before.length - 1, "The number of shards after one merge");
 });
 
 test("the same key always gets the same salt, and different keys stay different", () => {
   const keys = [...numbered(300), ...mixed];
   const first = keys.map((key) => saltedKey(key, 8));
   const i = keys.findIndex((key, index) => saltedKey(key, 8) !== first[index]);
-  claim(
+  assertThat(
     i === -1,
     `saltedKey(${shown(keys[i] ?? "")}, 8) was ${shown(first[i] ?? "")} and is another now: a get could not find the row again`,
   );
-  same(new Set(first).size, keys.length, `The number of different salted keys of ${keys.length} keys`);
+  assertEqual(new Set(first).size, keys.length, `The number of different salted keys of ${keys.length} keys`);
 });
 
 test("a salted scan finds each row of the range once, and nothing else", () => {
@@ -272,7 +276,7 @@ test("a salted scan finds each row of the range once, and nothing else", () => {
         const salted = saltedKey(key, saltCount);
         const found = ranges.filter((range) => inside(range, salted)).length;
         const wanted = inside({ from, to }, key) ? 1 : 0;
-        claim(
+        assertThat(
           found === wanted,
           `${shown(key)}, salted as ${shown(salted)}, is in ${found} of the ${ranges.length} ranges for a scan from ${shownBound(from)} to ${shownBound(to)}: it should be in ${wanted}`,
         );
@@ -284,7 +288,7 @@ test("a salted scan finds each row of the range once, and nothing else", () => {
 test("salting spreads keys that come in a row", () => {
   for (const saltCount of [2, 8, 16]) {
     const ranges = saltedRanges({ from: null, to: null }, saltCount);
-    same(ranges.length, saltCount, `The number of ranges to scan with ${saltCount} salts`);
+    assertEqual(ranges.length, saltCount, `The number of ranges to scan with ${saltCount} salts`);
     const keys = Array.from(
       { length: 100 * saltCount },
       (_, i) => `2024-05-17T10:${String(i).padStart(6, "0")}`,
@@ -292,7 +296,7 @@ test("salting spreads keys that come in a row", () => {
     const counts = ranges.map(
       (range) => keys.filter((key) => inside(range, saltedKey(key, saltCount))).length,
     );
-    claim(
+    assertThat(
       Math.max(...counts) <= 160 && Math.min(...counts) >= 50,
       `${keys.length} keys in a row, salted ${saltCount} ways, put ${counts.join(", ")} keys under the prefixes: it should be about 100 each`,
     );

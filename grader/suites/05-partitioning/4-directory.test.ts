@@ -1,9 +1,11 @@
 import { test } from "vitest";
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { DirectoryMessage, Exercise, RouterMessage, ShardMap } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { campaign, claim, stage } from "../../testkit/index.ts";
+import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
+import { keepsVersions } from "./unit/4-directory.ts";
 import {
   alike,
   answerOf,
@@ -16,9 +18,7 @@ import {
   requestsIn,
   to,
 } from "./unit/4-harness.ts";
-import { keepsVersions } from "./unit/4-directory.ts";
 import { shown } from "./unit/keys.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Directory, Router }: Exercise = work;
 
@@ -28,8 +28,8 @@ const inS3 = "constructor";
 
 const newDirectory = () => new Directory({ map: map9 });
 
-function directory(): Solo<DirectoryMessage, unknown> {
-  return new Solo(newDirectory(), { self: "d", peers: ["a1", "a2", "r1", "r2"] });
+function directory(): NodeHarness<DirectoryMessage, unknown> {
+  return new NodeHarness(newDirectory(), { self: "d", peers: ["a1", "a2", "r1", "r2"] });
 }
 
 test("the directory answers with the newest map", () => {
@@ -78,7 +78,7 @@ test("an Assign for another version changes nothing", () => {
     const answer = answerOf(
       to(d.receive("a2", { type: "Assign", shard: "s1", to: "n2", expectedVersion }), "a2"),
     );
-    claim(
+    assertThat(
       answer?.type === "AssignReply" && !answer.done && answer.version === 10,
       `The map has version 10. a2 planned to give s1 to n2 on version ${expectedVersion}, and was answered ${answer ? formatMessage(answer) : "nothing"}: a plan on another version is refused (invariant 6)`,
     );
@@ -93,8 +93,8 @@ test("an Assign for another version changes nothing", () => {
 test("the directory tells no version that a crash could take back", () =>
   keepsVersions(directory, newDirectory));
 
-function router(map?: ShardMap): Solo<RouterMessage, unknown> {
-  const r = new Solo(new Router({ directory: "d", retryMs: 100 }), {
+function router(map?: ShardMap): NodeHarness<RouterMessage, unknown> {
+  const r = new NodeHarness(new Router({ directory: "d", retryMs: 100 }), {
     self: "r1",
     peers: ["d", "n1", "n2", "n3"],
   });
@@ -161,7 +161,7 @@ test("WrongShard sends a router to the directory, and then to the new owner", ()
   const r = router(map9);
   r.receive(app, ask(1, inS1));
   const asked = r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
-  claim(
+  assertThat(
     lookupsIn(asked) === 1,
     `n1 does not serve ${shown(inS1)}, which it should by map version 9, the newest that the router has; the router sent ${lookupsIn(asked)} GetMaps: the cache is out of date, so it must be refreshed`,
   );
@@ -182,7 +182,7 @@ test("one GetMap is enough for all requests that were on their way", () => {
   for (let seq = 1; seq <= 20; seq++) r.receive(app, ask(seq, inS1));
   r.clearSent();
   for (let seq = 1; seq <= 20; seq++) r.receive("n1", { type: "WrongShard", seq, version: 9 });
-  claim(
+  assertThat(
     lookupsIn(r.sent) === 1,
     `Twenty WrongShards came back, and the router sent ${lookupsIn(r.sent)} GetMaps: one is enough while its answer is on the way`,
   );
@@ -209,7 +209,7 @@ test("after a WrongShard for an older map, a router doesn't ask again", () => {
   );
   r.advance(150);
   const again = requestsIn(r.sent).filter(({ message }) => message.type === "Request" && message.seq === 2);
-  claim(
+  assertThat(
     again.length > 0 && again.every((it) => it.to === "n3"),
     `seq 2 went to ${again.map((it) => it.to).join(", ") || "no server"} after the WrongShard: by map version 10 it is n3's`,
   );
@@ -223,7 +223,7 @@ test("an older map never replaces a newer one", () => {
   r.receive("d", { type: "MapReply", map: map10 });
   r.clearSent();
   const sent = requestsIn(r.receive(app, ask(2, inS1)));
-  claim(
+  assertThat(
     sent.length === 1 && sent[0]?.to === "n2",
     `The router had map version 11, in which s1 is on n2; a late MapReply brought version 10, and the next request went to ${sent.map((it) => it.to).join(", ") || "no server"}: a router goes by the newest map that it has (invariant 6)`,
   );
@@ -236,11 +236,11 @@ test("a message without an answer is sent again", () => {
     r.clockErrorMs = clockErrorMs; // A timer runs all the same.
     const clock = clockErrorMs === 0 ? "" : ", in which the clock of r1 was set back by an hour";
     const again = requestsIn(r.advance(149));
-    claim(
+    assertThat(
       again.length === 1 && again[0]?.to === "n1",
       `The request with seq 0 had no answer for 149 ms${clock}, and it went to ${again.map((it) => it.to).join(", ") || "no server"}: it should go out once more, to n1`,
     );
-    claim(
+    assertThat(
       requestsIn(r.advance(150)).length === 1,
       "The second try had no answer either: the router goes on trying, once each retryMs",
     );
@@ -249,7 +249,7 @@ test("a message without an answer is sent again", () => {
   }
   const fresh = router();
   fresh.receive(app, ask(1, inS1));
-  claim(
+  assertThat(
     lookupsIn(fresh.advance(250)) >= 1,
     "A router without a map had no answer to its GetMap for 250 ms, and did not ask again",
   );
@@ -261,13 +261,13 @@ test("if a router gets the same map again, it waits, and then asks again", () =>
   for (let round = 1; round <= 3; round++) {
     r.receive("n1", { type: "WrongShard", seq: 1, version: 9 });
     const atOnce = r.receive("d", { type: "MapReply", map: map9 });
-    claim(
+    assertThat(
       requestsIn(atOnce).length === 0,
       "n1 refused a request that was sent by map version 9. The directory still has version 9, and the router sent the request to n1 once more at once: until the two agree, router and n1 would send each other messages without a pause. It should wait until retryMs is over",
     );
     r.clearSent();
     r.advance(150);
-    claim(
+    assertThat(
       r.sent.length > 0,
       `n1 refused the request ${round === 1 ? "once" : `${round} times`}, the map said nothing new, and then the router was silent`,
     );
@@ -276,16 +276,16 @@ test("if a router gets the same map again, it waits, and then asks again", () =>
   r.receive("d", { type: "MapReply", map: map10 });
   r.advance(150);
   const last = requestsIn(r.sent).at(-1);
-  claim(
+  assertThat(
     last?.to === "n3",
     `Map version 10 came at last, with s1 on n3, and the request went to ${last?.to ?? "no server"}`,
   );
 });
 
 test("while six shards move, two routers answer 1,000 operations once each, and hardly ask the directory", () => {
-  stage(scenarios.lookups, work, { minCompleted: 1_000 });
+  runScenario(scenarios.lookups, work, { minCompleted: 1_000 });
 });
 
 test("every Ask is answered, by the right server, whatever goes wrong", async () => {
-  await campaign(scenarios.directory, work, { minCompleted: 60 });
+  await fuzz(scenarios.directory, work, { minCompleted: 60 });
 });

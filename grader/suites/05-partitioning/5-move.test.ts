@@ -1,14 +1,14 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { crashStories, lossStories, scenarios } from "./scenarios.ts";
 import * as mover from "./unit/5-mover.ts";
 import * as older from "./unit/5-older.ts";
 import * as pace from "./unit/5-pace.ts";
 import * as serving from "./unit/5-serving.ts";
 import * as source from "./unit/5-source.ts";
 import * as target from "./unit/5-target.ts";
-import { crashStories, lossStories, scenarios } from "./scenarios.ts";
 
 const { Mover, Server }: Exercise = work;
 
@@ -76,17 +76,17 @@ test("a move is over when the target serves and the source has forgotten", () =>
 test("an answer of another move changes nothing", () => mover.ignoresOtherMoves(Mover));
 
 test("without faults, four moves end well", () => {
-  stage(scenarios.quietMove, work, { minCompleted: 100 });
+  runScenario(scenarios.quietMove, work, { minCompleted: 100 });
 });
 
 test("a move ends well if any one of its messages is lost", () => {
-  for (const story of lossStories) stage(story, work, { minCompleted: 40 });
+  for (const story of lossStories) runScenario(story, work, { minCompleted: 40 });
 });
 
 test("a move ends well if any node crashes when it gets a message", () => {
-  for (const story of crashStories) stage(story, work, { minCompleted: 40 });
+  for (const story of crashStories) runScenario(story, work, { minCompleted: 40 });
 });
 
 test("a shard moves while clients write to it, whatever goes wrong", async () => {
-  await campaign(scenarios.move, work, { minCompleted: 100 });
+  await fuzz(scenarios.move, work, { minCompleted: 100 });
 });

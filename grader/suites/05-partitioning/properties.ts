@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { NodeHarness } from "#lib/sim";
 import type { Exercise, ServerMessage } from "#protocol/05-partitioning";
 
 const keys = Array.from({ length: 200 }, (_, i) => `user:${i}`);
@@ -26,7 +26,7 @@ export const claims = ({ hashKey, createRing, createRangeStore, Directory, ...wo
     for (const node of ["n1", "n11", "n2"]) a.add(node);
     for (const node of ["n2", "n1", "n3", "n11"]) b.add(node);
     b.remove("n3");
-    return keys.every((key) => isSame(a.preferred(key, 2), b.preferred(key, 2)));
+    return keys.every((key) => jsonEquals(a.preferred(key, 2), b.preferred(key, 2)));
   }),
 
   example("a hash is a whole number from 0 to 2³² − 1", () => {
@@ -38,7 +38,7 @@ export const claims = ({ hashKey, createRing, createRangeStore, Directory, ...wo
     for (const key of ["a", "b", "c", "d"]) store.put(key, key);
     store.split(store.shards()[0]!.shard);
     return (
-      isSame(store.scan("b", "d").rows, [
+      jsonEquals(store.scan("b", "d").rows, [
         ["b", "b"],
         ["c", "c"],
       ]) && store.get("c") === "c"
@@ -48,7 +48,7 @@ export const claims = ({ hashKey, createRing, createRangeStore, Directory, ...wo
   example("a directory takes no map back that it has told of, wherever a crash falls", () =>
     [1, 2, 3, 4, 5].every((effectCount) => {
       const config = { map: { version: 1, owners: { s0: "n1" } } };
-      const d = new Solo(new Directory(config), { self: "d", peers: ["a1"] });
+      const d = new NodeHarness(new Directory(config), { self: "d", peers: ["a1"] });
       const assign = { type: "Assign", shard: "s0", to: "n2", expectedVersion: 1 } as const;
       const told = d.receiveAndCrash("a1", assign, effectCount);
       d.restart(new Directory(config));

@@ -1,7 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import { type Exercise, slotCount } from "#protocol/05-partitioning";
-import { listed } from "../../practice/quiz/choices.ts";
 import type { Template } from "../../course/question.ts";
+import { listed } from "../../practice/quiz/choices.ts";
 import { cached, moving, repeated } from "./questions/runs.ts";
 
 const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { campaign } from "../../testkit/index.ts";
+import { fuzz } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as router from "./unit/2-router.ts";
 import * as rows from "./unit/2-rows.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -32,5 +32,5 @@ test("if a shard stays silent, the query fails in time (invariants 2 and 4)", ()
   router.failsAsAWhole(exercise));
 
 test("answers are whole, whatever goes wrong (invariants 2 and 4)", async () => {
-  await campaign(scenarios.scatter, work, { minCompleted: 15 });
+  await fuzz(scenarios.scatter, work, { minCompleted: 15 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/4-indexer.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-indexer.ts";
 
 const exercise: Exercise = work;
 
@@ -26,5 +26,5 @@ test("a Find gives the users whose rows have the email (invariants 6 and 7)", ()
 test("a silent shard is asked again (invariants 6 and 8)", () => rules.asksAgain(exercise));
 
 test("emails are found, whatever goes wrong (invariants 5, 6 and 8)", async () => {
-  await campaign(scenarios.index, work, { minCompleted: 25 });
+  await fuzz(scenarios.index, work, { minCompleted: 25 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { stage } from "../../testkit/index.ts";
-import * as rules from "./unit/5-join.ts";
+import { runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/5-join.ts";
 
 const exercise: Exercise = work;
 
@@ -17,5 +17,5 @@ test("after the moves, each pair of rows meets on one shard (invariant 9)", () =
 test("a join moves as few rows as it can (invariant 10)", () => rules.movesFewRows(exercise));
 
 test("four shards join two tables by your plan (invariant 9)", () => {
-  stage(scenarios.join, work, { minCompleted: 4 });
+  runScenario(scenarios.join, work, { minCompleted: 4 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/6-hedger.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-hedger.ts";
 
 const exercise: Exercise = work;
 
@@ -23,9 +23,9 @@ test("each Rows belongs to one Fetch (invariant 11)", () => rules.tellsFetchesAp
 test("a Fetch that comes again begins again (invariant 11)", () => rules.beginsAgain(exercise));
 
 test("a busy copy doesn't hold up a query (invariant 11)", () => {
-  stage(scenarios.slowCopy, work, { minCompleted: 3 });
+  runScenario(scenarios.slowCopy, work, { minCompleted: 3 });
 });
 
 test("shards answer within the limit, whatever goes wrong (invariants 11 and 12)", async () => {
-  await campaign(scenarios.hedge, work, { minCompleted: 10 });
+  await fuzz(scenarios.hedge, work, { minCompleted: 10 });
 });

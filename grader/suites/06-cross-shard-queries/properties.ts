@@ -1,6 +1,6 @@
-import { type Claims, example, isSame } from "#lib/check";
+import { type Claims, example, jsonEquals } from "#lib/check";
 import { type Query, select } from "#lib/query";
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 
 const table = { name: "orders", shardKey: "customer" };
@@ -24,7 +24,7 @@ export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): Clai
       { column: "customer", is: "in", to: ["ann", "bob"] },
       { column: "customer", is: "=", to: "bob" },
     ] as const;
-    return isSame(shardsFor({ from: "orders", columns: ["id"], where }, table, shards), [
+    return jsonEquals(shardsFor({ from: "orders", columns: ["id"], where }, table, shards), [
       shardOf("bob", shards),
     ]);
   }),
@@ -37,7 +37,7 @@ export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): Clai
       limit: 3,
       offset: 2,
     };
-    return isSame(work.gatherRows(query, answers(work.partOfRows(query))), select(orders, query));
+    return jsonEquals(work.gatherRows(query, answers(work.partOfRows(query))), select(orders, query));
   }),
 
   example("an average over all shards is the average of one table", () => {
@@ -50,14 +50,14 @@ export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): Clai
       ],
       orderBy: [{ column: "city" }],
     };
-    return isSame(
+    return jsonEquals(
       work.gatherGroups(query, table, answers(work.partOfGroups(query, table))),
       select(orders, query),
     );
   }),
 
   example("if a shard is silent, there is no answer, and the router names this shard", () => {
-    const router = new Solo(new Router({ table, retryMs: 50, deadlineMs: 200 }), {
+    const router = new NodeHarness(new Router({ table, retryMs: 50, deadlineMs: 200 }), {
       self: "r1",
       peers: shards,
     });
@@ -65,7 +65,7 @@ export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): Clai
     router.receive(app, { type: "Ask", seq: 1, query, shards });
     for (const shard of ["s0", "s1", "s1"]) router.receive(shard, { type: "Rows", seq: 1, rows: [] });
     const ends = router.advance(400).filter(({ to }) => to === app);
-    return isSame(
+    return jsonEquals(
       ends.map(({ message }) => message),
       [{ type: "Failed", seq: 1, missing: ["s2"] }],
     );

@@ -2,8 +2,8 @@ import { type Aggregate, type Query, type Row, select, sqlOf } from "#lib/query"
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, type Side, shardOf, type Table } from "#protocol/06-cross-shard-queries";
-import { listed } from "../../practice/quiz/choices.ts";
 import type { Template } from "../../course/question.ts";
+import { listed } from "../../practice/quiz/choices.ts";
 import { halfSaved, missing } from "./questions/runs.ts";
 
 const orders: Table = { name: "orders", shardKey: "customer" };

@@ -3,9 +3,9 @@ import type { Query } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import { copiesCluster, slowCopy } from "./cluster/copies.ts";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { indexCluster } from "./cluster/indexing.ts";
 import { randomRows, rowsQuery } from "./cluster/orders.ts";
-import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { scatterCluster } from "./cluster/scatter.ts";
 
 const faultsMs = 1_500;

@@ -1,11 +1,11 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as copies from "./unit/2-copies.ts";
-import * as endings from "./unit/2-answered-once.ts";
-import * as majority from "./unit/2-majority.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as endings from "./unit/2-answered-once.ts";
+import * as copies from "./unit/2-copies.ts";
+import * as majority from "./unit/2-majority.ts";
 
 const { RefusingRegister }: Exercise = work;
 
@@ -62,13 +62,13 @@ test("a request is answered once, and then it is over (invariant 2)", () =>
   endings.answersOnce(RefusingRegister));
 
 test("when no group has a majority, every request is refused (invariant 4)", () => {
-  stage(scenarios.islands, work, { minCompleted: 10 });
+  runScenario(scenarios.islands, work, { minCompleted: 10 });
 });
 
 test("while the cut moves, the majority is served (invariants 1 and 4)", () => {
-  stage(scenarios.movingCut, work, { minCompleted: 20 });
+  runScenario(scenarios.movingCut, work, { minCompleted: 20 });
 });
 
 test("the nodes look like one machine, whatever goes wrong (invariants 1 to 4)", async () => {
-  await campaign(scenarios.refuses, work, { minCompleted: 12 });
+  await fuzz(scenarios.refuses, work, { minCompleted: 12 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/3-answering.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-answering.ts";
 
 const { AnsweringRegister }: Exercise = work;
 
@@ -28,9 +28,9 @@ test("what another node has told survives a crash (invariant 6)", () =>
 test("a node never stops telling the others (invariant 7)", () => rules.sharesForever(AnsweringRegister));
 
 test("a cup and no tea: both writes of a cut are there after it (invariants 5 to 7)", () => {
-  stage(scenarios.cupAndTea, work, { minCompleted: 4 });
+  runScenario(scenarios.cupAndTea, work, { minCompleted: 4 });
 });
 
 test("nothing is lost silently, whatever goes wrong (invariants 2 and 5 to 7)", async () => {
-  await campaign(scenarios.answers, work, { minCompleted: 15 });
+  await fuzz(scenarios.answers, work, { minCompleted: 15 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/6-tickets.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-tickets.ts";
 
 const { TicketOffice }: Exercise = work;
 
@@ -28,9 +28,9 @@ test("no ticket is sold twice, wherever a crash falls (invariant 11)", () =>
   rules.survivesCrashes(TicketOffice));
 
 test("the last ticket is sold, at whatever office its customer is (invariant 11)", () => {
-  stage(scenarios.lastTicket, work, { minCompleted: 5 });
+  runScenario(scenarios.lastTicket, work, { minCompleted: 5 });
 });
 
 test("no ticket is sold twice and none is left, whatever goes wrong (invariants 2 and 11)", async () => {
-  await campaign(scenarios.tickets, work, { minCompleted: 10 });
+  await fuzz(scenarios.tickets, work, { minCompleted: 10 });
 });

@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import type { AnsweringMessage, Exercise } from "#protocol/07-cap";
 
 const config = { nodes: ["n1", "n2", "n3"], retryMs: 50, deadlineMs: 200 };
@@ -8,14 +8,14 @@ const self = { self: "n1", peers: ["n2", "n3"] };
 export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercise): Claims => [
   // A claim about 07.1 would give one of its answers away. Try this one with `npm run claim 07.2`.
   example("a register that has sent no Store can say that the write failed", () => {
-    const n1 = new Solo(new RefusingRegister(config), self);
+    const n1 = new NodeHarness(new RefusingRegister(config), self);
     n1.receive(app, { type: "Write", id: 1, value: "a" });
     const end = n1.advance(300).find(({ to }) => to === app);
     return end?.message.type === "Reply" && end.message.outcome === "fail";
   }),
 
   example("a value that a register has taken is still there after a crash", () => {
-    const n1 = new Solo(new AnsweringRegister(config), self);
+    const n1 = new NodeHarness(new AnsweringRegister(config), self);
     n1.receive(app, { type: "Update", id: 1, value: "tea", replaces: [] });
     n1.crash();
     n1.restart(new AnsweringRegister(config));
@@ -27,8 +27,8 @@ export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercis
     const cart = work.put(work.emptyCart(), "n1", "tea");
     const [again, without] = [work.put(cart, "n1", "tea"), work.take(cart, "n2", "tea")];
     return (
-      isSame([again, without].map(work.itemsOf), [["tea"], []]) &&
-      isSame(work.itemsOf(work.mergeCarts(without, again)), ["tea"])
+      jsonEquals([again, without].map(work.itemsOf), [["tea"], []]) &&
+      jsonEquals(work.itemsOf(work.mergeCarts(without, again)), ["tea"])
     );
   }),
 
@@ -41,7 +41,10 @@ export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercis
 
   example("a read shows no value that only one of five nodes has", () => {
     const peers = ["n2", "n3", "n4", "n5"];
-    const n1 = new Solo(new RefusingRegister({ ...config, nodes: ["n1", ...peers] }), { self: "n1", peers });
+    const n1 = new NodeHarness(new RefusingRegister({ ...config, nodes: ["n1", ...peers] }), {
+      self: "n1",
+      peers,
+    });
     n1.receive(app, { type: "Read", id: 1 });
     for (const { to, message } of [...n1.sent]) {
       if (message.type !== "Fetch" || (to !== "n2" && to !== "n3")) continue;

@@ -1,8 +1,8 @@
 import type { Random } from "#lib/random";
 import type { Json, NodeId } from "#lib/sim";
 import type { Exercise, Setting } from "#protocol/07-cap";
-import { listed } from "../../practice/quiz/choices.ts";
 import type { Template } from "../../course/question.ts";
+import { listed } from "../../practice/quiz/choices.ts";
 import { answer, refuse } from "./questions/runs.ts";
 
 /** Two copies of a cart, and what is left of them. */

@@ -2,10 +2,10 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise, Stamp } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { campaign, claim, same } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
 import { judgeLamport } from "./cluster/timestamp-checks.ts";
-import { type AnyClock, execute } from "./unit/schedules.ts";
 import { scenarios } from "./scenarios.ts";
+import { type AnyClock, execute } from "./unit/schedules.ts";
 
 const { createLamportClock, compareStamps, canPrecede }: Exercise = work;
 
@@ -27,10 +27,10 @@ test("a timestamp is a whole number above 0", () => {
     ["send()", clock.send()],
     ["receive(5)", clock.receive(5)],
   ] as const) {
-    claim(isPositive(stamp), `${name} gave ${String(stamp)}: a timestamp is a whole number above 0`);
+    assertThat(isPositive(stamp), `${name} gave ${String(stamp)}: a timestamp is a whole number above 0`);
   }
   const first = createLamportClock().local();
-  claim(
+  assertThat(
     isPositive(first),
     `The first timestamp of another clock is ${String(first)}: it should be a whole number above 0`,
   );
@@ -42,7 +42,7 @@ test("each event of a node has a larger timestamp than the one before it", () =>
   let before = `local() gave ${last}`;
   for (const name of ["local", "local", "send", "local", "send", "send", "local"] as const) {
     const stamp = clock[name]();
-    claim(
+    assertThat(
       stamp > last,
       `${before}, and then ${name}() gave ${stamp}: of two events of one node the later has the larger timestamp (invariant 1)`,
     );
@@ -56,12 +56,12 @@ test("an arrival has a larger timestamp than the sending", () => {
     const clock = createLamportClock();
     clock.local();
     const arrival = clock.receive(stamp);
-    claim(
+    assertThat(
       arrival > stamp,
       `A message with the timestamp ${stamp} came to a node that had had one event, and its arrival has the timestamp ${arrival}: the sending happened before it (invariant 1)`,
     );
     const next = clock.send();
-    claim(
+    assertThat(
       next > arrival,
       `The arrival of a message with the timestamp ${stamp} has ${arrival}, and what the node sent after it has ${next} (invariant 1)`,
     );
@@ -73,7 +73,7 @@ test("an old message doesn't put the clock back", () => {
   let last = clock.receive(40);
   for (const stamp of [39, 40, 3, 41, 1]) {
     const arrival = clock.receive(stamp);
-    claim(
+    assertThat(
       arrival > last,
       `The clock had given ${last}; then a message with the timestamp ${stamp} came, and its arrival has ${arrival}: it comes after an event with ${last} on the same node (invariant 1)`,
     );
@@ -87,13 +87,13 @@ test("a program that reads the clock gets no less than any timestamp before, and
     const stamp = i % 3 === 2 ? clock.receive(10 * i) : clock.local();
     for (let look = 0; look <= i % 3; look++) {
       const time = clock.time();
-      claim(
+      assertThat(
         time >= stamp,
         `The last event had the timestamp ${stamp}, and time() is ${time}: it should be no less`,
       );
       if (look < i % 3) continue;
       const next = clock.send();
-      claim(
+      assertThat(
         next > time,
         `time() was ${time}, and the next event has the timestamp ${next}: it should be larger`,
       );
@@ -106,7 +106,7 @@ test("two clocks don't share their state", () => {
   const [one, other] = [createLamportClock(), createLamportClock()];
   one.receive(far);
   const stamp = other.local();
-  claim(
+  assertThat(
     stamp < far,
     `A clock got a message with the timestamp ${far}, and the first event of another clock, which got none, has ${stamp}: clocks know of each other only by messages`,
   );
@@ -129,14 +129,14 @@ test("any two stamps have an order, and it is the same from both sides", () => {
     for (const b of stamps) {
       const [there, back] = [compareStamps(a, b), compareStamps(b, a)].map(Math.sign);
       if (a === b) {
-        claim(there === 0, `compareStamps of ${shown(a)} with itself is ${there}: it should be 0`);
+        assertThat(there === 0, `compareStamps of ${shown(a)} with itself is ${there}: it should be 0`);
         continue;
       }
-      claim(
+      assertThat(
         there !== 0,
         `compareStamps of ${shown(a)} and ${shown(b)} is 0: then whatever came first stays first, and two nodes can disagree about the order (invariant 2)`,
       );
-      claim(
+      assertThat(
         there === -(back as number),
         `compareStamps puts ${shown(a)} ${there! < 0 ? "before" : "after"} ${shown(b)}, and asked the other way round, ${back! < 0 ? "after" : "before"} it too (invariant 2)`,
       );
@@ -172,7 +172,7 @@ test("the smaller time comes first, and if the times are equal, the smaller node
     ],
   ];
   for (const [a, b] of table) {
-    claim(
+    assertThat(
       compareStamps(a, b) < 0,
       `compareStamps of ${shown(a)} and ${shown(b)} is ${compareStamps(a, b)}: ${shown(a)} comes first (invariant 2)`,
     );
@@ -190,7 +190,7 @@ test("two nodes that heard of the same events in different orders sort them alik
       });
     });
     const [here, there] = [random.shuffle(events), random.shuffle(events)];
-    same(
+    assertEqual(
       there.sort(compareStamps).map(shown),
       here.sort(compareStamps).map(shown),
       "The order of twenty events, sorted by a node that heard of them in another order than a first one (invariant 2)",
@@ -209,7 +209,7 @@ test("two stamps can only prove that an event didn't happen before another", () 
     [{ time: 4, node: "n1" }, { time: 4, node: "n1" }, false, "it is one and the same event"],
   ];
   for (const [a, b, may, why] of table) {
-    claim(
+    assertThat(
       canPrecede(a, b) === may,
       `canPrecede of ${shown(a)} and ${shown(b)} is ${canPrecede(a, b)}: ${why}`,
     );
@@ -217,5 +217,5 @@ test("two stamps can only prove that an event didn't happen before another", () 
 });
 
 test("an event that happened before another has the smaller timestamp, while messages are lost, late and repeated", async () => {
-  await campaign(scenarios.lamport, work, { minCompleted: 60 });
+  await fuzz(scenarios.lamport, work, { minCompleted: 60 });
 });

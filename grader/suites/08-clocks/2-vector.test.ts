@@ -3,11 +3,11 @@ import { Stream } from "#lib/random";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Relation, Vector } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { campaign, claim } from "../../testkit/index.ts";
+import { assertThat, fuzz } from "../../testkit/index.ts";
 import { happenedBefore, nameOf } from "./cluster/execution.ts";
 import { isVector, judgeVector, relation } from "./cluster/timestamp-checks.ts";
-import { type AnyClock, execute } from "./unit/schedules.ts";
 import { scenarios } from "./scenarios.ts";
+import { type AnyClock, execute } from "./unit/schedules.ts";
 
 const { compareVectors, createVectorClock }: Exercise = work;
 
@@ -22,7 +22,7 @@ function drivenClock(node: string): AnyClock<Vector> {
 
 /** A copy of a vector that a clock gave, if it is one. */
 function vectorOf(given: Vector): Vector {
-  claim(
+  assertThat(
     isVector(given),
     `The clock gave ${given instanceof Map ? "a Map" : formatValue(given)}: a vector is an object with a whole number for each node`,
   );
@@ -32,7 +32,7 @@ function vectorOf(given: Vector): Vector {
 /** Asks for the relation of two vectors, which the work may not change. */
 function compared(a: Vector, b: Vector, expected: Relation, why: string): void {
   const got = compareVectors(Object.freeze({ ...a }), Object.freeze({ ...b }));
-  claim(
+  assertThat(
     got === expected,
     `compareVectors of ${formatValue(a)} and ${formatValue(b)} is ${formatValue(got)}: it should be "${expected}", ${why}`,
   );
@@ -94,13 +94,13 @@ test("two vectors have the same relation from both sides", () => {
 test("each event of a node is after the one before it", () => {
   const clock = createVectorClock("n2");
   let last = vectorOf(clock.local());
-  claim(
+  assertThat(
     relation({}, last) === "before",
     `The first event of n2 has the vector ${formatValue(last)}: n2's own number should be 1 or more`,
   );
   for (const name of ["local", "send", "local", "send", "send"] as const) {
     const vector = vectorOf(clock[name]());
-    claim(
+    assertThat(
       relation(last, vector) === "before",
       `An event of n2 has the vector ${formatValue(last)}, and the next, ${name}(), has ${formatValue(vector)}: the first should be before the second (invariant 3)`,
     );
@@ -117,7 +117,7 @@ test("an arrival is after the sending, and after all that the receiver knew", ()
       ["the sending, with", vector],
       ["the event before it on n2, with", last],
     ] as const) {
-      claim(
+      assertThat(
         relation(before, arrival) === "before",
         `A message with the vector ${formatValue(vector)} came to n2, and its arrival has ${formatValue(arrival)}: ${what} ${formatValue(before)}, should be before it (invariant 3)`,
       );
@@ -137,7 +137,7 @@ test("a vector that a clock has returned never changes", () => {
     const then = vectorOf(given);
     clock.local();
     clock.receive({ n1: 9, n3: 1 });
-    claim(
+    assertThat(
       relation(then, given) === "equal",
       `${name} of n2 gave ${formatValue(then)}, and after two more events the same object is ${formatValue(given)}: what a clock gave does not change, because it is the vector of that one event (invariant 3)`,
     );
@@ -161,7 +161,7 @@ test("together, clock and comparison tell for any two events which happened befo
         const truth =
           a === b ? "equal" : happenedBefore(a, b) ? "before" : happenedBefore(b, a) ? "after" : "concurrent";
         const got = compareVectors(a.stamp, b.stamp);
-        claim(
+        assertThat(
           got === truth,
           `Of the events ${nameOf(a)}, with the vector ${formatValue(a.stamp)}, and ${nameOf(b)}, with ${formatValue(b.stamp)}, compareVectors says "${got}": by what happened it is "${truth}" (invariant 3)`,
         );
@@ -171,5 +171,5 @@ test("together, clock and comparison tell for any two events which happened befo
 });
 
 test("vectors tell exactly which events happened before which, while messages are lost, late and repeated", async () => {
-  await campaign(scenarios.vector, work, { minCompleted: 60 });
+  await fuzz(scenarios.vector, work, { minCompleted: 60 });
 });

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/3-siblings.ts";
 import * as store from "./unit/3-store.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Store }: Exercise = work;
 
@@ -56,9 +56,9 @@ test("a replaced version stays replaced after a crash", () => store.staysReplace
 test("two servers that tell each other agree", () => store.agrees(Store));
 
 test("two clients of one server lose nothing, and can merge their values", () => {
-  stage(scenarios.cart, work, { minCompleted: 7 });
+  runScenario(scenarios.cart, work, { minCompleted: 7 });
 });
 
 test("no write is lost, none comes back, and all servers agree in the end, whatever goes wrong", async () => {
-  await campaign(scenarios.store, work, { minCompleted: 30 });
+  await fuzz(scenarios.store, work, { minCompleted: 30 });
 });

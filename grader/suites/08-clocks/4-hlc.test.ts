@@ -2,10 +2,10 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Exercise, Hlc, HlcTime } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { campaign, claim, same, stage } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { epochMs, hlcText, judgeHlc, readHlc, shownHlc, shownMs } from "./cluster/timestamp-checks.ts";
-import { type AnyClock, execute } from "./unit/schedules.ts";
 import { scenarios } from "./scenarios.ts";
+import { type AnyClock, execute } from "./unit/schedules.ts";
 
 const { createHlc, decodeHlc, encodeHlc }: Exercise = work;
 
@@ -36,14 +36,14 @@ const shown = ({ ms, counter }: HlcTime) => `{ ms: ${ms}, counter: ${counter} }`
 test("a timestamp is 16 hex digits, and 12 of them are the ms", () => {
   for (const time of readings) {
     const [got, wanted] = [encodeHlc(time), text(time.ms, time.counter)];
-    claim(got === wanted, `encodeHlc(${shown(time)}) is "${String(got)}": it should be "${wanted}"`);
+    assertThat(got === wanted, `encodeHlc(${shown(time)}) is "${String(got)}": it should be "${wanted}"`);
   }
 });
 
 test("the texts sort like the timestamps", () => {
   for (const [i, a] of readings.entries()) {
     for (const b of readings.slice(i + 1)) {
-      claim(
+      assertThat(
         encodeHlc(a) < encodeHlc(b),
         `${shown(a)} comes before ${shown(b)}, and their texts are "${encodeHlc(a)}" and "${encodeHlc(b)}": as text, the first is not the smaller`,
       );
@@ -55,7 +55,7 @@ test("decodeHlc reads what encodeHlc wrote", () => {
   const random = new Stream(4, "readings");
   const more = Array.from({ length: 300 }, () => ({ ms: random.int(2 ** 48), counter: random.int(2 ** 16) }));
   for (const time of [...readings, ...more]) {
-    same(decodeHlc(text(time.ms, time.counter)), time, `decodeHlc("${text(time.ms, time.counter)}")`);
+    assertEqual(decodeHlc(text(time.ms, time.counter)), time, `decodeHlc("${text(time.ms, time.counter)}")`);
   }
 });
 
@@ -95,7 +95,7 @@ class Told {
   ): void {
     const got = this.hlc.receive(clockMs, text(...received));
     this.story.push(`receive(${shownMs(clockMs)}, with ${shownMs(received[0])}, counter ${received[1]})`);
-    claim(
+    assertThat(
       got !== null,
       `${this.story.join(", ")} gave null: ${this.#isTaken(received[0] - clockMs)} (invariant 9)`,
     );
@@ -115,7 +115,7 @@ class Told {
     this.story.push(
       `receive(${shownMs(clockMs)}, with ${shownMs(received[0])}, counter ${received[1]}), refused`,
     );
-    claim(
+    assertThat(
       got === null,
       `${this.story.join(", ")}: a timestamp ${received[0] - clockMs} ms ahead of the clock, where maxOffsetMs is ${this.#furthestMs} ms, gave ${shownReading(String(got))}, and it is to be refused with null (invariant 9)`,
     );
@@ -126,7 +126,7 @@ class Told {
     const wanted = text(ms, counter);
     const is = got === null ? "null" : shownReading(got);
     const time = got === null ? null : readingOf(got);
-    claim(
+    assertThat(
       time?.ms === ms && time.counter === counter,
       `After ${this.story.join(", ")} the timestamp is ${is}: it should be ${shownHlc(wanted)}, ${why}`,
     );
@@ -267,16 +267,16 @@ test("the counter stays small", () => {
       return undefined;
     },
   );
-  claim(
+  assertThat(
     most < 200,
     `In an execution of 4,000 events on five nodes, whose clocks are up to 20 ms off, a counter reached ${most}: when the clock goes on, the counter begins again at 0 (invariant 8)`,
   );
 });
 
 test("a write that knew of another write wins, whatever the clocks say", () => {
-  stage(scenarios.laterWrite, work, { minCompleted: 4 });
+  runScenario(scenarios.laterWrite, work, { minCompleted: 4 });
 });
 
 test("timestamps keep the order of events and stay close to the clocks, while clocks drift and jump", async () => {
-  await campaign(scenarios.hlc, work, { minCompleted: 100 });
+  await fuzz(scenarios.hlc, work, { minCompleted: 100 });
 });

@@ -3,10 +3,10 @@ import { canonical } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { campaign, claim, same, stage } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/5-truetime.ts";
 import { type Answered, TransactionBench } from "./unit/truetime-harness.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { TransactionServer }: Exercise = work;
 
@@ -22,7 +22,7 @@ test("an answer goes to the client that asked", () => {
   n1.ask("T1", ["x"], "c2");
   n1.ask("T2", ["y"], "c3");
   const went = [n1.answered("T1").to, n1.answered("T2").to];
-  same(went, ["c2", "c3"], "Where the answers to T1, of c2, and T2, of c3, went");
+  assertEqual(went, ["c2", "c3"], "Where the answers to T1, of c2, and T2, of c3, went");
 });
 
 test("a timestamp is no less than `latest`", () => {
@@ -36,7 +36,7 @@ test("a timestamp is no less than `latest`", () => {
     n1.solo.clockErrorMs = errorMs;
     const { earliest, latest } = n1.interval;
     const timestamp = at(n1.done("T1", ["x"]));
-    claim(
+    assertThat(
       timestamp >= latest,
       `When T1 came, the clock of n1 said [${earliest}, ${latest}], and T1 got the timestamp ${timestamp}: it should be no less than ${latest}, because a transaction at another server may already have had that (invariant 10)`,
     );
@@ -49,7 +49,7 @@ test("no client hears of a timestamp before it is surely past", () => {
   for (const uncertaintyMs of [0, 4, 20, 150]) {
     const n1 = bench(uncertaintyMs);
     const answer = n1.done("T1", ["x"]);
-    claim(
+    assertThat(
       answer.earliestMs > at(answer),
       `n1 answered T1, with the timestamp ${at(answer)}, when the earliest of its clock was ${answer.earliestMs}: that timestamp may not be past yet, and it should be larger (invariant 10)`,
     );
@@ -60,11 +60,11 @@ test("the wait ends as soon as the timestamp is surely past", () => {
   for (const uncertaintyMs of [0, 4, 20, 150]) {
     const n1 = bench(uncertaintyMs);
     const answer = n1.done("T1", ["x"]);
-    claim(
+    assertThat(
       answer.earliestMs <= at(answer) + 10,
       `n1 answered T1, with the timestamp ${at(answer)}, when the earliest of its clock was ${answer.earliestMs}: it might have done so ${answer.earliestMs - at(answer) - 1} ms before, and 10 ms are allowed`,
     );
-    claim(
+    assertThat(
       answer.trueMs <= 1_000 + 2 * uncertaintyMs + 20,
       `T1 came at 1000 ms, the clock of n1 was sure within ${uncertaintyMs} ms to either side, and the answer, with the timestamp ${at(answer)}, was sent at ${answer.trueMs} ms: a wait is about twice that long`,
     );
@@ -74,7 +74,7 @@ test("the wait ends as soon as the timestamp is surely past", () => {
   n1.advance(90);
   n1.ask("T1", ["x"]);
   const answer = n1.answered("T1");
-  claim(
+  assertThat(
     answer.earliestMs <= at(answer) + 10,
     `T1 came, and came again 90 ms later, while it waited. n1 answered it, with the timestamp ${at(answer)}, when the earliest of its clock was ${answer.earliestMs}: it might have done so ${answer.earliestMs - at(answer) - 1} ms before, and 10 ms are allowed`,
   );
@@ -86,7 +86,7 @@ test("the wait goes on when the clock becomes less sure", () => {
   n1.advance(15);
   n1.solo.uncertaintyMs = 60;
   const wider = n1.answered("T1");
-  claim(
+  assertThat(
     wider.earliestMs > at(wider),
     `n1's clock was sure within 10 ms when T1 came, and within 60 ms after 15 ms; T1, with the timestamp ${at(wider)}, was answered when its earliest was ${wider.earliestMs}: that may not be past yet (invariant 10)`,
   );
@@ -97,7 +97,7 @@ test("the wait goes on when the clock becomes less sure", () => {
     ever.solo.uncertaintyMs++;
   }
   const late = ever.answered("T1");
-  claim(
+  assertThat(
     late.earliestMs > at(late),
     `n1's clock was sure within 10 ms when T1 came, and became less sure by 1 ms in each of the next 200; T1, with the timestamp ${at(late)}, was answered when its earliest was ${late.earliestMs}: that may not be past yet (invariant 10)`,
   );
@@ -106,7 +106,7 @@ test("the wait goes on when the clock becomes less sure", () => {
   other.advance(5);
   other.solo.clockErrorMs = -80;
   const back = other.answered("T1");
-  claim(
+  assertThat(
     back.earliestMs > at(back),
     `n1's clock was put back by 80 ms while T1, with the timestamp ${at(back)}, waited, and T1 was answered when its earliest was ${back.earliestMs}: that may not be past yet (invariant 10)`,
   );
@@ -118,12 +118,12 @@ test("a transaction has a larger timestamp than the values that it finds", () =>
   n1.advance(1);
   n1.ask("T2", ["x"]);
   const [first, second] = [n1.answered("T1"), n1.answered("T2")];
-  same(
+  assertEqual(
     second.committed.before,
     { x: "T1/x" },
     "What T2 found, which came while T1 was waiting, and has x in common with it",
   );
-  claim(
+  assertThat(
     at(second) > at(first),
     `T2 found what T1 had written to x, and has the timestamp ${at(second)}; that of T1 is ${at(first)} (invariant 11)`,
   );
@@ -132,7 +132,7 @@ test("a transaction has a larger timestamp than the values that it finds", () =>
   n1.solo.uncertaintyMs = 0;
   n1.ask("T4", ["x"]);
   const [third, fourth] = [n1.answered("T3"), n1.answered("T4")];
-  claim(
+  assertThat(
     fourth.committed.before.x !== "T3/x" || at(fourth) > at(third),
     `T3, with the timestamp ${at(third)}, waited; the clock became surer, so its latest was less than before; then T4 found what T3 had written to x, and has the timestamp ${at(fourth)} (invariant 11)`,
   );
@@ -149,7 +149,7 @@ test("the clock is read when a transaction has all of its keys", () => {
   for (const finder of answers) {
     for (const [key, found] of Object.entries(finder.committed.before)) {
       const writer = answers.find((it) => found === `${it.committed.txn}/${key}`);
-      claim(
+      assertThat(
         !writer || at(writer) < at(finder),
         `T1 wrote x; T2, of x and y, and T3, of y, came after it. ${finder.committed.txn} found what ${writer?.committed.txn} had written to ${key}, and has the timestamp ${at(finder)}; that of ${writer?.committed.txn} is ${writer && at(writer)} (invariant 11)`,
       );
@@ -157,7 +157,7 @@ test("the clock is read when a transaction has all of its keys", () => {
   }
   const [, second, third] = answers as [Answered, Answered, Answered];
   const found = [second.committed.before.y, third.committed.before.y];
-  claim(
+  assertThat(
     canonical(found.sort()) === canonical(["T2/y", null].sort()) ||
       canonical(found) === canonical(["T3/y", null].sort()),
     `T2 and T3 both wrote y, and found ${found.map((it) => it ?? "nothing").join(" and ")} there: one of them came first (invariant 12)`,
@@ -174,12 +174,12 @@ test("a repeated Transact isn't made again", () => {
   const first = n1.answered("T1");
   n1.advance(100);
   const second = n1.done("T2", ["x"]);
-  same(second.committed.before, { x: "T1/x" }, "What T2 found after T1 had come twice");
+  assertEqual(second.committed.before, { x: "T1/x" }, "What T2 found after T1 had come twice");
   n1.answers.length = 0;
   const again = n1.done("T1", ["x"], "came again, after its answer had been sent");
-  same(again.committed, first.committed, "The answer to T1 when it comes a third time (invariant 12)");
+  assertEqual(again.committed, first.committed, "The answer to T1 when it comes a third time (invariant 12)");
   const third = n1.done("T3", ["x"]);
-  same(
+  assertEqual(
     third.committed.before,
     { x: "T2/x" },
     "What T3 found after T1, T2, and a late copy of T1 (invariant 12)",
@@ -199,11 +199,11 @@ test("a Transact may be repeated while it waits for another", () => {
   const words = new Set(
     n1.answers.filter((it) => it.committed.txn === "T2").map((it) => formatMessage(it.committed)),
   );
-  claim(
+  assertThat(
     words.size === 1,
     `T2 came twice while T1 had x, and was answered with ${[...words].join(" and ")}: it is made once (invariant 12)`,
   );
-  same(
+  assertEqual(
     n1.done("T3", ["x"]).committed.before,
     { x: "T2/x" },
     "What T3 found after T1 and T2, of which T2 came twice (invariant 12)",
@@ -216,8 +216,8 @@ test("an answered transaction survives a crash", () => {
   n1.crash();
   n1.answers.length = 0;
   const again = n1.done("T1", ["x", "y"], "was answered, n1 crashed, T1 came again");
-  same(again.committed, first.committed, "The answer to T1 after a crash (invariant 12)");
-  same(
+  assertEqual(again.committed, first.committed, "The answer to T1 after a crash (invariant 12)");
+  assertEqual(
     n1.done("T2", ["x", "y"]).committed.before,
     { x: "T1/x", y: "T1/y" },
     "What T2 found after T1 was answered and n1 crashed (invariant 12)",
@@ -233,7 +233,7 @@ test("a crash doesn't shorten a wait", () => {
   n1.crash();
   n1.ask("T1", ["x"]);
   const answer = n1.answered("T1", "came, n1 crashed 10 ms later, T1 came again");
-  claim(
+  assertThat(
     answer.earliestMs > at(answer),
     `T1 came, n1 crashed 10 ms later, T1 came again, and n1 answered it with the timestamp ${at(answer)} when the earliest of its clock was ${answer.earliestMs}: that may not be past yet (invariant 10)`,
   );
@@ -251,16 +251,16 @@ test("after a crash, timestamps go on from the largest one before", () => {
   n1.ask("T2", ["x"]);
   const second = n1.answered("T2");
   const writer = found === "T2/x" ? second : first;
-  claim(
+  assertThat(
     at(third) > at(writer),
     `T2 came after T1, n1 crashed during its wait, and its clock is sure now. T3 found ${formatValue(found)} in x, and has the timestamp ${at(third)}; that of ${writer.committed.txn} is ${at(writer)} (invariant 11)`,
   );
 });
 
 test("a transaction that begins after another one has ended has the larger timestamp, even at another server", () => {
-  stage(scenarios.phone, work, { minCompleted: 2 });
+  runScenario(scenarios.phone, work, { minCompleted: 2 });
 });
 
 test("timestamps keep the order of transactions, whatever goes wrong", async () => {
-  await campaign(scenarios.transactions, work, { minCompleted: 20 });
+  await fuzz(scenarios.transactions, work, { minCompleted: 20 });
 });

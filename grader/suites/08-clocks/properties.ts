@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
 import type { Exercise, StoreMessage } from "#protocol/08-clocks";
 
 /** Some time in 2026. */
@@ -32,7 +32,7 @@ export const claims = ({ compareVectors, writeVersion, mergeSiblings, ...work }:
     const values = [mergeSiblings(milk, bread), mergeSiblings(bread, milk)].map((it) =>
       it.versions.map(({ value }) => value),
     );
-    return isSame(values, [["bread"], ["bread"]]);
+    return jsonEquals(values, [["bread"], ["bread"]]);
   }),
 
   example("a hybrid timestamp follows a message, but not one that is too far ahead", () => {

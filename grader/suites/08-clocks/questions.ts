@@ -1,8 +1,8 @@
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, TransactionMessage, Vector } from "#protocol/08-clocks";
-import { Play } from "../../practice/quiz/question-run.ts";
 import type { Template } from "../../course/question.ts";
+import { QuestionRun } from "../../practice/quiz/question-run.ts";
 import { lastWriter, siblings } from "./questions/runs.ts";
 
 interface Happening<Time> {
@@ -181,7 +181,7 @@ const wait: Template<Exercise> = {
     const uncertaintyMs = random.between(2, 60);
     const count = random.between(1, 3);
     const isSameKey = random.chance(0.5);
-    const play = new Play<TransactionMessage>(draw, {
+    const play = new QuestionRun<TransactionMessage>(draw, {
       nodes: { s1: () => new work.TransactionServer() as AnyNode },
       clients: ["c"],
       uncertaintyMs,

@@ -1,11 +1,11 @@
 import { faultKinds, scenario } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Vector } from "#protocol/08-clocks";
-import { type ClockworkPlan, clockwork } from "./cluster/stamping-nodes.ts";
-import { judgeHlc, judgeLamport, judgeVector } from "./cluster/timestamp-checks.ts";
-import { byHlc, byTheClock, registerStory } from "./cluster/last-writer.ts";
 import { playgrounds } from "./cluster/figure-scenarios.ts";
+import { byHlc, byTheClock, registerStory } from "./cluster/last-writer.ts";
+import { type ClockworkPlan, clockwork } from "./cluster/stamping-nodes.ts";
 import { storeCluster, storeStory } from "./cluster/store.ts";
+import { judgeHlc, judgeLamport, judgeVector } from "./cluster/timestamp-checks.ts";
 import { phoneCall, transactionCluster } from "./cluster/truetime.ts";
 
 /** What can happen to clocks' messages. No node crashes, because a clock in memory would be lost. */

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as promises from "./unit/2-promises.ts";
 import * as requests from "./unit/2-requests.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -39,13 +39,13 @@ test("no two requests have the same op (invariant 6)", () => requests.namesReque
 test("a request is answered once, by its deadline (invariants 6 and 7)", () => requests.endsInTime(Gateway));
 
 test("a user who reloads the page sees her own comment (invariant 1)", () => {
-  stage(scenarios.reload, work, { minCompleted: 10 });
+  runScenario(scenarios.reload, work, { minCompleted: 10 });
 });
 
 test("without faults, every request succeeds (invariants 1 to 7)", () => {
-  stage(scenarios.calm, work, { minCompleted: 20 });
+  runScenario(scenarios.calm, work, { minCompleted: 20 });
 });
 
 test("each session gets what was promised, whatever goes wrong (invariants 1 to 7)", async () => {
-  await campaign(scenarios.sessions, work, { minCompleted: 18 });
+  await fuzz(scenarios.sessions, work, { minCompleted: 18 });
 });

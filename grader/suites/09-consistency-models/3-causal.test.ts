@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/3-replica.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-replica.ts";
 
 const { Replica }: Exercise = work;
 
@@ -30,9 +30,9 @@ test("replicas that agree send no posts, and others what they lack (invariant 9)
 test("a replica that was away for long catches up (invariant 9)", () => rules.catchesUp(Replica));
 
 test("in a conversation, no answer is seen without its question, whatever goes wrong (invariants 8 to 10)", async () => {
-  await campaign(scenarios.conversation, work, { minCompleted: 50 });
+  await fuzz(scenarios.conversation, work, { minCompleted: 50 });
 });
 
 test("with two busy keys, all replicas come to agree, whatever goes wrong (invariants 8 to 10)", async () => {
-  await campaign(scenarios.twoKeys, work, { minCompleted: 25 });
+  await fuzz(scenarios.twoKeys, work, { minCompleted: 25 });
 });

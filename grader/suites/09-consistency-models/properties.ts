@@ -1,5 +1,5 @@
 import { agreement, type Claims, example } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import type { Call, Exercise, GatewayMessage, Post, ReplicaMessage } from "#protocol/09-consistency-models";
 
 const replicas = ["n1", "n2", "n3"];
@@ -19,7 +19,7 @@ const post = (node: string, value: string, after: Post["after"]): Post => {
 export const claims = ({ orderOf, Replica }: Exercise): Claims => [
   // A claim about 09.1 would give one of its answers away. Try this one with `npm run claim 09.3`.
   example("no answer is shown before its question", () => {
-    const n2 = new Solo(new Replica({ replicas, shareMs: 50 }), { self: "n2", peers: ["n1", "n3"] });
+    const n2 = new NodeHarness(new Replica({ replicas, shareMs: 50 }), { self: "n2", peers: ["n1", "n3"] });
     const look = (id: number) => {
       const [answer] = n2.receive(app, { type: "Look", id, key: "Yes!" });
       return answer?.message.type === "Told" ? answer.message.value : undefined;

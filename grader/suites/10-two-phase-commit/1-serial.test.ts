@@ -2,7 +2,7 @@ import { test } from "vitest";
 import { Stream } from "#lib/random";
 import type { Done, Exercise, Step, TransactionHistory } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { claim } from "../../testkit/index.ts";
+import { assertThat } from "../../testkit/index.ts";
 
 const { serialOrder }: Exercise = work;
 
@@ -48,11 +48,11 @@ function objection(
 function ask(history: TransactionHistory): string[] | null {
   const text = JSON.stringify(history);
   const answer: unknown = serialOrder(history);
-  claim(
+  assertThat(
     JSON.stringify(history) === text,
     `serialOrder changed the history that it was given. ${told(history)}`,
   );
-  claim(
+  assertThat(
     answer === null || Array.isArray(answer),
     `serialOrder gave ${JSON.stringify(answer)}: it gives a list of names, or null`,
   );
@@ -61,15 +61,15 @@ function ask(history: TransactionHistory): string[] | null {
 
 function hasOrder(history: TransactionHistory): void {
   const answer = ask(history);
-  claim(answer !== null, `${told(history)} serialOrder gave null, and there is an order (invariant 1).`);
+  assertThat(answer !== null, `${told(history)} serialOrder gave null, and there is an order (invariant 1).`);
   const why = objection(history, answer);
-  claim(why === undefined, `${told(history)} serialOrder gave ${answer.join(", ")}: ${why}.`);
+  assertThat(why === undefined, `${told(history)} serialOrder gave ${answer.join(", ")}: ${why}.`);
 }
 
 function hasNone(history: TransactionHistory, why: string): void {
   const answer = ask(history);
   const objected = answer === null ? "" : objection(history, answer);
-  claim(
+  assertThat(
     answer === null,
     `${told(history)} ${why}, so there is no order (invariant 1). serialOrder gave ${answer?.join(", ")}: ${objected}.`,
   );
@@ -177,7 +177,7 @@ test("in many histories, an order is found exactly if there is one", () => {
       hasNone(history, "All orders were tried");
     }
   }
-  claim(
+  assertThat(
     withOrder > 20 && without > 20,
     `The random histories prove little: ${withOrder} with an order, ${without} without`,
   );

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/4-recovery.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { explorations, scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-recovery.ts";
 
 const { Coordinator, Participant }: Exercise = work;
 
@@ -46,5 +46,5 @@ test("two participants and two crashes at any moment: a single outcome", () => {
 });
 
 test("when the faults are over, every transaction ends", async () => {
-  await campaign(scenarios.recovery, work, { minCompleted: 4 });
+  await fuzz(scenarios.recovery, work, { minCompleted: 4 });
 });

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { stage } from "../../testkit/index.ts";
+import { runScenario } from "../../testkit/index.ts";
+import { explorations, scenarios } from "./scenarios.ts";
 import { exploreAll } from "./unit/4-recovery.ts";
 import * as rules from "./unit/5-termination.ts";
-import { explorations, scenarios } from "./scenarios.ts";
 
 const { Participant }: Exercise = work;
 
@@ -27,16 +27,16 @@ test("a participant believes the outcome from another participant, too", () =>
 test("a participant that has voted yes and hears nothing waits", () => rules.waitsAlone(Participant));
 
 test("if one participant knows the outcome, the others need no coordinator", () => {
-  stage(scenarios.oneKnows, work, { minCompleted: 3 });
+  runScenario(scenarios.oneKnows, work, { minCompleted: 3 });
 });
 
 test("if one participant hasn't voted, the others need no coordinator", () => {
-  stage(scenarios.oneHasNotVoted, work, { minCompleted: 2 });
+  runScenario(scenarios.oneHasNotVoted, work, { minCompleted: 2 });
 });
 
 test("if all have voted yes and the coordinator is down, all wait until it is back", () => {
-  stage(scenarios.blockedBefore, work);
-  stage(scenarios.blockedAfter, work);
+  runScenario(scenarios.blockedBefore, work);
+  runScenario(scenarios.blockedAfter, work);
 });
 
 test("two participants that ask each other: a single outcome in every state with one crash", () => {

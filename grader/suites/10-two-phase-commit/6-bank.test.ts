@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/6-bank.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-bank.ts";
 
 const exercise: Exercise = work;
 
@@ -35,9 +35,9 @@ test("an abort costs no more than it needs", () => {
 });
 
 test("without faults, the bank works", () => {
-  stage(scenarios.quiet, work, { minCompleted: 12 });
+  runScenario(scenarios.quiet, work, { minCompleted: 12 });
 });
 
 test("no money is made or lost, whatever goes wrong", async () => {
-  await campaign(scenarios.bank, work, { minCompleted: 3 });
+  await fuzz(scenarios.bank, work, { minCompleted: 3 });
 });

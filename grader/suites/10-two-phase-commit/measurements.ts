@@ -1,6 +1,6 @@
 import { explore } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
-import { Trace, toldLines } from "#lib/trace";
+import { formatTraceLines, Trace } from "#lib/trace";
 import type { Exercise, ParticipantConfig } from "#protocol/10-two-phase-commit";
 import { runText } from "../../replay/trace-text.ts";
 import { PlainCoordinator } from "./cluster/reference-nodes.ts";
@@ -54,7 +54,7 @@ function path({ Participant }: Exercise): string {
   const { violation } = explore(exploration(classes, { participantCount: 2, crashes: 1, looks: true }));
   const trace = new Trace();
   violation?.record(trace);
-  return runText(toldLines(trace, { most: 7, show: ["yes", "account", "balance"] })).join("\n");
+  return runText(formatTraceLines(trace, { most: 7, show: ["yes", "account", "balance"] })).join("\n");
 }
 
 /** A node that speaks before it writes: what a handler sends comes first of all its effects. */

@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame, precedence } from "#lib/check";
-import { Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals, precedence } from "#lib/check";
+import { NodeHarness } from "#lib/sim";
 import type {
   CoordinatorMessage,
   Exercise,
@@ -25,11 +25,11 @@ export const claims = ({ serialOrder, Participant }: Exercise): Claims => [
       const audit = { name: "audit", steps: [step("read", "x", x), step("read", "y", 100)] };
       return serialOrder({ before: { x: 100, y: 100 }, transactions: [transfer, audit] });
     });
-    return isSame(orders, [null, ["audit", "t1"]]);
+    return jsonEquals(orders, [null, ["audit", "t1"]]);
   }),
 
   example("a participant that has voted yes keeps the account locked, even after a crash", () => {
-    const p1 = new Solo(new Participant(config), { self: "p1", peers: ["c"] });
+    const p1 = new NodeHarness(new Participant(config), { self: "p1", peers: ["c"] });
     p1.receive("c", take("t1", 10));
     p1.crash();
     p1.restart(new Participant(config));
@@ -38,7 +38,7 @@ export const claims = ({ serialOrder, Participant }: Exercise): Claims => [
   }),
 
   example("a commit changes each account once", () => {
-    const p1 = new Solo(new Participant(config), { self: "p1", peers: ["c"] });
+    const p1 = new NodeHarness(new Participant(config), { self: "p1", peers: ["c"] });
     p1.receive("c", take("t1", 10));
     for (let i = 0; i < 2; i++) p1.receive("c", { type: "Commit", id: "t1" });
     p1.receive("c", take("t2", 40));

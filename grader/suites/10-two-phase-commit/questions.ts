@@ -1,13 +1,13 @@
 import type { Random } from "#lib/random";
 import { type AnyNode, app, type Json, type NodeId } from "#lib/sim";
 import type { Action, Exercise } from "#protocol/10-two-phase-commit";
-import { Play, type PlayOptions } from "../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../course/question.ts";
+import { type PlayOptions, QuestionRun } from "../../practice/quiz/question-run.ts";
 import { opening, times } from "./cluster/bank.ts";
 import type { Message } from "./cluster/invariants.ts";
 import { serial } from "./questions/serial.ts";
 
-type Bank = Play<Message>;
+type Bank = QuestionRun<Message>;
 
 /** Each participant keeps one of these accounts. */
 const accounts: { readonly [participant: NodeId]: string } = { p1: "ann", p2: "bob", p3: "cat", p4: "dan" };
@@ -24,7 +24,7 @@ function bank(
     const config = { accounts: { [accounts[id] ?? id]: opening }, retryMs: times.retryMs, asksOthers };
     return [id, () => new work.Participant(config) as AnyNode] as const;
   };
-  return new Play<Message>(draw, {
+  return new QuestionRun<Message>(draw, {
     nodes: {
       c: () => new work.Coordinator(times) as AnyNode,
       ...Object.fromEntries(participants.map(participant)),
@@ -164,7 +164,7 @@ const locked: Template<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const config = { accounts: { ann: 100, bob: 100 }, retryMs: 1_000, asksOthers: false };
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: { p1: () => new work.Participant(config) as AnyNode },
       clients: ["c", "d"],
       show: ["yes", "account", "amount"],

@@ -2,8 +2,8 @@ import { faultKinds, type Scenario, scenario } from "#lib/nemesis";
 import { app, type Invariant, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import { type BankPlan, bankCluster, booked, lastAudit, listed, names, some } from "./cluster/bank.ts";
-import type { Message } from "./cluster/invariants.ts";
 import { playgrounds } from "./cluster/figure-scenarios.ts";
+import type { Message } from "./cluster/invariants.ts";
 
 const transfer = { bookings: booked({ ann: -60, cat: 30, eve: 30 }) };
 

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/3-proposer.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-proposer.ts";
 
 const { Proposer }: Exercise = work;
 
@@ -36,9 +36,9 @@ test("a proposer never gives up, and keeps what is chosen (invariants 1 and 8)",
   rules.neverGivesUp(Proposer));
 
 test("without faults, two proposers learn of one value (invariants 1 and 8)", () => {
-  stage(scenarios.calm, work, { minCompleted: 2 });
+  runScenario(scenarios.calm, work, { minCompleted: 2 });
 });
 
 test("one value is chosen, whatever goes wrong (invariants 1 to 6 and 8)", async () => {
-  await campaign(scenarios.synod, work, { minCompleted: 2 });
+  await fuzz(scenarios.synod, work, { minCompleted: 2 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/5-log.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/5-log.ts";
 
 const { Leader }: Exercise = work;
 
@@ -26,5 +26,5 @@ test("a leader that is asked tells what it knows (invariant 8)", () => rules.ans
 test("after a crash, everything is applied again (invariant 7)", () => rules.beginsAgainAfterACrash(Leader));
 
 test("all leaders apply the same log, whatever goes wrong (invariants 1 to 8)", async () => {
-  await campaign(scenarios.log, work, { minCompleted: 8 });
+  await fuzz(scenarios.log, work, { minCompleted: 8 });
 });

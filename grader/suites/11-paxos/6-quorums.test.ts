@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/6-quorums.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-quorums.ts";
 
 const exercise: Exercise = work;
 
@@ -12,5 +12,5 @@ test("the acceptors that promise have to meet the acceptors that accept", () => 
 test("promises and acceptances are counted apart (invariants 1 and 2)", () => rules.usesBothSizes(exercise));
 
 test("any sizes that meet keep one log, whatever goes wrong (invariants 1 to 8)", async () => {
-  await campaign(scenarios.quorums, work, { minCompleted: 5 });
+  await fuzz(scenarios.quorums, work, { minCompleted: 5 });
 });

@@ -1,4 +1,4 @@
-import { type Json, type NodeId, Solo } from "#lib/sim";
+import { type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
 import { table } from "../../docgen/table.ts";
 
@@ -22,7 +22,7 @@ function decided({ Acceptor, valueFor }: Exercise): string {
   const nodes = new Map(
     acceptors.map((self) => [
       self,
-      new Solo<AcceptorMessage, unknown>(new Acceptor(), { self, peers: ["p1", "p2"] }),
+      new NodeHarness<AcceptorMessage, unknown>(new Acceptor(), { self, peers: ["p1", "p2"] }),
     ]),
   );
   const holds = new Map<NodeId, string>();

@@ -1,5 +1,5 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
-import { Solo } from "#lib/sim";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { NodeHarness } from "#lib/sim";
 import type { Acceptance, Ballot, Exercise, LeaderMessage, ProposerMessage } from "#protocol/11-paxos";
 
 const ballot = (round: number, proposer = "p1"): Ballot => ({ round, proposer });
@@ -13,13 +13,13 @@ export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): Claims =
     const acceptors = ["a1", "a2", "a3"];
     const apart = [accepted("a1", 1, "x"), accepted("a2", 2, "x"), accepted("a1", 1, "x")];
     return (
-      isSame(chosenValues(acceptors, apart), []) &&
-      isSame(chosenValues(acceptors, [...apart, accepted("a3", 2, "x")]), ["x"])
+      jsonEquals(chosenValues(acceptors, apart), []) &&
+      jsonEquals(chosenValues(acceptors, [...apart, accepted("a3", 2, "x")]), ["x"])
     );
   }),
 
   example("an acceptor accepts nothing older than what it has promised, even after a crash", () => {
-    const a1 = new Solo(new Acceptor(), self);
+    const a1 = new NodeHarness(new Acceptor(), self);
     a1.receive("p2", { type: "Prepare", ballot: ballot(2, "p2"), from: 1 });
     a1.crash();
     a1.restart(new Acceptor());
@@ -28,7 +28,7 @@ export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): Claims =
   }),
 
   example("an acceptor tells the next proposer what it has accepted, even after a crash", () => {
-    const a1 = new Solo(new Acceptor(), self);
+    const a1 = new NodeHarness(new Acceptor(), self);
     a1.receive("p1", { type: "Accept", slot: 1, ballot: ballot(1), value: "x" });
     a1.crash();
     a1.restart(new Acceptor());

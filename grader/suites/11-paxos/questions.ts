@@ -7,9 +7,9 @@ import type {
   Promised,
   ProposerMessage,
 } from "#protocol/11-paxos";
-import { listed } from "../../practice/quiz/choices.ts";
-import { Play } from "../../practice/quiz/question-run.ts";
 import type { Template } from "../../course/question.ts";
+import { listed } from "../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../practice/quiz/question-run.ts";
 
 const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `a${i + 1}`);
 const textOf = ({ round, proposer }: Ballot) => `${round}.${proposer}`;
@@ -74,7 +74,7 @@ const acceptor: Template<Exercise> = {
   name: "11.2/acceptor",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<AcceptorMessage>(draw, {
+    const play = new QuestionRun<AcceptorMessage>(draw, {
       nodes: { a1: () => new work.Acceptor() as AnyNode },
       clients: ["p1", "p2"],
       show: ["round", "value"],
@@ -192,7 +192,7 @@ const second: Template<Exercise> = {
     const ids = names(random.chance(0.4) ? 3 : 5);
     const count = (ids.length + 1) / 2;
     const config = { acceptors: ids, phase1Count: count, phase2Count: count, retryMs: 1_000 };
-    const play = new Play<ProposerMessage>(draw, {
+    const play = new QuestionRun<ProposerMessage>(draw, {
       nodes: {
         ...Object.fromEntries(ids.map((id) => [id, () => new work.Acceptor() as AnyNode])),
         p1: () => new work.Proposer(config) as AnyNode,

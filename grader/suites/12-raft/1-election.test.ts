@@ -1,11 +1,11 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as elections from "./unit/1-elections.ts";
 import { drawsTimeouts, keepsItsTimer } from "./unit/1-timeouts.ts";
 import * as votes from "./unit/1-votes.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Raft, isQuorum, isUpToDate }: Exercise = work;
 
@@ -77,14 +77,14 @@ test("a server that knows of no members starts no election (thesis §4.4)", () =
 // Stories.
 
 test("a leader that all other servers hear stays the leader (§5.2)", () => {
-  stage(scenarios.initialElection, work);
-  stage(scenarios.reElection, work);
+  runScenario(scenarios.initialElection, work);
+  runScenario(scenarios.reElection, work);
 });
 
 test("a majority elects a leader, even if it can't reach the other servers (§5.2)", () => {
-  stage(scenarios.manyElections, work);
+  runScenario(scenarios.manyElections, work);
 });
 
 test("on an unreliable network, no term has two leaders, and in the end one server leads", async () => {
-  await campaign(scenarios.elections, work, { minCompleted: 1 });
+  await fuzz(scenarios.elections, work, { minCompleted: 1 });
 });

@@ -1,13 +1,13 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as closeTogether from "./unit/2-close-together.ts";
 import * as commit from "./unit/2-commit.ts";
 import * as follower from "./unit/2-follower.ts";
 import * as leader from "./unit/2-leader.ts";
 import * as votes from "./unit/2-votes.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { majorityIndex, Raft }: Exercise = work;
 
@@ -113,31 +113,31 @@ test("a server that refuses a candidate for its log still moves to the later ter
 // Stories.
 
 test("all servers apply the commands in the same order (§5.3)", () => {
-  stage(scenarios.basicAgreement, work);
-  stage(scenarios.concurrentStarts, work);
+  runScenario(scenarios.basicAgreement, work);
+  runScenario(scenarios.concurrentStarts, work);
 });
 
 test("a command costs few messages, and few bytes", () => {
-  stage(scenarios.rpcBudget, work);
+  runScenario(scenarios.rpcBudget, work);
 });
 
 test("a majority commits commands without the other servers, and a minority commits none (§5.3)", () => {
-  stage(scenarios.followerFailure, work);
-  stage(scenarios.leaderFailure, work);
-  stage(scenarios.noAgreement, work);
-  stage(scenarios.pausedLeader, work);
+  runScenario(scenarios.followerFailure, work);
+  runScenario(scenarios.leaderFailure, work);
+  runScenario(scenarios.noAgreement, work);
+  runScenario(scenarios.pausedLeader, work);
 });
 
 test("a server that comes back gets the entries that it missed, and loses those that were never committed (§5.3)", () => {
-  stage(scenarios.followerCatchesUp, work);
-  stage(scenarios.rejoin, work);
-  stage(scenarios.backUp, work);
+  runScenario(scenarios.followerCatchesUp, work);
+  runScenario(scenarios.rejoin, work);
+  runScenario(scenarios.backUp, work);
 });
 
 test("on an unreliable network, clients see a single state machine", async () => {
-  await campaign(scenarios.replication, work, { minCompleted: 4 });
+  await fuzz(scenarios.replication, work, { minCompleted: 4 });
 });
 
 test("on an unreliable network, five servers agree on every entry", async () => {
-  await campaign(scenarios.unreliableAgreement, work, { minCompleted: 4 });
+  await fuzz(scenarios.unreliableAgreement, work, { minCompleted: 4 });
 });

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, explored, stage } from "../../testkit/index.ts";
+import { fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
+import { explorations, scenarios } from "./scenarios.ts";
 import * as safe from "./unit/3-disk.ts";
 import * as restart from "./unit/3-restart.ts";
-import { explorations, scenarios } from "./scenarios.ts";
 
 const { Raft }: Exercise = work;
 
@@ -45,26 +45,26 @@ test("a handler that changes neither the term nor the vote nor the log leaves th
 // Stories.
 
 test("a committed command survives a crash of all servers", () => {
-  stage(scenarios.persistence1, work);
-  stage(scenarios.persistence2, work);
-  stage(scenarios.persistence3, work);
+  runScenario(scenarios.persistence1, work);
+  runScenario(scenarios.persistence2, work);
+  runScenario(scenarios.persistence3, work);
 });
 
 test("with two candidates and one crash, no reachable state has two leaders in one term", () =>
-  explored(explorations.twoCandidates, work));
+  modelCheck(explorations.twoCandidates, work));
 
 test("with one command and one crash, the command has a single index in every reachable state", () =>
-  explored(explorations.oneTerm, work));
+  modelCheck(explorations.oneTerm, work));
 
 test("every later leader has the committed entries (Figure 8)", () => {
-  stage(scenarios.figure8, work);
+  runScenario(scenarios.figure8, work);
 });
 
 test("committed entries stay, even if one leader after another crashes", async () => {
-  await campaign(scenarios.figure8Unreliable, work, { minCompleted: 3 });
+  await fuzz(scenarios.figure8Unreliable, work, { minCompleted: 3 });
 });
 
 test("on an unreliable network with crashes, clients see a single state machine", async () => {
-  for (const seed of [1, 2, 3, 4, 5]) stage(scenarios.churn, work, { seed });
-  await campaign(scenarios.unreliableChurn, work, { minCompleted: 4 });
+  for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.churn, work, { seed });
+  await fuzz(scenarios.unreliableChurn, work, { minCompleted: 4 });
 });

@@ -1,12 +1,12 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as compact from "./unit/4-compact.ts";
 import * as crash from "./unit/4-crashes.ts";
 import * as install from "./unit/4-install.ts";
 import * as leader from "./unit/4-leader.ts";
-import { scenarios } from "./scenarios.ts";
 
 const { Raft }: Exercise = work;
 
@@ -90,20 +90,20 @@ test("a crash while a server installs a snapshot loses nothing, and repeats noth
 // Stories.
 
 test("the servers can do without their deleted entries, even after a crash (§7)", () => {
-  stage(scenarios.snapshotBasic, work);
-  stage(scenarios.allCrash, work);
+  runScenario(scenarios.snapshotBasic, work);
+  runScenario(scenarios.allCrash, work);
 });
 
 test("a server that was away for long gets the snapshot (§7)", () => {
-  stage(scenarios.snapshotInstall, work);
-  stage(scenarios.snapshotInstallCrash, work);
+  runScenario(scenarios.snapshotInstall, work);
+  runScenario(scenarios.snapshotInstallCrash, work);
 });
 
 test("a snapshot arrives even if messages are lost (§7)", () => {
-  stage(scenarios.snapshotInstallLoss, work);
-  stage(scenarios.snapshotInstallCrashLoss, work);
+  runScenario(scenarios.snapshotInstallLoss, work);
+  runScenario(scenarios.snapshotInstallCrashLoss, work);
 });
 
 test("with snapshots and crashes, each state machine misses no command and applies none twice", async () => {
-  await campaign(scenarios.snapshots, work, { minCompleted: 5 });
+  await fuzz(scenarios.snapshots, work, { minCompleted: 5 });
 });

@@ -1,12 +1,12 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as changes from "./unit/5-changes.ts";
 import * as configurations from "./unit/5-configuration.ts";
-import * as removal from "./unit/5-removal.ts";
 import * as returns from "./unit/5-rejoin.ts";
-import { scenarios } from "./scenarios.ts";
+import * as removal from "./unit/5-removal.ts";
 
 const { Raft, latestMembers }: Exercise = work;
 
@@ -114,19 +114,19 @@ test("a leader remembers only what a returning member confirmed in this term (Fi
 // Stories.
 
 test("a cluster grows from one server to five, and shrinks again (thesis §4.1)", () => {
-  stage(scenarios.grow, work);
-  stage(scenarios.shrink, work);
+  runScenario(scenarios.grow, work);
+  runScenario(scenarios.shrink, work);
 });
 
 test("a cluster works on after its leader has removed itself (thesis §4.2.2)", () => {
-  stage(scenarios.leaderRemoved, work);
-  stage(scenarios.lastCopy, work);
+  runScenario(scenarios.leaderRemoved, work);
+  runScenario(scenarios.lastCopy, work);
 });
 
 test("two changes that don't know of each other are never both committed", () => {
-  stage(scenarios.twoChanges, work);
+  runScenario(scenarios.twoChanges, work);
 });
 
 test("while the members change, clients see a single state machine", async () => {
-  await campaign(scenarios.membership, work, { minCompleted: 4 });
+  await fuzz(scenarios.membership, work, { minCompleted: 4 });
 });

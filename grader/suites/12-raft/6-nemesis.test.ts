@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, explored, stage } from "../../testkit/index.ts";
-import * as flow from "./unit/6-flow.ts";
+import { fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
 import { explorations, scenarios } from "./scenarios.ts";
+import * as flow from "./unit/6-flow.ts";
 
 const { Raft }: Exercise = work;
 
@@ -31,20 +31,20 @@ test("repeated answers don't multiply the messages", () => {
 // Stories.
 
 test("clients of a server that reaches a majority soon get an answer", () => {
-  stage(scenarios.repartition, work);
+  runScenario(scenarios.repartition, work);
 });
 
 test("from Figure 8 (b) on, no order of messages and crashes takes back an applied entry", () =>
-  explored(explorations.figure8, work));
+  modelCheck(explorations.figure8, work));
 
 test("three servers keep all promises under the nemesis", async () => {
-  await campaign(scenarios.nemesisThree, work, { minCompleted: 4 });
+  await fuzz(scenarios.nemesisThree, work, { minCompleted: 4 });
 });
 
 test("five servers keep all promises under the nemesis", async () => {
-  await campaign(scenarios.nemesisFive, work, { minCompleted: 4 });
+  await fuzz(scenarios.nemesisFive, work, { minCompleted: 4 });
 });
 
 test("seven servers keep all promises under the nemesis", async () => {
-  await campaign(scenarios.nemesisSeven, work, { minCompleted: 4 });
+  await fuzz(scenarios.nemesisSeven, work, { minCompleted: 4 });
 });

@@ -1,7 +1,7 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/12-raft";
 import * as work from "#work/12-raft";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { undisturbedScenarios } from "./cluster/pre-vote-scenarios.ts";
 import * as heard from "./unit/7-leader-stickiness.ts";
 import * as promises from "./unit/7-pre-vote.ts";
@@ -76,20 +76,20 @@ test("a server does nothing of all this if preVote is false", () => heard.nothin
 // Stories.
 
 test("a server that comes back doesn't disturb the leader (invariant 10)", () => {
-  stage(undisturbedScenarios.cameBack, work);
+  runScenario(undisturbedScenarios.cameBack, work);
 });
 
 test("a leader that can't hear the answers makes room for another leader (invariant 10)", () => {
-  stage(undisturbedScenarios.deafLeader, work);
-  stage(undisturbedScenarios.cutOffLeader, work);
+  runScenario(undisturbedScenarios.deafLeader, work);
+  runScenario(undisturbedScenarios.cutOffLeader, work);
 });
 
 test("while one server and a majority hear each other, commands get committed (invariant 10)", () => {
-  stage(undisturbedScenarios.chain, work);
-  stage(undisturbedScenarios.oneWay, work);
-  stage(undisturbedScenarios.hub, work);
+  runScenario(undisturbedScenarios.chain, work);
+  runScenario(undisturbedScenarios.oneWay, work);
+  runScenario(undisturbedScenarios.hub, work);
 });
 
 test("with preVote, the servers keep all promises under the nemesis", async () => {
-  await campaign(undisturbedScenarios.undisturbed, work, { minCompleted: 4 });
+  await fuzz(undisturbedScenarios.undisturbed, work, { minCompleted: 4 });
 });

@@ -1,8 +1,8 @@
 import type { ExploreOptions, NamedExploration, Step } from "#lib/explore";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
-import { explorable } from "./cluster/invariants.ts";
 import { config, numbered } from "./cluster/config.ts";
+import { explorable } from "./cluster/invariants.ts";
 
 const three = numbered(3);
 

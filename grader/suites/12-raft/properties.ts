@@ -1,5 +1,5 @@
 import { agreement, type Claims, example } from "#lib/check";
-import { Solo } from "#lib/sim";
+import { NodeHarness } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage, RequestVote } from "#protocol/12-raft";
 
 const config: RaftConfig = {
@@ -17,7 +17,7 @@ const vote = (term: number, lastLogTerm = 0): RequestVote => {
 
 export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): Claims => [
   example("a server votes for only one candidate in each term, even if it crashes", () => {
-    const n1 = new Solo(new Raft(config), self);
+    const n1 = new NodeHarness(new Raft(config), self);
     n1.receive("n2", vote(2));
     n1.advance(10);
     n1.crash();
@@ -29,7 +29,7 @@ export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): Claims =>
   }),
 
   example("a candidate of an earlier term gets no vote, and hears of the later term", () => {
-    const n1 = new Solo(new Raft(config), self);
+    const n1 = new NodeHarness(new Raft(config), self);
     for (const term of [10, 9]) n1.receive(`n${12 - term}`, vote(term));
     n1.advance(10);
     const answer = n1.sent.find(({ to }) => to === "n3")?.message;

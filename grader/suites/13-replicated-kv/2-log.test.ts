@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
-import { stage } from "../../testkit/index.ts";
-import * as rules from "./unit/2-server.ts";
+import { runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/2-server.ts";
 
 const { Server }: Exercise = work;
 
@@ -18,5 +18,5 @@ test("a server gives its log a state, and begins with one (invariant 3)", () =>
   rules.savesWhatIsApplied(Server));
 
 test("without faults, clients see one store (invariants 1 and 7)", () => {
-  stage(scenarios.calm, work, { minCompleted: 24 });
+  runScenario(scenarios.calm, work, { minCompleted: 24 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/store.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/store.ts";
 
 const exercise: Exercise = work;
 
@@ -16,9 +16,9 @@ test("a saved state remembers the requests (invariants 2 and 3)", () =>
   rules.remembersRequestsInAState(exercise));
 
 test("a retry doesn't undo what came after the first try (invariants 1 and 2)", () => {
-  stage(scenarios.lostReply, work, { minCompleted: 7 });
+  runScenario(scenarios.lostReply, work, { minCompleted: 7 });
 });
 
 test("clients see one store, whatever goes wrong (invariants 1 to 3 and 7)", async () => {
-  await campaign(scenarios.log, work, { minCompleted: 40 });
+  await fuzz(scenarios.log, work, { minCompleted: 40 });
 });

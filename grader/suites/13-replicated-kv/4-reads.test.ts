@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/4-reads.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-reads.ts";
 
 const { Server }: Exercise = work;
 
@@ -25,9 +25,9 @@ test("each answer's lease counts from its own question (invariant 1)", () =>
 test("a lease helps only when enough is applied (invariant 1)", () => rules.leasesNeedTheIndex(Server));
 
 test("clients that read by an index see one store, whatever goes wrong (invariants 1 to 4 and 7)", async () => {
-  await campaign(scenarios.index, work, { minCompleted: 50 });
+  await fuzz(scenarios.index, work, { minCompleted: 50 });
 });
 
 test("clients that read under a lease see one store, whatever goes wrong (invariants 1 to 4 and 7)", async () => {
-  await campaign(scenarios.lease, work, { minCompleted: 50 });
+  await fuzz(scenarios.lease, work, { minCompleted: 50 });
 });

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
-import { campaign } from "../../testkit/index.ts";
+import { fuzz } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as changes from "./unit/5-changes.ts";
 import * as server from "./unit/5-watch.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -27,5 +27,5 @@ test("the leader ends no value but the one that had a limit (invariants 2 and 6)
   server.endsNoOtherValue(exercise.Server));
 
 test("watchers see every change, and no value ends too early, whatever goes wrong (invariants 5 and 6)", async () => {
-  await campaign(scenarios.watch, work, { minCompleted: 20 });
+  await fuzz(scenarios.watch, work, { minCompleted: 20 });
 });

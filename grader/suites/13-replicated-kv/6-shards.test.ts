@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/13-replicated-kv";
 import * as work from "#work/13-replicated-kv";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/6-shards.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-shards.ts";
 
 const exercise: Exercise = work;
 
@@ -38,13 +38,13 @@ test("a shard can visit every group, and come back (invariants 2, 8 and 9)", () 
   rules.goesAround(exercise.ShardServer));
 
 test("a retry at the new group gets the result from the old group (invariants 1, 2 and 8)", () => {
-  stage(scenarios.moveThenRetry, work, { minCompleted: 2 });
+  runScenario(scenarios.moveThenRetry, work, { minCompleted: 2 });
 });
 
 test("without faults, clients see one store while shards move (invariants 1 and 7 to 9)", () => {
-  stage(scenarios.moveUnderLoad, work, { minCompleted: 72 });
+  runScenario(scenarios.moveUnderLoad, work, { minCompleted: 72 });
 });
 
 test("clients see one store while shards move, whatever goes wrong (invariants 1 to 3 and 7 to 9)", async () => {
-  await campaign(scenarios.shards, work, { minCompleted: 25 });
+  await fuzz(scenarios.shards, work, { minCompleted: 25 });
 });

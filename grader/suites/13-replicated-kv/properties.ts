@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
 import type { Command, Exercise, Operation, ServerMessage } from "#protocol/13-replicated-kv";
 
 const command = (client: string, seq: number, operation: Operation): Command => {
@@ -11,14 +11,14 @@ export const claims = ({ newStore }: Exercise): Claims => [
     const store = newStore();
     const take = (client: string, to: number) =>
       store.apply(command(client, 1, { op: "cas", key: "x", from: null, to }));
-    return isSame([take("c1", 0), take("c2", 7), store.get("x")], [true, false, 0]);
+    return jsonEquals([take("c1", 0), take("c2", 7), store.get("x")], [true, false, 0]);
   }),
 
   example("a store carries out each request once, and gives the same result again", () => {
     const store = newStore();
     const swap = command("c1", 1, { op: "cas", key: "x", from: null, to: "a" });
     const results = [store.apply(swap), store.apply(swap)];
-    return isSame(results, [true, true]) && store.get("x") === "a";
+    return jsonEquals(results, [true, true]) && store.get("x") === "a";
   }),
 
   example("a repeated request doesn't bring an old value back", () => {
@@ -51,7 +51,7 @@ export const claims = ({ newStore }: Exercise): Claims => [
     const put1 = command("c1", 1, put("x", "a"));
     const refused = command("c2", 1, { op: "cas", key: "x", from: "b", to: "c" });
     for (const it of [put1, refused, put1, command("c3", 1, { op: "delete", key: "y" })]) store.apply(it);
-    return isSame(store.changesFrom(1), [{ revision: 1, key: "x", value: "a" }]);
+    return jsonEquals(store.changesFrom(1), [{ revision: 1, key: "x", value: "a" }]);
   }),
 
   agreement<ServerMessage>("a refused cas stays refused, however often it is sent", (deed) => {

@@ -1,11 +1,11 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { stage } from "../../testkit/index.ts";
-import * as rules from "./unit/4-commit.ts";
-import * as locks from "./unit/locks.ts";
-import * as tries from "./unit/4-retries.ts";
+import { runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-commit.ts";
+import * as tries from "./unit/4-retries.ts";
+import * as locks from "./unit/locks.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -41,9 +41,9 @@ test("concurrent transactions at one gateway don't interfere (invariant 1)", () 
   rules.keepsTransactionsApart(Gateway));
 
 test("the chapter's SQL runs exactly as printed", () => {
-  stage(scenarios.asPrinted, work, { minCompleted: 4 });
+  runScenario(scenarios.asPrinted, work, { minCompleted: 4 });
 });
 
 test("a series of transfers and audits conserves money (invariants 1 and 2)", () => {
-  stage(scenarios.turns, work, { minCompleted: 24 });
+  runScenario(scenarios.turns, work, { minCompleted: 24 });
 });

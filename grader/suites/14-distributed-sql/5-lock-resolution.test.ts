@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/locks.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/locks.ts";
 
 const exercise: Exercise = work;
 
@@ -19,13 +19,13 @@ test("a secondary is rolled forward or back to match its primary (invariants 3 a
 });
 
 test("if a gateway dies after the commit point, the next reader rolls the transaction forward (invariants 1 and 7)", () => {
-  stage(scenarios.deadAfterCommit, work);
+  runScenario(scenarios.deadAfterCommit, work);
 });
 
 test("if a gateway dies before the commit point, the next reader rolls the transaction back (invariants 1 and 7)", () => {
-  stage(scenarios.deadBeforeCommit, work);
+  runScenario(scenarios.deadBeforeCommit, work);
 });
 
 test("the bank conserves money under random faults (invariants 1 to 3 and 7)", async () => {
-  await campaign(scenarios.bank, work, { minCompleted: 12 });
+  await fuzz(scenarios.bank, work, { minCompleted: 12 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/7-clocks.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/7-clocks.ts";
 
 const exercise: Exercise = work;
 
@@ -23,10 +23,10 @@ test("concurrent and retransmitted timestamp requests are answered in time (inva
 test("timestamps are unique (invariant 2)", () => rules.givesEachOnce(exercise));
 
 test("Bob sees Ann's transfer after her phone call (invariant 10)", () => {
-  stage(scenarios.phone, work, { minCompleted: 2 });
+  runScenario(scenarios.phone, work, { minCompleted: 2 });
   rules.findsItAfterManyQuestions(exercise);
 });
 
 test("the bank conserves money under clock skew and random faults (invariants 1 to 3, 7 and 10)", async () => {
-  await campaign(scenarios.clocks, work, { minCompleted: 8 });
+  await fuzz(scenarios.clocks, work, { minCompleted: 8 });
 });

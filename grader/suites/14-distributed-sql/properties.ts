@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, isSame } from "#lib/check";
+import { agreement, type Claims, example, jsonEquals } from "#lib/check";
 import { parse } from "#lib/sql";
 import type { Exercise, GatewayMessage, Prewrite } from "#protocol/14-distributed-sql";
 
@@ -12,9 +12,9 @@ export const claims = ({ keysOf, execute, newShard }: Exercise): Claims => [
     const [update] = parse("UPDATE accounts SET balance = balance - 100 WHERE id = 'A'");
     const { result, writes } = execute(update!, { [key]: { id: "A", owner: "ann", balance: 500 } });
     return (
-      isSame(keysOf(update!, {}), [key]) &&
+      jsonEquals(keysOf(update!, {}), [key]) &&
       result === 1 &&
-      isSame(writes[key], { id: "A", owner: "ann", balance: 400 })
+      jsonEquals(writes[key], { id: "A", owner: "ann", balance: 400 })
     );
   }),
 
@@ -26,7 +26,7 @@ export const claims = ({ keysOf, execute, newShard }: Exercise): Claims => [
     const before = shard.apply(get);
     shard.apply(lock(4, 400));
     shard.apply({ type: "Commit", startTs: 4, key, commitTs: 10 });
-    return before.type === "Value" && before.row?.balance === 500 && isSame(shard.apply(get), before);
+    return before.type === "Value" && before.row?.balance === 500 && jsonEquals(shard.apply(get), before);
   }),
 
   example("the first committer wins", () => {

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { campaign } from "../../testkit/index.ts";
+import { fuzz } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as bytes from "./unit/3-bytes.ts";
 import * as rules from "./unit/3-store.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -27,5 +27,5 @@ test("a merge writes only what has changed (invariant 8)", () => bytes.writesLit
 test("the disk doesn't keep old entries (invariant 8)", () => bytes.forgetsOldEntries(exercise));
 
 test("both copies stay equal, in spite of crashes and lost messages (invariants 4 to 7)", async () => {
-  await campaign(scenarios.copies, work, { minCompleted: 18 });
+  await fuzz(scenarios.copies, work, { minCompleted: 18 });
 });

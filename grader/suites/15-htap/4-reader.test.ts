@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/4-reader.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-reader.ts";
 
 const exercise: Exercise = work;
 
@@ -20,5 +20,5 @@ test("if a node is silent, the reader asks again, or asks another node (invarian
 test("each question is answered once (invariant 7)", () => rules.answersOnce(exercise));
 
 test("both copies give fresh answers, in spite of crashes and lost messages (invariants 4 to 7)", async () => {
-  await campaign(scenarios.fresh, work, { minCompleted: 18 });
+  await fuzz(scenarios.fresh, work, { minCompleted: 18 });
 });

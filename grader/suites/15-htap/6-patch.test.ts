@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/6-patch.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-patch.ts";
 
 const exercise: Exercise = work;
 
@@ -20,5 +20,5 @@ test("a crash during a merge by column loses nothing (invariants 4 and 5)", () =
 
 test("both copies stay equal, in spite of merges by column and crashes (invariants 4 to 7)", async () => {
   rules.leavesOtherColumns(exercise);
-  await campaign(scenarios.byColumn, work, { minCompleted: 12 });
+  await fuzz(scenarios.byColumn, work, { minCompleted: 12 });
 });

@@ -1,5 +1,5 @@
-import { type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise } from "#protocol/15-htap";
 
 const config = { rowStore: "r1", fetchMs: 50, mergeAt: 2, rowsPerChunk: 4 };
@@ -19,7 +19,7 @@ export const claims = ({
 }: Exercise): Claims => [
   example("a column gives the cells that it was made of, and is short if they are alike", () => {
     const cells = [...Array.from({ length: 50 }, () => null), "null", 1, "1"];
-    return isSame(decode(encode(cells)), cells) && JSON.stringify(encode(cells)).length < 100;
+    return jsonEquals(decode(encode(cells)), cells) && JSON.stringify(encode(cells)).length < 100;
   }),
 
   example("a query reads each chunk that may have a row of the answer, and no other", () => {
@@ -27,13 +27,13 @@ export const claims = ({
       return { rowCount: cells.length, columns: { price: boundsOf(cells) } };
     });
     return (
-      isSame(chunksFor([{ column: "price", is: ">=", to: 5 }], chunks), [0, 1]) &&
-      isSame(chunksFor([{ column: "price", is: "<", to: 6 }], chunks), [0])
+      jsonEquals(chunksFor([{ column: "price", is: ">=", to: 5 }], chunks), [0, 1]) &&
+      jsonEquals(chunksFor([{ column: "price", is: "<", to: 6 }], chunks), [0])
     );
   }),
 
   example("what a column store has confirmed survives every crash, and merges", () => {
-    const c1 = new Solo(new ColumnStore(config), { self: "c1", peers: ["r1", "q1"] });
+    const c1 = new NodeHarness(new ColumnStore(config), { self: "c1", peers: ["r1", "q1"] });
     const entries = [entry(1, "A", 500), entry(2, "B", 100), entry(3, "A", 400), entry(4, "B", null)];
     for (const it of entries) c1.receive("r1", { type: "Entries", entries: [it] });
     c1.advance(100);
@@ -43,7 +43,7 @@ export const claims = ({
     c1.clearSent();
     c1.receive("q1", { type: "Select", seq: 1, query: all, after: 4 });
     const rows = c1.sent.map(({ message }) => (message.type === "Rows" ? message.rows : []));
-    return isSame(rows.flat(), [{ id: "A", balance: 400 }]);
+    return jsonEquals(rows.flat(), [{ id: "A", balance: 400 }]);
   }),
 
   example("for a single row by its index, the row store reads fewer cells", () => {
@@ -52,7 +52,7 @@ export const claims = ({
     const statistics = { rowCount: 1_000, columnCount: 2, indexes: { id: 1 }, chunks, waitingCount: 0 };
     const one = chooseEngine({ ...all, where: [{ column: "id", is: "=", to: 7 }] }, statistics);
     const sum = chooseEngine({ from: "accounts", columns: ["balance"] }, statistics);
-    return isSame(
+    return jsonEquals(
       [one, sum],
       [
         { engine: "rows", cells: 2 },
@@ -63,11 +63,11 @@ export const claims = ({
 
   example("an answer has every entry of which a client was told before the question", () => {
     const config = { rowStore: "r1", columnStores: ["c1"], retryMs: 100 };
-    const q1 = new Solo(new Reader(config), { self: "q1", peers: ["r1", "c1"] });
+    const q1 = new NodeHarness(new Reader(config), { self: "q1", peers: ["r1", "c1"] });
     const [question] = q1.receive(app, { type: "Ask", seq: 9, query: all, engine: "columns" });
     if (question?.message.type !== "ReadIndex") return false;
     q1.receive("r1", { type: "ReadState", seq: question.message.seq, position: 7 });
     const selects = q1.sent.flatMap(({ message }) => (message.type === "Select" ? message.after : []));
-    return isSame(selects, [7]);
+    return jsonEquals(selects, [7]);
   }),
 ];

@@ -1,8 +1,8 @@
 import { type Cell, type Condition, type Query, sqlOf } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Chunk, Exercise } from "#protocol/15-htap";
-import { listed } from "../../practice/quiz/choices.ts";
 import type { Template } from "../../course/question.ts";
+import { listed } from "../../practice/quiz/choices.ts";
 import { fresh, gaps } from "./questions/runs.ts";
 
 const kinds = {

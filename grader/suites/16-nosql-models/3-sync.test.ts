@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/3-replica.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-replica.ts";
 
 const { Replica }: Exercise = work;
 
@@ -27,9 +27,9 @@ test("confirmed edits survive a crash at any moment (invariants 4 and 5)", () =>
   rules.survivesCrashes(Replica));
 
 test("without faults, all replicas get all edits (invariants 4 and 5)", () => {
-  stage(scenarios.calm, work, { minCompleted: 24 });
+  runScenario(scenarios.calm, work, { minCompleted: 24 });
 });
 
 test("all replicas get all edits, in spite of crashes and lost messages (invariants 4 and 5)", async () => {
-  await campaign(scenarios.replicas, work, { minCompleted: 40 });
+  await fuzz(scenarios.replicas, work, { minCompleted: 40 });
 });

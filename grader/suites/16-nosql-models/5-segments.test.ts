@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/store.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/store.ts";
 
 const { Store }: Exercise = work;
 
@@ -30,5 +30,5 @@ test("a stored value survives a crash at any moment (invariant 9)", () => {
 });
 
 test("a Get returns what was stored last, in spite of crashes (invariant 9)", async () => {
-  await campaign(scenarios.segments, work, { minCompleted: 30 });
+  await fuzz(scenarios.segments, work, { minCompleted: 30 });
 });

@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { campaign } from "../../testkit/index.ts";
+import { fuzz } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/6-compaction.ts";
 import * as store from "./unit/store.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 const { Store } = exercise;
@@ -34,5 +34,5 @@ test("a crash during a merge loses nothing (invariant 9)", () =>
   ]));
 
 test("a Get returns what was stored last, even while segments are merged (invariant 9)", async () => {
-  await campaign(scenarios.merged, work, { minCompleted: 35 });
+  await fuzz(scenarios.merged, work, { minCompleted: 35 });
 });

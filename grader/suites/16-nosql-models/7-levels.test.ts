@@ -1,11 +1,11 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { campaign } from "../../testkit/index.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { leveled } from "./cluster/levels.ts";
+import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/7-levels.ts";
 import * as store from "./unit/store.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -46,5 +46,5 @@ test("a crash loses nothing while segments move down (invariant 9)", () =>
   ]));
 
 test("a Get returns what was stored last, while segments move down (invariant 9)", async () => {
-  await campaign(scenarios.leveled, work, { minCompleted: 35 });
+  await fuzz(scenarios.leveled, work, { minCompleted: 35 });
 });

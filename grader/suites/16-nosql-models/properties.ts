@@ -1,5 +1,5 @@
-import { type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, type Revision, revisionId } from "#protocol/16-nosql-models";
 
 /** A revision with this text, made from another one. */
@@ -35,7 +35,7 @@ export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: 
     ].map((all) => {
       return all.reduce<Revision[]>((leaves, it) => merge(leaves, it), []);
     });
-    return a!.length === 2 && b!.length === 2 && isSame(winner(a!), winner(b!));
+    return a!.length === 2 && b!.length === 2 && jsonEquals(winner(a!), winner(b!));
   }),
 
   example("a tombstone deletes what is as old or older, and no more", () => {
@@ -47,14 +47,14 @@ export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: 
       cell("g:a", 1, "other"),
     ];
     const found = slice(cells, { row: "r", from: "", to: null, limit: 9, versions: 9, isDescending: false });
-    return isSame(
+    return jsonEquals(
       found.map(({ value }) => value),
       ["new", "other"],
     );
   }),
 
   example("a store gives what was stored last, whatever crashes there were", () => {
-    const store = new Solo(new Store(config), { self: "s1", peers: [] });
+    const store = new NodeHarness(new Store(config), { self: "s1", peers: [] });
     const puts = ["a", "b", "a", "c", "a", "d", "b", "a"];
     for (const [seq, key] of puts.entries()) {
       store.receive(app, { type: "Put", seq, key, value: seq === 6 ? null : `${seq}` });
@@ -65,7 +65,7 @@ export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: 
       const [answer] = store.receive(app, { type: "Get", seq: 100 + i, key });
       return answer?.message.type === "Value" ? answer.message.value : "no answer";
     });
-    return isSame(values, ["7", null, "3"]);
+    return jsonEquals(values, ["7", null, "3"]);
   }),
 
   example("a merge keeps a tombstone as long as an older segment may have the key", () => {
@@ -76,7 +76,7 @@ export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: 
       ],
       [["a", "1"]],
     ] as const;
-    return isSame(
+    return jsonEquals(
       [true, false].map((hasOlder) => mergeSegments(segments, hasOlder)),
       [segments[0], [["b", "2"]]],
     );

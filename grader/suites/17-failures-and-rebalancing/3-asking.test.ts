@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { campaign, stage } from "../../testkit/index.ts";
-import * as rules from "./unit/3-probing.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-probing.ts";
 
 const exercise: Exercise = work;
 const { Member } = exercise;
@@ -32,13 +32,13 @@ test("a late answer doesn't count for a later question (invariant 1)", () => {
 });
 
 test("a broken link makes no member silent (invariant 1)", () => {
-  stage(scenarios.oneLink, exercise, { minCompleted: 50 });
+  runScenario(scenarios.oneLink, exercise, { minCompleted: 50 });
 });
 
 test("a member sends two messages a period, no matter how many members there are (invariant 2)", () => {
-  stage(scenarios.calm, exercise, { minCompleted: 100 });
+  runScenario(scenarios.calm, exercise, { minCompleted: 100 });
 });
 
 test("after the faults, only dead members are called silent (invariants 1 and 3)", async () => {
-  await campaign(scenarios.asking, exercise, { minCompleted: 40 });
+  await fuzz(scenarios.asking, exercise, { minCompleted: 40 });
 });

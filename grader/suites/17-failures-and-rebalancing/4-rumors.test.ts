@@ -1,10 +1,10 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import { campaign, stage } from "../../testkit/index.ts";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/4-gossip.ts";
 import * as suspicion from "./unit/4-suspicion.ts";
-import { scenarios } from "./scenarios.ts";
 
 const exercise: Exercise = work;
 
@@ -37,14 +37,14 @@ test("the application hears which members are down, and which are up again", () 
   suspicion.reportsChanges(exercise.Member));
 
 test("a member that stood still is believed to be alive again (invariant 3)", () => {
-  stage(scenarios.obituary, exercise, { minCompleted: 20 });
+  runScenario(scenarios.obituary, exercise, { minCompleted: 20 });
 });
 
 test("two halves of a cluster find each other again (invariant 3)", () => {
-  stage(scenarios.twoHalves, exercise, { minCompleted: 20 });
+  runScenario(scenarios.twoHalves, exercise, { minCompleted: 20 });
   suspicion.triesTheDead(exercise.Member);
 });
 
 test("after the faults, every living member knows which members are dead (invariant 3)", async () => {
-  await campaign(scenarios.members, exercise, { minCompleted: 40 });
+  await fuzz(scenarios.members, exercise, { minCompleted: 40 });
 });

@@ -1,8 +1,8 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import * as moving from "./unit/5-rebalancing.ts";
 import * as rules from "./unit/5-placement.ts";
+import * as moving from "./unit/5-rebalancing.ts";
 
 const exercise: Exercise = work;
 

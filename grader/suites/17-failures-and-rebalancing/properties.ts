@@ -1,5 +1,5 @@
-import { type Claims, example, isSame } from "#lib/check";
-import { app, Solo } from "#lib/sim";
+import { type Claims, example, jsonEquals } from "#lib/check";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, News } from "#protocol/17-failures-and-rebalancing";
 
 const config = {
@@ -27,13 +27,13 @@ export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: 
   example("a member contradicts news of its own death, with a higher incarnation", () => {
     const rumors = createRumors("n1", config);
     const answer = rumors.hear(news("n1", "dead", 4));
-    return answer?.status === "alive" && answer.incarnation > 4 && isSame(rumors.tell("n2"), [answer]);
+    return answer?.status === "alive" && answer.incarnation > 4 && jsonEquals(rumors.tell("n2"), [answer]);
   }),
 
   example("each piece of news is told a few times, and then no more", () => {
     const rumors = createRumors("n1", config);
     rumors.hear(news("n3", "suspect", 0));
-    return isSame(
+    return jsonEquals(
       [1, 2, 3].map(() => rumors.tell("n2").length),
       [1, 1, 0],
     );
@@ -50,7 +50,9 @@ export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: 
     const [first, ...others] = work.nextDeeds(moment);
     const then = work.nextDeeds({ ...moment, placement: [["n1", "n2", "n3"]] });
     return (
-      first?.deed === "copy" && others.length === 0 && isSame(then, [{ deed: "drop", shard: 0, node: "n1" }])
+      first?.deed === "copy" &&
+      others.length === 0 &&
+      jsonEquals(then, [{ deed: "drop", shard: 0, node: "n1" }])
     );
   }),
 
@@ -65,7 +67,10 @@ export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: 
   }),
 
   example("a member is called silent if it doesn't answer for a whole period, and only then", () => {
-    const n1 = new Solo(new work.Member({ ...config, newsLimit: 0 }), { self: "n1", peers: ["n2", "n3"] });
+    const n1 = new NodeHarness(new work.Member({ ...config, newsLimit: 0 }), {
+      self: "n1",
+      peers: ["n2", "n3"],
+    });
     const [ping] = n1.advance(config.periodMs);
     if (ping?.message.type !== "Ping") return false;
     n1.receive(ping.to, { ...ping.message, type: "Ack" });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/3-one-store.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/3-one-store.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -23,5 +23,5 @@ test("no two questions have the same id, not even after a crash (invariant 6)", 
   rules.namesEachQuestionOnce(Gateway));
 
 test("for the clients, there is only one store, in spite of crashes and lost messages (invariants 5, 6 and 8)", async () => {
-  await campaign(scenarios.oneStore, work, { minCompleted: 40 });
+  await fuzz(scenarios.oneStore, work, { minCompleted: 40 });
 });

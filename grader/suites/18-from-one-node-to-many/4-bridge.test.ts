@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/4-phases.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/4-phases.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -24,5 +24,5 @@ test("a confirmed phase survives a crash (invariant 7)", () => rules.remembersIt
 test("a late Enter changes nothing (invariant 7)", () => rules.ignoresLateEnters(Gateway));
 
 test("for the clients, there is only one store, even while the gateways change their phases (invariants 5 to 8)", async () => {
-  await campaign(scenarios.phases, work, { minCompleted: 40 });
+  await fuzz(scenarios.phases, work, { minCompleted: 40 });
 });

@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/5-fill.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/5-fill.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -25,5 +25,5 @@ test("a repeated Fill is confirmed again, and a new Fill copies all rows again (
 test("requests don't wait until all rows are copied (invariant 8)", () => rules.servesMeanwhile(Gateway));
 
 test("the database moves, and the clients notice nothing (invariants 5 to 9)", async () => {
-  await campaign(scenarios.fill, work, { minCompleted: 40 });
+  await fuzz(scenarios.fill, work, { minCompleted: 40 });
 });

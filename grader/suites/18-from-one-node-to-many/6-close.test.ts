@@ -1,9 +1,9 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/18-from-one-node-to-many";
 import * as work from "#work/18-from-one-node-to-many";
-import { campaign } from "../../testkit/index.ts";
-import * as rules from "./unit/6-close.ts";
+import { fuzz } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
+import * as rules from "./unit/6-close.ts";
 
 const { Gateway }: Exercise = work;
 
@@ -21,5 +21,5 @@ test("a confirmed stage survives a crash (invariants 8 and 11)", () => rules.rem
 test("a late Enter or Close changes nothing (invariant 11)", () => rules.ignoresLateOrders(Gateway));
 
 test("the old store is switched off, and the clients notice only a pause (invariants 5 to 8, and 11)", async () => {
-  await campaign(scenarios.close, work, { minCompleted: 20 });
+  await fuzz(scenarios.close, work, { minCompleted: 20 });
 });

@@ -1,8 +1,8 @@
 import { faultKinds, scenario } from "#lib/nemesis";
 import type { Exercise } from "#protocol/18-from-one-node-to-many";
+import { playgrounds } from "./cluster/figure-scenarios.ts";
 import { move } from "./cluster/move.ts";
 import type { Step } from "./cluster/operator.ts";
-import { playgrounds } from "./cluster/figure-scenarios.ts";
 
 const faultsMs = 800;
 const healMs = 20_000;

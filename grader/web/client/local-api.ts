@@ -2,7 +2,8 @@
  * Whether `npm start` serves this page. Then the reader's files are those in exercises/, and other programs may write them too. Any other
  * web server has only the book. The server's side is grader/web/server/local-api.ts. (When Node records the figures, there is no page.)
  */
-export const isHome = typeof document === "object" && document.documentElement.dataset.home !== undefined;
+export const isLocalServer =
+  typeof document === "object" && document.documentElement.dataset.home !== undefined;
 
 /** Calls back with the path of each file that was saved, such as "exercises/05-partitioning/hash.ts". */
 export function onSaved(heard: (file: string) => void): () => void {

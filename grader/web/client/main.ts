@@ -1,9 +1,9 @@
 import type { ChapterVerdict } from "../../runner/score.ts";
-import { askIn, showForeseen } from "./quiz.ts";
 import { showCards } from "./glossary-popups.ts";
-import { placeClaims } from "./property-buttons.ts";
-import { isHome, onReport } from "./local-api.ts";
+import { isLocalServer, onReport } from "./local-api.ts";
 import { keepScores, showProgress } from "./progress.ts";
+import { placeClaims } from "./property-buttons.ts";
+import { askIn, showForeseen } from "./quiz.ts";
 import { noteReading, showReading } from "./reading-progress.ts";
 import { playRuns } from "./trace-player.ts";
 
@@ -59,7 +59,7 @@ addEventListener("graded", (event) => {
     parts.map(({ rubric: { part }, points }) => ({ part, points: points / 100 })),
   );
 });
-if (isHome) {
+if (isLocalServer) {
   const readReport = async () => keepScores("terminal", await (await fetch("./report.json")).json());
   onReport(readReport);
   readReport();

@@ -1,21 +1,28 @@
-import { after, chosen, dayOf, foreseenIn, type Known } from "../../practice/quiz/spaced-repetition.ts";
 import type { Question } from "../../course/question.ts";
-import { isHome } from "./local-api.ts";
+import {
+  chooseQuestions,
+  dayOf,
+  foreseenIn,
+  nextReview,
+  type ReviewState,
+} from "../../practice/quiz/spaced-repetition.ts";
+import { runTable } from "../pages/trace-table.ts";
+import { isLocalServer } from "./local-api.ts";
 import { hasFullMarks } from "./progress.ts";
 import { playRuns } from "./trace-player.ts";
-import { runTable } from "../pages/trace-table.ts";
 
-type Memory = { [id: string]: Known };
+type Memory = { [id: string]: ReviewState };
 
 /** What was foreseen. At home it is the memory of `npm run ask`, and elsewhere the browser's own. */
 async function readMemory(): Promise<Memory> {
-  if (isHome) return await (await fetch("./foreseen.json")).json();
+  if (isLocalServer) return await (await fetch("./foreseen.json")).json();
   return JSON.parse(localStorage.getItem("foreseen") ?? "{}");
 }
 
 async function keep(memory: Memory, id: string, isRight: boolean): Promise<void> {
-  memory[id] = after(memory[id], isRight, dayOf(new Date()));
-  if (isHome) await fetch("./foreseen.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
+  memory[id] = nextReview(memory[id], isRight, dayOf(new Date()));
+  if (isLocalServer)
+    await fetch("./foreseen.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
   else localStorage.setItem("foreseen", JSON.stringify(memory));
 }
 
@@ -40,13 +47,13 @@ export async function askIn(place: HTMLElement): Promise<void> {
   const box = place.appendChild(document.createElement("div"));
   box.tabIndex = -1;
   const next = async () => {
-    const [question] = chosen(questions, memory, dayOf(new Date()), 1);
+    const [question] = chooseQuestions(questions, memory, dayOf(new Date()), 1);
     if (!question)
       return box.replaceChildren(
         paragraph("You have answered all of them today. They come back in some days."),
       );
     let own: Question | null = null;
-    if (isHome && hasFullMarks(chapter, question.part)) {
+    if (isLocalServer && hasFullMarks(chapter, question.part)) {
       const waiting = paragraph("Your code is running …");
       waiting.className = "running";
       box.replaceChildren(waiting);

@@ -1,10 +1,10 @@
 import { type Reading, type ReadSection, withSection } from "../server/reading-progress.ts";
-import { isHome } from "./local-api.ts";
+import { isLocalServer } from "./local-api.ts";
 
 const readingHere = (): Reading => JSON.parse(localStorage.getItem("reading") ?? "{}");
 
 function keep(read: ReadSection): void {
-  if (isHome) fetch("./reading.json", { method: "POST", body: JSON.stringify(read) });
+  if (isLocalServer) fetch("./reading.json", { method: "POST", body: JSON.stringify(read) });
   else localStorage.setItem("reading", JSON.stringify(withSection(readingHere(), read)));
 }
 
@@ -43,7 +43,7 @@ function endOf(heading: Element): Element {
 export async function showReading(): Promise<void> {
   const places = document.querySelectorAll<HTMLElement>(".read[data-chapter]");
   if (places.length === 0) return;
-  const reading: Reading = isHome ? await (await fetch("./reading.json")).json() : readingHere();
+  const reading: Reading = isLocalServer ? await (await fetch("./reading.json")).json() : readingHere();
   for (const place of places) {
     const { read, of } = reading[place.dataset.chapter ?? ""] ?? { read: [], of: 0 };
     place.textContent =

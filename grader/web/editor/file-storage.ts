@@ -3,7 +3,7 @@ import { onSaved } from "../client/local-api.ts";
 export type Texts = { readonly [file: string]: string };
 
 /** Where the files that a reader has changed are kept. */
-export interface Shelf {
+export interface FileStorage {
   readonly texts: Texts;
   /** Keeps a file as it is now, or no longer if it is the stub again. */
   keep(file: string, text: string, isStub: boolean): void;
@@ -12,12 +12,12 @@ export interface Shelf {
 }
 
 /** For work that somebody sent: it is gone with the page. */
-export function noShelf(texts: Texts): Shelf {
+export function noShelf(texts: Texts): FileStorage {
   return { texts, keep: () => {}, onOutside: () => {} };
 }
 
 /** This browser, for a book on any web server. */
-export function browserShelf(slug: string): Shelf {
+export function browserShelf(slug: string): FileStorage {
   const key = `work/${slug}`;
   const texts: { [file: string]: string } = JSON.parse(localStorage.getItem(key) ?? "{}");
   return {
@@ -35,7 +35,7 @@ export function browserShelf(slug: string): Shelf {
 const pauseMs = 400;
 
 /** The folder exercises/ itself, where `npm start` serves the book: the page and the reader's editor write the same files. */
-export async function folderShelf(slug: string): Promise<Shelf> {
+export async function folderShelf(slug: string): Promise<FileStorage> {
   const read = async () => (await (await fetch(`./exercises/${slug}.json`)).json()) as Texts;
   const waiting = new Map<string, string>();
   let timer: ReturnType<typeof setTimeout> | undefined;

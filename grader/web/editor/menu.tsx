@@ -1,10 +1,10 @@
 import { useRef } from "preact/hooks";
-import { isHome } from "../client/local-api.ts";
-import type { Work } from "./workspace-files.ts";
+import { isLocalServer } from "../client/local-api.ts";
 import { tarOf, textsInTar } from "./tar.ts";
+import type { WorkspaceFiles } from "./workspace-files.ts";
 
 interface MenuProps {
-  readonly work: Work;
+  readonly work: WorkspaceFiles;
   readonly file: string;
   readonly onChange: () => void;
 }
@@ -43,7 +43,7 @@ export function Menu({ work, file, onChange }: MenuProps) {
     <details class="menu">
       <summary aria-label="More">⋯</summary>
       <div>
-        {!isHome && (
+        {!isLocalServer && (
           <>
             <button type="button" onClick={give}>
               Save as files

@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
-import type { ClaimsToTry, Said } from "../../practice/properties/endpoint.ts";
-import type { ToldClaim, ToldTrial } from "../../practice/properties/summary.ts";
 import type { PartRubric } from "../../course/rubric.ts";
+import type { ClaimsToTry, PropertyResponse } from "../../practice/properties/endpoint.ts";
+import type { ToldClaim, ToldTrial } from "../../practice/properties/summary.ts";
 import { runText } from "../../replay/trace-text.ts";
 import { gradeKeys, type Note } from "./code-mirror.ts";
 import { Placed, Story } from "./results-pane.tsx";
@@ -17,7 +17,7 @@ export async function firstClaims(slug: string): Promise<{ readonly [file: strin
 }
 
 /** Has the server keep the claims and try them, as `npm run claim` does. */
-async function* tried(slug: string, asked: ClaimsToTry): AsyncGenerator<Said> {
+async function* tried(slug: string, asked: ClaimsToTry): AsyncGenerator<PropertyResponse> {
   const answer = await fetch(`./claims/${slug}.json`, { method: "POST", body: JSON.stringify(asked) });
   if (!answer.ok || !answer.body) throw new Error(await answer.text());
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -34,7 +34,7 @@ async function* tried(slug: string, asked: ClaimsToTry): AsyncGenerator<Said> {
 /** What has come of the claims, as far as they were tried. */
 export interface ClaimsState {
   readonly kind: "idle" | "running" | "done";
-  readonly said: readonly Said[];
+  readonly said: readonly PropertyResponse[];
 }
 
 /** The claims of a chapter, and a function that tries them on some parts. */
@@ -44,7 +44,7 @@ export function useClaims(slug: string): [ClaimsState, (asked: ClaimsToTry) => v
   const run = async (asked: ClaimsToTry) => {
     if (isBusy.current) return;
     isBusy.current = true;
-    const said: Said[] = [];
+    const said: PropertyResponse[] = [];
     setState({ kind: "running", said });
     try {
       for await (const one of tried(slug, asked)) {

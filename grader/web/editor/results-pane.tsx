@@ -1,15 +1,15 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Outcome } from "../../runner/worker/journal.ts";
-import type { Retold } from "../../replay/failure-report.ts";
+import type { FailureReport } from "../../replay/failure-report.ts";
 import { headingOf, type PartVerdict, pointsText, type TestVerdict } from "../../runner/score.ts";
-import { isHome } from "../client/local-api.ts";
+import type { TestOutcome } from "../../runner/worker/journal.ts";
+import { isLocalServer } from "../client/local-api.ts";
 import { playRuns } from "../client/trace-player.ts";
 import { runTable } from "../pages/trace-table.ts";
 import { takeFatal } from "./crash-marker.ts";
+import type { Graded, Progress } from "./runner.ts";
 import { linkTo, type SentRun } from "./share-link.ts";
 import { Picture } from "./viewer-frame.tsx";
-import type { Graded, Progress } from "./runner.ts";
-import type { Work } from "./workspace-files.ts";
+import type { WorkspaceFiles } from "./workspace-files.ts";
 
 type State =
   | { readonly kind: "idle" }
@@ -20,7 +20,7 @@ type GoTo = (where: string) => void;
 interface ViewProps {
   readonly state: State;
   readonly onPlace: GoTo;
-  readonly work: Work;
+  readonly work: WorkspaceFiles;
 }
 
 export function VerdictView({ state, onPlace, work }: ViewProps) {
@@ -42,7 +42,7 @@ export function VerdictView({ state, onPlace, work }: ViewProps) {
           </article>
         )}
         <p>
-          {isHome
+          {isLocalServer
             ? "What you write here is saved in exercises/, where your own editor has it too."
             : "What you write stays in this browser."}{" "}
           Grade it whenever you like: the grader tries each promise, and shows you a run that breaks one.
@@ -85,7 +85,7 @@ export function VerdictView({ state, onPlace, work }: ViewProps) {
   );
 }
 
-const noneRetold: ReadonlyMap<string, Retold> = new Map();
+const noneRetold: ReadonlyMap<string, FailureReport> = new Map();
 
 /** A part of which some tests are still to come. */
 function Running({ part }: { part: Progress }) {
@@ -103,7 +103,7 @@ function Running({ part }: { part: Progress }) {
   );
 }
 
-function Dots({ tests }: { tests: (readonly [string, Pick<Outcome, "status"> | undefined, boolean])[] }) {
+function Dots({ tests }: { tests: (readonly [string, Pick<TestOutcome, "status"> | undefined, boolean])[] }) {
   return (
     <div class="dots" aria-hidden="true">
       {tests.map(([name, outcome, isRunning]) => (
@@ -115,9 +115,9 @@ function Dots({ tests }: { tests: (readonly [string, Pick<Outcome, "status"> | u
 
 interface PartProps {
   readonly part: PartVerdict;
-  readonly retold: ReadonlyMap<string, Retold>;
+  readonly retold: ReadonlyMap<string, FailureReport>;
   readonly onPlace: GoTo;
-  readonly work: Work;
+  readonly work: WorkspaceFiles;
   readonly isAlone: boolean;
 }
 
@@ -199,7 +199,9 @@ function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> 
       {replay && (
         <p class="again">
           {run && <Picture run={run} part={titleOf(part)} test={test.name} />}
-          {!isHome && <Share run={{ texts: work.changed, replay, part: titleOf(part), test: test.name }} />}
+          {!isLocalServer && (
+            <Share run={{ texts: work.changed, replay, part: titleOf(part), test: test.name }} />
+          )}
         </p>
       )}
     </article>

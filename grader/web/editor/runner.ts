@@ -1,22 +1,22 @@
+import type { Written } from "../../compiler/compile-files.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
-import type { Outcome } from "../../runner/worker/journal.ts";
 import { failedRuns } from "../../replay/failed-runs.ts";
-import type { Retold } from "../../replay/failure-report.ts";
+import type { FailureReport } from "../../replay/failure-report.ts";
 import {
   type ChapterVerdict,
-  judgeChapter,
-  judgePart,
   type PartFindings,
   type PartVerdict,
+  scoreChapter,
+  scorePart,
 } from "../../runner/score.ts";
-import type { Written } from "../../compiler/compile-files.ts";
+import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { noteRunning } from "./crash-marker.ts";
-import { Line, testMs } from "./worker-client.ts";
+import { testMs, WorkerClient } from "./worker-client.ts";
 
 /** What is known of a part while it runs. */
 export interface Progress {
   readonly rubric: PartRubric;
-  readonly outcomes: ReadonlyMap<string, Outcome>;
+  readonly outcomes: ReadonlyMap<string, TestOutcome>;
   readonly running: string | undefined;
   /** There as soon as the part has come to its end, while others still run. */
   readonly verdict?: PartVerdict;
@@ -25,7 +25,7 @@ export interface Progress {
 export interface Graded {
   readonly verdict: ChapterVerdict;
   /** Failing runs, by the line that the verdict had first. */
-  readonly retold: ReadonlyMap<string, Retold>;
+  readonly retold: ReadonlyMap<string, FailureReport>;
 }
 
 export interface Order {
@@ -44,8 +44,8 @@ export interface Order {
 const loadMs = 2000;
 
 /** Makes a run again on some work, as short as it can be. */
-export async function tell(written: Written, replay: string): Promise<Retold | undefined> {
-  const line = new Line();
+export async function tell(written: Written, replay: string): Promise<FailureReport | undefined> {
+  const line = new WorkerClient();
   line.ask({ ask: "work", written, settings: { seed: 0, seeds: 0, broken: {} } });
   const told = await line.retell(replay);
   line.end();
@@ -53,11 +53,11 @@ export async function tell(written: Written, replay: string): Promise<Retold | u
 }
 
 /** A worker that is there before it is needed, so that a verdict does not wait for it. */
-let spare: Line | undefined;
+let spare: WorkerClient | undefined;
 
 /** Has a worker load what every verdict needs. */
 export function warmUp(): void {
-  spare ??= new Line();
+  spare ??= new WorkerClient();
 }
 
 let current: Run | undefined;
@@ -79,7 +79,7 @@ function silent(subject: string, ms: number): string {
 
 interface Found {
   readonly rubric: PartRubric;
-  readonly outcomes: Map<string, Outcome>;
+  readonly outcomes: Map<string, TestOutcome>;
   readonly output: string[];
   moreOutput: number;
   running: string | undefined;
@@ -89,7 +89,7 @@ interface Found {
 
 class Run {
   readonly #order: Order;
-  readonly #lines = new Set<Line>();
+  readonly #lines = new Set<WorkerClient>();
   readonly #found: Found[];
   readonly #broken: { [file: string]: string } = {};
   #isOver = false;
@@ -113,18 +113,18 @@ class Run {
     await Promise.all(Array.from({ length: lanes }, () => this.#lane(waiting)));
     if (this.#isOver) return undefined;
     const { rubric, onVerdict } = this.#order;
-    const verdict = judgeChapter(rubric, this.#found.map(this.#judged), []);
+    const verdict = scoreChapter(rubric, this.#found.map(this.#judged), []);
     onVerdict?.(verdict);
     return await this.#retell(verdict);
   }
 
   readonly #judged = (part: Found): PartVerdict => {
     const isUntouched = this.#order.untouched.has(part.rubric.part);
-    return judgePart(part.rubric, { ...part, typeErrors: [], isUntouched });
+    return scorePart(part.rubric, { ...part, typeErrors: [], isUntouched });
   };
 
-  #open(name = ""): Line {
-    const line = name === "" && spare ? spare : new Line(name);
+  #open(name = ""): WorkerClient {
+    const line = name === "" && spare ? spare : new WorkerClient(name);
     if (line === spare) spare = undefined;
     this.#lines.add(line);
     const { written, seed = 0, seeds = 200 } = this.#order;
@@ -152,7 +152,7 @@ class Run {
   }
 
   /** Whether the part came to its end. */
-  #part(line: Line, part: Found, limitMs: number): Promise<boolean> {
+  #part(line: WorkerClient, part: Found, limitMs: number): Promise<boolean> {
     return new Promise((done) => {
       let loading: string | undefined;
       line.onCrash = (message) => {
@@ -191,7 +191,7 @@ class Run {
     let last = { number: -1, count: 0 };
     for (const name of ["trace", "trace:"]) {
       const line = this.#open(name === "trace" ? name : name + last.count);
-      const outcome = await new Promise<Outcome | undefined>((done) => {
+      const outcome = await new Promise<TestOutcome | undefined>((done) => {
         let isRunning = false;
         line.onSilence = () => isRunning && done(undefined);
         line.hear = (entry) => {
@@ -223,7 +223,7 @@ class Run {
   /** Has failing runs made short and told: in one worker, and in the order in which the command does it. */
   async #retell(verdict: ChapterVerdict): Promise<Graded | undefined> {
     const failed = failedRuns(verdict.parts);
-    const retold = new Map<string, Retold>();
+    const retold = new Map<string, FailureReport>();
     const line = failed.length === 0 ? undefined : this.#open();
     for (const { replay } of failed) {
       const told = await line?.retell(replay);

@@ -3,21 +3,21 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { chaptersIn, project } from "../../course/chapters.ts";
+import { filesOf, findFile, type Overlay } from "../../compiler/overlay.ts";
+import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { explainFailures } from "../../replay/explain-failures.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
-import { retell } from "../../replay/explain-failures.ts";
-import type { ChapterVerdict } from "../../runner/score.ts";
 import { Grader } from "../../runner/grader.ts";
-import { answerLayers, answersOf } from "../../variants/variants.ts";
-import { filesOf, findFile, type Layers } from "../../compiler/overlay.ts";
+import type { ChapterVerdict } from "../../runner/score.ts";
+import { answerLayers, listVariants } from "../../variants/variants.ts";
 import { type BookServer, buildAndServe } from "../test-server.ts";
 
 type Texts = { readonly [file: string]: string };
 
-const slugs = chaptersIn(project);
-const solutionOf = (slug: string) => textsIn([join(project, "solutions", slug)]);
+const slugs = chaptersIn(projectRoot);
+const solutionOf = (slug: string) => textsIn([join(projectRoot, "solutions", slug)]);
 
-function textsIn(layers: Layers): Texts {
+function textsIn(layers: Overlay): Texts {
   const names = filesOf(layers).filter((name) => name !== "index.ts" && name !== "protocol.ts");
   return Object.fromEntries(
     names.map((name) => [name, readFileSync(findFile(layers, name) as string, "utf8")]),
@@ -49,7 +49,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
     [browser, book, grader] = await Promise.all([
       openBrowser(),
       buildAndServe(),
-      Grader.open({ root: project }),
+      Grader.open({ root: projectRoot }),
     ]);
   });
   afterAll(async () => {
@@ -81,8 +81,8 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
-    const layers = [folder, join(project, "exercises", slug)];
-    const verdict = await retell(
+    const layers = [folder, join(projectRoot, "exercises", slug)];
+    const verdict = await explainFailures(
       grader,
       await grader.grade({ chapter: slug, layers, parts: [part] }),
       layers,
@@ -98,8 +98,8 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
 
   test.each(slugs)("%s: the solution, and a wrong answer with its story", async (slug) => {
     expect(await same(slug, `${slug.slice(0, 2)}.1`, solutionOf(slug))).not.toContain('"failed"');
-    const answer = answersOf(project, slug).findLast(({ expect: wanted }) => wanted !== undefined);
-    const texts = textsIn(answerLayers(project, slug, answer?.name ?? ""));
+    const answer = listVariants(projectRoot, slug).findLast(({ expect: wanted }) => wanted !== undefined);
+    const texts = textsIn(answerLayers(projectRoot, slug, answer?.name ?? ""));
     expect(await same(slug, answer?.expect?.part ?? "", texts)).toContain('"failed"');
   });
 
@@ -113,7 +113,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
 
   test("a failing run is a link that others can look at, and keep their own work", async () => {
     const slug = "05-partitioning";
-    const texts = textsIn(answerLayers(project, slug, "done-before-safe"));
+    const texts = textsIn(answerLayers(projectRoot, slug, "done-before-safe"));
     const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
     const page = await context.newPage();
     const kept = { [`work/${slug}`]: JSON.stringify(texts), [`file/${slug}`]: "server.ts", bench: "open" };

@@ -1,4 +1,4 @@
-import { isHome } from "../client/local-api.ts";
+import { isLocalServer } from "../client/local-api.ts";
 
 /** A failing run that somebody sent: their code, and what makes the run again. */
 export interface SentRun {
@@ -25,7 +25,7 @@ export async function linkTo(run: SentRun): Promise<string> {
 
 /** The run in this page's address, if there is one that can be read. */
 export async function sentRun(): Promise<SentRun | undefined> {
-  if (isHome || !location.hash.startsWith(start)) return undefined;
+  if (isLocalServer || !location.hash.startsWith(start)) return undefined;
   try {
     const text = atob(location.hash.slice(start.length).replaceAll("-", "+").replaceAll("_", "/"));
     const bytes = Uint8Array.from(text, (sign) => sign.charCodeAt(0));

@@ -1,13 +1,13 @@
 import { useState } from "preact/hooks";
-import type { Retold } from "../../replay/failure-report.ts";
+import type { FailureReport } from "../../replay/failure-report.ts";
+import { tell } from "./runner.ts";
 import type { SentRun } from "./share-link.ts";
 import { Picture } from "./viewer-frame.tsx";
-import { tell } from "./runner.ts";
-import type { Work } from "./workspace-files.ts";
+import type { WorkspaceFiles } from "./workspace-files.ts";
 
 /** What a reader sees first who followed a link to a failing run. Nothing of the sender's runs before they ask for it. */
-export function Sent({ run, work }: { run: SentRun; work: Work }) {
-  const [told, setTold] = useState<Retold>();
+export function SharedRunPrompt({ run, work }: { run: SentRun; work: WorkspaceFiles }) {
+  const [told, setTold] = useState<FailureReport>();
   const [said, setSaid] = useState("");
   const look = async () => {
     setSaid("Making the run again…");

@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
+import type { FailureReport } from "../../replay/failure-report.ts";
 import { pack } from "../../replay/viewer/serialize.ts";
-import type { Retold } from "../../replay/failure-report.ts";
 
 /** A frame of its own has no storage, and the picture asks it for light or dark. */
 const noStorage =
@@ -11,7 +11,7 @@ function showModal(dialog: HTMLDialogElement | null): void {
 }
 
 interface PictureProps {
-  readonly run: Retold;
+  readonly run: FailureReport;
   readonly part: string;
   readonly test: string;
   /** Whether it is to be seen at once. */

@@ -1,4 +1,4 @@
-import type { Retold } from "../../replay/failure-report.ts";
+import type { FailureReport } from "../../replay/failure-report.ts";
 import type { Answer, Request } from "../runtime/worker.ts";
 
 /**
@@ -9,7 +9,7 @@ export const testMs = [4000, 2000];
 const retellMs = 60_000;
 
 /** A worker, and the words that it says one after another. */
-export class Line {
+export class WorkerClient {
   readonly #worker: Worker;
   /** What was asked before the worker could hear: its modules wait for WebAssembly, and messages do not wait for them. */
   #early: Request[] | undefined = [];
@@ -52,7 +52,7 @@ export class Line {
     this.#timer = setTimeout(() => this.onSilence(), this.#limitMs);
   }
   /** Has a failing run made short and told. The run has come to an end before, so only a busy machine is slow here. */
-  retell(replay: string): Promise<Retold | undefined> {
+  retell(replay: string): Promise<FailureReport | undefined> {
     return new Promise((done) => {
       this.#limitMs = retellMs;
       this.onSilence = () => done(undefined);

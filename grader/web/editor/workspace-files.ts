@@ -1,8 +1,8 @@
-import { untouchedParts } from "../../runner/score.ts";
 import type { Written } from "../../compiler/compile-files.ts";
-import { isHome } from "../client/local-api.ts";
+import { notStartedParts } from "../../runner/score.ts";
+import { isLocalServer } from "../client/local-api.ts";
+import { browserShelf, type FileStorage, folderShelf, noShelf, type Texts } from "./file-storage.ts";
 import { canClaim, claimsFile, firstClaims } from "./properties-pane.tsx";
-import { browserShelf, folderShelf, noShelf, type Shelf, type Texts } from "./file-storage.ts";
 
 const stubs = import.meta.glob<Texts>("../../../grader/[0-9][0-9]-*/stubs.json", { import: "default" });
 const libraries = Object.keys(import.meta.glob("../../../lib/*/index.ts")).map(
@@ -10,13 +10,13 @@ const libraries = Object.keys(import.meta.glob("../../../lib/*/index.ts")).map(
 );
 
 /** The files of a chapter as a reader has them: the stubs, with what they wrote over them. */
-export class Work {
+export class WorkspaceFiles {
   readonly slug: string;
   readonly #stubs: Texts;
-  readonly #shelf: Shelf;
+  readonly #shelf: FileStorage;
   #own: { [file: string]: string } = {};
 
-  private constructor(slug: string, stubs: Texts, shelf: Shelf) {
+  private constructor(slug: string, stubs: Texts, shelf: FileStorage) {
     this.slug = slug;
     this.#stubs = stubs;
     this.#shelf = shelf;
@@ -24,11 +24,11 @@ export class Work {
   }
 
   /** A reader's own work, or what somebody sent them. */
-  static async open(slug: string, sent?: Texts): Promise<Work> {
+  static async open(slug: string, sent?: Texts): Promise<WorkspaceFiles> {
     const texts = await stubs[`../../../grader/suites/${slug}/stubs.json`]?.();
     const claims = canClaim ? await firstClaims(slug) : {};
-    const own = () => (isHome ? folderShelf(slug) : browserShelf(slug));
-    return new Work(slug, { ...texts, ...claims }, sent ? noShelf(sent) : await own());
+    const own = () => (isLocalServer ? folderShelf(slug) : browserShelf(slug));
+    return new WorkspaceFiles(slug, { ...texts, ...claims }, sent ? noShelf(sent) : await own());
   }
 
   /** Calls back with the name of a file that another program has changed. */
@@ -80,7 +80,7 @@ export class Work {
 
   /** Parts whose stubs all stand as they were. */
   get untouched(): ReadonlySet<string> {
-    return untouchedParts(
+    return notStartedParts(
       Object.values(this.#stubs),
       this.files.map((file) => this.text(file)),
     );

@@ -1,15 +1,15 @@
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { filesOf, type PartRubric, type Rubric } from "../../course/rubric.ts";
-import type { Retold } from "../../replay/failure-report.ts";
-import { ClaimsPane, claimsFile, notesIn, useClaims } from "./properties-pane.tsx";
+import type { FailureReport } from "../../replay/failure-report.ts";
 import { Editor, gradeKeys, type Note } from "./code-mirror.ts";
-import { type SentRun, sentRun } from "./share-link.ts";
 import { Menu } from "./menu.tsx";
-import { type Graded, grade, type Progress, warmUp } from "./runner.ts";
-import { Sent } from "./shared-run.tsx";
-import { Work } from "./workspace-files.ts";
+import { ClaimsPane, claimsFile, notesIn, useClaims } from "./properties-pane.tsx";
 import { VerdictView } from "./results-pane.tsx";
+import { type Graded, grade, type Progress, warmUp } from "./runner.ts";
+import { type SentRun, sentRun } from "./share-link.ts";
+import { SharedRunPrompt } from "./shared-run.tsx";
+import { WorkspaceFiles } from "./workspace-files.ts";
 import "./workspace.css";
 
 const rubrics = import.meta.glob<Rubric>("../../../grader/[0-9][0-9]-*/rubric.ts", { import: "default" });
@@ -31,7 +31,7 @@ export async function open(place: HTMLElement, slug: string, wanted?: string): P
     warmUp();
     const sent = await sentRun();
     const [work, rubric] = await Promise.all([
-      Work.open(slug, sent?.texts),
+      WorkspaceFiles.open(slug, sent?.texts),
       rubrics[`../../../grader/suites/${slug}/rubric.ts`]?.(),
     ]);
     if (!rubric) return;
@@ -64,7 +64,7 @@ type State =
   | { readonly kind: "done"; readonly graded: Graded; readonly ms: number; readonly isWhole: boolean };
 
 interface BenchProps {
-  readonly work: Work;
+  readonly work: WorkspaceFiles;
   readonly rubric: Rubric;
   /** The file to begin with, or the part to grade. */
   readonly first: string | undefined;
@@ -105,7 +105,7 @@ function Bench({ work, rubric, first, sent }: BenchProps) {
       rubric,
       parts,
       onProgress: (found) => setState({ kind: "running", parts: found.map((part) => ({ ...part })) }),
-      onVerdict: (verdict) => done({ verdict, retold: new Map<string, Retold>() }, false),
+      onVerdict: (verdict) => done({ verdict, retold: new Map<string, FailureReport>() }, false),
     });
     if (!graded) return;
     // The page keeps a record of the reader's progress.
@@ -240,7 +240,7 @@ function Bench({ work, rubric, first, sent }: BenchProps) {
           </div>
           {sent && state.kind === "idle" ? (
             <section class="verdict">
-              <Sent run={sent} work={work} />
+              <SharedRunPrompt run={sent} work={work} />
             </section>
           ) : (
             <VerdictView state={state} onPlace={goTo} work={work} />

@@ -1,8 +1,8 @@
 import { forgetTodos, reachedTodos, resetRounds } from "#lib/exercise";
-import { bind } from "../../runner/worker/module-loader.ts";
-import type { CompiledWork } from "../../compiler/compile-files.ts";
-import type { Question, RunOrder } from "./worker-protocol.ts";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import { loadSubmission } from "../../runner/worker/module-loader.ts";
 import { record, type Scenarios } from "./record-run.ts";
+import type { Question, RunOrder } from "./worker-protocol.ts";
 
 /** What a chapter computes for its figures beside runs: functions of the work and of what the reader chose. */
 export type Answers = { readonly [name: string]: (work: never, order: never) => unknown };
@@ -15,13 +15,13 @@ const chapters = import.meta.glob("../../../grader/[0-9][0-9]-*/scenarios.ts") a
 const computed = import.meta.glob("./chapters/*-answers.ts") as Modules<{ answers: Answers }>;
 
 /** Brings a piece of work to life, as the grader does. */
-export async function bringToLife(work: CompiledWork): Promise<object> {
+export async function instantiate(work: CompiledSubmission): Promise<object> {
   const needed = work.libraries.map(async (id) => {
     const [, kind, name] = /^#(lib|protocol)\/(.*)$/.exec(id) ?? [];
     const path = kind === "lib" ? `lib/${name}/index.ts` : `exercises/${name}/protocol.ts`;
     return [id, await libraries[`../../../${path}`]?.()] as const;
   });
-  return await bind(work, Object.fromEntries(await Promise.all(needed)));
+  return await loadSubmission(work, Object.fromEntries(await Promise.all(needed)));
 }
 
 /** Answers with this piece of work. Rejects with `Unwritten` if the work lacks a part that the answer needs. */

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { useAnswer } from "./worker-client.ts";
 import { type Figure, type FigureProps, Frame } from "./frame.tsx";
+import { useAnswer } from "./worker-client.ts";
 
 export interface AskFigureOptions<Order, Value> {
   /** A function in the chapter's `-answers.ts`. It gets the reader's choices, and gives the value that is drawn. */

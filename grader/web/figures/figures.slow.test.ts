@@ -6,11 +6,11 @@ import { join, relative } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { compile } from "../../compiler/compile-folder.ts";
 import { chaptersIn } from "../../course/chapters.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
-import { compile } from "../../compiler/compile-folder.ts";
+import { answerWith, instantiate } from "./compute.ts";
 import type { Question, Run } from "./worker-protocol.ts";
-import { answerWith, bringToLife } from "./compute.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
@@ -283,7 +283,7 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
     await figure("12/majority");
     for (const [slug, replay] of runs) {
       const question: Question = { slug, figure: "", name: "run", order: { replay, untilMs: 4_000 } };
-      const work = await bringToLife(compile(slug, [join(root, "solutions", slug)]));
+      const work = await instantiate(compile(slug, [join(root, "solutions", slug)]));
       const own = (await answerWith(work, question)) as Run;
       const answer = `import("/figure/ask.ts").then(({ ask }) => ask(${JSON.stringify(question)}))`;
       const { answer: its } = (await page.evaluate(answer)) as { answer: { value: Run } };

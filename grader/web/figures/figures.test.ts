@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
-import { layersOf } from "../server/local-api.ts";
-import { chaptersIn } from "../../course/chapters.ts";
 import { compile } from "../../compiler/compile-folder.ts";
-import type { Question, Run, RunOrder } from "./worker-protocol.ts";
-import { answerWith, bringToLife } from "./compute.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { layersOf } from "../server/local-api.ts";
+import { answerWith, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
+import type { Question, Run, RunOrder } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const chapters = import.meta.glob("./chapters/*.tsx") as {
@@ -16,7 +16,7 @@ const chapters = import.meta.glob("./chapters/*.tsx") as {
 async function answer(question: Question): Promise<unknown> {
   const { slug, wrong } = question;
   const layers = layersOf(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
-  return await answerWith(await bringToLife(compile(slug, layers)), question);
+  return await answerWith(await instantiate(compile(slug, layers)), question);
 }
 
 describe.each(chaptersIn(root))("%s", async (slug) => {

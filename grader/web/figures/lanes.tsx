@@ -1,35 +1,35 @@
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { crossPath } from "../../replay/viewer/client/shapes.ts";
-import type { Flight, Step } from "./worker-protocol.ts";
-import type { Band, Film } from "./timeline.ts";
+import { Legend } from "./charts/legend.tsx";
 import { labelsOf, type Spot } from "./labels.ts";
 import { type Arrow, type Layout, layoutOf, type Mark, type Place, pastOf } from "./layout.ts";
-import { Legend } from "./charts/legend.tsx";
-import { Grip, linesOf, Message } from "./message.tsx";
+import { DragHandle, linesOf, Message } from "./message.tsx";
 import { narrate, type Scene } from "./narration.ts";
 import { press, roving } from "./roving-focus.ts";
 import type { StageProps } from "./run-views.tsx";
 import { Stepper } from "./stepper.tsx";
+import type { Band, Timeline } from "./timeline.ts";
 import { useWidth } from "./width.ts";
+import type { Flight, Step } from "./worker-protocol.ts";
 
 /** How a chapter's runs look on lanes. */
-export interface LanesFace {
+export interface LanesStyle {
   /** Who has a lane, in this order. */
   readonly lanes: readonly string[];
-  bands?(film: Film): readonly Band[];
+  bands?(film: Timeline): readonly Band[];
   /** What the color of a band means, by its class. */
   readonly legend?: { readonly [look: string]: string };
   /** What stands at a message, and a class for its color. A message without an answer isn't drawn. */
   message(flight: Flight): { readonly text: string; readonly look?: string } | undefined;
   /** What stands at an event of a node. */
-  event?(film: Film, step: Step): string;
+  event?(film: Timeline, step: Step): string;
 }
 
 /** What a reader may do: lose a message, drag it to a later time, crash a node after any of its effects. */
 export type Liberty = "lose" | "delay" | "crash";
 
 interface LanesProps extends StageProps {
-  readonly face: LanesFace;
+  readonly face: LanesStyle;
   readonly may: readonly Liberty[];
 }
 
@@ -139,7 +139,7 @@ export function Lanes(props: LanesProps) {
           {props.acts &&
             may.includes("delay") &&
             layout.arrows.map(
-              (arrow) => isSent(arrow) && !arrow.flight.isLost && <Grip {...drawing} arrow={arrow} />,
+              (arrow) => isSent(arrow) && !arrow.flight.isLost && <DragHandle {...drawing} arrow={arrow} />,
             )}
         </svg>
       </div>

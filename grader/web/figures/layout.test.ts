@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import type { Flight, Run, Step } from "./worker-protocol.ts";
 import { labelsOf } from "./labels.ts";
 import { layoutOf, pastOf } from "./layout.ts";
+import type { Flight, Run, Step } from "./worker-protocol.ts";
 
 const step = (node: string, ms: number, count: number, ...effects: Step["effects"]): Step => {
   return { node, ms, count, kind: "message", effects };

@@ -1,5 +1,5 @@
-import type { Flight, Run, Step } from "./worker-protocol.ts";
 import { Scale } from "./scale.ts";
+import type { Flight, Run, Step } from "./worker-protocol.ts";
 
 /** A place in a diagram of lanes: how far along, and on which lane. */
 export interface Place {

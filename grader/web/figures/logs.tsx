@@ -1,21 +1,21 @@
-import type { Film } from "./timeline.ts";
 import { useReading } from "./playhead.ts";
 import type { StageProps } from "./run-views.tsx";
+import type { Timeline } from "./timeline.ts";
 
 /** How a chapter's logs look. */
-export interface LogsFace {
+export interface LogsStyle {
   /** The servers that have a log, in this order. */
-  nodes(film: Film): readonly string[];
+  nodes(film: Timeline): readonly string[];
   /** What an entry shows, and the number of its term, which gives it its color. */
   entry(text: string): { readonly term: number; readonly text: string };
   /** The number of the term that a server leads; undefined if it doesn't lead. */
-  leads(film: Film, node: string, ms: number): number | undefined;
+  leads(film: Timeline, node: string, ms: number): number | undefined;
   /** Up to which entry a server is sure that its log will stay. */
-  sureOf(film: Film, node: string, ms: number): number;
+  sureOf(film: Timeline, node: string, ms: number): number;
 }
 
 /** The entries of a server's log, as texts. */
-export function logOf(film: Film, id: string, ms: number): string[] {
+export function logOf(film: Timeline, id: string, ms: number): string[] {
   // Some logs begin with entry 0, and others with entry 1.
   const first = film.run.changes.some(({ field }) => field === "log[0]") ? 0 : 1;
   const entries: string[] = [];
@@ -27,7 +27,7 @@ export function logOf(film: Film, id: string, ms: number): string[] {
 }
 
 /** The logs below each other: a square an entry, full when its server is sure that the entry will stay. */
-export function Logs({ film, playhead, face }: StageProps & { readonly face: LogsFace }) {
+export function Logs({ film, playhead, face }: StageProps & { readonly face: LogsStyle }) {
   const edition = useReading(playhead, ({ ms }) => film.edition(ms));
   const ms = edition === 0 ? 0 : (film.times[edition - 1] as number);
   const nodes = face.nodes(film);

@@ -1,10 +1,10 @@
 import { useRef } from "preact/hooks";
 import { crossPath } from "../../replay/viewer/client/shapes.ts";
-import type { Flight } from "./worker-protocol.ts";
 import { between, type Label, type Line, type Spot, slopeOf } from "./labels.ts";
 import type { Drawing } from "./lanes.tsx";
 import type { Arrow } from "./layout.ts";
 import { press } from "./roving-focus.ts";
+import type { Flight } from "./worker-protocol.ts";
 
 type MessageProps = Drawing & { readonly arrow: Arrow };
 
@@ -95,7 +95,7 @@ export function Message(props: MessageProps & { readonly label: Label | undefine
 }
 
 /** The head of a message, to be dragged along the lanes. A click chooses the event that it leads to. */
-export function Grip(props: MessageProps) {
+export function DragHandle(props: MessageProps) {
   const { layout, isTall, at, choose, pull, arrow } = props;
   const { from, to, taker, flight } = arrow;
   const { delay } = decisionsOf(props);

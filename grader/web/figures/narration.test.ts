@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
-import { layersOf } from "../server/local-api.ts";
-import { project } from "../../course/chapters.ts";
 import { compile } from "../../compiler/compile-folder.ts";
-import type { Run } from "./worker-protocol.ts";
-import { answerWith, bringToLife } from "./compute.ts";
+import { projectRoot } from "../../course/chapters.ts";
+import { layersOf } from "../server/local-api.ts";
+import { answerWith, instantiate } from "./compute.ts";
 import { narrate } from "./narration.ts";
+import type { Run } from "./worker-protocol.ts";
 
 const slug = "10-two-phase-commit";
-const work = await bringToLife(compile(slug, layersOf(project, slug, "solutions") ?? []));
+const work = await instantiate(compile(slug, layersOf(projectRoot, slug, "solutions") ?? []));
 
 async function told(faults: string): Promise<string[]> {
   const order = { replay: `10/transfer:1:${faults}`, untilMs: 900 };

@@ -1,20 +1,20 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
-import type { Film } from "./timeline.ts";
 import { narrate } from "./narration.ts";
 import { type Playhead, useReading } from "./playhead.ts";
 import type { StageProps } from "./run-views.tsx";
 import { Stepper } from "./stepper.tsx";
+import type { Timeline } from "./timeline.ts";
 
 interface PlayerProps extends StageProps {
   /** A class for the color of a node at a moment; empty for none. */
-  look(film: Film, node: string, ms: number): string;
+  look(film: Timeline, node: string, ms: number): string;
   /** Virtual ms in a second while messages fly. When nothing moves, time runs faster. */
   readonly pace?: number;
 }
 
 const row = 12;
 
-function play(film: Film, playhead: Playhead, pace: number): void {
+function play(film: Timeline, playhead: Playhead, pace: number): void {
   playhead.play(
     film.run.endMs,
     (ms) => pace * (film.flying(ms).length > 0 ? 1 : 4),

@@ -1,8 +1,8 @@
-import { layersOf } from "../server/local-api.ts";
 import { compile } from "../../compiler/compile-folder.ts";
-import { type Ask, keyOf } from "./worker-protocol.ts";
-import { answerWith, bringToLife } from "./compute.ts";
+import { layersOf } from "../server/local-api.ts";
+import { answerWith, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
+import { type Ask, keyOf } from "./worker-protocol.ts";
 
 const chapters = import.meta.glob("./chapters/*.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
@@ -20,7 +20,7 @@ export async function recordings(root: string): Promise<{ readonly [figure: stri
       found[figure] = answers;
       const answer = async (ask: Ask) => {
         const whose = ask.wrong ? `wrong/${ask.wrong}` : "solutions";
-        const work = works.get(whose) ?? bringToLife(compile(slug, layersOf(root, slug, whose) ?? []));
+        const work = works.get(whose) ?? instantiate(compile(slug, layersOf(root, slug, whose) ?? []));
         works.set(whose, work);
         answers[keyOf(ask)] ??= await answerWith(await work, { ...ask, slug, figure });
         return answers[keyOf(ask)];

@@ -1,6 +1,6 @@
 import { type Cluster, parseReplay, run, type Scenario } from "#lib/nemesis";
 import type { Invariant, SimEvent } from "#lib/sim";
-import { formatValue, type Row, Trace } from "#lib/trace";
+import { formatValue, Trace, type TraceRow } from "#lib/trace";
 import type { Flight, Run, RunOrder, Step, Timer } from "./worker-protocol.ts";
 
 export type Scenarios = { readonly [name: string]: Scenario<object> };
@@ -89,7 +89,7 @@ function nameOf(timer: unknown): string {
   return formatValue((timer as { type?: unknown } | null)?.type ?? timer);
 }
 
-function flightsOf(rows: readonly Row[], { sent, taken }: Watch, endMs: number): Flight[] {
+function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: number): Flight[] {
   const counts = new Map<string, number>();
   const flights = new Map<number, Mutable<Flight>>();
   const down = new Set<string>();

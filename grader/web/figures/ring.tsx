@@ -1,15 +1,15 @@
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import type { Flight, Run } from "./worker-protocol.ts";
-import type { Film } from "./timeline.ts";
 import type { Spot } from "./labels.ts";
 import { useReading } from "./playhead.ts";
 import { press, roving } from "./roving-focus.ts";
 import type { StageProps } from "./run-views.tsx";
+import type { Timeline } from "./timeline.ts";
+import type { Flight, Run } from "./worker-protocol.ts";
 
 /** How a chapter's nodes and messages look on the ring. */
-export interface RingFace {
+export interface RingStyle {
   /** A class for its color, and a word below its name. */
-  node(film: Film, id: string, ms: number): { readonly look: string; readonly text: string };
+  node(film: Timeline, id: string, ms: number): { readonly look: string; readonly text: string };
   /** The timer whose rest is drawn around a node. */
   readonly timer?: string;
   /** Classes of a message: `vote`, `reply`, `big`. */
@@ -17,7 +17,7 @@ export interface RingFace {
 }
 
 interface RingProps extends StageProps {
-  readonly face: RingFace;
+  readonly face: RingStyle;
   /** What a click on a node does. A click on a link cuts it, and a click on a message loses it. */
   readonly click: "stop" | "cut";
 }

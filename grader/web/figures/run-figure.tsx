@@ -1,12 +1,12 @@
 import { useMemo, useState } from "preact/hooks";
-import { type Deviation, parseReplay, replayString } from "#lib/nemesis";
-import type { Ask, Run, RunOrder } from "./worker-protocol.ts";
-import { useAnswer } from "./worker-client.ts";
-import { Film } from "./timeline.ts";
+import { type InjectedFault, parseReplay, replayString } from "#lib/nemesis";
 import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
 import { Playhead, useReading } from "./playhead.ts";
 import { Replay } from "./replay.tsx";
-import type { Acts, Stage, StageProps } from "./run-views.tsx";
+import type { RunEdits, Stage, StageProps } from "./run-views.tsx";
+import { Timeline } from "./timeline.ts";
+import { useAnswer } from "./worker-client.ts";
+import type { Ask, Run, RunOrder } from "./worker-protocol.ts";
 
 interface RunChoice {
   readonly replay: string;
@@ -21,7 +21,7 @@ export interface RunFigureOptions {
   /** The moment that is shown first; the last one unless told. */
   readonly fromMs?: number;
   /** The figure's point, said of this moment. */
-  says(film: Film, ms: number): string;
+  says(film: Timeline, ms: number): string;
   readonly stage: Stage;
 }
 
@@ -47,15 +47,15 @@ function askFor(replay: string, wrong: string | undefined, untilMs: number): Ask
   return { name: "run", order: { replay, untilMs } satisfies RunOrder, wrong };
 }
 
-function withFaults(replay: string, deviations: readonly Deviation[]): string {
+function withFaults(replay: string, deviations: readonly InjectedFault[]): string {
   return replayString({ ...parseReplay(replay), deviations });
 }
 
-const isSame = (a: Deviation, b: Deviation) =>
+const isSame = (a: InjectedFault, b: InjectedFault) =>
   a.kind === b.kind && a.entity === b.entity && a.count === b.count;
 
 /** Of two decisions about one thing, the later one counts. */
-function withAct(deviations: readonly Deviation[], act: Deviation): Deviation[] {
+function withAct(deviations: readonly InjectedFault[], act: InjectedFault): InjectedFault[] {
   return [...deviations.filter((it) => !isSame(it, act)), act];
 }
 
@@ -63,11 +63,12 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
   const [choice, setChoice] = useState(Object.values(runs)[0] as RunChoice);
   const { replay, wrong } = choice;
   const { answer, trouble } = useAnswer<Run>({ slug, figure, ...askFor(replay, wrong, untilMs) });
-  const film = useMemo(() => answer && new Film(answer.value), [answer]);
+  const film = useMemo(() => answer && new Timeline(answer.value), [answer]);
   const [playhead] = useState(() => new Playhead(fromMs ?? untilMs));
   const run = film?.run;
   const deviations = run?.deviations ?? [];
-  const change = (next: readonly Deviation[]) => setChoice({ ...choice, replay: withFaults(replay, next) });
+  const change = (next: readonly InjectedFault[]) =>
+    setChoice({ ...choice, replay: withFaults(replay, next) });
   const names = Object.keys(runs);
   const chosen = names.find((name) => {
     const other = runs[name];
@@ -77,7 +78,7 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
     playhead.stop();
     playhead.set(fromMs ?? untilMs);
   };
-  const acts: Acts = {
+  const acts: RunEdits = {
     toggle(kind, entity) {
       // Recordings know only what happens from the first moment on.
       if (answer?.by === "recording") first();
@@ -157,7 +158,7 @@ function Says({
   );
 }
 
-function wordsOf({ kind, entity, count, value }: Deviation, { flights }: Run): string {
+function wordsOf({ kind, entity, count, value }: InjectedFault, { flights }: Run): string {
   const who = entity.replace(/[|&]/g, " and ");
   const [from, to] = entity.split(">");
   const flight = flights.find((it) => it.from === from && it.to === to && it.count === count);

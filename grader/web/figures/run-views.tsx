@@ -1,15 +1,15 @@
 import type { ComponentType } from "preact";
-import type { Deviation } from "#lib/nemesis";
-import type { Run } from "./worker-protocol.ts";
-import type { Film } from "./timeline.ts";
-import { Lanes, type LanesFace, type Liberty } from "./lanes.tsx";
-import { Logs, type LogsFace } from "./logs.tsx";
+import type { InjectedFault } from "#lib/nemesis";
+import { Lanes, type LanesStyle, type Liberty } from "./lanes.tsx";
+import { Logs, type LogsStyle } from "./logs.tsx";
 import { Player, PlayerSteps } from "./player.tsx";
 import type { Playhead } from "./playhead.ts";
-import { OnTheWay, Ring, type RingFace } from "./ring.tsx";
+import { OnTheWay, Ring, type RingStyle } from "./ring.tsx";
+import type { Timeline } from "./timeline.ts";
+import type { Run } from "./worker-protocol.ts";
 
 /** What a reader changes in a run. The run is made again each time, so all of it can be undone. */
-export interface Acts {
+export interface RunEdits {
   /** Begins a `cut` or a `stop` at the moment that is shown, or ends it if it goes on. */
   toggle(kind: "cut" | "stop", entity: string): void;
   /** Decides about one message or handler, as a replay string says it; undefined takes that back. */
@@ -17,22 +17,22 @@ export interface Acts {
 }
 
 export interface StageProps {
-  readonly film: Film;
+  readonly film: Timeline;
   readonly playhead: Playhead;
   /** How much of the run is shown, even if a broken claim ended it before. */
   readonly untilMs: number;
-  readonly acts: Acts;
+  readonly acts: RunEdits;
 }
 
 /** A way to draw a run. */
 export interface Stage {
   readonly View: ComponentType<StageProps>;
   /** What one click changes in this run, which is shown from `fromMs` on. A book without code has a recording of each. */
-  acts(run: Run, fromMs: number): readonly Deviation[];
+  acts(run: Run, fromMs: number): readonly InjectedFault[];
 }
 
 /** Draws the whole run at once, with a lane for each node. A reader may do these things to it. */
-export function onLanes(face: LanesFace, may: readonly Liberty[]): Stage {
+export function onLanes(face: LanesStyle, may: readonly Liberty[]): Stage {
   return {
     View: (props) => <Lanes {...props} face={face} may={may} />,
     acts({ flights, steps }) {
@@ -58,9 +58,9 @@ export function onLanes(face: LanesFace, may: readonly Liberty[]): Stage {
 
 /** Plays the run on a ring. A click on a node stops it or cuts it off, and `look` gives its color in the strip below. */
 export function onRing(
-  face: RingFace,
+  face: RingStyle,
   click: "stop" | "cut",
-  look: (film: Film, node: string, ms: number) => string,
+  look: (film: Timeline, node: string, ms: number) => string,
 ): Stage {
   return {
     View: (props) => (
@@ -77,7 +77,7 @@ export function onRing(
 }
 
 /** Plays the run as it can be seen in the logs. */
-export function asLogs(face: LogsFace, look: (film: Film, node: string, ms: number) => string): Stage {
+export function asLogs(face: LogsStyle, look: (film: Timeline, node: string, ms: number) => string): Stage {
   return {
     View: (props) => (
       <>

@@ -1,9 +1,9 @@
 import { range, Slider } from "./frame.tsx";
-import type { LanesFace } from "./lanes.tsx";
+import type { LanesStyle } from "./lanes.tsx";
 import { onLanes, type Stage } from "./run-views.tsx";
 
 /** The whole run, and a slider that sets the clock of one node wrong. */
-export function withSkew(face: LanesFace, node: string, mostMs: number): Stage {
+export function withSkew(face: LanesStyle, node: string, mostMs: number): Stage {
   const lanes = onLanes(face, []);
   const values = range(0, mostMs, 10);
   return {

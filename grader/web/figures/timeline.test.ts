@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
+import { Timeline } from "./timeline.ts";
 import type { Run } from "./worker-protocol.ts";
-import { Film } from "./timeline.ts";
 
 const flight = { message: { type: "Note" }, count: 0, isLost: false, sentBy: [0, 0], takenBy: 0 } as const;
 const run: Run = {
@@ -28,7 +28,7 @@ const run: Run = {
   claims: [],
   failure: undefined,
 };
-const film = new Film(run);
+const film = new Timeline(run);
 
 test("a field has the value that it was given last", () => {
   expect([-1, 0, 29, 30, 40].map((ms) => film.field("a", "role", ms))).toEqual([

@@ -27,7 +27,7 @@ export interface Band {
 }
 
 /** A run that can be asked for any of its moments, in the same time for all of them. */
-export class Film {
+export class Timeline {
   readonly run: Run;
   /** When anything changed, a message arrived or a timer ran out: the steps of the playhead. */
   readonly times: readonly number[];

@@ -1,8 +1,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { Written } from "../../compiler/compile-files.ts";
-import { isHome, onSaved } from "../client/local-api.ts";
-import type { Answer, Question } from "./worker-protocol.ts";
+import { isLocalServer, onSaved } from "../client/local-api.ts";
 import type { Asked, Said } from "./worker.ts";
+import type { Answer, Question } from "./worker-protocol.ts";
 
 /** Loops are counted, so only a regular expression or a built-in can take longer than this. */
 const patienceMs = 10_000;
@@ -12,8 +12,8 @@ type Reply = { readonly answer?: Answer; readonly trouble?: string };
 /** What the reader has written of this chapter in the page, if anything. */
 async function writtenIn(slug: string): Promise<Written | undefined> {
   if ((localStorage.getItem(`work/${slug}`) ?? "{}") === "{}") return undefined;
-  const { Work } = await import("../editor/workspace-files.ts");
-  return (await Work.open(slug)).written();
+  const { WorkspaceFiles } = await import("../editor/workspace-files.ts");
+  return (await WorkspaceFiles.open(slug)).written();
 }
 
 /** One worker for all figures of a page. */
@@ -28,7 +28,13 @@ class Desk {
     const written = await writtenIn(question.slug);
     const id = ++this.#lastId;
     this.#worker ??= this.#open();
-    this.#worker.postMessage({ ...question, id, book: document.baseURI, isHome, written } satisfies Asked);
+    this.#worker.postMessage({
+      ...question,
+      id,
+      book: document.baseURI,
+      isLocalServer,
+      written,
+    } satisfies Asked);
     return new Promise((resolve) => this.#waiting.set(id, resolve));
   }
 

@@ -1,4 +1,4 @@
-import type { Deviation } from "#lib/nemesis";
+import type { InjectedFault } from "#lib/nemesis";
 import type { Effect } from "#lib/sim";
 
 /** What a figure wants to know. */
@@ -85,7 +85,7 @@ export interface Run {
   readonly endMs: number;
   readonly hash: string;
   readonly eventCount: number;
-  readonly deviations: readonly Deviation[];
+  readonly deviations: readonly InjectedFault[];
   readonly flights: readonly Flight[];
   readonly steps: readonly Step[];
   readonly changes: readonly Change[];

@@ -1,6 +1,6 @@
-import type { CompiledWork, Written } from "../../compiler/compile-files.ts";
+import type { CompiledSubmission, Written } from "../../compiler/compile-files.ts";
+import { answerWith, instantiate, Unwritten } from "./compute.ts";
 import { type Answer, keyOf, type Question } from "./worker-protocol.ts";
-import { answerWith, bringToLife, Unwritten } from "./compute.ts";
 
 /** A question with a number, where the book lies, whether the reader's files are there too, and what the reader has written in the page. */
 export type Asked = Question & {
@@ -70,12 +70,12 @@ async function load(
   written?: Written,
 ): Promise<object | undefined> {
   if (written && whose === "exercises") {
-    const { prepare } = await import("../../compiler/compile-files.ts");
-    return await bringToLife(prepare(written));
+    const { compileFiles } = await import("../../compiler/compile-files.ts");
+    return await instantiate(compileFiles(written));
   }
   if (home === undefined) return undefined;
   const work = (await (
     await fetch(new URL(`compiled/${slug}/${whose}.json`, home))
-  ).json()) as CompiledWork | null;
-  return work ? await bringToLife(work) : undefined;
+  ).json()) as CompiledSubmission | null;
+  return work ? await instantiate(work) : undefined;
 }

@@ -4,10 +4,10 @@ import typescript from "@shikijs/langs/typescript";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
 import { anchorOf } from "../../docgen/markdown.ts";
-import { runLinks } from "./trace-links.ts";
-import { runTable } from "./trace-table.ts";
 import { type Term, termLinks } from "./glossary.ts";
 import { columns, formulaOf } from "./text-tables.ts";
+import { runLinks } from "./trace-links.ts";
+import { runTable } from "./trace-table.ts";
 
 export interface Section {
   readonly id: string;

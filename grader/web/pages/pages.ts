@@ -2,9 +2,9 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { type CourseChapter, courseOf, openingOf } from "./course.ts";
 import { coverHtml } from "./cover.ts";
+import { termsIn } from "./glossary.ts";
 import { type Page, renderer } from "./markdown.ts";
 import { pageHtml } from "./page.ts";
-import { termsIn } from "./glossary.ts";
 
 const chapterFile = /^[a-z0-9-]+\.md$/;
 

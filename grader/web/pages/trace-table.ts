@@ -1,5 +1,4 @@
 import type { ToldLine } from "#lib/trace";
-import { readRun } from "../../replay/trace-text.ts";
 import {
   type Lane,
   lanesOf,
@@ -9,6 +8,7 @@ import {
   rowsOf,
   widthOf,
 } from "../../docgen/trace-layout.ts";
+import { readRun } from "../../replay/trace-text.ts";
 
 /**
  * A run as people read it: a lane for each machine with an arrow a line, the message's name, its fields, and below them what the receiver

@@ -13,7 +13,7 @@ const standIns: { readonly [id: string]: string } = {
 };
 
 /** Lets the suites and what runs them be bundled for a browser's worker. */
-export function inTab(root: string): Plugin {
+export function browserRuntimePlugin(root: string): Plugin {
   const grader = join(root, "grader");
   const here = join(grader, "tab");
   return {

@@ -1,18 +1,19 @@
 /* Prepares, runs and judges a piece of work: what a fork is for Node. One worker serves one piece of work, and is ended. */
-import { bind, listenToLoading } from "../../runner/worker/module-loader.ts";
+
+import { compileFiles, sitesOf, type Written } from "../../compiler/compile-files.ts";
+import type { FailureReport } from "../../replay/failure-report.ts";
+import { minimizeFailure } from "../../replay/minimize.ts";
 import { printTo, unshownLines } from "../../runner/worker/console.ts";
-import type { Thrown } from "../../runner/worker/explain-error.ts";
-import type { Entry } from "../../runner/worker/journal.ts";
-import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
+import type { SerializedError } from "../../runner/worker/explain-error.ts";
+import type { JournalEntry } from "../../runner/worker/journal.ts";
+import { listenToLoading, loadSubmission } from "../../runner/worker/module-loader.ts";
 import { tellProgressTo } from "../../runner/worker/progress.ts";
 import { type RunSettings, useSettings } from "../../runner/worker/settings.ts";
-import type { Retold } from "../../replay/failure-report.ts";
-import { tellings } from "../../replay/minimize.ts";
-import { prepare, sitesOf, type Written } from "../../compiler/compile-files.ts";
+import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
 import { loadSuite } from "./chapter-modules.ts";
 import type { Heard } from "./last-location.ts";
-import { takeTests } from "./vitest-shim.ts";
 import { setWork } from "./submission.ts";
+import { takeTests } from "./vitest-shim.ts";
 
 /** What the page asks for. */
 export type Request =
@@ -22,11 +23,11 @@ export type Request =
 
 /** What it hears: lines of a journal, as a fork writes them; and runs told anew. */
 export type Answer =
-  | Entry
+  | JournalEntry
   | { readonly event: "ready" }
   | Heard
   | { readonly event: "prepared"; readonly ms: number; readonly sites: readonly string[] }
-  | { readonly event: "retold"; readonly replay: string; readonly retold: Retold | undefined };
+  | { readonly event: "retold"; readonly replay: string; readonly retold: FailureReport | undefined };
 
 const scope = globalThis as unknown as {
   onmessage: (event: { data: Request }) => void;
@@ -54,8 +55,8 @@ async function answer(request: Request): Promise<void> {
   if (request.ask === "work") await take(request.written, request.settings);
   else if (request.ask === "part") await grade(request.part, new Set(request.finished));
   else {
-    let retold: Retold | undefined;
-    for await (const telling of tellings(request.replay, slug)) retold = telling;
+    let retold: FailureReport | undefined;
+    for await (const telling of minimizeFailure(request.replay, slug)) retold = telling;
     say({ event: "retold", replay: request.replay, retold });
   }
 }
@@ -67,10 +68,10 @@ async function take(written: Written, settings: RunSettings): Promise<void> {
   printTo((line) => say({ event: "output", line }));
   tellProgressTo((soFar) => say({ event: "progress", soFar }));
   listenToLoading((file) => say({ event: "loading", file }));
-  const work = prepare(written);
+  const work = compileFiles(written);
   const needed: { [name: string]: unknown } = {};
   for (const name of work.libraries) needed[name] = await libraries[pathOf(name)]?.();
-  setWork(await bind(work, needed));
+  setWork(await loadSubmission(work, needed));
   say({ event: "prepared", ms: performance.now() - start, sites: sitesOf(work) });
 }
 
@@ -86,11 +87,11 @@ async function grade(part: string, finished: ReadonlySet<string>): Promise<void>
     if (finished.has(title)) continue;
     say({ event: "start", test: title });
     beginTest();
-    const errors: Thrown[] = [];
+    const errors: SerializedError[] = [];
     try {
       await run();
     } catch (error) {
-      errors.push(error as Thrown);
+      errors.push(error as SerializedError);
     }
     say({ event: "end", test: title, outcome: endTest(errors).outcome });
   }

@@ -2,15 +2,15 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Connect, HtmlTagDescriptor, Plugin } from "vite";
-import { Foreseen } from "../../practice/quiz/progress-store.ts";
-import { onOwnCode } from "../../practice/quiz/on-submission.ts";
-import { dayOf } from "../../practice/quiz/spaced-repetition.ts";
+import { compile } from "../../compiler/compile-folder.ts";
+import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { chaptersIn } from "../../course/chapters.ts";
 import type { Question } from "../../course/question.ts";
-import { readReport, writeWhole } from "../../report/json.ts";
+import { onOwnCode } from "../../practice/quiz/on-submission.ts";
+import { QuizProgress } from "../../practice/quiz/progress-store.ts";
+import { dayOf } from "../../practice/quiz/spaced-repetition.ts";
+import { readReport, writeFileAtomic } from "../../report/json.ts";
 import { answerLayers } from "../../variants/variants.ts";
-import { compile } from "../../compiler/compile-folder.ts";
-import { isFolder, type Layers } from "../../compiler/overlay.ts";
 import { type Reading, type ReadSection, withSection } from "./reading-progress.ts";
 
 /** What the page is told: a file that was saved, or a new report of `npm run grade`. */
@@ -30,7 +30,7 @@ for (const name of ${JSON.stringify(events)}) hot.on(name, (detail) => dispatchE
  * Makes a server of Vite's the home of a reader's files: the page reads and writes exercises/, runs what stands there, and hears
  * what other programs save.
  */
-export function home(root: string): Plugin {
+export function localApiPlugin(root: string): Plugin {
   return {
     name: "workbook:home",
     apply: "serve",
@@ -95,7 +95,7 @@ function files(root: string): Connect.NextHandleFunction {
     try {
       if (url === "/report.json") return answer(scoresIn(root));
       if (url === "/foreseen.json") {
-        const memory = new Foreseen(root);
+        const memory = new QuizProgress(root);
         if (method === "POST") {
           const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
           memory.answered(id, isRight, dayOf(new Date()));
@@ -105,7 +105,7 @@ function files(root: string): Connect.NextHandleFunction {
       if (url === "/reading.json") {
         if (method !== "POST") return answer(readingIn(root));
         const read = JSON.parse(await text(request)) as ReadSection;
-        writeWhole(readingPath(root), JSON.stringify(withSection(readingIn(root), read)));
+        writeFileAtomic(readingPath(root), JSON.stringify(withSection(readingIn(root), read)));
         return response.end();
       }
       const [, worked = "", whose = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
@@ -122,7 +122,7 @@ function files(root: string): Connect.NextHandleFunction {
         return answer(Object.fromEntries(texts));
       }
       if (method !== "PUT" || request.headers.origin === undefined) return next();
-      writeWhole(join(folder, file), await text(request));
+      writeFileAtomic(join(folder, file), await text(request));
       response.end();
     } catch (error) {
       next(error);
@@ -149,7 +149,7 @@ function ownQuestions(root: string): Connect.NextHandleFunction {
 }
 
 /** `exercises`, `solutions` or `wrong/NAME`. A handout has no solutions. */
-export function layersOf(root: string, slug: string, whose: string): Layers | undefined {
+export function layersOf(root: string, slug: string, whose: string): Overlay | undefined {
   const [kind = "", name] = whose.split("/");
   if (!isFolder(join(root, name ? "solutions" : kind, slug))) return undefined;
   return name ? answerLayers(root, slug, name) : [join(root, kind, slug)];

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { InlineConfig, Plugin } from "vite";
 import { packedBook, unpack } from "../../course/book-archive.ts";
-import { home } from "./local-api.ts";
+import { localApiPlugin } from "./local-api.ts";
 
 /** How Vite serves the book of a handout: its files as they were built, and beside them what the reader writes. */
 export function servesPacked(root: string): InlineConfig {
@@ -19,7 +19,7 @@ export function servesPacked(root: string): InlineConfig {
     root: folder,
     publicDir: folder,
     appType: "custom",
-    plugins: [home(root), pages(folder)],
+    plugins: [localApiPlugin(root), pages(folder)],
     optimizeDeps: { noDiscovery: true },
     server: { host: "127.0.0.1", cors: false, fs: { allow: [join(root, "node_modules/vite")] } },
   };

@@ -1,5 +1,5 @@
 import type { Operation } from "#lib/history";
-import { Misuse } from "#lib/sim";
+import { MisuseError } from "#lib/sim";
 import type { Verdict, Witness } from "../verdict.ts";
 import { layOut, positions } from "./calls.ts";
 import type { Model } from "./model.ts";
@@ -35,7 +35,9 @@ export function linearizable<Input, Output, State>(
   { budget = defaultBudget }: LinearizableOptions = {},
 ): Verdict {
   if (!(budget >= 1))
-    throw new Misuse(`linearizable was given a budget of ${budget}: give the number of steps, at least 1`);
+    throw new MisuseError(
+      `linearizable was given a budget of ${budget}: give the number of steps, at least 1`,
+    );
   const searches: PartSearch<Input, Output, State>[] = [];
   for (const [key, part] of partsOf(operations, model)) {
     const verdict = zones(part, model, key, operations);
@@ -116,7 +118,7 @@ function partsOf<Input, Output, State>(
     if (operation.outcome === "fail") continue;
     const key = model.keyOf?.(operation.input);
     if (model.keyOf && typeof key !== "string") {
-      throw new Misuse(
+      throw new MisuseError(
         `The model "${model.name}" gave ${String(key)} as the key of operation ${operation.id}: keyOf gives a text for each input`,
       );
     }
@@ -131,7 +133,7 @@ function refuseImpossible({ id, outcome, invokedAt, returnedAt }: Operation<unkn
   if (outcome !== "ok") return;
   // Also false where a place is missing.
   if ((returnedAt as number) >= invokedAt) return;
-  throw new Misuse(
+  throw new MisuseError(
     `Operation ${id} is ok, invoked at place ${invokedAt} and returned at place ${returnedAt}: a response comes after its invocation, so let a History number them`,
   );
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { counter, type KvInput, kv, linearizable, type Model, queue } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { Misuse } from "#lib/sim";
+import { MisuseError } from "#lib/sim";
 import { byHand } from "./history-literal.ts";
 
 type Ask = { type: "lock"; client: string } | { type: "unlock"; client: string };
@@ -108,7 +108,7 @@ describe("misuse", () => {
     const step = (sum: number) => sum as never;
     const history = byHand(["c1", { type: "read" } as const, 0, 10, 5]);
     expect(() => linearizable(history, { ...counter, step })).toThrow(
-      new Misuse(
+      new MisuseError(
         'The model "counter" gave 0 for {type:"read",}: a step returns { state, output }, and where nothing changes, the state that it was given',
       ),
     );

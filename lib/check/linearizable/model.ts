@@ -47,10 +47,10 @@ export interface Model<Input, Output, State> {
   /** A text by which equal states are known, if the canonical JSON of a state is not it, or is slow to make. */
   stateKey?(state: State): string;
   /** How people say it; JSON unless told. */
-  readonly words?: Words<Input, Output, State>;
+  readonly words?: ModelFormatter<Input, Output, State>;
 }
 
-export interface Words<Input, Output, State> {
+export interface ModelFormatter<Input, Output, State> {
   /** "add 2", as in "c1's add 2". */
   input?(input: Input): string;
   /** "5", as in "gave 5". */

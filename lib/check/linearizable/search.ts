@@ -1,4 +1,4 @@
-import { Misuse } from "#lib/sim";
+import { MisuseError } from "#lib/sim";
 import type { Calls } from "./calls.ts";
 import { KeySet } from "./key-set.ts";
 import { anyOutput, type Transitions } from "./transitions.ts";
@@ -248,9 +248,9 @@ export class Search<Input, Output, State> {
     this.#ahead[word] = (this.#ahead[word] as number) ^ (1 << (slot & 31));
   }
 
-  #changesState(call: number): Misuse {
+  #changesState(call: number): MisuseError {
     const { model } = this.#transitions;
-    return new Misuse(
+    return new MisuseError(
       `The model "${model.name}" says that ${this.#transitions.textOfInput(this.#calls.inputs[call] as number)} is read-only, but its step changes ${this.#transitions.textOfState(this.#state)}: isReadOnly is for what changes no state at all`,
     );
   }

@@ -1,4 +1,4 @@
-import { canonical, Misuse } from "#lib/sim";
+import { canonical, MisuseError } from "#lib/sim";
 import { getOrAdd, identity } from "../map-key.ts";
 import type { Model } from "./model.ts";
 
@@ -91,7 +91,7 @@ export class Transitions<Input, Output, State> {
     const before = this.#states[state] as State;
     const step = model.step(before, this.#inputs[input] as Input);
     if (typeof step !== "object" || step === null || !("state" in step)) {
-      throw new Misuse(
+      throw new MisuseError(
         `The model "${model.name}" gave ${canonical(step)} for ${this.textOfInput(input)}: a step returns { state, output }, and where nothing changes, the state that it was given`,
       );
     }

@@ -1,5 +1,5 @@
 import type { Operation } from "#lib/history";
-import { type Json, Misuse, type NodeId } from "#lib/sim";
+import { type Json, MisuseError, type NodeId } from "#lib/sim";
 import { getOrAdd, identity } from "../map-key.ts";
 import { refuseOverlaps } from "../overlaps.ts";
 import type { Witness } from "../verdict.ts";
@@ -121,14 +121,14 @@ function putsByValue(operations: readonly SessionOperation[]): Map<string, Map<u
     if (put.input.type !== "put") continue;
     const { key, value } = put.input;
     if (value === null) {
-      throw new Misuse(
+      throw new MisuseError(
         `${put.process} puts null into ${key}: null is what a key holds before the first put, so put another value`,
       );
     }
     const ofKey = getOrAdd(puts, key, () => new Map<unknown, SessionOperation>());
     const same = ofKey.get(identity(value));
     if (same) {
-      throw new Misuse(
+      throw new MisuseError(
         `${same.process} and ${put.process} both put ${JSON.stringify(value)} into ${key}: put each value into a key once, so that a get tells whose it is`,
       );
     }

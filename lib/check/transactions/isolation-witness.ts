@@ -1,6 +1,6 @@
 import type { Anomaly } from "./isolation.ts";
 import { type AnomalyName, nameOf, type Transaction } from "./transaction.ts";
-import type { Dependency, DependencyKind, Line, Version } from "./versions.ts";
+import type { Dependency, DependencyKind, Version, VersionChain } from "./versions.ts";
 
 /** How reads and writes of one kind of data are told. */
 export interface Vocabulary<Step> {
@@ -10,7 +10,7 @@ export interface Vocabulary<Step> {
   /** "append of 1 to x". */
   write(version: Version<Step>): string;
   /** "read x = [1]". */
-  read(line: Line<Step>, version: Version<Step>): string;
+  read(line: VersionChain<Step>, version: Version<Step>): string;
 }
 
 /** A dependency between two transactions, whatever nodes lay between. */
@@ -18,7 +18,7 @@ interface Hop<Step> {
   readonly from: Transaction<Step>;
   readonly to: Transaction<Step>;
   readonly kind: DependencyKind;
-  readonly line: Line<Step> | undefined;
+  readonly line: VersionChain<Step> | undefined;
   readonly older: Version<Step> | undefined;
   readonly newer: Version<Step> | undefined;
 }

@@ -11,7 +11,7 @@ import {
   type TransactionWitness,
   whenAndWhere,
 } from "./transaction.ts";
-import { Dependencies, type Dependency, type DependencyKind, type Line } from "./versions.ts";
+import { Dependencies, type Dependency, type DependencyKind, type VersionChain } from "./versions.ts";
 
 export interface TransactionOptions {
   /**
@@ -35,7 +35,7 @@ export interface Anomaly {
 /** What the reads of a history prove. */
 export interface Evidence<Step> extends Vocabulary<Step> {
   readonly transactions: readonly Transaction<Step>[];
-  readonly lines: Line<Step>[];
+  readonly lines: VersionChain<Step>[];
   /** What reads show by themselves, in the order in which it was found. */
   readonly anomalies: Anomaly[];
   /** Where the order of the writes is not known, whether there is one, from `consistent-view` on. */

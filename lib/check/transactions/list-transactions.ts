@@ -14,7 +14,7 @@ import {
   type TransactionWitness,
   type WriteOf,
 } from "./transaction.ts";
-import type { Line, Version } from "./versions.ts";
+import type { Version, VersionChain } from "./versions.ts";
 
 type Reader = { readonly by: Transaction<ListStep>; readonly list: readonly Scalar[] };
 
@@ -174,7 +174,7 @@ function lineOf(
   list: readonly Scalar[],
   readers: readonly Reader[],
   transactions: Transactions<ListStep>,
-): Line<ListStep> {
+): VersionChain<ListStep> {
   const version = (value: Json, place: number): Version<ListStep> => {
     const writer = value === null ? undefined : transactions.write(key, value)?.by;
     return { key, value, writer, readers: [], place };

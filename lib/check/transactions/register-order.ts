@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { identity } from "../map-key.ts";
 import type { RegisterStep, Transaction } from "./transaction.ts";
-import type { Line, Version } from "./versions.ts";
+import type { Version, VersionChain } from "./versions.ts";
 
 export type RegisterVersion = Version<RegisterStep>;
 
@@ -9,7 +9,11 @@ export type RegisterVersion = Version<RegisterStep>;
 export type Versions = Map<unknown, RegisterVersion>;
 
 /** The line of a key whose order is known. */
-export function givenLine(key: string, versions: Versions, order: readonly Json[]): Line<RegisterStep> {
+export function givenLine(
+  key: string,
+  versions: Versions,
+  order: readonly Json[],
+): VersionChain<RegisterStep> {
   const line = [null, ...order].flatMap((value) => versions.get(identity(value)) ?? []);
   line.forEach((version, place) => {
     version.place = place;
@@ -18,7 +22,7 @@ export function givenLine(key: string, versions: Versions, order: readonly Json[
 }
 
 /** Where no order is known, each version is a line of its own. */
-export function singleLines(key: string, versions: Versions): Line<RegisterStep>[] {
+export function singleLines(key: string, versions: Versions): VersionChain<RegisterStep>[] {
   return [...versions.values()].map((version) => ({ key, versions: [version], later: [] }));
 }
 

@@ -1,5 +1,5 @@
 import type { Operation } from "#lib/history";
-import { type Json, Misuse } from "#lib/sim";
+import { type Json, MisuseError } from "#lib/sim";
 import { getOrAdd, identity } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 
@@ -131,14 +131,14 @@ export class Transactions<Step extends AnyStep> {
       if (step.type === "read") return;
       const { key, value } = step;
       if (value === null) {
-        throw new Misuse(
+        throw new MisuseError(
           `${nameOf(transaction)} writes null to ${key}: null is what a register holds before any write, so write another value`,
         );
       }
       const ofKey = getOrAdd(this.#writes, key, () => new Map<unknown, WriteOf<Step>>());
       const same = ofKey.get(identity(value));
       if (same) {
-        throw new Misuse(
+        throw new MisuseError(
           `${JSON.stringify(value)} is written to ${key} twice, in ${nameOf(same.by)} and in ${nameOf(transaction)}: write each value to a key once, so that a read tells whose it is`,
         );
       }
@@ -155,7 +155,7 @@ function stepsOf<Step extends AnyStep>(operation: TransactionOperation<Step>): r
   if (operation.outcome !== "ok") return operation.input;
   const { output } = operation;
   if (!output) {
-    throw new Misuse(
+    throw new MisuseError(
       `T${operation.id} is ok and has no output: complete it with its steps, and with what its reads returned`,
     );
   }
@@ -163,18 +163,18 @@ function stepsOf<Step extends AnyStep>(operation: TransactionOperation<Step>): r
     const asked = operation.input[place];
     const isSame = asked?.type === step.type && asked.key === step.key;
     if (!isSame || (step.type !== "read" && identity(step.value) !== identity(asked.value))) {
-      throw new Misuse(
+      throw new MisuseError(
         `Step ${place} of T${operation.id} is ${JSON.stringify(asked)}, and in the output ${JSON.stringify(step)}: an output has the steps of the input, and in its reads what they returned`,
       );
     }
     if (step.type === "read" && step.value === undefined) {
-      throw new Misuse(
+      throw new MisuseError(
         `T${operation.id} is ok, and its read of ${step.key} has no value: put what it returned into the output`,
       );
     }
   });
   if (output.length < operation.input.length) {
-    throw new Misuse(
+    throw new MisuseError(
       `T${operation.id} has ${operation.input.length} steps and answers to ${output.length}: an ok transaction has done all of its steps`,
     );
   }

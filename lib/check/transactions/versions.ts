@@ -17,7 +17,7 @@ export interface Version<Step> {
 }
 
 /** Versions of one key of which each follows the one before at once. */
-export interface Line<Step> {
+export interface VersionChain<Step> {
   readonly key: string;
   readonly versions: readonly Version<Step>[];
   /** Versions that come after the whole line, in an order that no read shows. */
@@ -38,7 +38,7 @@ export type DependencyKind = "ww" | "wr" | "rw" | "session" | "time" | "link";
 
 export interface Dependency<Step> extends Edge {
   readonly kind: DependencyKind;
-  readonly line?: Line<Step>;
+  readonly line?: VersionChain<Step>;
   /** What was written first, or read; and what came after it. */
   readonly older?: Version<Step>;
   readonly newer?: Version<Step>;
@@ -56,7 +56,7 @@ export class Dependencies<Step> {
   }
 
   /** The dependencies between those who wrote and read the versions of a line. */
-  addLine(line: Line<Step>): void {
+  addLine(line: VersionChain<Step>): void {
     const { versions } = line;
     for (const older of versions) {
       const writer = older.writer?.index;
@@ -75,7 +75,7 @@ export class Dependencies<Step> {
   }
 
   /** The transactions that wrote or read the last version of a line come before all that wrote a later one. */
-  #addEnd(line: Line<Step>, older: Version<Step>): void {
+  #addEnd(line: VersionChain<Step>, older: Version<Step>): void {
     const { later } = line;
     if (later.length === 0) return;
     // A node between them: otherwise these would be as many edges as readers times writers.

@@ -1,4 +1,4 @@
-import { agreement, type Claim, type Deed, precedence } from "#lib/check";
+import { agreement, type NodeAction, precedence, type SafetyProperty } from "#lib/check";
 import type { ExploreOptions } from "#lib/explore";
 import { app, type Context, type Node, type NodeId } from "#lib/sim";
 
@@ -196,13 +196,13 @@ const log = precedence<Message>("what is said is safe on the disk before", (deed
   return { key: text, text, after: [`${said} is safe on ${deed.node}`] };
 });
 
-function saidBy({ message }: Extract<Deed<Message>, { deed: "send" }>): string | undefined {
+function saidBy({ message }: Extract<NodeAction<Message>, { deed: "send" }>): string | undefined {
   if (message.type === "Vote" && message.yes) return "prepared";
   return message.type === "Decision" ? message.outcome : undefined;
 }
 
 /** The claims: about outcomes alone, or about each step towards them. */
-export function commitClaims(participants: readonly NodeId[], which: "outcome" | "steps"): Claim[] {
+export function commitClaims(participants: readonly NodeId[], which: "outcome" | "steps"): SafetyProperty[] {
   return which === "outcome" ? [oneOutcome] : [oneOutcome, votes(participants), log];
 }
 

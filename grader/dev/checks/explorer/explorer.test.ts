@@ -1,6 +1,6 @@
 import { expect, inject, test } from "vitest";
 import { type ExploreOptions, explore, exploreModel } from "#lib/explore";
-import { Trace, tell } from "#lib/trace";
+import { formatTrace, Trace } from "#lib/trace";
 import { abstractCommit } from "./abstract-commit.ts";
 import { atomicCommit, commitClaims, type Slip } from "./atomic-commit.ts";
 import { election, type Slip as VotingSlip } from "./election.ts";
@@ -134,7 +134,7 @@ test("the same search finds the same", () => {
     const { violation, ...counts } = explore(atomicCommit(2, "the vote is not saved"));
     const trace = new Trace();
     violation?.record(trace);
-    return [counts, violation?.steps, tell(trace)];
+    return [counts, violation?.steps, formatTrace(trace)];
   };
   expect(once()).toEqual(once());
 });
@@ -143,7 +143,7 @@ test("a path is told like a run", () => {
   const { violation } = explore(atomicCommit(2, "a participant aborts alone after yes"));
   const trace = new Trace({ states: true });
   violation?.record(trace);
-  expect(tell(trace)).toEqual([
+  expect(formatTrace(trace)).toEqual([
     "  1     10 ms  c → p1         Prepare                    p1 writes state = prepared, syncs",
     "  2     20 ms  p1 → c         Vote yes = true",
     "  3     30 ms  p1             timer inquire              p1 writes state = abort, syncs",

@@ -8,7 +8,7 @@ import {
   type Effect,
   handle,
   newActor,
-  Recording,
+  RecordingContext,
   snapshotOf,
   timerKey,
 } from "#lib/sim";
@@ -101,7 +101,7 @@ function run(options: ExploreOptions, machine: Machine, step: Step): readonly Ef
   if (!machine.actor) {
     machine.actor = newActor(id, 0, make);
     const ids = Object.keys(options.nodes);
-    machine.actor.ctx = new Recording(
+    machine.actor.ctx = new RecordingContext(
       id,
       new Stream(1),
       disk.safe.copy(),

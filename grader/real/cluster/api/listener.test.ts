@@ -4,15 +4,15 @@ import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { bankWorkload } from "../workload/postgres-client.ts";
-import { RedisLine } from "../workload/redis-client.ts";
-import { openDoor } from "./listener.ts";
+import { RedisConnection } from "../workload/redis-client.ts";
+import { listen } from "./listener.ts";
 
 const values = new Map<string, Json>();
 const asked: unknown[] = [];
 
 /** A store in this process. It leads unless the key says that another node does. */
 async function doorOf(language: "keys" | "SQL", results: readonly Json[] = []): Promise<number> {
-  const server = await openDoor(0, language, () => async (wish) => {
+  const server = await listen(0, language, () => async (wish) => {
     asked.push(wish);
     if (typeof wish === "string") return { output: results };
     if (wish.key === "lost") return { port: null };
@@ -27,7 +27,7 @@ async function doorOf(language: "keys" | "SQL", results: readonly Json[] = []): 
 test("redis-cli and curl find the same values at one port, in any alphabet", async () => {
   const port = await doorOf("keys");
   const url = `http://127.0.0.1:${port}`;
-  const redis = new RedisLine([port]);
+  const redis = new RedisConnection([port]);
   const put: KvInput = { type: "put", key: "x y", value: "7" };
   expect(await redis.ask(put)).toEqual({});
   expect(await redis.ask({ type: "get", key: "x y" })).toEqual({ answer: "7" });
@@ -93,7 +93,7 @@ test("a driver sends values apart from the statement", async () => {
 });
 
 test("clients of a bank that can't be opened don't wait for it forever", async () => {
-  const closed = await openDoor(0, "SQL", () => async () => ({ unknown: "no answer" }));
+  const closed = await listen(0, "SQL", () => async () => ({ unknown: "no answer" }));
   const { port } = closed.address() as AddressInfo;
   await new Promise((done) => closed.close(done));
   await expect(bankWorkload([port], () => {}, 0)).rejects.toThrow("start more nodes first");

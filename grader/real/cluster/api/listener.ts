@@ -8,9 +8,9 @@ import { servePostgres } from "./postgres.ts";
 import { RedisSession } from "./redis.ts";
 
 /** What a tool wants of the store; a text is SQL. */
-export type Wish = KvInput | string;
+export type ClientRequest = KvInput | string;
 
-export type Answer =
+export type ClientResponse =
   | { readonly output: Json }
   /** Nothing has happened. `port` is the door of the node to ask instead, and null if no leader is known. */
   | { readonly port: number | null }
@@ -18,7 +18,7 @@ export type Answer =
   | { readonly unknown: string };
 
 /** Asks for one client, which waits for each answer before it asks again. */
-export type AskStore = (wish: Wish) => Promise<Answer>;
+export type AskStore = (wish: ClientRequest) => Promise<ClientResponse>;
 
 /** What a store speaks, and the sentence for a tool that speaks something else. */
 export type Language = "keys" | "SQL";
@@ -29,7 +29,7 @@ export const notSql = "this store has no SQL, only keys and values: connect with
  * One port for the tools that people have: redis-cli, curl and psql. The first bytes tell which of them is there. `newClient` is called for
  * each connection.
  */
-export async function openDoor(port: number, language: Language, newClient: () => AskStore): Promise<Server> {
+export async function listen(port: number, language: Language, newClient: () => AskStore): Promise<Server> {
   const http = createHttpServer(
     (request, response) => void serveHttp(request, response, language, newClient()),
   );

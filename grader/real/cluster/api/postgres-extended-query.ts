@@ -1,5 +1,5 @@
+import { type BackendMessage, columnTypes, error } from "./postgres-messages.ts";
 import { type SqlSession, statementsIn } from "./sql-session.ts";
-import { columnTypes, error, type Word } from "./postgres-messages.ts";
 
 interface Statement {
   readonly sql: string;
@@ -11,7 +11,7 @@ interface Statement {
 interface Portal {
   readonly sql: string;
   /** What a SELECT has found, if the client has asked for the columns before the rows. */
-  found?: readonly Word[];
+  found?: readonly BackendMessage[];
 }
 
 const asText = "this database sends and takes values as text only";
@@ -32,7 +32,7 @@ export class Prepared {
     this.#session = session;
   }
 
-  async serve(type: string, body: Buffer): Promise<readonly Word[]> {
+  async serve(type: string, body: Buffer): Promise<readonly BackendMessage[]> {
     const fields = new Fields(body);
     switch (type) {
       case "P":
@@ -54,7 +54,7 @@ export class Prepared {
     }
   }
 
-  #parse(fields: Fields): readonly Word[] {
+  #parse(fields: Fields): readonly BackendMessage[] {
     const [name, sql, types] = [fields.text(), fields.text(), fields.list(() => fields.int32())];
     if (statementsIn(sql).length > 1) return [error("42601", "only one statement can be prepared at a time")];
     const places = Array.from(sql.matchAll(placePattern), ([, place = 0]) => Number(place));
@@ -63,7 +63,7 @@ export class Prepared {
     return [{ says: "parsed" }];
   }
 
-  #bind(fields: Fields): readonly Word[] {
+  #bind(fields: Fields): readonly BackendMessage[] {
     const [portal, name] = [fields.text(), fields.text()];
     const formats = fields.list(() => fields.int16());
     const values = fields.list(() => fields.value());
@@ -82,7 +82,7 @@ export class Prepared {
   }
 
   /** The columns that a portal will give. No table has a list of its columns, so a SELECT has to run first. */
-  async #columns(name: string): Promise<readonly Word[]> {
+  async #columns(name: string): Promise<readonly BackendMessage[]> {
     const portal = this.#portals.get(name);
     if (!portal) return [noPortal(name)];
     if (!isSelect(portal.sql)) return [{ says: "no columns" }];
@@ -91,7 +91,7 @@ export class Prepared {
     return words.filter(({ says }) => says === "columns" || says === "error");
   }
 
-  #values(name: string): readonly Word[] {
+  #values(name: string): readonly BackendMessage[] {
     const statement = this.#statements.get(name);
     if (!statement) return [error("26000", `there is no prepared statement "${name}"`)];
     if (!isSelect(statement.sql)) return [{ says: "values", types: statement.types }, { says: "no columns" }];
@@ -99,7 +99,7 @@ export class Prepared {
     return [error("0A000", message)];
   }
 
-  async #execute(name: string): Promise<readonly Word[]> {
+  async #execute(name: string): Promise<readonly BackendMessage[]> {
     const portal = this.#portals.get(name);
     if (!portal) return [noPortal(name)];
     const words = portal.found ?? (await this.#session.run(portal.sql));

@@ -11,7 +11,7 @@ export interface Column {
   readonly type: keyof typeof columnTypes;
 }
 
-export type Word =
+export type BackendMessage =
   | { readonly says: "columns"; readonly columns: readonly Column[] }
   | { readonly says: "rows"; readonly rows: readonly (readonly Json[])[] }
   /** A statement is done: "UPDATE 1". */
@@ -33,7 +33,7 @@ export const error = (code: string, message: string) => ({ says: "error", code, 
 
 const plain = { parsed: "1", bound: "2", closed: "3", "no columns": "n", empty: "I" } as const;
 
-export function bytesOf(word: Word): Buffer {
+export function bytesOf(word: BackendMessage): Buffer {
   switch (word.says) {
     case "columns":
       return packet("T", int16(word.columns.length), ...word.columns.map(columnBytes));

@@ -1,8 +1,16 @@
 import type { Socket } from "node:net";
 import { type AskStore, type Language, notSql } from "./listener.ts";
 import { Prepared } from "./postgres-extended-query.ts";
+import {
+  type BackendMessage,
+  bytesOf,
+  error,
+  int32,
+  packet,
+  type SessionState,
+  text,
+} from "./postgres-messages.ts";
 import { SqlSession } from "./sql-session.ts";
-import { bytesOf, error, int32, packet, type SessionState, text, type Word } from "./postgres-messages.ts";
 
 /*
  * PostgreSQL's protocol, version 3.0, as much of it as psql and drivers need. See "Frontend/Backend Protocol" in PostgreSQL's manual.
@@ -46,7 +54,7 @@ export function servePostgres(socket: Socket, first: Buffer, language: Language,
     }
     // After an error, a client that sends statements and values apart expects no more answers until it says Sync.
     if (isSkipping) return;
-    const words: readonly Word[] = await prepared.serve(type, body);
+    const words: readonly BackendMessage[] = await prepared.serve(type, body);
     isSkipping = words.some(({ says }) => says === "error");
     write(...words.map(bytesOf));
   };

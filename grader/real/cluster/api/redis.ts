@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { KvInput } from "#lib/check";
-import { type Answer, type AskStore, type Language, notKeys } from "./listener.ts";
+import { type AskStore, type ClientResponse, type Language, notKeys } from "./listener.ts";
 
 /** The Redis protocol, as much of it as redis-cli and redis-benchmark need. Answers leave in the order of the commands. */
 export class RedisSession {
@@ -42,7 +42,7 @@ function inputFor(name: string, key: string, value: string): KvInput | undefined
   return name === "DEL" ? { type: "delete", key } : undefined;
 }
 
-function replyFor(input: KvInput, answer: Answer): string {
+function replyFor(input: KvInput, answer: ClientResponse): string {
   if ("unknown" in answer) return `-UNKNOWN ${answer.unknown}\r\n`;
   // As Redis Cluster says it, so `redis-cli -c` follows.
   if ("port" in answer) {

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import type { Json } from "#lib/sim";
-import type { Answer } from "./listener.ts";
+import type { ClientResponse } from "./listener.ts";
 import { SqlSession } from "./sql-session.ts";
 
 const debit = "UPDATE accounts SET balance = balance - 100 WHERE id = 'A'";
 const read = "SELECT * FROM accounts";
 
 /** A session whose database gives these answers, one after another. */
-function sessionWith(...answers: readonly (Answer | readonly Json[])[]) {
+function sessionWith(...answers: readonly (ClientResponse | readonly Json[])[]) {
   const asked: unknown[] = [];
   const session = new SqlSession(async (sql) => {
     const answer = answers[asked.length]!;

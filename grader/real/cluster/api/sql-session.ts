@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
-import { type Json, Misuse } from "#lib/sim";
+import { type Json, MisuseError } from "#lib/sim";
 import { parse, type Row, type Statement } from "#lib/sql";
 import type { AskStore } from "./listener.ts";
-import { type Column, error, type SessionState, type Word } from "./postgres-messages.ts";
+import { type BackendMessage, type Column, error, type SessionState } from "./postgres-messages.ts";
 
 /** One statement of a client, as it was written. A list of rows to insert is several statements for the database. */
 interface Written {
@@ -37,8 +37,8 @@ export class SqlSession {
   }
 
   /** Runs a text with any number of statements. After an error, the rest of them is left out. */
-  async run(sql: string): Promise<Word[]> {
-    const words: Word[] = [];
+  async run(sql: string): Promise<BackendMessage[]> {
+    const words: BackendMessage[] = [];
     for (const text of statementsIn(sql)) {
       words.push(...(await this.#take(text)));
       if (words.some(({ says }) => says === "error")) return words;
@@ -47,7 +47,7 @@ export class SqlSession {
     return words;
   }
 
-  async #take(sql: string): Promise<Word[]> {
+  async #take(sql: string): Promise<BackendMessage[]> {
     const verb = /^\w*/.exec(sql)?.[0].toUpperCase() ?? "";
     if (["COMMIT", "END"].includes(verb)) return await this.#commit();
     if (["ROLLBACK", "ABORT"].includes(verb)) return this.#end("ROLLBACK");
@@ -65,32 +65,32 @@ export class SqlSession {
       this.#kept.push({ sql, verb, parsed: parse(sql) });
       return [];
     } catch (thrown) {
-      if (!(thrown instanceof Misuse)) throw thrown;
+      if (!(thrown instanceof MisuseError)) throw thrown;
       return this.#fail(error("42601", thrown.message));
     }
   }
 
-  async #commit(): Promise<Word[]> {
+  async #commit(): Promise<BackendMessage[]> {
     if (this.state === "E") return this.#end("ROLLBACK");
     const words = await this.#runKept();
     const isDone = words.every(({ says }) => says !== "error");
     return [...words, ...(isDone ? this.#end("COMMIT") : this.#end())];
   }
 
-  #end(tag?: string): Word[] {
+  #end(tag?: string): BackendMessage[] {
     this.state = "I";
     this.#kept = [];
     return tag === undefined ? [] : [{ says: "complete", tag }];
   }
 
-  #fail(why: Word): Word[] {
+  #fail(why: BackendMessage): BackendMessage[] {
     this.#kept = [];
     if (this.state === "T") this.state = "E";
     return [why];
   }
 
   /** Tells what the new statements of a transaction would find and change now. */
-  async #tryKept(): Promise<Word[]> {
+  async #tryKept(): Promise<BackendMessage[]> {
     if (this.#kept.every(({ told }) => told)) return [];
     const results = await this.#results([...this.#kept.map(({ sql }) => sql), "ROLLBACK"]);
     if ("says" in results)
@@ -102,7 +102,7 @@ export class SqlSession {
     });
   }
 
-  async #runKept(): Promise<Word[]> {
+  async #runKept(): Promise<BackendMessage[]> {
     const statements = this.#kept;
     this.#kept = [];
     if (statements.length === 0) return [];
@@ -116,7 +116,7 @@ export class SqlSession {
     });
   }
 
-  async #results(statements: readonly string[]): Promise<readonly Json[] | Word> {
+  async #results(statements: readonly string[]): Promise<readonly Json[] | BackendMessage> {
     const answer = await this.#ask(statements.join(";"));
     if ("unknown" in answer) return error("08007", answer.unknown);
     if ("port" in answer) return error("57P03", "this node can't serve you now: try again");
@@ -136,7 +136,7 @@ function withResults(
   });
 }
 
-function wordsFor({ verb, parsed }: Written, results: readonly Json[]): Word[] {
+function wordsFor({ verb, parsed }: Written, results: readonly Json[]): BackendMessage[] {
   const [first] = parsed;
   if (first?.type === "Select") {
     const [result = null] = results;

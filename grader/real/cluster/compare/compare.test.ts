@@ -3,8 +3,8 @@ import type { AddressInfo } from "node:net";
 import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv, type Verdict } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { openDoor } from "../api/listener.ts";
-import { HttpLine, ownDialect } from "../workload/http-client.ts";
+import { listen } from "../api/listener.ts";
+import { HttpConnection, ownDialect } from "../workload/http-client.ts";
 import type { Trial } from "./failover-trial.ts";
 import { scenesOf } from "./scenarios.ts";
 import { tableOf } from "./table.ts";
@@ -41,7 +41,7 @@ test("two stores stand in a table side by side", () => {
 test("a client follows to the node that leads, and stays there", async () => {
   const values = new Map<string, Json>();
   let [asked, sentAway] = [0, 0];
-  const leader = await openDoor(0, "keys", () => async (wish) => {
+  const leader = await listen(0, "keys", () => async (wish) => {
     const { key } = wish as KvInput;
     const { state, output = null } = kv.step(values.get(key) ?? null, wish as KvInput);
     values.set(key, state);
@@ -49,13 +49,13 @@ test("a client follows to the node that leads, and stays there", async () => {
     return { output };
   });
   const { port } = leader.address() as AddressInfo;
-  const follower = await openDoor(0, "keys", () => async () => {
+  const follower = await listen(0, "keys", () => async () => {
     sentAway++;
     return { port };
   });
   const gone = createServer();
   afterAll(() => [leader, follower].map((server) => server.close()));
-  const line = new HttpLine(ownDialect, [(follower.address() as AddressInfo).port]);
+  const line = new HttpConnection(ownDialect, [(follower.address() as AddressInfo).port]);
   expect(await line.ask({ type: "put", key: "a/b", value: "7" })).toEqual({});
   expect(await line.ask({ type: "get", key: "a/b" })).toEqual({ answer: "7" });
   expect(await line.ask({ type: "get", key: "c" })).toEqual({ answer: null });
@@ -63,5 +63,5 @@ test("a client follows to the node that leads, and stays there", async () => {
   await new Promise<void>((done) => gone.listen(0, "127.0.0.1", done));
   const free = (gone.address() as AddressInfo).port;
   await new Promise((done) => gone.close(done));
-  expect(await new HttpLine(ownDialect, [free]).ask({ type: "get", key: "c" })).toBe("refused");
+  expect(await new HttpConnection(ownDialect, [free]).ask({ type: "get", key: "c" })).toBe("refused");
 });

@@ -2,14 +2,14 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import type { KvInput } from "#lib/check";
-import { Usage } from "../../../course/chapters.ts";
+import { UsageError } from "../../../course/chapters.ts";
 import { newFolder, removeFolder } from "../../suite/temp-folders.ts";
-import { guard } from "../kill-with-parent.ts";
-import { freePorts } from "../supervisor.ts";
+import { killWithParent } from "../kill-with-parent.ts";
 import { loopback } from "../peer-links.ts";
-import { type Dialect, HttpLine } from "../workload/http-client.ts";
-import type { Line } from "../workload/generator.ts";
-import type { Contender } from "./failover-trial.ts";
+import { freePorts } from "../supervisor.ts";
+import type { Connection } from "../workload/generator.ts";
+import { type Dialect, HttpConnection } from "../workload/http-client.ts";
+import type { StoreUnderTest } from "./failover-trial.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
@@ -37,7 +37,7 @@ export function etcdVersion(): string | undefined {
 export const howToGetEtcd = "On Debian and Ubuntu, apt-get install etcd-server brings it.";
 
 /** A cluster of etcd, with the same number of nodes and the same election timeout. */
-export class Etcd implements Contender {
+export class Etcd implements StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   readonly #electionMs: number;
@@ -47,7 +47,7 @@ export class Etcd implements Contender {
 
   constructor(count: number, electionMs: number) {
     const version = etcdVersion();
-    if (version === undefined) throw new Usage(`There is no etcd on this machine. ${howToGetEtcd}`);
+    if (version === undefined) throw new UsageError(`There is no etcd on this machine. ${howToGetEtcd}`);
     this.title = `etcd ${version}`;
     this.ids = Array.from({ length: count }, (_, i) => `n${i + 1}`);
     this.#electionMs = electionMs;
@@ -58,8 +58,8 @@ export class Etcd implements Contender {
     for (const id of this.ids) this.start(id);
   }
 
-  newLine(): Line {
-    return new HttpLine(
+  newLine(): Connection {
+    return new HttpConnection(
       dialect,
       this.ids.map((id) => this.#portOf(id)),
     );
@@ -97,7 +97,7 @@ export class Etcd implements Contender {
     const args = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
     const child = spawn("etcd", args, { stdio: "ignore" });
     child.on("error", () => {});
-    guard(child);
+    killWithParent(child);
     this.#processes.set(id, child);
   }
 

@@ -1,15 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type KvInput, kv, linearizable, type Verdict } from "#lib/check";
 import { History, type LogRow } from "#lib/history";
-import { type Line, Load, type Row } from "../workload/generator.ts";
+import { type Connection, Load, type Row } from "../workload/generator.ts";
 import { keysWorkload } from "../workload/redis-client.ts";
 
 /** A store whose processes can be killed and started again. */
-export interface Contender {
+export interface StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   open(): Promise<void>;
-  newLine(): Line;
+  newLine(): Connection;
   /** The node that leads, if there is one now. */
   leader(): Promise<string | undefined>;
   kill(id: string): Promise<void>;
@@ -42,7 +42,7 @@ const lookMs = 10;
 const patienceMs = 60_000;
 
 /** Lets clients use a store, kills its leader and then all of its nodes, and judges all answers. */
-export async function tried(store: Contender): Promise<Trial> {
+export async function tried(store: StoreUnderTest): Promise<Trial> {
   const { title, ids } = store;
   await store.open();
   const load = new Load(keysWorkload(() => store.newLine()));

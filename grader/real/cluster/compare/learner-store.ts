@@ -1,18 +1,18 @@
-import { Keeper, type KeeperOptions } from "../supervisor.ts";
-import { HttpLine, ownDialect } from "../workload/http-client.ts";
-import type { Line } from "../workload/generator.ts";
-import type { Contender } from "./failover-trial.ts";
+import { type KeeperOptions, Supervisor } from "../supervisor.ts";
+import type { Connection } from "../workload/generator.ts";
+import { HttpConnection, ownDialect } from "../workload/http-client.ts";
+import type { StoreUnderTest } from "./failover-trial.ts";
 
 /** The learner's store. */
-export class Own implements Contender {
+export class LearnerStore implements StoreUnderTest {
   readonly title: string;
   /** Why the learner's code can't go on, if it can't. */
   broken: string | undefined;
-  readonly #keeper: Keeper;
+  readonly #keeper: Supervisor;
 
   constructor(options: Omit<KeeperOptions, "hear">) {
     this.title = `chapter ${options.slug.slice(0, 2)}`;
-    this.#keeper = new Keeper({
+    this.#keeper = new Supervisor({
       ...options,
       hear: (news) => {
         if (news.news === "broken" || news.news === "not started") this.broken ??= `${news.id}: ${news.text}`;
@@ -28,8 +28,8 @@ export class Own implements Contender {
     await this.#keeper.open();
   }
 
-  newLine(): Line {
-    return new HttpLine(ownDialect, Object.values(this.#keeper.doors));
+  newLine(): Connection {
+    return new HttpConnection(ownDialect, Object.values(this.#keeper.doors));
   }
 
   async leader(): Promise<string | undefined> {

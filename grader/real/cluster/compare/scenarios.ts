@@ -1,5 +1,5 @@
 import type { Verdict } from "#lib/check";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { SceneResult } from "../../suite/result.ts";
 import type { Trial } from "./failover-trial.ts";
 import { seconds } from "./table.ts";
@@ -24,9 +24,9 @@ const scenes: readonly {
   {
     title: "if all nodes are killed at once, no acknowledged write is lost",
     own: ({ allBackMs, answeredCount }) =>
-      `A client could write again ${seconds(allBackMs)} later. Your store gave ${counted(answeredCount, "answer")} in all`,
+      `A client could write again ${seconds(allBackMs)} later. Your store gave ${pluralize(answeredCount, "answer")} in all`,
     other: ({ title, allBackMs, answeredCount }) =>
-      `${title} was back after ${seconds(allBackMs)}, and gave ${counted(answeredCount, "answer")}`,
+      `${title} was back after ${seconds(allBackMs)}, and gave ${pluralize(answeredCount, "answer")}`,
   },
 ];
 

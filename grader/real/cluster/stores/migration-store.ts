@@ -1,11 +1,11 @@
 import type { KvInput } from "#lib/check";
 import { type AnyNode, app, type DiskImage, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Get, Put, Question } from "#protocol/18-from-one-node-to-many";
-import type { Instruction } from "../operator.ts";
 import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
-import { askCopies, Copy } from "./shard-replica.ts";
+import type { Instruction } from "../operator.ts";
 import { type Log, raftParts } from "./raft-log.ts";
 import { Rows } from "./rows.ts";
+import { askCopies, ShardReplica } from "./shard-replica.ts";
 import type { Ask, Reply, Store, StorePlan } from "./store.ts";
 
 const requestsInLife = 1e9;
@@ -18,7 +18,7 @@ export function homesOf(store: "old" | "new", members: readonly NodeId[]): reado
 function copyOf(name: "old" | "new", plan: StorePlan, ctx: MachineContext, image: DiskImage): Log {
   const rows = new Rows();
   const members = homesOf(name, plan.members);
-  return new Copy(ctx, { name, plan, members, image }, (question: Question) => rows.answer(question));
+  return new ShardReplica(ctx, { name, plan, members, image }, (question: Question) => rows.answer(question));
 }
 
 /** It has no gateway, so that it can be switched off when the move is over. */

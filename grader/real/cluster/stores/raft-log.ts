@@ -1,8 +1,8 @@
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 import type { Exercise, RaftMessage, Report } from "#protocol/12-raft";
 import { type MachineContext, Part, type Standing } from "../composite-node.ts";
-import { GivenLog, type ViewMessage } from "./viewstamped-log.ts";
 import type { StorePlan } from "./store.ts";
+import { type ViewMessage, ViewstampedLog } from "./viewstamped-log.ts";
 
 export interface LogOptions {
   readonly name: string;
@@ -19,7 +19,7 @@ export const raftParts = ["12.1", "12.2", "12.3"];
 /** The Raft of chapter 12, or the given log if the learner has skipped that chapter. */
 function memberOf(members: readonly NodeId[], { works, electionMs, has }: StorePlan): AnyNode {
   const work = works["12-raft"] as Exercise | undefined;
-  if (!work) return new GivenLog(members, electionMs);
+  if (!work) return new ViewstampedLog(members, electionMs);
   return new work.Raft({
     members,
     electionMinMs: electionMs,

@@ -1,10 +1,10 @@
-import { database } from "./sql-store.ts";
 import { membership } from "./membership.ts";
 import { move } from "./migration-store.ts";
 import { quorumStore } from "./quorum-store.ts";
 import { raftStore } from "./raft-store.ts";
 import { sessionStore } from "./session-store.ts";
 import { shardedStore } from "./sharded-store.ts";
+import { database } from "./sql-store.ts";
 import type { Store } from "./store.ts";
 
 /** The chapters whose nodes can run as processes. */

@@ -1,12 +1,19 @@
-import { judged, type KvInput, kv, linearizable, registerTransactions } from "#lib/check";
+import { historyInvariant, type KvInput, kv, linearizable, registerTransactions } from "#lib/check";
 import { History, SequentialClient, type SequentialClientPlan } from "#lib/history";
 import { type Cluster, faultKinds, type RunSetting, type Scenario, scenario } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { AnyApplication, Application, Context, Invariant, Json, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
-import { answeredSteps, missingMoney, nextTransaction, openBank, type Steps, sqlOf } from "../workload/bank.ts";
-import { Shop } from "../workload/orders.ts";
 import { type Confirmation, Operator, repeatMs, type Step } from "../operator.ts";
+import {
+  answeredSteps,
+  missingMoney,
+  nextTransaction,
+  openBank,
+  type Steps,
+  sqlOf,
+} from "../workload/bank.ts";
+import { Shop } from "../workload/orders.ts";
 import { homesOf, move } from "./migration-store.ts";
 import type { Ask, Reply, Store, Works } from "./store.ts";
 
@@ -109,7 +116,7 @@ function busyKey(value: string, random: Random): KvInput {
 }
 
 function oneStore(history: History<KvInput, Json>): Invariant {
-  return judged("the store is linearizable", () => linearizable(history.operations, kv));
+  return historyInvariant("the store is linearizable", () => linearizable(history.operations, kv));
 }
 
 /** The whole database on five nodes: three shards and an oracle, with three copies each, and a gateway on every node. */
@@ -132,7 +139,7 @@ export function bankScenario(store: Store): Scenario<Works> {
       });
       const invariants = [
         { name: "every client that counts the money finds all of it", onEvent: () => missing },
-        judged("transactions could have run one at a time", () =>
+        historyInvariant("transactions could have run one at a time", () =>
           registerTransactions(history.operations, "strict-serializable"),
         ),
       ];

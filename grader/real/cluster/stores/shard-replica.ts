@@ -20,7 +20,7 @@ interface Entry<Question> {
 export type Answering<Question> = (question: Question, index: number) => unknown;
 
 /** One of a group of copies, which a gateway takes for a single node. Their log keeps the copies equal. */
-export class Copy<Question> extends Log {
+export class ShardReplica<Question> extends Log {
   readonly #life: string;
 
   constructor(ctx: MachineContext, options: Omit<LogOptions, "hear">, answer: Answering<Question>) {

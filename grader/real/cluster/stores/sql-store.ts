@@ -11,10 +11,10 @@ import type {
   TimestampReply,
 } from "#protocol/14-distributed-sql";
 import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
-import { type Answering, askCopies, Copy } from "./shard-replica.ts";
 import { raftParts } from "./raft-log.ts";
-import { Preview } from "./transaction-preview.ts";
+import { type Answering, askCopies, ShardReplica } from "./shard-replica.ts";
 import type { Ask, Done, Store, StorePlan } from "./store.ts";
+import { Preview } from "./transaction-preview.ts";
 
 /** Where each shard begins, as in chapter 14. */
 const shards: GatewayConfig["shards"] = [
@@ -46,7 +46,7 @@ function homesIn({ works, members }: StorePlan): ReadonlyMap<string, readonly No
  */
 class Database implements Program {
   readonly parts: readonly Part[];
-  readonly #copies: readonly Copy<Question>[];
+  readonly #copies: readonly ShardReplica<Question>[];
   readonly #gateway: Part;
   readonly #exercise: Exercise;
   /** What only asks what a transaction would find, by the names of the requests. */
@@ -60,7 +60,7 @@ class Database implements Program {
     const here = [...homes].filter(([, members]) => members.includes(self));
     this.#copies = here.map(([name, members]) => {
       const answer = name === oracle ? timestamp : answeringBy(newShard());
-      return new Copy(ctx, { name, plan, members, image: imageOf(name) }, answer);
+      return new ShardReplica(ctx, { name, plan, members, image: imageOf(name) }, answer);
     });
     const config = { shards, oracle, retryMs: electionMs / 2, lockTtlMs: 3 * electionMs };
     this.#gateway = new Part(new Gateway(config) as AnyNode, {

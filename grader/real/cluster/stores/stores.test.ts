@@ -5,10 +5,10 @@ import type { Exercise } from "#protocol/14-distributed-sql";
 import { layersOf, loadWork } from "../../../runner/load-in-process.ts";
 import { wholeMove } from "../operator.ts";
 import { move } from "./migration-store.ts";
-import { Preview } from "./transaction-preview.ts";
+import { storeOf, stores } from "./registry.ts";
 import { bankScenario, keysScenario, moveScenario } from "./scenarios.ts";
 import type { Store, Works } from "./store.ts";
-import { storeOf, stores } from "./registry.ts";
+import { Preview } from "./transaction-preview.ts";
 
 const seedCount = inject("thorough") ? 400 : 25;
 

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { faultKinds, run, scenario } from "#lib/nemesis";
 import type { AnyApplication, Json } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
-import { GivenLog } from "./viewstamped-log.ts";
+import { ViewstampedLog } from "./viewstamped-log.ts";
 
 const faultsMs = 1_500;
 
@@ -36,7 +36,7 @@ function busyLog(count: number) {
         },
       };
       return {
-        nodes: Object.fromEntries(members.map((id) => [id, () => new GivenLog(members, 40)])),
+        nodes: Object.fromEntries(members.map((id) => [id, () => new ViewstampedLog(members, 40)])),
         applications: Object.fromEntries(members.map((id) => [id, application])),
         invariants: [{ name: "all members apply the same commands", onEvent: () => difference }],
         eventually: {

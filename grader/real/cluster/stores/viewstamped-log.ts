@@ -32,7 +32,7 @@ type Message = ViewMessage | Propose | Report;
 type Timer = "my turn" | "repeat" | "may ask";
 type LogContext = Context<Message, Timer>;
 
-export class GivenLog implements Node<Message, Timer> {
+export class ViewstampedLog implements Node<Message, Timer> {
   readonly #members: readonly NodeId[];
   readonly #patienceMs: number;
   readonly #commands: Json[] = [];

@@ -14,14 +14,14 @@ export interface Row {
 export type Outcome = { readonly answer?: unknown } | "refused" | "unknown";
 
 /** One client's way to a store. */
-export interface Line {
+export interface Connection {
   ask(input: unknown): Promise<Outcome>;
   close(): void;
 }
 
 /** What clients do. */
 export interface Workload {
-  newLine(): Line;
+  newLine(): Connection;
   /** What a client asks next. `ref` is a value that no other operation writes. */
   next(ref: string): unknown;
   /** The keys that clients write again and again. */

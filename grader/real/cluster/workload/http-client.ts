@@ -1,6 +1,6 @@
 import type { KvInput } from "#lib/check";
 import { loopback } from "../peer-links.ts";
-import type { Line, Outcome } from "./generator.ts";
+import type { Connection, Outcome } from "./generator.ts";
 
 const patienceMs = 2_500;
 
@@ -12,7 +12,7 @@ export interface Dialect {
 }
 
 /** A client that speaks HTTP, so that the same one can use the learner's store and others. It knows the ports of all nodes. */
-export class HttpLine implements Line {
+export class HttpConnection implements Connection {
   readonly #dialect: Dialect;
   readonly #ports: readonly number[];
   #port: number;

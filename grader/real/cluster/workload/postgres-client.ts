@@ -2,7 +2,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type pg from "pg";
 import { Stream } from "#lib/random";
 import type { Row } from "#lib/sql";
-import { Usage } from "../../../course/chapters.ts";
+import { UsageError } from "../../../course/chapters.ts";
 import { loopback } from "../peer-links.ts";
 import {
   accounts,
@@ -13,14 +13,14 @@ import {
   type Steps,
   sqlOf,
 } from "./bank.ts";
-import type { Line, Outcome, Workload } from "./generator.ts";
+import type { Connection, Outcome, Workload } from "./generator.ts";
 
 /** Longer than the database itself is patient. */
 const patienceMs = 25_000;
 const againMs = 200;
 
 /** A client with PostgreSQL's own driver, which turns to another node when its node is gone. */
-class PostgresLine implements Line {
+class PostgresLine implements Connection {
   readonly #ports: readonly number[];
   readonly #onMissing: (why: string) => void;
   #client: pg.Client | undefined;
@@ -96,7 +96,7 @@ export async function bankWorkload(
   for (const sql of openBank) {
     while (typeof (await line.query(sql)) === "string") {
       if (performance.now() >= endMs) {
-        throw new Usage("The database doesn't answer, so no client can begin: start more nodes first.");
+        throw new UsageError("The database doesn't answer, so no client can begin: start more nodes first.");
       }
       await pause(againMs);
     }

@@ -1,14 +1,14 @@
 import { connect, type Socket } from "node:net";
 import type { KvInput } from "#lib/check";
 import { loopback } from "../peer-links.ts";
-import type { Line, Outcome, Workload } from "./generator.ts";
+import type { Connection, Outcome, Workload } from "./generator.ts";
 
 const patienceMs = 2_500;
 
 type Reply = { readonly answer: string | null } | { readonly error: string } | undefined;
 
 /** A client that speaks the Redis protocol, and looks for the node that serves it. It knows the doors of all nodes. */
-export class RedisLine implements Line {
+export class RedisConnection implements Connection {
   readonly #ports: readonly number[];
   #port: number;
   /** By their ports. With shards, a client changes doors all the time, so it keeps its connections. */
@@ -108,7 +108,7 @@ function wordsFor(input: KvInput): readonly string[] {
 const keys = ["load:1", "load:2", "load:3", "load:4"];
 
 /** Reads and writes of a few keys, so that clients meet each other. */
-export function keysWorkload(newLine: () => Line): Workload {
+export function keysWorkload(newLine: () => Connection): Workload {
   return {
     newLine,
     next(ref): KvInput {

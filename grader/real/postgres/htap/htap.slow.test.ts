@@ -3,20 +3,20 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Exercise } from "#protocol/15-htap";
-import { project } from "../../../course/chapters.ts";
-import { realmOf } from "../../../runner/worker/module-loader.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
-import { answerLayers } from "../../../variants/variants.ts";
 import { compile } from "../../../compiler/compile-folder.ts";
-import type { Layers } from "../../../compiler/overlay.ts";
-import { layersFor } from "../../../compiler/resolve-target.ts";
-import { whyNoServer } from "../binaries.ts";
-import { changeOf } from "./change-stream.ts";
-import { columnScenes, playColumns } from "./scenarios.ts";
+import type { Overlay } from "../../../compiler/overlay.ts";
+import { resolveOverlay } from "../../../compiler/resolve-target.ts";
+import { projectRoot } from "../../../course/chapters.ts";
+import { readMarkdown } from "../../../docgen/markdown.ts";
+import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
+import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
+import { whyNoServer } from "../binaries.ts";
 import { chooseRowStore, type Servers } from "../servers.ts";
 import { bindWork } from "../two-phase-commit/load-coordinator.ts";
+import { changeOf } from "./change-stream.ts";
+import { columnScenes, playColumns } from "./scenarios.ts";
 
 const chapter = "15-htap";
 const missing = whyNoServer();
@@ -36,18 +36,18 @@ describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Layers, scenes = columnScenes): Promise<SceneResult[]> {
+  async function played(layers: Overlay, scenes = columnScenes): Promise<SceneResult[]> {
     await bindWork(compile(chapter, layers));
-    const work = (await realmOf(chapter)) as unknown as Exercise;
+    const work = (await instantiateSubmission(chapter)) as unknown as Exercise;
     const results: SceneResult[] = [];
     for await (const result of playColumns(servers, work, undefined, scenes)) results.push(result);
     return results;
   }
 
   test("PostgreSQL and the columns that follow it give the same answers, as the chapter shows", async () => {
-    const results = await played(layersFor(project, chapter, "solutions"));
+    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
-    const text = readFileSync(join(project, "chapters", `${chapter}.md`), "utf8");
+    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = readMarkdown(
       text.slice(text.indexOf("## With a real database"), text.indexOf("## Break it")),
     );
@@ -62,7 +62,7 @@ describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
     ["takes-entries-again", 2, "PostgreSQL is at position"],
   ])("%s fails in scene %i", async (name, number, sentence) => {
     const [result] = await played(
-      answerLayers(project, chapter, name),
+      answerLayers(projectRoot, chapter, name),
       columnScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });

@@ -1,15 +1,15 @@
 import type { Query } from "#lib/query";
 import type { Exercise } from "#protocol/15-htap";
 import type { Doing } from "../../node-runtime.ts";
-import { Office } from "../two-phase-commit/coordinator-host.ts";
 import { Broken, type SceneResult } from "../../suite/result.ts";
 import type { Servers } from "../servers.ts";
+import { CoordinatorHost } from "../two-phase-commit/coordinator-host.ts";
 
 interface Scene {
   /** What should be so. */
   readonly title: string;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(office: Office, servers: Servers): Promise<string>;
+  play(office: CoordinatorHost, servers: Servers): Promise<string>;
 }
 
 const from = "accounts";
@@ -31,7 +31,7 @@ const queries: readonly Query[] = [
 ];
 
 /** Transfers, and after every few of them a question. */
-async function work(office: Office, rounds: number, before?: () => void): Promise<void> {
+async function work(office: CoordinatorHost, rounds: number, before?: () => void): Promise<void> {
   for (let round = 0; round < rounds; round++) {
     before?.();
     for (let i = 0; i < 5; i++) await office.transfer();
@@ -83,7 +83,7 @@ export async function* playColumns(
   scenes = columnScenes,
 ): AsyncGenerator<SceneResult> {
   for (const { title, play } of scenes) {
-    const office = new Office({ servers, work: exercise, doing });
+    const office = new CoordinatorHost({ servers, work: exercise, doing });
     const result = (status: SceneResult["status"], sentence: string, isLate = false): SceneResult => {
       return { title, status, sentence, isLate, story: office.story.lines };
     };

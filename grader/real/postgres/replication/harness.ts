@@ -3,9 +3,9 @@ import pg from "pg";
 import type { NodeId } from "#lib/sim";
 import type { EpochEnd, Exercise, Log, Position, Progress, Rule } from "#protocol/03-leader-follower";
 import type { Doing } from "../../node-runtime.ts";
+import { EventLog } from "../../suite/event-log.ts";
 import { Broken } from "../../suite/result.ts";
 import type { Servers } from "../servers.ts";
-import { Story } from "../../suite/event-log.ts";
 
 /** Long beside what a server takes: only what never comes meets it. */
 const patienceMs = 60_000;
@@ -24,7 +24,7 @@ export interface ReplicasOptions {
 
 /** A shop that writes its orders to n1, while n2 and n3 copy them. What goes wrong, a scene decides. */
 export class Replicas {
-  readonly story = new Story();
+  readonly story = new EventLog();
   /** The orders that n1 has acknowledged. */
   readonly acknowledged: number[] = [];
   readonly #options: ReplicasOptions;

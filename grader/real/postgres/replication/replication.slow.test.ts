@@ -3,19 +3,19 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { Exercise } from "#protocol/03-leader-follower";
-import { project } from "../../../course/chapters.ts";
-import { realmOf } from "../../../runner/worker/module-loader.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
-import { answerLayers } from "../../../variants/variants.ts";
 import { compile } from "../../../compiler/compile-folder.ts";
-import type { Layers } from "../../../compiler/overlay.ts";
-import { layersFor } from "../../../compiler/resolve-target.ts";
-import { whyNoServer } from "../binaries.ts";
-import { playReplicas, replicaScenes } from "./scenarios.ts";
+import type { Overlay } from "../../../compiler/overlay.ts";
+import { resolveOverlay } from "../../../compiler/resolve-target.ts";
+import { projectRoot } from "../../../course/chapters.ts";
+import { readMarkdown } from "../../../docgen/markdown.ts";
+import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
+import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
+import { whyNoServer } from "../binaries.ts";
 import { chooseReplicas, type Servers } from "../servers.ts";
 import { bindWork } from "../two-phase-commit/load-coordinator.ts";
+import { playReplicas, replicaScenes } from "./scenarios.ts";
 
 const chapter = "03-leader-follower";
 const missing = whyNoServer();
@@ -29,24 +29,24 @@ describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Layers, scenes = replicaScenes): Promise<SceneResult[]> {
+  async function played(layers: Overlay, scenes = replicaScenes): Promise<SceneResult[]> {
     await servers.killer?.renew();
     await bindWork(compile(chapter, layers));
-    const decisions = (await realmOf(chapter)) as unknown as Exercise;
+    const decisions = (await instantiateSubmission(chapter)) as unknown as Exercise;
     const results: SceneResult[] = [];
     for await (const result of playReplicas(servers, decisions, undefined, scenes)) results.push(result);
     return results;
   }
 
   test("orders are lost without a synchronous follower, and none with one, as the chapter shows", async () => {
-    const results = await played(layersFor(project, chapter, "solutions"));
+    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     expect(results.map(({ sentence }) => sentence)).toEqual([
       expect.stringMatching(/acknowledged 300 orders.* 200 orders are lost/),
       expect.stringMatching(/acknowledged 300 orders.* no order is lost/),
       expect.stringMatching(/has all 100 acknowledged orders/),
     ]);
-    const text = readFileSync(join(project, "chapters", `${chapter}.md`), "utf8");
+    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = readMarkdown(
       text.slice(text.indexOf("## On real servers"), text.indexOf("## Break it")),
     );
@@ -64,7 +64,7 @@ describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
     ["absent-ones-not-needed", 2, "Your isSafe says that n1 may acknowledge the order"],
   ])("%s fails in scene %i", async (name, number, sentence) => {
     const [result] = await played(
-      answerLayers(project, chapter, name),
+      answerLayers(projectRoot, chapter, name),
       replicaScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });

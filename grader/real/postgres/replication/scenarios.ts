@@ -1,8 +1,8 @@
 import type { Rule } from "#protocol/03-leader-follower";
 import type { Doing } from "../../node-runtime.ts";
-import { type Decisions, Replicas } from "./harness.ts";
 import { Broken, type SceneResult } from "../../suite/result.ts";
 import type { Servers } from "../servers.ts";
+import { type Decisions, Replicas } from "./harness.ts";
 
 interface Scene {
   /** What should be so. */

@@ -4,13 +4,13 @@ import pg from "pg";
 import { type Cell, type Query, type Row, sqlOf } from "#lib/query";
 import { Stream } from "#lib/random";
 import { type AnyNode, app, type NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type * as protocol from "#protocol/06-cross-shard-queries";
 import { DiskFile } from "../../file-disk.ts";
-import { type Doing, Machine } from "../../node-runtime.ts";
+import { type Doing, NodeRuntime } from "../../node-runtime.ts";
+import { EventLog } from "../../suite/event-log.ts";
 import { Broken } from "../../suite/result.ts";
 import { type Servers, shardNames } from "../servers.ts";
-import { Story } from "../../suite/event-log.ts";
 
 type Answer = protocol.Answer | protocol.Failed;
 
@@ -27,12 +27,12 @@ export interface ShopOptions {
 }
 
 /** A shop with its orders on four databases. s0 also has one table with all of them, to compare. */
-export class Shop {
-  readonly story = new Story();
+export class ShardingHarness {
+  readonly story = new EventLog();
   /** How many rows the shards have sent to the router. */
   sentCount = 0;
   readonly #options: ShopOptions;
-  readonly #router: Machine;
+  readonly #router: NodeRuntime;
   readonly #clients = new Map<NodeId, pg.Client>();
   #hear: (answer: Answer | Error) => void = () => {};
   #seq = 0;
@@ -41,7 +41,7 @@ export class Shop {
     this.#options = options;
     const { servers, work, doing } = options;
     const config = { table: { name: "orders", shardKey: "customer" }, retryMs: deadlineMs, deadlineMs };
-    this.#router = new Machine({
+    this.#router = new NodeRuntime({
       self: "r1",
       peers: shardNames,
       newLife: async () => () => new work.Router(config) as AnyNode,
@@ -156,7 +156,7 @@ export class Shop {
     this.ask(to, sqlOf(query)).then(
       (rows) => {
         this.sentCount += rows.length;
-        line.text += `   ${counted(rows.length, "row")}`;
+        line.text += `   ${pluralize(rows.length, "row")}`;
         this.#router.receive(to, { type: "Rows", seq, rows });
       },
       (error: Error & { readonly code?: string }) => {

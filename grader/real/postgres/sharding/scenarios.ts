@@ -1,18 +1,18 @@
 import { type Query, type Row, sqlOf } from "#lib/query";
 import { type Random, Stream } from "#lib/random";
 import { canonical } from "#lib/sim";
-import { counted, formatValue } from "#lib/trace";
+import { formatValue, pluralize } from "#lib/trace";
 import type * as protocol from "#protocol/06-cross-shard-queries";
 import type { Doing } from "../../node-runtime.ts";
 import { Broken, type SceneResult } from "../../suite/result.ts";
 import { type Servers, shardNames } from "../servers.ts";
-import { Shop } from "./harness.ts";
+import { ShardingHarness } from "./harness.ts";
 
 interface Scene {
   /** What should be so. */
   readonly title: string;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(shop: Shop, work: protocol.Exercise, servers: Servers): Promise<string>;
+  play(shop: ShardingHarness, work: protocol.Exercise, servers: Servers): Promise<string>;
 }
 
 const countAll: Query = { from: "orders", columns: [], aggregates: [{ take: "count", of: null, as: "n" }] };
@@ -56,7 +56,7 @@ function anyQuery(random: Random): Query {
   return { from, where, ...query };
 }
 
-async function expectWhole(shop: Shop, query: Query): Promise<Row[]> {
+async function expectWhole(shop: ShardingHarness, query: Query): Promise<Row[]> {
   const [answer, expected] = [await shop.query(query), await shop.whole(query)];
   if (answer.type === "Failed") {
     throw new Broken(
@@ -88,12 +88,12 @@ const oneDown: Scene = {
     await shop.connect("s2");
     shop.story.add("s2 has recovered");
     const [all] = await expectWhole(shop, countAll);
-    return `While s2 was down, COUNT(*) failed, and the ${here} orders of customer c4 could be counted on ${shop.placeOf("c4")}. When s2 was back, there were ${counted(Number(all?.n), "order")} again.`;
+    return `While s2 was down, COUNT(*) failed, and the ${here} orders of customer c4 could be counted on ${shop.placeOf("c4")}. When s2 was back, there were ${pluralize(Number(all?.n), "order")} again.`;
   },
 };
 
 /** The number of orders of one customer, who is on another server. */
-async function withoutS2(shop: Shop): Promise<unknown> {
+async function withoutS2(shop: ShardingHarness): Promise<unknown> {
   const told = await shop.query(countAll);
   if (told.type === "Answer" || told.missing.join() !== "s2") {
     throw new Broken(`s2 is down, and the router has answered ${formatValue(told, 200)} (invariant 2).`);
@@ -141,7 +141,7 @@ const join: Scene = {
         `The shards have joined ${joined.length} pairs, worth ${price}. PostgreSQL finds ${expected?.n}, worth ${expected?.price} (invariant 9).`,
       );
     }
-    return `Each of ${counted(joined.length, "order")} has met the price of its item, and ${movedCount} rows went from one database to another.`;
+    return `Each of ${pluralize(joined.length, "order")} has met the price of its item, and ${movedCount} rows went from one database to another.`;
   },
 };
 
@@ -156,7 +156,7 @@ export async function* playShards(
   scenes = shardScenes,
 ): AsyncGenerator<SceneResult> {
   for (const { title, play } of scenes) {
-    const shop = new Shop({ servers, work, given, doing });
+    const shop = new ShardingHarness({ servers, work, given, doing });
     const result = (status: SceneResult["status"], sentence: string, isLate = false): SceneResult => {
       return { title, status, sentence, isLate, story: shop.story.lines };
     };

@@ -3,19 +3,19 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import * as given from "#protocol/06-cross-shard-queries";
-import { project } from "../../../course/chapters.ts";
-import { realmOf } from "../../../runner/worker/module-loader.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
-import { answerLayers } from "../../../variants/variants.ts";
 import { compile } from "../../../compiler/compile-folder.ts";
-import type { Layers } from "../../../compiler/overlay.ts";
-import { layersFor } from "../../../compiler/resolve-target.ts";
-import { whyNoServer } from "../binaries.ts";
+import type { Overlay } from "../../../compiler/overlay.ts";
+import { resolveOverlay } from "../../../compiler/resolve-target.ts";
+import { projectRoot } from "../../../course/chapters.ts";
+import { readMarkdown } from "../../../docgen/markdown.ts";
+import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
+import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
+import { whyNoServer } from "../binaries.ts";
 import { chooseShards, type Servers } from "../servers.ts";
-import { playShards, shardScenes } from "./scenarios.ts";
 import { bindWork } from "../two-phase-commit/load-coordinator.ts";
+import { playShards, shardScenes } from "./scenarios.ts";
 
 const chapter = "06-cross-shard-queries";
 const missing = whyNoServer();
@@ -29,18 +29,18 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Layers, scenes = shardScenes): Promise<SceneResult[]> {
+  async function played(layers: Overlay, scenes = shardScenes): Promise<SceneResult[]> {
     await bindWork(compile(chapter, layers));
-    const work = (await realmOf(chapter)) as unknown as given.Exercise;
+    const work = (await instantiateSubmission(chapter)) as unknown as given.Exercise;
     const results: SceneResult[] = [];
     for await (const result of playShards(servers, work, given, undefined, scenes)) results.push(result);
     return results;
   }
 
   test("PostgreSQL answers as lib/query says, and four databases as one, as the chapter shows", async () => {
-    const results = await played(layersFor(project, chapter, "solutions"));
+    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
-    const text = readFileSync(join(project, "chapters", `${chapter}.md`), "utf8");
+    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = readMarkdown(
       text.slice(text.indexOf("## On four real databases"), text.indexOf("## Break it")),
     );
@@ -55,7 +55,7 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
     ["both-tables-to-all", 2, "PostgreSQL finds 4000"],
   ])("%s fails in scene %i", async (name, number, sentence) => {
     const [result] = await played(
-      answerLayers(project, chapter, name),
+      answerLayers(projectRoot, chapter, name),
       shardScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });

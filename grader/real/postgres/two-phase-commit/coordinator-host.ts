@@ -8,11 +8,11 @@ import { formatValue } from "#lib/trace";
 import type { Answer, Engine, Exercise, ReaderMessage, StoreMessage } from "#protocol/15-htap";
 import { DiskFile } from "../../file-disk.ts";
 import type { Doing } from "../../node-runtime.ts";
-import { Machine } from "../../node-runtime.ts";
-import { ChangeStream } from "../htap/change-stream.ts";
+import { NodeRuntime } from "../../node-runtime.ts";
+import { EventLog } from "../../suite/event-log.ts";
 import { Broken } from "../../suite/result.ts";
+import { ChangeStream } from "../htap/change-stream.ts";
 import type { Servers } from "../servers.ts";
-import { Story } from "../../suite/event-log.ts";
 
 type Message = StoreMessage | ReaderMessage;
 
@@ -28,8 +28,8 @@ export interface OfficeOptions {
 }
 
 /** A bank whose accounts are in PostgreSQL. The learner's column store follows its log, and the learner's reader answers the office. */
-export class Office {
-  readonly story = new Story();
+export class CoordinatorHost {
+  readonly story = new EventLog();
   crashCount = 0;
   /** How many entries have come to col after it had confirmed them. */
   repeatedCount = 0;
@@ -37,7 +37,7 @@ export class Office {
   effectsLeft = Number.POSITIVE_INFINITY;
   readonly #options: OfficeOptions;
   readonly #random = new Stream(15, "office");
-  readonly #machines: { readonly [id: NodeId]: Machine };
+  readonly #machines: { readonly [id: NodeId]: NodeRuntime };
   #client: pg.Client | undefined;
   #changes: ChangeStream | undefined;
   /** What is asked of PostgreSQL, one thing after another. */
@@ -133,9 +133,9 @@ export class Office {
     );
   }
 
-  #machine(self: NodeId, newNode: () => AnyNode): Machine {
+  #machine(self: NodeId, newNode: () => AnyNode): NodeRuntime {
     const { servers, doing } = this.#options;
-    return new Machine({
+    return new NodeRuntime({
       self,
       peers: ["db", "col", "r1"],
       newLife: async () => newNode,

@@ -2,11 +2,11 @@ import { setImmediate as turn } from "node:timers/promises";
 import { app, type Effect } from "#lib/sim";
 import type { CoordinatorMessage, Told } from "#protocol/10-two-phase-commit";
 import { Broken } from "../../suite/result.ts";
-import { placeOf } from "./harness.ts";
-import { after, before, expectBalances, isPrepared, type Scene, sum, transfer } from "./scenario.ts";
 import { serverNames } from "../servers.ts";
+import { placeOf } from "./harness.ts";
+import { after, before, expectBalances, isPrepared, type RealScenario, sum, transfer } from "./scenario.ts";
 
-export const decisionDurable: Scene = {
+export const decisionDurable: RealScenario = {
   title: "a decision is on the disk before any server hears of it",
   async play(rig) {
     rig.crashesBefore = saysCommit;
@@ -34,7 +34,7 @@ export const decisionDurable: Scene = {
   },
 };
 
-export const halfAnnounced: Scene = {
+export const halfAnnounced: RealScenario = {
   title: "a coordinator that is killed between two Commits sends the other one later",
   async play(rig) {
     let told: string | undefined;
@@ -61,7 +61,7 @@ export const halfAnnounced: Scene = {
   },
 };
 
-export const blocked: Scene = {
+export const blocked: RealScenario = {
   title: "while the coordinator is down before a decision, the servers wait and lock",
   async play(rig) {
     const asked = new Set<string>();
@@ -90,7 +90,7 @@ export const blocked: Scene = {
   },
 };
 
-export const askedEarly: Scene = {
+export const askedEarly: RealScenario = {
   title: "a participant that asks before there is a decision is not told abort, and then commit",
   async play(rig) {
     let hasAsked = false;

@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { app, type Effect, type NodeId } from "#lib/sim";
 import type { Action, CoordinatorMessage, ParticipantMessage, Told } from "#protocol/10-two-phase-commit";
 import { DiskFile } from "../../file-disk.ts";
-import { type Doing, Machine } from "../../node-runtime.ts";
-import { accounts, Bank } from "./bank.ts";
-import { Participant } from "./participant.ts";
+import { type Doing, NodeRuntime } from "../../node-runtime.ts";
+import { EventLog } from "../../suite/event-log.ts";
 import { Broken } from "../../suite/result.ts";
 import { type ServerName, type Servers, serverNames } from "../servers.ts";
-import { Story } from "../../suite/event-log.ts";
+import { accounts, Bank } from "./bank.ts";
 import type { NewCoordinator } from "./load-coordinator.ts";
+import { Participant } from "./participant.ts";
 
 /** Long beside what a server takes, even on a disk that others keep busy: only what never comes meets it. */
 const longVoteMs = 30_000;
@@ -27,7 +27,7 @@ export interface Transfer {
   readonly amount: number;
 }
 
-export interface StageOptions {
+export interface TwoPhaseHarnessOptions {
   readonly servers: Servers;
   readonly newCoordinator: NewCoordinator;
   /** Hears what the coordinator is called for. */
@@ -38,9 +38,9 @@ export interface StageOptions {
 }
 
 /** A coordinator c, two participants on two servers, and the messages between them. What goes wrong, a scene decides. */
-export class Rig {
-  readonly story = new Story();
-  readonly c: Machine;
+export class TwoPhaseHarness {
+  readonly story = new EventLog();
+  readonly c: NodeRuntime;
   readonly participants: { readonly [name in ServerName]: Participant };
   readonly banks: { readonly [name in ServerName]: Bank };
   readonly servers: Servers;
@@ -63,11 +63,11 @@ export class Rig {
     doing = () => {},
     isPatient = true,
     voteMs = longVoteMs,
-  }: StageOptions) {
+  }: TwoPhaseHarnessOptions) {
     this.servers = servers;
     this.#patienceMs = isPatient ? patienceMs : impatienceMs;
     this.disk = new DiskFile(join(mkdtempSync(join(servers.folder, "c-")), "disk"));
-    this.c = new Machine({
+    this.c = new NodeRuntime({
       self: "c",
       peers: serverNames,
       newLife: () => newCoordinator({ voteMs, retryMs }),

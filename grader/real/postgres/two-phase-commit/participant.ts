@@ -9,8 +9,8 @@ import type {
   TransactionId,
   Work,
 } from "#protocol/10-two-phase-commit";
-import { gidOf, isRefusal, openPool, preparedIds } from "./bank.ts";
 import type { ServerName } from "../servers.ts";
+import { gidOf, isRefusal, openPool, preparedIds } from "./bank.ts";
 
 export interface ParticipantOptions {
   readonly self: ServerName;

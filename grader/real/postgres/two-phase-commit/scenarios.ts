@@ -1,13 +1,13 @@
 import { Stream } from "#lib/random";
+import { Broken } from "../../suite/result.ts";
+import { serverNames } from "../servers.ts";
 import { accounts, opening } from "./bank.ts";
 import { askedEarly, blocked, decisionDurable, halfAnnounced } from "./coordinator-scenarios.ts";
-import { Broken } from "../../suite/result.ts";
 import type { Transfer } from "./harness.ts";
-import { after, before, expectBalances, isPrepared, type Scene, sum, transfer } from "./scenario.ts";
+import { after, before, expectBalances, isPrepared, type RealScenario, sum, transfer } from "./scenario.ts";
 import { owed, serverKilled, voteMissing } from "./server-scenarios.ts";
-import { serverNames } from "../servers.ts";
 
-const commits: Scene = {
+const commits: RealScenario = {
   title: "a transfer commits on both servers",
   async play(rig) {
     rig.submit("r1", transfer);
@@ -26,7 +26,7 @@ const commits: Scene = {
   },
 };
 
-const refusal: Scene = {
+const refusal: RealScenario = {
   title: "what one server refuses is aborted on both",
   async play(rig) {
     rig.before = async (_from, to, { type }) => {
@@ -43,7 +43,7 @@ const refusal: Scene = {
   },
 };
 
-const concurrent: Scene = {
+const concurrent: RealScenario = {
   title: "many transfers at a time neither make nor lose money",
   async play(rig) {
     const count = 40;
@@ -75,7 +75,7 @@ const concurrent: Scene = {
   },
 };
 
-export const scenes: readonly Scene[] = [
+export const scenes: readonly RealScenario[] = [
   commits,
   refusal,
   voteMissing,

@@ -1,7 +1,7 @@
 import { Broken } from "../../suite/result.ts";
-import { after, before, expectBalances, type Scene, transfer } from "./scenario.ts";
+import { after, before, expectBalances, type RealScenario, transfer } from "./scenario.ts";
 
-export const serverKilled: Scene = {
+export const serverKilled: RealScenario = {
   title: "a server that is killed between the phases gets the outcome when it has recovered",
   killsServer: true,
   async play(rig) {
@@ -29,7 +29,7 @@ export const serverKilled: Scene = {
   },
 };
 
-export const voteMissing: Scene = {
+export const voteMissing: RealScenario = {
   title: "a vote that does not come is no yes",
   killsServer: true,
   voteMs: 1500,
@@ -59,7 +59,7 @@ export const voteMissing: Scene = {
 /** So often p2 asks in vain, a tenth of a second apart, before c is said not to speak by itself. */
 const mostQuestions = 30;
 
-export const owed: Scene = {
+export const owed: RealScenario = {
   title: "a commit is remembered until the last server has it",
   killsServer: true,
   async play(rig) {

@@ -5,22 +5,22 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { pristineStubs, project } from "../../../course/chapters.ts";
+import { compile } from "../../../compiler/compile-folder.ts";
+import type { Overlay } from "../../../compiler/overlay.ts";
+import { resolveOverlay } from "../../../compiler/resolve-target.ts";
+import { pristineStubs, projectRoot } from "../../../course/chapters.ts";
 import { readMarkdown } from "../../../docgen/markdown.ts";
 import { answerLayers } from "../../../variants/variants.ts";
-import { compile } from "../../../compiler/compile-folder.ts";
-import type { Layers } from "../../../compiler/overlay.ts";
-import { layersFor } from "../../../compiler/resolve-target.ts";
-import { whyNoServer } from "../binaries.ts";
-import { removeLeftovers } from "../../suite/temp-folders.ts";
-import { play, playAll } from "../../suite/run.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
-import { Rig } from "./harness.ts";
-import type { Scene } from "./scenario.ts";
-import { scenes } from "./scenarios.ts";
+import { play, playAll } from "../../suite/run.ts";
+import { removeLeftovers } from "../../suite/temp-folders.ts";
+import { whyNoServer } from "../binaries.ts";
 import { chooseServers, type Servers, serverNames } from "../servers.ts";
+import { TwoPhaseHarness } from "./harness.ts";
 import { coordinatorOf } from "./load-coordinator.ts";
+import type { RealScenario } from "./scenario.ts";
+import { scenes } from "./scenarios.ts";
 
 const chapter = "10-two-phase-commit";
 const missing = whyNoServer();
@@ -32,7 +32,7 @@ if (missing !== undefined) {
   });
 }
 
-const compiled = (layers: Layers) => compile(chapter, layers);
+const compiled = (layers: Overlay) => compile(chapter, layers);
 
 /** The command in a process of its own. */
 class Session {
@@ -41,7 +41,7 @@ class Session {
 
   constructor(...args: string[]) {
     const env = { ...process.env, NO_COLOR: "1" };
-    this.child = spawn(process.execPath, ["grader/cli.mjs", "real", ...args], { cwd: project, env });
+    this.child = spawn(process.execPath, ["grader/cli.mjs", "real", ...args], { cwd: projectRoot, env });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (chunk) => {
         this.output += chunk;
@@ -76,7 +76,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
   });
   afterAll(async () => await servers.close());
 
-  async function playedBy(layers: Layers, on = servers): Promise<SceneResult[]> {
+  async function playedBy(layers: Overlay, on = servers): Promise<SceneResult[]> {
     const results: SceneResult[] = [];
     const newCoordinator = await coordinatorOf(await compiled(layers));
     for await (const result of playAll(on, newCoordinator)) results.push(result);
@@ -84,9 +84,9 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
   }
 
   test.each([
-    ["the solution", layersFor(project, chapter, "solutions")],
-    ["a log with forced and unforced entries", answerLayers(project, chapter, "begin-logged")],
-    ["one table", answerLayers(project, chapter, "one-table-and-batches")],
+    ["the solution", resolveOverlay(projectRoot, chapter, "solutions")],
+    ["a log with forced and unforced entries", answerLayers(projectRoot, chapter, "begin-logged")],
+    ["one table", answerLayers(projectRoot, chapter, "one-table-and-batches")],
   ])("all scenes end as they should: %s", async (_name, layers) => {
     const failed = (await playedBy(layers)).filter(({ status }) => status !== "passed");
     expect(failed).toEqual([]);
@@ -105,23 +105,23 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ["forgets-at-first-ack", "a server that is killed", "cat on p2 has 100 and should have 160"],
   ])("%s fails in: %s", async (name, title, sentence) => {
     const scene = scenes.find((candidate) => candidate.title.includes(title));
-    const newCoordinator = await coordinatorOf(await compiled(answerLayers(project, chapter, name)));
-    const rig = new Rig({ servers, newCoordinator, voteMs: scene?.voteMs });
-    const { status, sentence: said, story } = await play(scene as Scene, rig);
+    const newCoordinator = await coordinatorOf(await compiled(answerLayers(projectRoot, chapter, name)));
+    const rig = new TwoPhaseHarness({ servers, newCoordinator, voteMs: scene?.voteMs });
+    const { status, sentence: said, story } = await play(scene as RealScenario, rig);
     expect(said).toContain(sentence);
     expect(status).toBe("failed");
     expect(story.join("\n")).toMatch(/✗|does not exist/);
   });
 
   test("the chapter shows what the command prints", async () => {
-    const text = readFileSync(join(project, "chapters", `${chapter}.md`), "utf8");
+    const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = readMarkdown(
       text.slice(text.indexOf("## On a real database"), text.indexOf("## In the field")),
     );
     const shown = fences.flatMap((fence) => fence.text.split("\n")).map((line) => line.trim());
-    const wrong = answerLayers(project, chapter, "announced-before-logged");
+    const wrong = answerLayers(projectRoot, chapter, "announced-before-logged");
     const results = [
-      ...(await playedBy(layersFor(project, chapter, "solutions"))),
+      ...(await playedBy(resolveOverlay(projectRoot, chapter, "solutions"))),
       ...(await playedBy(wrong)),
     ];
     const printed = results
@@ -138,7 +138,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
   test("what is not written yet is told once", async () => {
     const stubs = join(servers.folder, "stubs");
     mkdirSync(stubs);
-    for (const [file, text] of Object.entries(pristineStubs(project, chapter)))
+    for (const [file, text] of Object.entries(pristineStubs(projectRoot, chapter)))
       writeFileSync(join(stubs, file), text);
     const results = await playedBy([stubs]);
     expect(results.map(({ status, sentence }) => [status, sentence])).toEqual([
@@ -149,7 +149,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
   test("servers that somebody else runs are used, not killed, and left as they were", async () => {
     const others = chooseServers(serverNames.map((name) => servers.urlOf(name)).join(" "));
     expect(await others.open()).toMatch(/WORKBOOK_POSTGRES names$/);
-    const results = await playedBy(layersFor(project, chapter, "solutions"), others);
+    const results = await playedBy(resolveOverlay(projectRoot, chapter, "solutions"), others);
     const byStatus = (status: string) => results.filter((result) => result.status === status).length;
     expect([byStatus("passed"), byStatus("skipped")]).toEqual([scenes.length - 3, 3]);
     const folder = others.folder;

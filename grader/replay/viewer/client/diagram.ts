@@ -1,7 +1,7 @@
 import { el } from "./dom.ts";
 import { type Band, bandsOf } from "./faults.ts";
 import { Layout, rowHeight } from "./layout.ts";
-import { Scene } from "./scene.ts";
+import { DiagramLayer } from "./scene.ts";
 import type { View } from "./view-state.ts";
 
 /** How far beyond what is seen is drawn, in pixels: a scroll within it costs nothing. */
@@ -16,7 +16,7 @@ export class Diagram {
   readonly #scroller: HTMLElement;
   readonly #bands: readonly Band[];
   #layout: Layout;
-  #scene: Scene;
+  #scene: DiagramLayer;
   /** What is seen now: to ask the browser for it would cost a layout. */
   #top = 0;
   #height = 0;
@@ -27,7 +27,7 @@ export class Diagram {
     this.#view = view;
     this.#bands = bandsOf(view.model);
     this.#layout = new Layout(view, 800);
-    this.#scene = new Scene(view, this.#layout, this.#bands);
+    this.#scene = new DiagramLayer(view, this.#layout, this.#bands);
     this.#scroller = el(
       "div",
       {
@@ -73,7 +73,7 @@ export class Diagram {
     const anchor = this.#height > 0 ? this.#inSight() : -1;
     const offset = anchor < 0 ? 0 : this.#layout.y(anchor) - scrollTop;
     this.#layout = new Layout(this.#view, clientWidth);
-    this.#scene = new Scene(this.#view, this.#layout, this.#bands);
+    this.#scene = new DiagramLayer(this.#view, this.#layout, this.#bands);
     this.#view.zoom = this.#layout.zoom;
     this.#field.style.height = `${this.#layout.height}px`;
     for (const part of [this.#heads, this.#field]) part.style.width = `${this.#layout.width}px`;

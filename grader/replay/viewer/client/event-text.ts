@@ -1,7 +1,7 @@
 import type { DiskWrite } from "#lib/sim";
-import { formatMessage, formatValue, type Row } from "#lib/trace";
+import { formatMessage, formatValue, type TraceRow } from "#lib/trace";
 import { short } from "./dom.ts";
-import type { Happening, Model } from "./model.ts";
+import type { EventRow, Model } from "./model.ts";
 
 /** An event in words: "c1 → n1", "Put", "key = x, value = 7", "writes x = 7, syncs". */
 export interface Words {
@@ -11,7 +11,7 @@ export interface Words {
   readonly note: string;
 }
 
-export function wordsOf(model: Model, event: Happening): Words {
+export function wordsOf(model: Model, event: EventRow): Words {
   const { row } = event;
   const { kind, actor, peer = "", note = "" } = row;
   const did = event.effects.flatMap((effect) => doneBy(effect) ?? []).join(", ");
@@ -49,7 +49,7 @@ function messageWords(message: unknown): { name: string; what: string } {
 }
 
 /** What a handler did besides sending. */
-function doneBy(row: Row): string | undefined {
+function doneBy(row: TraceRow): string | undefined {
   if (row.kind === "sync") return "syncs";
   if (row.kind === "log") return `says "${short(row.note ?? "", 120)}"`;
   return row.kind === "write" ? writeWords(row.payload as DiskWrite).join(" ") : undefined;
@@ -83,7 +83,7 @@ function cells(written: object): string {
 }
 
 /** One sentence, for those who listen. */
-export function sentenceOf(model: Model, event: Happening): string {
+export function sentenceOf(model: Model, event: EventRow): string {
   const { who, name, what, note } = wordsOf(model, event);
   const place = `Event ${model.numberOf(event.index)} at ${event.row.ms} ms`;
   return `${place}: ${[who.replace(/[→⇢]/, "to"), name, what, note && `(${note})`].filter(Boolean).join(" ")}`;

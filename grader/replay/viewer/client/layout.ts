@@ -1,4 +1,4 @@
-import type { Happening } from "./model.ts";
+import type { EventRow } from "./model.ts";
 import type { View } from "./view-state.ts";
 
 /** The height of a row, and of what is left free above the first one. */
@@ -65,7 +65,7 @@ export class Layout {
   /** Where a time lies: between the last row before it and the first one after it. */
   yAt(ms: number): number {
     const { shown, model, mode } = this.#view;
-    const timeOf = (place: number) => (model.events[shown[place] as number] as Happening).row.ms;
+    const timeOf = (place: number) => (model.events[shown[place] as number] as EventRow).row.ms;
     if (shown.length === 0) return above;
     if (mode === "time")
       return (
@@ -116,7 +116,7 @@ const tallScreen = 2000;
  * that no screen has so many events that drawing them takes a while.
  */
 function scales({ model, shown }: View): [usual: number, least: number] {
-  const times = shown.map((event) => (model.events[event] as Happening).row.ms);
+  const times = shown.map((event) => (model.events[event] as EventRow).row.ms);
   const gaps = times.flatMap((ms, i) =>
     i > 0 && ms > (times[i - 1] as number) ? ms - (times[i - 1] as number) : [],
   );

@@ -1,8 +1,8 @@
 import type { Packed } from "../serialize.ts";
-import { clientsView } from "./history-view.ts";
 import { Diagram } from "./diagram.ts";
 import { el } from "./dom.ts";
 import { headView, storyView } from "./header.ts";
+import { clientsView } from "./history-view.ts";
 import { helpView, keysOf, listen } from "./keyboard.ts";
 import { Model } from "./model.ts";
 import { Panel } from "./panel.ts";

@@ -1,6 +1,6 @@
 import { svg } from "./dom.ts";
 import type { Band } from "./faults.ts";
-import type { Arrow, Happening } from "./model.ts";
+import type { Arrow, EventRow } from "./model.ts";
 import { crossPath, diamondPath, lostAt, trianglePath } from "./shapes.ts";
 
 /** How a mark stands to what is chosen. */
@@ -75,7 +75,7 @@ function sign(name: string, path: string, x: number, y: number): SVGElement {
 
 /** The sign of an event: its shape says what kind it is. */
 export function dotMark(
-  { row, effects }: Happening,
+  { row, effects }: EventRow,
   x: number,
   y: number,
   { isDim, isNear }: Look,

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { Packed, PackedChange, PackedRow } from "../serialize.ts";
-import { bandsOf } from "./faults.ts";
-import { Memories } from "./node-state.ts";
-import { Model } from "./model.ts";
-import { nothing, View } from "./view-state.ts";
 import { wordsOf } from "./event-text.ts";
+import { bandsOf } from "./faults.ts";
+import { Model } from "./model.ts";
+import { NodeStateHistory } from "./node-state.ts";
+import { nothing, View } from "./view-state.ts";
 
 const names = ["", "c1", "n1", "n2"];
 const [c1, n1, n2] = [1, 2, 3] as const;
@@ -105,7 +105,7 @@ test("a node's memory and disk are known before and after an event, and so is wh
     [5, n1, 0, "old", null],
     [9, n1, 1, "x", "7"],
   ];
-  const memories = new Memories(model(rows, states));
+  const memories = new NodeStateHistory(model(rows, states));
   expect(memories.around("n1", 3)).toEqual({
     memory: [
       { name: "old", before: "1", after: undefined },

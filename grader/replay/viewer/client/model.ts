@@ -1,16 +1,16 @@
-import type { Row } from "#lib/trace";
+import type { TraceRow } from "#lib/trace";
 import type { Lane } from "../data.ts";
 import { isEvent, type Packed } from "../serialize.ts";
 
 /** One line of the picture: an event at a node, and what its handler did. */
-export interface Happening {
+export interface EventRow {
   /** Its place among all events, and in the picture. */
   readonly index: number;
-  readonly row: Row;
+  readonly row: TraceRow;
   /** The lane that it happened in, −1 for the whole run. */
   readonly lane: number;
   /** The rows of what its handler did. */
-  readonly effects: readonly Row[];
+  readonly effects: readonly TraceRow[];
 }
 
 /** A message on its way. */
@@ -31,9 +31,9 @@ export interface Arrow {
 /** The run, with everything in it found by its number. */
 export class Model {
   readonly data: Packed;
-  readonly rows: readonly Row[];
+  readonly rows: readonly TraceRow[];
   readonly lanes: readonly Lane[];
-  readonly events: readonly Happening[];
+  readonly events: readonly EventRow[];
   readonly arrows: readonly Arrow[];
   /** By row: the event that it is, or that it comes from; −1 if that was cut off. */
   readonly eventOf: Int32Array;
@@ -88,7 +88,7 @@ export class Model {
     for (let next = open.pop(); next !== undefined; next = open.pop()) {
       if (next < 0 || past[next] === 1) continue;
       past[next] = 1;
-      const { row } = this.events[next] as Happening;
+      const { row } = this.events[next] as EventRow;
       open.push(this.#causeOf(row));
       // What became of a message does not change who it was meant for.
       if (row.kind !== "lost" && row.kind !== "fault") open.push(this.before[next] as number);
@@ -100,12 +100,12 @@ export class Model {
   }
 
   /** The event that led to a row: of an arrival, the one in which it was sent. */
-  #causeOf(row: Row): number {
+  #causeOf(row: TraceRow): number {
     return row.cause < 0 ? -1 : (this.eventOf[row.cause] as number);
   }
 
-  #findEvents(): Happening[] {
-    const events: (Happening & { effects: Row[] })[] = [];
+  #findEvents(): EventRow[] {
+    const events: (EventRow & { effects: TraceRow[] })[] = [];
     for (const row of this.rows) {
       if (isEvent(row.kind)) {
         this.eventOf[row.number] = events.length;
@@ -177,8 +177,8 @@ export class Model {
   }
 }
 
-function rowsOf({ rows, names }: Packed): Row[] {
-  const result: Row[] = [];
+function rowsOf({ rows, names }: Packed): TraceRow[] {
+  const result: TraceRow[] = [];
   for (const [kind, ms, actor, cause, peer, note, payload] of rows) {
     const isArrival = kind === "message" || kind === "lost";
     result.push({

@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import type { Row } from "#lib/trace";
+import type { TraceRow } from "#lib/trace";
 import type { PackedChange } from "../serialize.ts";
 import type { Model } from "./model.ts";
 
@@ -18,11 +18,11 @@ export interface Remembered {
 }
 
 /** What each node remembers, at any event. */
-export class Memories {
+export class NodeStateHistory {
   readonly #model: Model;
   readonly #changes = new Map<string, PackedChange[]>();
   /** The rows that say what becomes of writes, by who it happened to. */
-  readonly #writes = new Map<string, Row[]>();
+  readonly #writes = new Map<string, TraceRow[]>();
 
   constructor(model: Model) {
     this.#model = model;

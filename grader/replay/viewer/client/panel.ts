@@ -1,12 +1,12 @@
 import type { DiskWrite } from "#lib/sim";
-import type { Row } from "#lib/trace";
+import type { TraceRow } from "#lib/trace";
 import { el, short } from "./dom.ts";
+import { sentenceOf, wordsOf, writeWords } from "./event-text.ts";
 import { fieldsView } from "./fields.ts";
 import { jsonView } from "./json.ts";
-import { Memories } from "./node-state.ts";
-import type { Happening, Model } from "./model.ts";
+import type { EventRow, Model } from "./model.ts";
+import { NodeStateHistory } from "./node-state.ts";
 import type { View } from "./view-state.ts";
-import { sentenceOf, wordsOf, writeWords } from "./event-text.ts";
 
 /** Everything about the chosen event. */
 export class Panel {
@@ -14,11 +14,11 @@ export class Panel {
   /** Says the chosen event to those who listen. */
   readonly voice = el("p", { class: "unseen", "aria-live": "polite" });
   readonly #view: View;
-  readonly #memories: Memories;
+  readonly #memories: NodeStateHistory;
 
   constructor(view: View) {
     this.#view = view;
-    this.#memories = new Memories(view.model);
+    this.#memories = new NodeStateHistory(view.model);
     view.onChange((change) => change === "selection" && this.#show());
     this.#show();
   }
@@ -36,7 +36,7 @@ export class Panel {
     this.element.replaceChildren(el("div", { class: "sides" }, ...parts));
   }
 
-  #parts(event: Happening): HTMLElement[] {
+  #parts(event: EventRow): HTMLElement[] {
     const { model } = this.#view;
     const { row } = event;
     const { who, name } = wordsOf(model, event);
@@ -59,7 +59,7 @@ export class Panel {
   }
 
   /** To the event that it came from. */
-  #links({ index, row }: Happening): HTMLElement[] {
+  #links({ index, row }: EventRow): HTMLElement[] {
     const { model } = this.#view;
     const cause = row.cause < 0 ? -1 : (model.eventOf[row.cause] as number);
     const before = model.before[index] as number;
@@ -81,7 +81,7 @@ export class Panel {
     return el("button", { type: "button", class: "link", click: go }, text);
   }
 
-  #effects(event: Happening): HTMLElement {
+  #effects(event: EventRow): HTMLElement {
     return el(
       "ol",
       { class: "effects" },
@@ -89,7 +89,7 @@ export class Panel {
     );
   }
 
-  #effect(row: Row): (HTMLElement | string)[] {
+  #effect(row: TraceRow): (HTMLElement | string)[] {
     if (row.kind === "sync") return [word("syncs"), "what was written before is safe"];
     if (row.kind === "log") return [word("says"), `"${row.note ?? ""}"`];
     if (row.kind === "write") {
@@ -111,7 +111,7 @@ export class Panel {
     ];
   }
 
-  #remembered(event: Happening): HTMLElement[] {
+  #remembered(event: EventRow): HTMLElement[] {
     const { row, index } = event;
     const found = row.actor === "" ? undefined : this.#memories.around(row.actor, index);
     if (!found) return [];
@@ -128,7 +128,7 @@ export class Panel {
   }
 }
 
-const kindWords: Readonly<Record<Row["kind"], string>> = {
+const kindWords: Readonly<Record<TraceRow["kind"], string>> = {
   start: "a node starts",
   restart: "a node starts again",
   crash: "a crash",
@@ -151,7 +151,7 @@ function noneChosen(): HTMLElement {
   );
 }
 
-function noteOf(model: Model, { index, row }: Happening): string {
+function noteOf(model: Model, { index, row }: EventRow): string {
   if (row.kind !== "message") return row.note ?? "";
   const arrow = model.arrivals.get(index);
   const late = arrow?.lateMs ? `${arrow.lateMs} ms later than most messages` : "";

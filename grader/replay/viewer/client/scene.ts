@@ -1,14 +1,14 @@
 import { el, grouped, svg } from "./dom.ts";
+import { wordsOf } from "./event-text.ts";
 import type { Band } from "./faults.ts";
 import { type Layout, rowHeight } from "./layout.ts";
 import { arrowMark, bandMark, dotMark, type Ends, type Look } from "./marks.ts";
-import type { Arrow, Happening } from "./model.ts";
+import type { Arrow, EventRow } from "./model.ts";
 import { lostAt } from "./shapes.ts";
 import type { View } from "./view-state.ts";
-import { wordsOf } from "./event-text.ts";
 
 /** What the diagram shows in one layout, drawn piece by piece: a step must not cost more in a long run. */
-export class Scene {
+export class DiagramLayer {
   readonly #view: View;
   readonly #layout: Layout;
   readonly #bands: readonly Band[];
@@ -93,14 +93,14 @@ export class Scene {
     const layout = this.#layout;
     const rows = new Map<number, HTMLElement>();
     const taken: number[] = [];
-    const inSight: Happening[] = [];
+    const inSight: EventRow[] = [];
     for (let i = this.#firstFrom(from - rowHeight); i < shown.length; i++) {
-      const event = model.events[shown[i] as number] as Happening;
+      const event = model.events[shown[i] as number] as EventRow;
       if (layout.y(event.index) > to + rowHeight) break;
       inSight.push(event);
     }
     // Where rows fall together, the words of the one that matters more are shown.
-    const rank = ({ index, row }: Happening) =>
+    const rank = ({ index, row }: EventRow) =>
       index === selected ? 0 : row.kind === "violation" ? 1 : lit?.[index] === 1 ? 2 : 3;
     const byRank = [...inSight].sort((a, b) => rank(a) - rank(b) || a.index - b.index);
     for (const event of byRank) {
@@ -119,7 +119,7 @@ export class Scene {
   }
 
   /** Where an event's sign stands. A lost message ends on its way. */
-  #xOf(event: Happening): number | undefined {
+  #xOf(event: EventRow): number | undefined {
     const { row } = event;
     const arrow = row.kind === "lost" ? this.#view.model.arrivals.get(event.index) : undefined;
     const [from, to] = arrow ? [this.#layout.x(arrow.from), this.#layout.x(arrow.to)] : [];
@@ -131,7 +131,7 @@ export class Scene {
   }
 
   /** A row that was drawn before is only dressed anew: to make its text costs more than all else in a step. */
-  #row(event: Happening): HTMLElement {
+  #row(event: EventRow): HTMLElement {
     const { selected, lit } = this.#view;
     const { index, row } = event;
     const element = this.#rows.get(index) ?? this.#newRow(event);
@@ -140,7 +140,7 @@ export class Scene {
     return element;
   }
 
-  #newRow(event: Happening): HTMLElement {
+  #newRow(event: EventRow): HTMLElement {
     const { model } = this.#view;
     const { index, row } = event;
     const { who, name, what, note } = wordsOf(model, event);
@@ -192,7 +192,7 @@ export class Scene {
       const index = shown[i] as number;
       const dy = this.#layout.y(index) - y;
       if (dy > rowHeight) break;
-      const lane = this.#xOf(model.events[index] as Happening);
+      const lane = this.#xOf(model.events[index] as EventRow);
       // Where several lie in one row, the lane decides.
       const dx = lane === undefined || x > this.#layout.words ? 0 : Math.min(rowHeight, Math.abs(lane - x));
       const distance = Math.abs(dy) + (mode === "time" ? dx : 0);

@@ -1,4 +1,4 @@
-import type { Row } from "#lib/trace";
+import type { TraceRow } from "#lib/trace";
 import { counted, el, grouped } from "./dom.ts";
 import { nothing, type View } from "./view-state.ts";
 
@@ -7,7 +7,7 @@ export interface Toolbar {
   readonly search: HTMLInputElement;
 }
 
-const kindNames: readonly (readonly [string, readonly Row["kind"][]])[] = [
+const kindNames: readonly (readonly [string, readonly TraceRow["kind"][]])[] = [
   ["messages", ["message"]],
   ["lost messages", ["lost"]],
   ["timers", ["timer"]],

@@ -1,7 +1,7 @@
-import type { Row } from "#lib/trace";
+import type { TraceRow } from "#lib/trace";
 import { formatValue } from "#lib/trace";
-import type { Happening, Model } from "./model.ts";
 import { wordsOf } from "./event-text.ts";
+import type { EventRow, Model } from "./model.ts";
 
 export type Mode = "events" | "time";
 
@@ -10,7 +10,7 @@ export interface Filter {
   /** All of these must be found in an event. */
   readonly words: readonly string[];
   readonly lanes: ReadonlySet<number>;
-  readonly kinds: ReadonlySet<Row["kind"]>;
+  readonly kinds: ReadonlySet<TraceRow["kind"]>;
 }
 
 /** What changed, so that each part of the page draws no more than it must. */
@@ -70,7 +70,7 @@ export class View {
 
   /** What was asked for must be seen: if it is hidden, the filter goes. */
   reveal(event: number, lit?: Uint8Array): void {
-    if (event >= 0 && !this.#isShown(this.model.events[event] as Happening)) this.setFilter(nothing);
+    if (event >= 0 && !this.#isShown(this.model.events[event] as EventRow)) this.setFilter(nothing);
     this.select(event, lit);
   }
 
@@ -94,7 +94,7 @@ export class View {
     if (next !== undefined && next !== this.selected) this.select(next);
   }
 
-  #isShown({ index, row, lane }: Happening): boolean {
+  #isShown({ index, row, lane }: EventRow): boolean {
     const { words, lanes, kinds } = this.filter;
     if (lanes.has(lane) || kinds.has(row.kind)) return false;
     return words.length === 0 || words.every((word) => this.#textOf(index).includes(word));
@@ -104,7 +104,7 @@ export class View {
   #textOf(index: number): string {
     let text = this.#texts[index];
     if (text === undefined) {
-      const event = this.model.events[index] as Happening;
+      const event = this.model.events[index] as EventRow;
       const { who, name, what, note } = wordsOf(this.model, event);
       const payloads = [event.row, ...event.effects].map(({ payload }) =>
         payload === undefined ? "" : formatValue(payload, 5000),

@@ -1,5 +1,5 @@
 import type { Exercise, Operation } from "#protocol/01-first-node";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { type Asked, ClientBench, timesOf } from "./client-harness.ts";
 
 /* How long a client waits between two copies of a request. */
@@ -11,7 +11,7 @@ function checkAtOnce(Client: Exercise["Client"]): void {
   const client = new ClientBench(Client);
   for (let count = 1; count <= 100; count++) {
     client.call(take);
-    claim(
+    assertThat(
       client.asked.length === count,
       `The program made ${count} calls at 0 ms, and c1 should have sent ${count} requests at once: it sent ${client.asked.length}.`,
     );
@@ -25,16 +25,22 @@ export function checkLimits(Client: Exercise["Client"]): void {
     client.call(take, 8000);
     client.advance(7999);
     const waits = waitsOf(client.asked);
-    claim(waits.length > 0, "c1 had no reply in 8,000 ms and asked only once.");
+    assertThat(waits.length > 0, "c1 had no reply in 8,000 ms and asked only once.");
     const first = waits[0] as number;
-    claim(first <= 150, `With baseMs 50, c1 waited ${first} ms before its first retry: 150 ms is the most.`);
+    assertThat(
+      first <= 150,
+      `With baseMs 50, c1 waited ${first} ms before its first retry: 150 ms is the most.`,
+    );
     const longest = Math.max(...waits);
-    claim(
+    assertThat(
       longest <= 800,
       `With capMs 800, c1 waited ${longest} ms between two copies: it sent them ${timesOf(client.asked)}.`,
     );
     const shortest = Math.min(...waits);
-    claim(shortest >= 1, `c1 sent two copies of one request at the same moment: ${timesOf(client.asked)}.`);
+    assertThat(
+      shortest >= 1,
+      `c1 sent two copies of one request at the same moment: ${timesOf(client.asked)}.`,
+    );
   }
 }
 
@@ -59,7 +65,7 @@ export function checkTogether(Client: Exercise["Client"]): void {
       number,
       number,
     ];
-    claim(
+    assertThat(
       among <= 3 * alone + 10,
       `c1 waited for the reply to request ${first}. From 3,000 to 5,000 ms it sent ${alone} copies of it; when another call began every 20 ms, it sent ${among}: each call has waits of its own.`,
     );
@@ -75,7 +81,7 @@ function checkAfterAnEnd(Client: Exercise["Client"], seed: number): void {
   client.counted(one, 4);
   const before = copiesOf(client, two).length;
   client.advance(1000);
-  claim(
+  assertThat(
     copiesOf(client, two).length > before || client.done.some((done) => done.call === call),
     `c1 waited for the replies to requests ${one} and ${two}, and that to ${one} came. In the next 1,000 ms c1 did not send request ${two} again: does the end of one call stop the retries of another?`,
   );
@@ -90,7 +96,7 @@ function checkEachWait(client: ClientBench): void {
     for (let k = 1; k < times.length; k++) {
       const waitMs = (times[k] as number) - (times[k - 1] as number);
       const limitMs = k === 1 ? 150 : 800;
-      claim(
+      assertThat(
         waitMs <= limitMs,
         `While other calls waited too, c1 sent request ${number} ${timesOf(copies)}, until ${nowMs} ms. After copy ${k} it waited ${waitMs} ms, and should have asked again within ${limitMs} ms: each call has waits of its own.`,
       );
@@ -105,7 +111,7 @@ function copiesOf(client: ClientBench, number: number, sinceMs = -1): Asked[] {
 /** Waits grow, on average over many clients. */
 export function checkGrowth(Client: Exercise["Client"]): void {
   const all = firstWaits(Client, 300, 5);
-  claim(
+  assertThat(
     all.every((waits) => waits.length === 5),
     "A client that had no reply for 900,000 ms sent fewer than six copies.",
   );
@@ -113,7 +119,7 @@ export function checkGrowth(Client: Exercise["Client"]): void {
     Math.round(all.reduce((sum, waits) => sum + (waits[k] as number), 0) / all.length),
   );
   for (let k = 1; k < means.length; k++) {
-    claim(
+    assertThat(
       (means[k] as number) >= 1.35 * (means[k - 1] as number),
       `300 clients with baseMs 10 and capMs 100,000 waited, on average, ${means.join(", ")} ms between their first copies: the waits should grow by half at least, until capMs is near.`,
     );
@@ -132,7 +138,7 @@ export function checkPlateau(Client: Exercise["Client"]): void {
   for (let k = 8; k + 8 <= count; k += 4) {
     const some = all.flatMap((waits) => waits.slice(k, k + 8));
     const mean = Math.round(some.reduce((sum, wait) => sum + wait, 0) / some.length);
-    claim(
+    assertThat(
       mean >= 200,
       `With baseMs 50 and capMs 800, 10 clients waited ${mean} ms on average after their copies ${k + 1} to ${k + 8}: waits that have come near capMs should stay there, at 200 ms or more on average.`,
     );
@@ -149,7 +155,7 @@ export function checkSpread(Client: Exercise["Client"]): void {
     const waits = all.map((each) => each[k] as number);
     const different = new Set(waits).size;
     const common = mostCommon(waits);
-    claim(
+    assertThat(
       different >= (k === 0 ? 6 : 15),
       `40 clients lost a server at the same moment. Before their ${name} retry, ${common.count} of them waited ${common.value} ms: they come back as one crowd. A wait is drawn from ctx.random.`,
     );

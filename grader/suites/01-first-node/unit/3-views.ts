@@ -1,7 +1,7 @@
 import { run, type Scenario } from "#lib/nemesis";
 import { canonical, type Recorder } from "#lib/sim";
 import type { ClientMessage, Exercise } from "#protocol/01-first-node";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { twinSeed } from "../cluster/scripted-scenarios.ts";
 import { scenarios } from "../scenarios.ts";
 
@@ -31,15 +31,15 @@ export function checkTwins(work: Exercise): void {
   const slow = viewOf(scenarios.slow, work);
   const dead = viewOf(scenarios.dead, work);
   const first = slow.findIndex(({ isReply }) => isReply);
-  claim(
+  assertThat(
     first > 0,
     "s1 stood still for 400 ms and then answered, and no reply ever reached c1: is there a request that it got?",
   );
   const answer = slow[first] as View[number];
-  claim(!dead.some(({ isReply }) => isReply), "s1 is dead, and c1 had a reply from it");
+  assertThat(!dead.some(({ isReply }) => isReply), "s1 is dead, and c1 had a reply from it");
   for (const [i, line] of slow.slice(0, first).entries()) {
     const other = dead[i];
-    claim(
+    assertThat(
       other !== undefined && other.ms === line.ms && other.text === line.text,
       `Until its answer comes at ${answer.ms} ms, a slow s1 looks to c1 like a dead one. At ${line.ms} ms c1 did or saw this: ${line.text}. Facing a dead s1 it did this at ${other?.ms} ms: ${other?.text}.`,
     );

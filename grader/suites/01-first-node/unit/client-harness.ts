@@ -1,4 +1,4 @@
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import type {
   ClientConfig,
   ClientMessage,
@@ -7,7 +7,7 @@ import type {
   Operation,
   Request,
 } from "#protocol/01-first-node";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { momentOf } from "./crash-point-text.ts";
 
 /** A copy of a request that the client sent to the server. */
@@ -18,7 +18,7 @@ export interface Asked {
 
 /** A client alone, between its program and the server s1. */
 export class ClientBench {
-  readonly solo: Solo<ClientMessage, never>;
+  readonly solo: NodeHarness<ClientMessage, never>;
   readonly asked: Asked[] = [];
   readonly done: (Done & { readonly ms: number })[] = [];
   readonly #make: () => InstanceType<Exercise["Client"]>;
@@ -30,7 +30,7 @@ export class ClientBench {
     config: ClientConfig = { server: "s1", baseMs: 50, capMs: 800 },
   ) {
     this.#make = () => new Client(config);
-    this.solo = new Solo<ClientMessage, never>(this.#make(), { self: "c1", peers: ["s1"], seed });
+    this.solo = new NodeHarness<ClientMessage, never>(this.#make(), { self: "c1", peers: ["s1"], seed });
     this.#note();
   }
 
@@ -99,7 +99,7 @@ export class ClientBench {
   #note(): void {
     for (const { to, message } of this.solo.sent) {
       if (message.type === "Done") {
-        claim(
+        assertThat(
           to === app,
           `c1 sent its Done for ${message.call} to ${to}, which does not wait for it: the program beside c1, which called, is \`app\`.`,
         );

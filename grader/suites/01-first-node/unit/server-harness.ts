@@ -1,4 +1,4 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Add, Counted, Exercise, Request, ServerMessage } from "#protocol/01-first-node";
 import { momentOf } from "./crash-point-text.ts";
 import { clientNames } from "./names.ts";
@@ -9,7 +9,7 @@ import { clientNames } from "./names.ts";
 export const remains: readonly Survivors[] = ["none", "all", 0b10, 0b100, 0b110];
 
 /** What a crash may leave, as Solo takes it. */
-type Survivors = NonNullable<Parameters<Solo<ServerMessage>["crash"]>[0]>;
+type Survivors = NonNullable<Parameters<NodeHarness<ServerMessage>["crash"]>[0]>;
 
 export type Make = () => InstanceType<Exercise["Server"]>;
 
@@ -18,14 +18,14 @@ export const manyClients = Array.from({ length: 150 }, (_, i) => `guest-${i + 1}
 
 /** A server alone, with its clients. */
 export class ServerBench {
-  readonly solo: Solo<ServerMessage>;
+  readonly solo: NodeHarness<ServerMessage>;
   readonly #make: Make;
   #readCount = 0;
 
   constructor(make: Make) {
     this.#make = make;
     const peers = ["c2", "c3", "observer", ...clientNames, ...manyClients];
-    this.solo = new Solo<ServerMessage>(make(), { self: "s1", peers });
+    this.solo = new NodeHarness<ServerMessage>(make(), { self: "s1", peers });
   }
 
   add(from: NodeId, request: number, counter: string, amount: number, oldest = request) {

@@ -1,6 +1,6 @@
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { AnyApplication, AnyNode, SimEvent, Simulation } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Ask, Exercise } from "#protocol/02-why-distribute";
 import { AskWaitAsk } from "./closed-loop-load.ts";
 import { LoadClaims } from "./load-invariants.ts";
@@ -32,7 +32,7 @@ export function loadCluster({ rates, connections, serviceMs }: LoadPlan): Measur
     eventually: {
       "every measurement ends with a report (invariant 4)": () =>
         program.isDone ||
-        `Only ${program.reports.length} of ${counted(rates.length, "measurement")} ended with a report.`,
+        `Only ${program.reports.length} of ${pluralize(rates.length, "measurement")} ended with a report.`,
     },
     completed: () => program.reports.length,
     // The generator's own pauses are no faults of the server: a rule of its own is about them.

@@ -1,5 +1,5 @@
 import { formatMessage } from "#lib/trace";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { isSame, reportOn } from "../cluster/report.ts";
 import type { LoadBench } from "./load-harness.ts";
 
@@ -10,12 +10,12 @@ type Make = (connections?: number) => LoadBench;
 /** Fails unless there is a report, and it is right about these latencies. */
 function demandReport(g: LoadBench, latencies: readonly number[], story: string, rule: string): void {
   const report = g.report;
-  claim(
+  assertThat(
     report !== undefined,
     `By ${g.nowMs} ms every question had its answer, and g had not sent Measured (invariant 4). ${story}`,
   );
   const right = reportOn(latencies);
-  claim(
+  assertThat(
     isSame(report, right),
     `g sent ${formatMessage(report)}, but it should be ${formatMessage(right)}: ${rule}. ${story}`,
   );
@@ -58,20 +58,20 @@ export function reportsOnceAtTheEnd(bench: Make): void {
   g.answer(2);
   g.answer(0);
   const early = g.reports.length;
-  claim(
+  assertThat(
     early === 0,
     "g sent Measured when only two of its three questions had an answer. The missing answer will be the slowest (invariant 4)",
   );
   g.advance(5);
   g.answer(1);
   const at = g.reports[0]?.ms;
-  claim(
+  assertThat(
     at === 1_030,
     `The last of three answers came at 1030 ms, and ${at === undefined ? "there was no Measured then" : `Measured was sent at ${at} ms`}: it should come in the same ms (invariant 4)`,
   );
   g.answer(1);
   g.advance(100);
-  claim(
+  assertThat(
     g.reports.length === 1,
     `g sent Measured ${g.reports.length} times for one Measure, after a copy of the last answer (invariant 4)`,
   );
@@ -106,12 +106,12 @@ export function countsOnce(bench: Make): void {
   g.advance(15);
   g.answer(0);
   g.answer(0, 0, 0);
-  claim(
+  assertThat(
     g.reports.length === 0,
     "g sent Measured though three of its four questions had no answer: the answer to the first one had come four times (invariant 4)",
   );
   g.advance(30);
-  claim(
+  assertThat(
     g.asked.length === 3,
     `g asked ${g.asked.length} questions, but it should be 3: a copy of an answer makes no room for another question (invariant 2). g has 2 connections and 4 questions, and the answer to question 0 came four times.`,
   );
@@ -132,7 +132,7 @@ export function forgetsTheOld(bench: Make): void {
   g.measure(2, 10);
   g.answer(0, 1);
   g.advance(15);
-  claim(
+  assertThat(
     g.asked.length === 3,
     `g asked ${g.asked.length} questions, but it should be 3: a copy of an answer from the first measurement makes no room in the second (invariant 2). g has 1 connection, and each measurement has 2 questions.`,
   );

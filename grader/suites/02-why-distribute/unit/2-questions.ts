@@ -1,4 +1,4 @@
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import type { Asked, LoadBench } from "./load-harness.ts";
 
 /* When a load generator asks: one function for each rule. */
@@ -18,7 +18,7 @@ function demandAsked(g: LoadBench, expected: readonly Asked[], story: string, ru
   const should = right
     ? `the next should have been question ${right.n} at ${right.ms} ms`
     : "it should have asked none then";
-  claim(false, `${asked}, but ${should}: ${rule} (invariant 2). ${story}`);
+  assertThat(false, `${asked}, but ${should}: ${rule} (invariant 2). ${story}`);
 }
 
 const every = (count: number, everyMs: number, fromMs = 1_000, first = 0): Asked[] =>

@@ -1,6 +1,6 @@
 import { Stream } from "#lib/random";
 import { type Exercise, type Machine, machines, type Scaling } from "#protocol/02-why-distribute";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { carried, laws, lawText, peakOf } from "./3-law.ts";
 
 interface Cluster {
@@ -42,18 +42,24 @@ function demandCheapest(
   const asked = `It was to carry ${perS} requests a second, with contention ${scaling.contention} and crosstalk ${scaling.crosstalk}. The machines: ${shown}`;
   const gave = `cheapest gave ${clusterText(got)}`;
   if (!right) {
-    claim(got === null, `${gave}, and no cluster carries so much: it should be null (invariant 6). ${asked}`);
+    assertThat(
+      got === null,
+      `${gave}, and no cluster carries so much: it should be null (invariant 6). ${asked}`,
+    );
     return;
   }
   const best = worthOf(list, scaling, right);
   const should = `It should be ${clusterText(right)}, which carries ${Math.floor(best?.perS ?? 0)} requests a second for ${best?.cents} cents (invariant 6). ${asked}`;
   const worth = got ? worthOf(list, scaling, got) : undefined;
-  claim(worth !== undefined && Number.isInteger(got?.nodes) && (got?.nodes ?? 0) > 0, `${gave}. ${should}`);
-  claim(
+  assertThat(
+    worth !== undefined && Number.isInteger(got?.nodes) && (got?.nodes ?? 0) > 0,
+    `${gave}. ${should}`,
+  );
+  assertThat(
     worth.perS >= perS,
     `${gave}, which carries only ${Math.floor(worth.perS)} requests a second. ${should}`,
   );
-  claim(worth.cents === best?.cents, `${gave}, for ${worth.cents} cents. ${should}`);
+  assertThat(worth.cents === best?.cents, `${gave}, for ${worth.cents} cents. ${should}`);
 }
 
 export function findsTheCheapest(work: Exercise): void {
@@ -85,7 +91,7 @@ export function admitsDefeat(work: Exercise): void {
     demandCheapest(work, machines, scaling, Math.floor(most * 0.99));
     demandCheapest(work, machines, scaling, 1e9);
   }
-  claim(
+  assertThat(
     work.cheapest([], laws[0] as Scaling, 1) === null,
     `Without any machines, and with the law ${lawText(laws[0] as Scaling)}, no cluster carries 1 request a second: cheapest should give null (invariant 6)`,
   );

@@ -1,6 +1,6 @@
 import { Stream } from "#lib/random";
 import type { Exercise, Measurement, Scaling } from "#protocol/02-why-distribute";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 /** The law, as the grader computes it. */
 export function carried({ perS, contention, crosstalk }: Scaling, nodes: number): number {
@@ -52,7 +52,7 @@ export function demandFit({ fitScaling }: Exercise, offBy: number, tolerance: nu
         const [found, truth] = [carried(fitted, nodes), carried(law, nodes)];
         const shown = measurements.map((it) => `${it.nodes} → ${it.perS.toFixed(1)}`).join(", ");
         const isClose = Math.abs(found - truth) <= tolerance * truth;
-        claim(
+        assertThat(
           isClose,
           `By the law that fitScaling gave, ${nodes} ${nodes === 1 ? "node carries" : "nodes carry"} ${found.toFixed(1)} requests a second. In truth it is ${truth.toFixed(1)}, and the law may be at most ${100 * tolerance} % off (invariant 5). The law was ${lawText(fitted)}, for these measurements (nodes → requests a second): ${shown}`,
         );

@@ -6,7 +6,7 @@ import {
   roundTrips,
   type Users,
 } from "#protocol/02-why-distribute";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { near } from "./numbers.ts";
 
 /** What 02.5 defines, as the grader computes it. */
@@ -128,7 +128,7 @@ export function hasItsCopies({ place }: Exercise): void {
       regions.length === copies &&
       new Set(regions).size === copies &&
       regions.every((it) => Object.hasOwn(trips, it));
-    claim(
+    assertThat(
       isWhole && got.waitFor === waitFor,
       `place gave ${JSON.stringify(got)}, but it should have ${copies} different regions, one of them the leader, and waitFor = ${waitFor} (invariant 8). ${asked(task)}`,
     );
@@ -144,7 +144,7 @@ export function isFastest({ place }: Exercise): void {
       rightMeanMs(trips, users, it) < rightMeanMs(trips, users, least) ? it : least,
     );
     const least = rightMeanMs(trips, users, best);
-    claim(
+    assertThat(
       mean < least || near(mean, least),
       `place chose ${placementText(got)}, which takes ${mean.toFixed(2)} ms on average. This is faster, with ${least.toFixed(2)} ms: ${placementText(best)} (invariant 8). ${asked(task)}`,
     );

@@ -11,7 +11,7 @@ import {
   type Recommendation,
   type Stage,
 } from "#protocol/02-why-distribute";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 export interface Task {
   readonly demand: Demand;
@@ -142,7 +142,7 @@ export function eachRecommended(
     // A search through all plans takes many rounds, so each demand may use as many as a whole test.
     resetRounds();
     const found = recommend(task.demand, task.machines);
-    claim(
+    assertThat(
       found !== null && found !== undefined,
       `recommend gave ${String(found)}, but stage ${lowest} has a plan that meets the demand (invariant 9). ${demandText(task)}`,
     );

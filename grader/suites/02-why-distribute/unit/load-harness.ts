@@ -1,6 +1,6 @@
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, LoadMessage, Measured } from "#protocol/02-why-distribute";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 /** A question, and when it was asked. */
 export interface Asked {
@@ -12,11 +12,11 @@ export interface Asked {
 export class LoadBench {
   readonly asked: Asked[] = [];
   readonly reports: { readonly measured: Measured; readonly ms: number }[] = [];
-  readonly #solo: Solo<LoadMessage, unknown>;
+  readonly #solo: NodeHarness<LoadMessage, unknown>;
 
   constructor(Generator: Exercise["LoadGenerator"], connections = 1_000) {
     const generator = new Generator({ server: "s", connections });
-    this.#solo = new Solo(generator, { self: "g", peers: ["s"], nowMs: 1_000 });
+    this.#solo = new NodeHarness(generator, { self: "g", peers: ["s"], nowMs: 1_000 });
   }
 
   get nowMs(): number {
@@ -70,11 +70,11 @@ export class LoadBench {
   #collect(): void {
     for (const { to, message } of this.#solo.sent) {
       if (message.type === "Ask") {
-        claim(to === "s", `g sent an Ask to ${to}: the server of its configuration is s`);
+        assertThat(to === "s", `g sent an Ask to ${to}: the server of its configuration is s`);
         this.asked.push({ n: message.n, ms: this.nowMs });
       }
       if (message.type === "Measured") {
-        claim(to === app, `g sent its report to ${to}: it is for the program beside it, app`);
+        assertThat(to === app, `g sent its report to ${to}: it is for the program beside it, app`);
         this.reports.push({ measured: message, ms: this.nowMs });
       }
     }

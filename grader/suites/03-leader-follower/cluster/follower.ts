@@ -1,7 +1,7 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
 import { type Logged, PlainLeader, tableOf } from "./reference-nodes.ts";
 
@@ -90,7 +90,7 @@ class Copies implements Invariant {
   missing(): true | string {
     const late = followers.find((id) => (this.#confirmed.get(id) ?? 0) < this.#end);
     if (late === undefined) return true;
-    return `${late} has confirmed ${counted(this.#confirmed.get(late) ?? 0, "entry", "entries")}, and the leader has ${this.#end}.`;
+    return `${late} has confirmed ${pluralize(this.#confirmed.get(late) ?? 0, "entry", "entries")}, and the leader has ${this.#end}.`;
   }
 
   onEvent(event: SimEvent, sim: Simulation): Violation | undefined {
@@ -116,7 +116,7 @@ class Copies implements Invariant {
     const at =
       message.type === "Status" ? message.flushed : message.type === "StartReplication" ? message.after : 0;
     if (at > this.#end)
-      return `${node} confirmed ${counted(at, "entry", "entries")}, and the leader has only ${this.#end}.`;
+      return `${node} confirmed ${pluralize(at, "entry", "entries")}, and the leader has only ${this.#end}.`;
     this.#confirmed.set(node, Math.max(before, at));
     return undefined;
   }

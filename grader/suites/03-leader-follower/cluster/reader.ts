@@ -1,4 +1,4 @@
-import { judged, type SessionInput, sessions } from "#lib/check";
+import { historyInvariant, type SessionInput, sessions } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Invariant, Json, NodeId } from "#lib/sim";
@@ -38,7 +38,9 @@ export function readerCluster(setting: RunSetting, plan: ReaderPlan): Cluster<Ex
     spared: ids,
     invariants: [
       reads,
-      judged(inSession, () => sessions(history.operations, ["read-your-writes", "monotonic-reads"])),
+      historyInvariant(inSession, () =>
+        sessions(history.operations, ["read-your-writes", "monotonic-reads"]),
+      ),
     ],
     eventually: {
       "once the faults end, every request is answered (invariant 14)": () => {

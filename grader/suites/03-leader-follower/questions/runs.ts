@@ -1,15 +1,15 @@
 import type { AnyNode } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, ReaderMessage, StreamMessage } from "#protocol/03-leader-follower";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const followers = ["n2", "n3"];
 
 /** A leader, a reader, and two followers that don't ask again before the run is over. */
 function cluster(work: Exercise, draw: Draw, waitFor: number, hide: RegExp) {
   const follower = () => new work.Follower({ leader: "n1", retryMs: 5_000 }) as AnyNode;
-  const play = new Play<StreamMessage | ReaderMessage>(draw, {
+  const play = new QuestionRun<StreamMessage | ReaderMessage>(draw, {
     nodes: {
       n1: () => new work.Leader({ waitFor, keep: 10, entriesPerMessage: 4 }) as AnyNode,
       n2: follower,
@@ -63,13 +63,13 @@ export const burns: Template<Exercise> = {
           ? [more, "A write without an answer may still have happened."]
           : [same, `So ${heir} can take over without breaking a promise.`];
     return {
-      setting: `The client w writes x. The leader n1 acknowledges a write ${waitFor === 0 ? "without waiting for a follower" : `when ${counted(waitFor, "follower has", "followers have")} confirmed it`}. A follower gets the next entry only after it has confirmed the last one. The run leaves out n1's answers to w.`,
+      setting: `The client w writes x. The leader n1 acknowledges a write ${waitFor === 0 ? "without waiting for a follower" : `when ${pluralize(waitFor, "follower has", "followers have")} confirmed it`}. A follower gets the next entry only after it has confirmed the last one. The run leaves out n1's answers to w.`,
       run: play.run,
       question: `Now n1's machine burns, and ${heir} is to take over. What is true of ${heir}?`,
       answer,
       others: [less, same, more],
       next: play.next(),
-      because: `n1 has acknowledged ${counted(told, "write")}, and ${heir} has ${reply.at}. ${why}`,
+      because: `n1 has acknowledged ${pluralize(told, "write")}, and ${heir} has ${reply.at}. ${why}`,
     };
   },
 };

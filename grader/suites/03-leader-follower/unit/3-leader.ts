@@ -1,12 +1,12 @@
 import type { StreamMessage } from "#protocol/03-leader-follower";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { entriesTo, followers, LeaderBench, type LeaderClass, writtenIn } from "./leader-harness.ts";
 
 const [n2 = "", n22 = "", other = ""] = followers;
 
 export function acknowledges(Leader: LeaderClass): void {
   const alone = new LeaderBench(Leader, { waitFor: 0 });
-  same(
+  assertEqual(
     writtenIn(alone.write("a", "1", "c1", 0)),
     ["c1: write 0 is entry 1"],
     "waitFor is 0, and c1 writes. Who is told",
@@ -16,15 +16,19 @@ export function acknowledges(Leader: LeaderClass): void {
     for (const id of followers) n1.start(id, 0);
     const before = [];
     for (let i = 1; i <= 11; i++) before.push(...writtenIn(n1.write(`k${i}`, null, "c1", i)));
-    same(
+    assertEqual(
       before,
       [],
       `waitFor is ${waitFor}, c1 wrote 11 times, and no follower has confirmed anything. Who is told (invariant 4)`,
     );
     const text = `waitFor is ${waitFor}, and c1 wrote 11 times`;
     if (waitFor === 2) {
-      same(writtenIn(n1.confirm(n2, 11)), [], `${text}. n2 confirms 11 entries. Who is told (invariant 4)`);
-      same(
+      assertEqual(
+        writtenIn(n1.confirm(n2, 11)),
+        [],
+        `${text}. n2 confirms 11 entries. Who is told (invariant 4)`,
+      );
+      assertEqual(
         writtenIn(n1.confirm(n2, 11)),
         [],
         `${text}. n2 confirms 11 entries, twice. Who is told (invariant 4)`,
@@ -32,8 +36,8 @@ export function acknowledges(Leader: LeaderClass): void {
     }
     const nine = Array.from({ length: 9 }, (_, i) => `c1: write ${i + 1} is entry ${i + 1}`);
     const now = `${text}. ${waitFor === 2 ? "n2 has confirmed 11 entries, and now n22" : "n22"}`;
-    same(writtenIn(n1.confirm(n22, 9)), nine, `${now} confirms 9. Who is told (invariant 4)`);
-    same(
+    assertEqual(writtenIn(n1.confirm(n22, 9)), nine, `${now} confirms 9. Who is told (invariant 4)`);
+    assertEqual(
       writtenIn(n1.confirm(n22, 10)),
       ["c1: write 10 is entry 10"],
       `${now} confirms 9, and then 10. Who is told`,
@@ -49,25 +53,25 @@ export function answersEachClient(Leader: LeaderClass): void {
     ...n1.write("b", "2", "c11", 7),
     ...n1.write("a", "3", "c1", 8),
   ];
-  same(
+  assertEqual(
     writtenIn(early),
     [],
     "c1 and c11 have written, and no follower has confirmed it. Who is told (invariant 4)",
   );
   const right = ["c11: write 7 is entry 2", "c1: write 7 is entry 1", "c1: write 8 is entry 3"];
   const sent = n1.confirm(n2, 3);
-  same(
+  assertEqual(
     writtenIn(sent),
     right,
     "c1 wrote with id 7, c11 with id 7, and c1 with id 8. Then n2 confirmed all three. Who is told",
   );
   n1.write("a", "4", "c1", 9);
-  same(
+  assertEqual(
     writtenIn(n1.start(n2, 4)),
     ["c1: write 9 is entry 4"],
     "c1 wrote entry 4, and n2's Status was lost. Then n2 asks for what comes after position 4. Who is told",
   );
-  same(
+  assertEqual(
     writtenIn([...n1.confirm(n22, 4), ...n1.start(n2, 4)]),
     [],
     "All three are acknowledged, and more confirmations come. Who is told",
@@ -82,29 +86,29 @@ export function sendsWhatComesNext(Leader: LeaderClass): void {
   const text = "n1 has 11 entries, and sends at most 4 in a message";
   const first = n1.start(n2, 0);
   const asked = `${text}. n2 asks for what comes after position 0`;
-  same(entriesTo(first, n2), from(1, 4), `${asked}. The entries that it gets`);
+  assertEqual(entriesTo(first, n2), from(1, 4), `${asked}. The entries that it gets`);
   const ends = first.flatMap(({ message }) => (message.type === "Entries" ? [message.end] : []));
-  same(ends, [11], `${asked}. Where n1's log ends, as the message says`);
-  same(
+  assertEqual(ends, [11], `${asked}. Where n1's log ends, as the message says`);
+  assertEqual(
     entriesTo(n1.start(n22, 9), n22),
     from(10, 11),
     `${text}. n22 asks for what comes after position 9. The entries that it gets`,
   );
-  same(
+  assertEqual(
     entriesTo(n1.confirm(n2, 4), n2),
     from(5, 8),
     `${text}. n2 has confirmed 4. The entries that it gets next`,
   );
-  same(
+  assertEqual(
     entriesTo(n1.confirm(n2, 8), n2),
     from(9, 11),
     `${text}. n2 has confirmed 8. The entries that it gets next`,
   );
   const types = n1.confirm(n2, 11).flatMap(({ to, message }) => (to === n2 ? [message.type] : []));
-  same(types, [], `${text}. n2 has confirmed all of them. What n2 is sent (invariant 7)`);
+  assertEqual(types, [], `${text}. n2 has confirmed all of them. What n2 is sent (invariant 7)`);
   const nothing = n1.start(other, 11).filter(({ to }) => to === other);
   const right = [{ to: other, message: { type: "Entries", after: 11, entries: [], end: 11 } }];
-  same(nothing, right, `${text}. A follower has all 11, and asks for more. What it gets`);
+  assertEqual(nothing, right, `${text}. A follower has all 11, and asks for more. What it gets`);
 }
 
 export function sendsNewEntries(Leader: LeaderClass): void {
@@ -113,14 +117,14 @@ export function sendsNewEntries(Leader: LeaderClass): void {
   n1.start(n22, 0);
   const first = n1.write("a", "1");
   for (const id of [n2, n22]) {
-    same(
+    assertEqual(
       entriesTo(first, id),
       ['1: "a" = "1"'],
       `${id} has everything, and c1 writes. What ${id} gets at once`,
     );
   }
   n1.confirm(n2, 1);
-  same(
+  assertEqual(
     entriesTo(n1.write("b", null), n2),
     ['2: delete "b"'],
     "n2 has everything again, and c1 deletes b. What n2 gets at once",
@@ -148,7 +152,7 @@ export function keepsItsPlaces(Leader: LeaderClass): void {
       if (heard.length === 0) continue;
       n1.write("c", "3");
       const [second] = entriesTo(n1.start(n22, 1), n22);
-      claim(
+      assertThat(
         second === '2: "b" = "2"',
         `c1 wrote b = 2. ${heard.join(", and ")}; ${crash.text}. After its restart c1 writes c = 3, and n1 says that entry 2 is ${second?.slice(3) ?? "not there"} (invariant 3)`,
       );
@@ -163,18 +167,18 @@ export function ignoresOldNews(Leader: LeaderClass): void {
   n1.confirm(n2, 4);
   for (const flushed of [4, 3, 0]) {
     const text = `n2 has confirmed 4 of 11 entries, and was sent the next ones. Then an older Status comes, with flushed = ${flushed}. How many entries n2 is sent again`;
-    same(entriesTo(n1.confirm(n2, flushed), n2).length, 0, `${text} (invariant 7)`);
+    assertEqual(entriesTo(n1.confirm(n2, flushed), n2).length, 0, `${text} (invariant 7)`);
   }
   n1.confirm(n2, 11);
   n1.confirm(n2, 9);
-  same(
+  assertEqual(
     entriesTo(n1.write("z", "1"), n2),
     ['12: "z" = "1"'],
     "n2 has confirmed 11 entries, and an older Status with 9 came after that. c1 writes. What n2 gets",
   );
   n1.confirm(n2, 12);
   n1.start(n2, 4);
-  same(
+  assertEqual(
     entriesTo(n1.write("z", "2"), n2),
     ['13: "z" = "2"'],
     "n2 has confirmed 12 entries, and a late StartReplication with after = 4 came after that. c1 writes. What n2 gets",
@@ -186,14 +190,14 @@ export function keepsTheLogShort(Leader: LeaderClass): void {
   for (let i = 1; i <= 40; i++) {
     n1.write(`k${i % 7}`, `${i}`);
     const count = n1.solo.written.entries.length;
-    claim(
+    assertThat(
       count <= 10,
       `keep is 5, and after ${i} writes the log on n1's disk has ${count} entries: at most 10 (invariant 7)`,
     );
     if (i < 6) continue;
     const sent = n1.start(n2, i - 5).filter(({ to }) => to === n2);
     const types = sent.map(({ message }) => message.type);
-    same(
+    assertEqual(
       types,
       ["Entries"],
       `keep is 5, and n1 has ${i} entries. n2 lacks the last 5, which n1 must still have. What n2 is sent`,
@@ -211,12 +215,12 @@ export function sendsSnapshots(Leader: LeaderClass): void {
     if (value === null) right.delete(key);
     else right.set(key, value);
     const { at, table } = n1.copy(n2);
-    same(
+    assertEqual(
       at,
       i,
       `n1 keeps 3 entries, and ${i} were written. n2 begins with nothing, and confirms all that it gets. Where it ends`,
     );
-    same(
+    assertEqual(
       sorted(table),
       sorted(right),
       `n1 keeps 3 entries, and ${i} were written. n2 began with nothing, and got the rest. Its table (invariant 5)`,
@@ -243,7 +247,7 @@ export function losesNoRow(Leader: LeaderClass): void {
       for (let i = 0; i < more; i++) n1.write("last", `${i}`);
       const { table } = n1.copy(n2);
       const missing = ["k1", "k2", "k3", "k4"].filter((key) => !table.has(key));
-      claim(
+      assertThat(
         missing.length === 0,
         `${text}. After its restart, a follower that begins with nothing gets no ${missing.join(", ")} (invariant 5)`,
       );
@@ -262,7 +266,7 @@ export function readsItsWholeTable(Leader: LeaderClass): void {
     ["k2", null],
     ["constructor", null],
   ] as const) {
-    same(
+    assertEqual(
       n1.solo.receive("c1", { type: "Read", id: 7, key, after: 12 }).map(({ message }) => message),
       [{ type: "ReadReply", id: 7, behind: false, value, at: 12, end: 12 }],
       `n1 keeps 3 entries. It got k1 to k11, and then k2 was deleted. c1 reads ${key} from n1. The reply (invariant 5)`,

@@ -1,5 +1,5 @@
 import type { StreamMessage } from "#protocol/03-leader-follower";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   entries,
   FollowerBench,
@@ -12,10 +12,10 @@ import {
 
 export function asksAgain(Follower: FollowerClass): void {
   const n2 = new FollowerBench(Follower);
-  same(saidIn(n2.solo.sent), ["asks after 0"], "n2 starts for the first time. What it tells n1");
+  assertEqual(saidIn(n2.solo.sent), ["asks after 0"], "n2 starts for the first time. What it tells n1");
   for (const round of [1, 2, 3]) {
     const said = saidIn(n2.solo.advance(retryMs + 1));
-    claim(
+    assertThat(
       said.includes("asks after 0"),
       `n1 has been silent for ${round} times retryMs. n2 should ask for what comes after 0, and it says: ${said.join(", ") || "nothing"} (invariant 14)`,
     );
@@ -23,7 +23,7 @@ export function asksAgain(Follower: FollowerClass): void {
   n2.append(0, 10);
   n2.solo.advance(retryMs + 1);
   const said = saidIn(n2.solo.advance(retryMs + 1));
-  claim(
+  assertThat(
     said.includes("asks after 10"),
     `n2 has 10 entries, and nothing new has come for twice retryMs. It should ask for what comes after 10, and it says: ${said.join(", ") || "nothing"} (invariant 14)`,
   );
@@ -31,11 +31,11 @@ export function asksAgain(Follower: FollowerClass): void {
     n2.read("a");
     return n2.solo.advance(retryMs / 4);
   });
-  claim(
+  assertThat(
     saidIn(meanwhile.flat()).includes("asks after 10"),
     "Nothing new has come for three times retryMs, and a client has read from n2 all the time. n2 has not asked the leader again (invariant 14)",
   );
-  same(
+  assertEqual(
     saidIn(n2.crash()),
     ["asks after 10"],
     "n2 has 10 entries, crashes, and starts again. What it tells n1 (invariant 6)",
@@ -57,7 +57,7 @@ export function appliesInOrder(Follower: FollowerClass): void {
   for (const [after, to, text] of moves) {
     n2.append(after, to);
     right = Math.max(right, to);
-    same(n2.position(text), right, `${text}. The position of its table (invariant 5)`);
+    assertEqual(n2.position(text), right, `${text}. The position of its table (invariant 5)`);
   }
 }
 
@@ -66,17 +66,25 @@ export function waitsForMissing(Follower: FollowerClass): void {
   n2.append(0, 4);
   const text = "n2 has 4 entries. Entries 6 to 9 come, and 5 is missing";
   const said = saidIn(n2.append(5, 9)).filter((it) => it !== "asks after 4" && it !== "has 4");
-  same(said, [], `${text}. What it confirms`);
-  same(n2.position(text), 4, `${text}. The position of its table (invariant 5)`);
+  assertEqual(said, [], `${text}. What it confirms`);
+  assertEqual(n2.position(text), 4, `${text}. The position of its table (invariant 5)`);
   n2.append(4, 6);
   const at = n2.position(`${text}. Then 5 and 6 come`);
-  claim(at >= 6, `${text}. Then 5 and 6 come, and its table still has only ${at} entries`);
+  assertThat(at >= 6, `${text}. Then 5 and 6 come, and its table still has only ${at} entries`);
 }
 
 export function confirmsWhatIsSafe(Follower: FollowerClass): void {
   const first = new FollowerBench(Follower);
-  same(saidIn(first.append(0, 9)), ["has 9"], "Entries 1 to 9 come to a new follower. What it tells n1");
-  same(saidIn(first.append(5, 11)), ["has 11"], "n2 has 9 entries, and 6 to 11 come. What it tells n1");
+  assertEqual(
+    saidIn(first.append(0, 9)),
+    ["has 9"],
+    "Entries 1 to 9 come to a new follower. What it tells n1",
+  );
+  assertEqual(
+    saidIn(first.append(5, 11)),
+    ["has 11"],
+    "n2 has 9 entries, and 6 to 11 come. What it tells n1",
+  );
   crashes(Follower, entries(3, 11), "n2 has 5 entries, and 4 to 11 come", 11);
 }
 
@@ -94,13 +102,17 @@ function crashes(Follower: FollowerClass, message: StreamMessage, text: string, 
     const at = n2.position(told);
     const said = saidIn(before);
     const least = said.includes(`has ${to}`) ? to : 5;
-    claim(
+    assertThat(
       at >= least,
       `${told}. Before the crash it had confirmed ${least} entries, and now its table has ${at} (invariant 6)`,
     );
-    same(saidIn(after), [`asks after ${at}`], `${told}. Its table has ${at} entries. What it tells n1`);
+    assertEqual(
+      saidIn(after),
+      [`asks after ${at}`],
+      `${told}. Its table has ${at} entries. What it tells n1`,
+    );
     n2.append(at, 30);
-    same(
+    assertEqual(
       n2.position(`${told}. Then all others up to 30 came`),
       30,
       `${told}. Then all others up to 30 came. The position of its table`,
@@ -111,20 +123,20 @@ function crashes(Follower: FollowerClass, message: StreamMessage, text: string, 
 export function takesSnapshots(Follower: FollowerClass): void {
   const n2 = new FollowerBench(Follower);
   n2.append(0, 9);
-  same(
+  assertEqual(
     saidIn(n2.replace(20)),
     ["has 20"],
     "n2 has 9 entries, and a snapshot of position 20 comes. What it tells n1",
   );
   const text = "n2 had 9 entries, and a snapshot of position 20 came";
-  same(n2.position(text), 20, `${text}. The position of its table`);
+  assertEqual(n2.position(text), 20, `${text}. The position of its table`);
   for (const old of [9, 19, 20]) {
     n2.replace(old);
     const late = `${text}. Then a late snapshot of position ${old} came`;
-    same(n2.position(late), 20, `${late}. The position of its table (invariant 6)`);
+    assertEqual(n2.position(late), 20, `${late}. The position of its table (invariant 6)`);
   }
   n2.append(20, 24);
-  same(
+  assertEqual(
     n2.position(`${text}, and then entries 21 to 24`),
     24,
     `${text}, and then entries 21 to 24. The position of its table`,
@@ -138,7 +150,7 @@ export function saysHowFarItIs(Follower: FollowerClass): void {
     const { behind, value, at, end } = n2.read(key, after, client);
     return { behind, value, at, end };
   };
-  same(
+  assertEqual(
     reply("a", 0),
     { behind: false, value: null, at: 0, end: 0 },
     "A new follower is asked for a. Its answer",
@@ -146,36 +158,36 @@ export function saysHowFarItIs(Follower: FollowerClass): void {
   n2.append(0, 9, 30);
   const text = "n2 has 9 entries, and was told that the leader's log ends at 30";
   const value = log.slice(0, 9).findLast(({ key }) => key === "a")?.value ?? null;
-  same(
+  assertEqual(
     reply("a", 9),
     { behind: false, value, at: 9, end: 30 },
     `${text}. It is asked for a, after 9 entries or more. Its answer`,
   );
-  same(
+  assertEqual(
     reply("a", 10, "c11"),
     { behind: true, value: null, at: 9, end: 30 },
     `${text}. It is asked for a, after 10 entries or more. Its answer`,
   );
   n2.append(0, 3, 11);
-  same(
+  assertEqual(
     reply("a", 0).end,
     30,
     `${text}. Then a late message said that it ends at 11. The end that n2 tells (invariant 9)`,
   );
   n2.append(9, 9, 35);
-  same(
+  assertEqual(
     reply("a", 0).end,
     35,
     `${text}. Then a message without entries said that it ends at 35. The end that n2 tells (invariant 9)`,
   );
   n2.replace(40);
-  same(
+  assertEqual(
     reply("a", 0).end,
     40,
     `${text}. Then a snapshot of position 40 came. The end that n2 tells (invariant 9)`,
   );
   n2.crash();
-  same(
+  assertEqual(
     reply("a", 0).end,
     40,
     "n2 has 40 entries, crashes, and starts again. No message has come since. The end that n2 tells (invariant 9)",

@@ -1,4 +1,4 @@
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   followers,
   leader,
@@ -16,25 +16,25 @@ const writesIn = (sent: Sent) => sent.filter(({ message }) => message.type === "
 export function writesToLeader(Reader: ReaderClass): void {
   const r = new ReaderBench(Reader);
   const message = { type: "Write", id: 0, key: "x", value: "v0" };
-  same(
+  assertEqual(
     writesIn(r.write(0)),
     [{ to: leader, message }],
     "The application writes x = v0, with id 0. What r sends",
   );
   for (const round of [1, 2, 3]) {
-    same(
+    assertEqual(
       writesIn(r.solo.advance(retryMs)),
       [{ to: leader, message }],
       `The leader has been silent for ${round} times retryMs. What r sends in that time (invariant 14)`,
     );
   }
-  same(
+  assertEqual(
     toldIn(r.written(0, 10)),
     ["write 0 is entry 10"],
     "The leader has written entry 10. What the application is told",
   );
-  same(toldIn(r.written(0, 10)), [], "The leader says it again. What the application is told");
-  same(r.solo.advance(10 * retryMs), [], "The write was answered. What r sends after that");
+  assertEqual(toldIn(r.written(0, 10)), [], "The leader says it again. What the application is told");
+  assertEqual(r.solo.advance(10 * retryMs), [], "The write was answered. What r sends after that");
 }
 
 /** Behind or silent: the next server is asked, and after the last one the first again. */
@@ -43,29 +43,33 @@ export function goesOn(Reader: ReaderClass): void {
   r.write(1);
   r.written(1, 11);
   let { to } = r.asked(r.get(2), "The application reads x");
-  same(to, nearest, "The application reads x. The server that r asks first");
+  assertEqual(to, nearest, "The application reads x. The server that r asks first");
   const order = [second, third, leader, nearest, second];
   for (const [i, next] of order.entries()) {
     const isSilent = i % 2 === 1 || to === leader;
     const text = isSilent ? `${to} is silent for retryMs` : `${to} is behind`;
     const sent = isSilent ? r.solo.advance(retryMs) : r.behind(to, 2, 9);
     const asked = r.asked(sent, `${text}, and the application waits for its read`);
-    same(asked.to, next, `${text}. The server that r asks next, of ${[...followers, leader].join(", ")}`);
-    same(asked.read.after, 11, `${text}. The position that r asks of the next server (invariant 8)`);
+    assertEqual(
+      asked.to,
+      next,
+      `${text}. The server that r asks next, of ${[...followers, leader].join(", ")}`,
+    );
+    assertEqual(asked.read.after, 11, `${text}. The position that r asks of the next server (invariant 8)`);
     to = asked.to;
   }
   const late = r.behind(third, 2, 9).filter(({ message }) => message.type === "Read");
-  same(
+  assertEqual(
     late,
     [],
     `r has asked ${to} last. Now a late reply of ${third} says that ${third} is behind. What r sends`,
   );
-  same(
+  assertEqual(
     toldIn(r.reply(to, 2, 12)),
     ['read 2 found "at 12" at position 12'],
     `${to} has an answer. What the application is told`,
   );
-  same(
+  assertEqual(
     toldIn(r.reply(nearest, 2, 13)),
     [],
     `The read is answered, and ${nearest} answers it as well. What the application is told`,
@@ -75,21 +79,25 @@ export function goesOn(Reader: ReaderClass): void {
 export function remembersWhatItSaw(Reader: ReaderClass): void {
   const r = new ReaderBench(Reader);
   const after = (id: number) => r.asked(r.get(id), "The application reads x").read.after;
-  same(after(1), 0, "A new application reads, and anything will do. The position that r asks for");
+  assertEqual(after(1), 0, "A new application reads, and anything will do. The position that r asks for");
   r.reply(nearest, 1, 9);
-  same(
+  assertEqual(
     after(2),
     9,
     "The application has read from a table at position 9. The position that r asks for next (invariant 8)",
   );
   r.reply(nearest, 2, 9, null);
   r.write(3);
-  same(after(4), 9, "A write is on its way, and not acknowledged. The position that r asks for");
+  assertEqual(after(4), 9, "A write is on its way, and not acknowledged. The position that r asks for");
   r.written(3, 11);
-  same(after(5), 11, "The application's write is entry 11. The position that r asks for next (invariant 8)");
+  assertEqual(
+    after(5),
+    11,
+    "The application's write is entry 11. The position that r asks for next (invariant 8)",
+  );
   r.reply(second, 5, 30);
   r.reply(nearest, 4, 10);
-  same(
+  assertEqual(
     after(6),
     30,
     "The application has read at position 30, and then a slower read came back from position 10. The position that r asks for next (invariant 8)",
@@ -100,26 +108,26 @@ export function boundsStaleness(Reader: ReaderClass): void {
   const r = new ReaderBench(Reader);
   const after = (id: number, mostBehind: number | null) =>
     r.asked(r.get(id, mostBehind), "The application reads x").read.after;
-  same(after(1, 0), 0, "mostBehind is 0, and r has heard of no entries. The position that r asks for");
+  assertEqual(after(1, 0), 0, "mostBehind is 0, and r has heard of no entries. The position that r asks for");
   r.reply(nearest, 1, 9, null, 100);
   const text = "A follower at position 9 has told r that the leader's log ends at 100";
-  same(after(2, null), 9, `${text}. mostBehind is null. The position that r asks for`);
-  same(after(3, 0), 100, `${text}. mostBehind is 0. The position that r asks for (invariant 9)`);
-  same(after(4, 10), 90, `${text}. mostBehind is 10. The position that r asks for (invariant 9)`);
-  same(
+  assertEqual(after(2, null), 9, `${text}. mostBehind is null. The position that r asks for`);
+  assertEqual(after(3, 0), 100, `${text}. mostBehind is 0. The position that r asks for (invariant 9)`);
+  assertEqual(after(4, 10), 90, `${text}. mostBehind is 10. The position that r asks for (invariant 9)`);
+  assertEqual(
     after(5, 99),
     9,
     `${text}. mostBehind is 99, and the application has read at position 9. The position that r asks for (invariant 8)`,
   );
   r.behind(nearest, 3, 9, 120);
-  same(
+  assertEqual(
     after(6, 10),
     110,
     `${text}, and then one that was behind said 120. mostBehind is 10. The position that r asks for (invariant 9)`,
   );
   r.write(7);
   r.written(7, 131);
-  same(
+  assertEqual(
     after(8, 1),
     131,
     "The application's write is entry 131, the newest that r knows of, and mostBehind is 1. The position that r asks for (invariant 8)",
@@ -132,7 +140,7 @@ export function answersEach(Reader: ReaderClass): void {
   const sent = keys.map(
     (key, i) => r.asked(r.get(i, null, key), `The application reads ${JSON.stringify(key)}`).read,
   );
-  same(
+  assertEqual(
     sent.map(({ key }) => key),
     keys,
     "The application reads three keys, without waiting. The keys that r asks for",
@@ -140,7 +148,7 @@ export function answersEach(Reader: ReaderClass): void {
   r.write(3, "x");
   const told = [r.reply(nearest, 2, 7, "c"), r.written(3, 9), r.reply(nearest, 0, 7, "a")].flatMap(toldIn);
   const right = ['read 2 found "c" at position 7', "write 3 is entry 9", 'read 0 found "a" at position 7'];
-  same(
+  assertEqual(
     told,
     right,
     "Three reads and a write are open. Read 2, write 3 and read 0 are answered, in this order. What the application is told",
@@ -149,21 +157,21 @@ export function answersEach(Reader: ReaderClass): void {
     r.solo.advance(retryMs),
     "Only read 1 is open, and its server is silent for retryMs",
   );
-  same(
+  assertEqual(
     [to, read.id, read.key],
     [second, 1, ""],
     "Only read 1 is open, and its server is silent for retryMs. Whom r asks, and what",
   );
-  same(
+  assertEqual(
     toldIn(r.reply(second, 1, 8, null)),
     ["read 1 found null at position 8"],
     "Read 1 is answered: there is no such key. What the application is told",
   );
-  claim(r.solo.advance(10 * retryMs).length === 0, "Everything is answered, and r still sends messages");
+  assertThat(r.solo.advance(10 * retryMs).length === 0, "Everything is answered, and r still sends messages");
 }
 
 export function managesWithoutFollowers(Reader: ReaderClass): void {
   const r = new ReaderBench(Reader, []);
   const { to } = r.asked(r.get(1), "There are no followers, and the application reads x");
-  same(to, leader, "There are no followers, and the application reads x. The server that r asks");
+  assertEqual(to, leader, "There are no followers, and the application reads x. The server that r asks");
 }

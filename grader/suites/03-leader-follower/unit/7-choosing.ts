@@ -1,5 +1,5 @@
 import type { FailoverMessage } from "#protocol/03-leader-follower";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   FailoverBench,
   type FailoverClass,
@@ -28,13 +28,13 @@ export function waitsForEnough(Failover: FailoverClass): void {
       const twice = i + 1 < enough ? m.fenced(id, 2, upTo(5)) : [];
       const promoted = whoGets([...sent, ...twice], "Promote");
       if (i + 1 < enough) {
-        same(
+        assertEqual(
           promoted,
           [],
           `${text}: the other ${count - i - 1} may have a write that these lack. Who gets Promote (invariant 11)`,
         );
       } else {
-        claim(
+        assertThat(
           promoted.length === 1,
           `${text}: no acknowledged write can be on the others alone. One of them should get Promote, and ${promoted.length} do (invariant 14)`,
         );
@@ -55,7 +55,7 @@ export function choosesFurthest(Failover: FailoverClass): void {
     { epoch: 1, end: 4 },
     { epoch: 9, end: 9 },
   ]);
-  same(
+  assertEqual(
     whoGets(sent, "Promote", 10),
     [odd],
     `n5 has 50 entries of epoch 1. n4 and ${odd} have entries of epoch 9, up to 9 and up to 11. Who gets Promote (invariant 11)`,
@@ -67,12 +67,12 @@ export function losesOnlyWithLeave(Failover: FailoverClass): void {
   strict.begin(2);
   strict.fenced(n11, 2, upTo(9));
   const text = `allowLoss is false, and of three servers only ${n11} is fenced`;
-  same(
+  assertEqual(
     whoGets(strict.solo.advance(20 * times.patienceMs), "Promote"),
     [],
     `${text}. patienceMs are over, 20 times. Who gets Promote (invariant 11)`,
   );
-  same(
+  assertEqual(
     whoGets(strict.fenced(odd, 2, upTo(5)), "Promote"),
     [n11],
     `${text}. Much later ${odd} is fenced, too. Who gets Promote (invariant 14)`,
@@ -81,23 +81,23 @@ export function losesOnlyWithLeave(Failover: FailoverClass): void {
   const free = new FailoverBench(Failover, { allowLoss: true });
   free.begin(2);
   const early = [...free.fenced(n11, 2, upTo(9)), ...free.solo.advance(times.patienceMs / 2)];
-  same(
+  assertEqual(
     whoGets(early, "Promote"),
     [],
     `allowLoss is true, and of three servers only ${n11} is fenced. Half of patienceMs is over. Who gets Promote (invariant 11)`,
   );
   const late = free.solo.advance(times.patienceMs);
-  same(
+  assertEqual(
     whoGets(late, "Promote"),
     [n11],
     `allowLoss is true, and of three servers only ${n11} is fenced when patienceMs are over. Who gets Promote (invariant 14)`,
   );
-  same(
+  assertEqual(
     whoGets(late, "Claim"),
     [],
     `${n11} got Promote, and has had no time to answer. Who gets a Claim for another epoch`,
   );
-  same(
+  assertEqual(
     repliesIn(free.says(n11, "Promoted", 2)),
     [`${n11} leads epoch 2, and writes may be lost`],
     `${n11} leads, and one of the two others may have a write that ${n11} lacks. What the operator is told (invariant 11)`,
@@ -110,7 +110,7 @@ export function leadsWithLateComers(Failover: FailoverClass): void {
   m.begin(2);
   m.solo.advance(3 * times.patienceMs);
   const sent = [...m.fenced(n11, 2, upTo(9)), ...m.solo.advance(2 * times.patienceMs)];
-  same(
+  assertEqual(
     whoGets(sent, "Promote"),
     [n11],
     `allowLoss is true. No server answers for 3 times patienceMs, and then only ${n11} is fenced. Who gets Promote within twice patienceMs (invariant 14)`,
@@ -123,17 +123,17 @@ export function warnsHonestly(Failover: FailoverClass): void {
     return repliesIn(m.lead(n11, 2));
   };
   const all = "All three servers are fenced";
-  same(
+  assertEqual(
     reply(1, true),
     [`${n11} leads epoch 2, and nothing is lost`],
     `${all}, and each acknowledged write is on two of them. What the operator is told (invariant 12)`,
   );
-  same(
+  assertEqual(
     reply(1, false),
     [`${n11} leads epoch 2, and nothing is lost`],
     `${all}, and each acknowledged write is on two of them. What the operator is told (invariant 12)`,
   );
-  same(
+  assertEqual(
     reply(0, true),
     [`${n11} leads epoch 2, and writes may be lost`],
     `${all}, and waitFor is 0: an earlier failover may have cut off a write that only one of them had. What the operator is told (invariant 11)`,
@@ -141,7 +141,7 @@ export function warnsHonestly(Failover: FailoverClass): void {
   const m = new FailoverBench(Failover, { waitFor: 0, allowLoss: true });
   m.begin(2);
   const two = [...m.fenced(n11, 2, upTo(9)), ...m.fenced(odd, 2, upTo(9))];
-  same(
+  assertEqual(
     whoGets(two, "Promote"),
     [],
     `waitFor is 0, and two of three servers are fenced. The third may have more, and patienceMs are not over. Who gets Promote (invariant 11)`,
@@ -171,8 +171,8 @@ export function warnsOfOlderLosses(Failover: FailoverClass): void {
 
   const silent = promoteShortLog();
   silent.solo.advance(times.patienceMs);
-  same(leadAgain(silent, 3), warned, `${text}, but its Promoted was lost. ${next}`);
-  same(
+  assertEqual(leadAgain(silent, 3), warned, `${text}, but its Promoted was lost. ${next}`);
+  assertEqual(
     leadAgain(silent, 4),
     [`${n11} leads epoch 4, and nothing is lost`],
     `The operator was warned in epoch 3. In epoch 4, two servers are fenced. What the operator is told (invariant 12)`,
@@ -180,14 +180,14 @@ export function warnsOfOlderLosses(Failover: FailoverClass): void {
 
   const crashed = promoteShortLog();
   crashed.crash();
-  same(leadAgain(crashed, 3), warned, `${text}. Then m crashed and started again. ${next}`);
+  assertEqual(leadAgain(crashed, 3), warned, `${text}. Then m crashed and started again. ${next}`);
 
   const promoted: FailoverMessage = { type: "Promoted", epoch: 2 };
   for (const crash of promoteShortLog().crashesAt(n11, promoted)) {
     const m = promoteShortLog();
     const { before } = m.receiveAndCrash(n11, promoted, crash);
     if (repliesIn(before).length > 0) continue;
-    same(
+    assertEqual(
       leadAgain(m, 3),
       warned,
       `${text}. ${n11} said Promoted; ${crash.text}, before it told its operator. ${next}`,

@@ -1,6 +1,6 @@
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, FailoverConfig, FailoverMessage, Log } from "#protocol/03-leader-follower";
-import { Broken, type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { AssertionFailure, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export type FailoverClass = Exercise["Failover"];
 export type Sent = readonly { readonly to: NodeId; readonly message: FailoverMessage }[];
@@ -14,7 +14,7 @@ export const upTo = (end: number, epoch = 1): Log => [{ epoch, end }];
 
 /** A failover alone; the test plays its operator, the arbiter and all servers. */
 export class FailoverBench {
-  readonly solo: Solo<FailoverMessage, unknown>;
+  readonly solo: NodeHarness<FailoverMessage, unknown>;
   readonly servers: readonly NodeId[];
   readonly #make: () => InstanceType<FailoverClass>;
 
@@ -29,7 +29,7 @@ export class FailoverBench {
         ...times,
         ...config,
       });
-    this.solo = new Solo(this.#make(), { self: "m", peers: ["a", ...servers] });
+    this.solo = new NodeHarness(this.#make(), { self: "m", peers: ["a", ...servers] });
   }
 
   replace(): Sent {
@@ -51,7 +51,7 @@ export class FailoverBench {
   /** The operator asks, and the arbiter grants. */
   begin(epoch: number): Sent {
     const sent = this.replace();
-    claim(
+    assertThat(
       sent.some(({ to, message }) => to === "a" && message.type === "Claim"),
       "The operator asks for a new leader, and m sends no Claim to the arbiter",
     );
@@ -64,7 +64,7 @@ export class FailoverBench {
     for (const id of this.servers) this.fenced(id, epoch, upTo(id === leader ? 9 : 5));
     const sent = this.says(leader, "Promoted", epoch);
     if (repliesIn(sent).length > 0) return sent;
-    throw new Broken(
+    throw new AssertionFailure(
       `All servers are fenced in epoch ${epoch}, and ${leader}, the furthest, has said Promoted. m does not tell its operator`,
     );
   }
@@ -81,7 +81,7 @@ export class FailoverBench {
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: FailoverMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("m", this.solo.effects);
+    return crashPoints("m", this.solo.effects);
   }
 
   receiveAndCrash(

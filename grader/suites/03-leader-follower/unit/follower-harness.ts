@@ -1,6 +1,6 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
-import { Broken, type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { AssertionFailure, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type FollowerClass = Exercise["Follower"];
@@ -17,12 +17,12 @@ export const keys = [...new Set(log.map(({ key }) => key))];
 
 /** The follower n2 alone; the test plays the leader n1 and the clients. */
 export class FollowerBench {
-  readonly solo: Solo<StreamMessage, unknown>;
+  readonly solo: NodeHarness<StreamMessage, unknown>;
   readonly #make: () => InstanceType<FollowerClass>;
 
   constructor(Follower: FollowerClass) {
     this.#make = () => new Follower({ leader: "n1", retryMs });
-    this.solo = new Solo(this.#make(), { self: "n2", peers: ["n1", "c1", "c11"] });
+    this.solo = new NodeHarness(this.#make(), { self: "n2", peers: ["n1", "c1", "c11"] });
   }
 
   /** The entries from one position to another. */
@@ -38,7 +38,9 @@ export class FollowerBench {
     const sent = this.solo.receive(client, { type: "Read", id: 0, key, after });
     const reply = sent.find(({ to, message }) => to === client && message.type === "ReadReply");
     if (!reply)
-      throw new Broken(`${client} reads ${JSON.stringify(key)} from n2, and gets no ReadReply at once`);
+      throw new AssertionFailure(
+        `${client} reads ${JSON.stringify(key)} from n2, and gets no ReadReply at once`,
+      );
     return reply.message as ReadReply;
   }
 
@@ -49,7 +51,7 @@ export class FollowerBench {
     for (const key of keys) {
       const { value } = this.read(key);
       if (value === (right.get(key) ?? null)) continue;
-      throw new Broken(
+      throw new AssertionFailure(
         `${sentence}. n2 says that its table is at position ${at}, and that ${JSON.stringify(key)} is ${JSON.stringify(value)}. On the leader it was ${JSON.stringify(right.get(key) ?? null)} then (invariant 5)`,
       );
     }
@@ -64,7 +66,7 @@ export class FollowerBench {
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(message: StreamMessage): Crash[] {
     this.solo.receive("n1", message);
-    return crashesAmong("n2", this.solo.effects);
+    return crashPoints("n2", this.solo.effects);
   }
 
   /** What it sent before the crash, and at its next start. */

@@ -1,4 +1,4 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type {
   Entry,
   Exercise,
@@ -7,7 +7,7 @@ import type {
   StreamMessage,
   Written,
 } from "#protocol/03-leader-follower";
-import { type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { type Crash, crashPoints } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type LeaderClass = Exercise["Leader"];
@@ -22,13 +22,13 @@ export const shown = ({ key, value }: Entry): string =>
 
 /** A leader alone; the test plays its clients and its followers. */
 export class LeaderBench {
-  readonly solo: Solo<StreamMessage, unknown>;
+  readonly solo: NodeHarness<StreamMessage, unknown>;
   readonly #make: () => InstanceType<LeaderClass>;
   #id = 0;
 
   constructor(Leader: LeaderClass, config: Partial<LeaderConfig> = {}) {
     this.#make = () => new Leader({ waitFor: 1, keep: 100, entriesPerMessage: 4, ...config });
-    this.solo = new Solo(this.#make(), { self: "n1", peers: [...followers, ...clients] });
+    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: [...followers, ...clients] });
   }
 
   write(key: string, value: string | null = "v", client = "c1", id = ++this.#id): Sent {
@@ -55,7 +55,7 @@ export class LeaderBench {
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: StreamMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("n1", this.solo.effects);
+    return crashPoints("n1", this.solo.effects);
   }
 
   receiveAndCrash(from: NodeId, message: StreamMessage, { count, kept }: Crash): Sent {

@@ -1,6 +1,6 @@
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, Position, Read, ReaderMessage } from "#protocol/03-leader-follower";
-import { Broken } from "../../../testkit/index.ts";
+import { AssertionFailure } from "../../../testkit/index.ts";
 
 export type ReaderClass = Exercise["Reader"];
 export type Sent = readonly { readonly to: NodeId; readonly message: ReaderMessage }[];
@@ -12,11 +12,11 @@ export const leader = "n1";
 
 /** A reader alone; the test plays its application and all servers. */
 export class ReaderBench {
-  readonly solo: Solo<ReaderMessage, unknown>;
+  readonly solo: NodeHarness<ReaderMessage, unknown>;
 
   constructor(Reader: ReaderClass, nearest: readonly NodeId[] = followers) {
     const node = new Reader({ leader, followers: nearest, retryMs });
-    this.solo = new Solo(node, { self: "r", peers: [leader, ...followers] });
+    this.solo = new NodeHarness(node, { self: "r", peers: [leader, ...followers] });
   }
 
   write(id: number, key = "x"): Sent {
@@ -45,7 +45,7 @@ export class ReaderBench {
     const reads = sent.flatMap(({ to, message }) => (message.type === "Read" ? [{ to, read: message }] : []));
     if (reads.length === 1) return reads[0]!;
     const found = reads.map(({ to }) => to).join(", ");
-    throw new Broken(
+    throw new AssertionFailure(
       `${sentence}. r should send one Read, and it sends ${reads.length === 0 ? "none" : `${reads.length}, to ${found}`}`,
     );
   }

@@ -1,6 +1,6 @@
 import type { History, Operation } from "#lib/history";
 import { app, type Invariant, type NodeId, type SimEvent, type Violation } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type {
   HintReply,
   Message,
@@ -173,7 +173,7 @@ export class Ledger {
       ({ process, input }) => input.op === "delete" && input.key === key && process === version.node,
     ).length;
     if (made.size <= deletes) return;
-    const text = `${sender} sent a tombstone of ${key} with version ${versionText(version)}. Now ${version.node} has made ${counted(made.size, "version")} of it, and the number of deletes that it was asked for is ${deletes}.`;
+    const text = `${sender} sent a tombstone of ${key} with version ${versionText(version)}. Now ${version.node} has made ${pluralize(made.size, "version")} of it, and the number of deletes that it was asked for is ${deletes}.`;
     this.#break(names.version, text, key);
   }
 

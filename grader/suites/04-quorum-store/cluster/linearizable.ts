@@ -1,4 +1,4 @@
-import { judged, type KvInput, kv, linearizable } from "#lib/check";
+import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, type Operation } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
@@ -21,7 +21,7 @@ function asStore(history: KeyHistory): Operation<KvInput, Json>[] {
 
 /** Some order of all operations, each at one moment while it was open, explains every answer. */
 const isLinear = (history: KeyHistory) =>
-  judged("one machine could have given all the answers (invariant 13)", () =>
+  historyInvariant("one machine could have given all the answers (invariant 13)", () =>
     linearizable(asStore(history), kv),
   );
 

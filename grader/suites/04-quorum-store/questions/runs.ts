@@ -1,7 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
-import { listed } from "../../../practice/quiz/choices.ts";
 import type { Template } from "../../../course/question.ts";
+import { listed } from "../../../practice/quiz/choices.ts";
 import { plain, row } from "../cluster/rows.ts";
 import { bring, names, read, store } from "./store.ts";
 

@@ -1,9 +1,9 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
-import { Play, type PlayOptions } from "../../../practice/quiz/question-run.ts";
 import type { Draw } from "../../../course/question.ts";
+import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
 
-type Store = Play<Message>;
+type Store = QuestionRun<Message>;
 
 export const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
 
@@ -15,7 +15,7 @@ export function store(
   options: Partial<PlayOptions> = {},
 ): Store {
   const node = () => new work.Replica(config) as AnyNode;
-  return new Play<Message>(draw, {
+  return new QuestionRun<Message>(draw, {
     nodes: Object.fromEntries([...config.replicas, "j", "k"].map((id) => [id, node])),
     clients: ["old"],
     show: ["value", "outcome"],

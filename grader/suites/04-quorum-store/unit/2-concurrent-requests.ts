@@ -1,5 +1,5 @@
 import type { Exercise } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { isAnsweredOnce } from "./answered-once.ts";
 import { Bench, keys, plain, replyText, rowText, textOf, values } from "./replica-harness.ts";
 
@@ -17,12 +17,12 @@ export function apart(Replica: Class): void {
   for (const [i, { key, value }] of wanted.entries()) {
     const reply = n1.written(puts[i] as number);
     const what = `Puts of ${keys.map(nameOf).join(", ")} were open at n1 at the same time, and n1 and n2 answer`;
-    claim(
+    assertThat(
       reply?.outcome === "ok",
       `${what}: put ${nameOf(key)} = ${textOf(value)} should be ok, but n1 gave ${replyText(reply)}`,
     );
     const theirs = n1.peers.get("n2")?.get(key);
-    claim(
+    assertThat(
       theirs?.value === value,
       `${what}. After put ${nameOf(key)} = ${textOf(value)}, n2 was sent ${rowText(theirs)}: any text is a key, and any text is a value`,
     );
@@ -31,7 +31,7 @@ export function apart(Replica: Class): void {
   n1.run(["n2"], 3 * retryMs);
   for (const { key, value, id } of gets) {
     const reply = n1.read(id);
-    claim(
+    assertThat(
       reply?.value === value,
       `Two gets of each of ${keys.map(nameOf).join(", ")} were open at n1 at the same time. get ${nameOf(key)} should give ${textOf(value)}, but n1 gave ${replyText(reply)}`,
     );
@@ -62,7 +62,7 @@ export function eachItsOwnRow(Replica: Class): void {
   }
   const both = "Put x = a and put x = b were open at n1 at the same time, and the network lost their Stores";
   for (const { value, id } of puts) {
-    claim(
+    assertThat(
       n1.written(id) === undefined,
       `${both}. Only n1 can have x = ${value}, but n1 gave ${replyText(n1.written(id))} (invariant 3)`,
     );
@@ -70,7 +70,7 @@ export function eachItsOwnRow(Replica: Class): void {
   n1.run(["n2", "n3"], 2 * retryMs);
   for (const { value, id } of puts) {
     const sent = n1.sent("Store", "n2").map(({ message }) => rowText(message));
-    claim(
+    assertThat(
       n1.written(id)?.outcome === "ok",
       `${both} for ${2 * retryMs} ms. Then all replicas could be reached for as long, and n2 was sent ${[...new Set(sent)].join(" and ")}: put x = ${value} should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
     );
@@ -90,7 +90,7 @@ export function freshNames(Replica: Class): void {
   for (const { message } of n6.sent("Fetch")) {
     const other = named.get(message.op) ?? message.key;
     const [one, two] = [other, message.key].map((key) => key.split("/"));
-    claim(
+    assertThat(
       other === message.key,
       `In its life number ${one?.[0]}, n6 asked question ${one?.[1]} with op = ${message.op}, and in life number ${two?.[0]} question ${two?.[1]} with the same: a late answer to the one would be taken for an answer to the other (invariant 4)`,
     );

@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise, ReplicaConfig, Row } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import {
   Bench,
   five,
@@ -41,14 +41,14 @@ export function enoughIsEnough(Replica: Class): void {
       const n1 = new Bench(Replica, config);
       const put = n1.ask("put", "x", "a");
       n1.run(nodes, soon);
-      claim(
+      assertThat(
         n1.written(put)?.outcome === "ok",
         `${sizes(config)}, and ${up(n1, nodes)}: put x = a should be ok after ${soon} ms, but n1 gave ${replyText(n1.written(put))} (invariant 8)`,
       );
       const get = n1.ask("get", "x");
       n1.run(nodes, soon);
       const reply = n1.read(get);
-      claim(
+      assertThat(
         reply?.outcome === "ok" && reply.value === "a",
         `${sizes(config)}, and ${up(n1, nodes)}: after put x = a was acknowledged, get x should give a, but n1 gave ${replyText(reply)} (invariants 4 and 8)`,
       );
@@ -78,11 +78,11 @@ export function countsReplicas(Replica: Class): void {
       for (const bench of [it, write]) bench.advance(25);
     }
     const copies = times > 1 ? `, and each answer comes ${times} times` : "";
-    claim(
+    assertThat(
       it.read(get)?.outcome !== "ok",
       `${sizes(config)}. ${it.self} coordinates, ${up(it, nodes)}${copies}: get x cannot have heard ${config.r} replicas, but ${it.self} gave ${replyText(it.read(get))} (invariant 1)`,
     );
-    claim(
+    assertThat(
       write.written(put)?.outcome !== "ok",
       `${sizes(config)}. ${write.self} coordinates put x = a, where n2 has an older a (4, n2). ${up(write, nodes)} Store${copies}: it cannot be on ${config.w} replicas, but ${write.self} gave ${replyText(write.written(put))} (invariants 1 and 3)`,
     );
@@ -103,7 +103,7 @@ export function usesBothSizes(Replica: Class): void {
     const id = n1.ask(op, "x", "a");
     n1.run(nodes, 2 * plain.timeoutMs);
     const reply = op === "get" ? n1.read(id) : n1.written(id);
-    claim(
+    assertThat(
       reply?.outcome === outcome,
       `${sizes(config)}, and ${up(n1, nodes)}: the outcome of ${op} x should be ${outcome}, but n1 gave ${replyText(reply)}`,
     );
@@ -146,7 +146,7 @@ function checkRead(bench: Bench, nodes: readonly NodeId[], found: readonly (Row 
   const reply = bench.read(id);
   const best = found.reduce((a, b) => (b && isBelow(a?.version, b.version) ? b : a), null);
   const answers = nodes.map((node, i) => `${node} answered ${rowText(found[i])}`).join(", ");
-  claim(
+  assertThat(
     reply?.outcome === "ok" && reply.value === (best?.value ?? null) && isEqual(reply.version, best?.version),
     `${answers}: get x should give ${best ? rowText(best) : "nothing"}, but n1 gave ${replyText(reply)} (invariants 4 and 5)`,
   );
@@ -162,17 +162,17 @@ export function newVersions(Replica: Class): void {
       n1.run(["n2"], soon);
       const reply = n1.written(id);
       const found = counter > 0 ? rowText(there) : "no row";
-      claim(
+      assertThat(
         reply?.outcome === "ok" && reply.version !== null,
         `n1 and n2 answer: put x = a should be ok, but n1 gave ${replyText(reply)}`,
       );
       const isRight = reply.version.counter > counter && reply.version.node === "n1";
-      claim(
+      assertThat(
         isRight,
         `n2 answered ${found} to the Fetch of put x = a, which n1 coordinates: its version should be n1's with a counter above ${counter}, and it is ${versionText(reply.version)} (invariant 5)`,
       );
       const store = n1.sent("Store", "n2").at(-1)?.message;
-      claim(
+      assertThat(
         isEqual(store?.version, reply.version),
         `n1 answered ${replyText(reply)}, and the Store that it sent to n2 has version ${versionText(store?.version)}`,
       );
@@ -186,11 +186,11 @@ export function neverTwice(Replica: Class): void {
   n1.run(["n2"], soon);
   const [a, b] = ids.map((id) => n1.written(id)?.version);
   const both = "Put x = a and put x = b were open at n1 at the same time";
-  claim(
+  assertThat(
     a !== undefined && b !== undefined && a !== null && b !== null,
     `${both}, and n1 and n2 answer: both should be ok, but n1 gave ${ids.map((id) => replyText(n1.written(id))).join(" and ")}`,
   );
-  claim(
+  assertThat(
     !isEqual(a, b),
     `${both}. They got the versions ${versionText(a)} and ${versionText(b)}, and a version is of one write (invariant 5)`,
   );
@@ -223,7 +223,7 @@ function afterQuorum<T>(
 ): T {
   if (n6.sent("Fetch").length < 2) n6.advance(plain.retryMs);
   const [first, second] = n6.sent("Fetch");
-  claim(
+  assertThat(
     first !== undefined && second !== undefined,
     `n6 coordinates put x = a, with R = 2: it should send Fetch to two replicas or more within ${plain.retryMs} ms, and it sent ${n6.sent("Fetch").length}`,
   );
@@ -239,12 +239,12 @@ function checkFresh(n6: Bench, before: readonly { counter: number; node: NodeId 
   const id = n6.ask("put", "x", "b");
   n6.run(["n2", "n3"], soon);
   const version = n6.written(id)?.version;
-  claim(
+  assertThat(
     version !== undefined && version !== null,
     `After a restart, put x = b should be ok: ${replyText(n6.written(id))}`,
   );
   const twice = before.find((it) => isEqual(it, version));
-  claim(
+  assertThat(
     !twice,
     `n6 had sent Store x = a with version ${versionText(twice)}; ${what}; after its restart it gave put x = b the version ${versionText(version)} again: a version is of one write (invariant 5)`,
   );

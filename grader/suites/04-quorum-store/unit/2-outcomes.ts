@@ -1,5 +1,5 @@
 import type { Exercise, Message } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { isAnsweredOnce } from "./answered-once.ts";
 import { Bench, five, isEqual, plain, replyText, row, rowText, versionText } from "./replica-harness.ts";
 
@@ -15,13 +15,13 @@ export function asksAgain(Replica: Class): void {
   n1.answer(["n2", "n3"]);
   n1.run([], plain.retryMs);
   n1.run(["n2", "n3", "n4", "n5"], 2 * plain.retryMs);
-  claim(
+  assertThat(
     n1.written(id)?.outcome === "ok",
     `The first messages of put x = a were lost, and after ${n1.solo.nowMs} ms of ${plain.timeoutMs} all replicas could be reached for ${2 * plain.retryMs} ms: it should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
   );
   const versions = n1.sent("Store").map(({ message }) => message.version);
   const other = versions.find((version) => !isEqual(version, versions[0]));
-  claim(
+  assertThat(
     other === undefined,
     `n1 sent Store x = a with version ${versionText(versions[0])} and, again, with version ${versionText(other)}: one write, one version (invariant 5)`,
   );
@@ -38,7 +38,7 @@ function asksOnlyWhoIsSilent(Replica: Class): void {
     n1.advance(10);
   }
   const count = n1.sent("Fetch", "n2").length;
-  claim(
+  assertThat(
     count <= 1,
     `n2 answered the Fetch of put x = a at once. Within ${6 * plain.retryMs} ms n1 sent it ${count} of them: only a replica that has not answered is asked again`,
   );
@@ -51,7 +51,7 @@ function asksAgainWhileOthersCome(n1: Bench): void {
     n1.ask("get", `y${i}`);
     n1.run(nodes, plain.retryMs / 2);
   }
-  claim(
+  assertThat(
     n1.read(get)?.outcome === "ok",
     `N = 5, R = 3. The first messages of get x were lost; then n4 could be reached for ${1.5 * plain.retryMs} ms, and after that n5, which makes three with n1. Every ${plain.retryMs / 2} ms another get began at n1. get x should be ok, but n1 gave ${replyText(n1.read(get))} (invariant 8)`,
   );
@@ -62,7 +62,7 @@ function missedW(Replica: Class): { n1: Bench; id: number } {
   const n1 = new Bench(Replica, five);
   const first = n1.ask("put", "x", "a");
   n1.run(["n2", "n3", "n4", "n5"], 3 * plain.retryMs);
-  claim(
+  assertThat(
     n1.written(first)?.outcome === "ok",
     `All replicas answer, and put x = a got ${replyText(n1.written(first))}`,
   );
@@ -78,11 +78,11 @@ function missedW(Replica: Class): { n1: Bench; id: number } {
 export function missedIsUnknown(Replica: Class): void {
   const { n1, id } = missedW(Replica);
   const reply = n1.written(id);
-  claim(
+  assertThat(
     reply?.outcome === "info",
     `N = 5, W = 3. Put x = b was stored by n1 and n2, and no other replica answered. Its outcome should be info, but n1 gave ${replyText(reply)} (invariant 7)`,
   );
-  claim(
+  assertThat(
     reply.version === null,
     `The outcome of put x = b is info, and WriteReply has version ${versionText(reply.version)}: it has one only if the outcome is ok`,
   );
@@ -96,7 +96,7 @@ export function nothingIsTakenBack(Replica: Class): void {
     ["n1", mine],
     ["n2", theirs],
   ] as const) {
-    claim(
+    assertThat(
       it?.value === "b",
       `Put x = b missed W, after put x = a. ${node} had stored it, and now it has ${rowText(it)}: a write is never rolled back (invariants 5 and 7)`,
     );
@@ -104,7 +104,7 @@ export function nothingIsTakenBack(Replica: Class): void {
   const strange = n1
     .sent("Store")
     .find(({ message }) => message.value === "a" && message.version.counter >= (mine?.version.counter ?? 0));
-  claim(
+  assertThat(
     strange === undefined,
     `After put x = b had missed W, n1 sent Store x = a with version ${versionText(strange?.message.version)}: a version is of one write (invariants 5 and 7)`,
   );
@@ -132,13 +132,13 @@ export function patience(Replica: Class): void {
     const { n1, id } = asked("x");
     n1.run(["n2"], plain.timeoutMs - 3 * plain.retryMs - 30);
     const early = op === "put" ? n1.written(id) : n1.read(id);
-    claim(
+    assertThat(
       early === undefined,
       `${clock}${op} x had ${3 * plain.retryMs + 30} of its ${plain.timeoutMs} ms left, and n1 had given up: ${replyText(early)} (invariant 8)`,
     );
     n1.run(["n2", "n3"], 3 * plain.retryMs);
     const reply = op === "put" ? n1.written(id) : n1.read(id);
-    claim(
+    assertThat(
       reply?.outcome === "ok",
       `${clock}n2 answered ${op} x at once. n3 could not be reached until ${3 * plain.retryMs} ms before the end of timeoutMs, and from then on it answered what it was asked. n1, n2 and n3 are enough, so it should be ok, but n1 gave ${replyText(reply)} (invariant 8)`,
     );
@@ -157,7 +157,7 @@ export function failedIsFailed(Replica: Class): void {
   const id = n1.ask("put", "x", "a");
   n1.run([], plain.timeoutMs + 1);
   const reply = n1.written(id);
-  claim(
+  assertThat(
     reply?.outcome === "fail" || reply?.outcome === "info",
     `No replica answered put x = a for ${plain.timeoutMs} ms: its outcome should be fail, or info, but n1 gave ${replyText(reply)}`,
   );
@@ -165,7 +165,7 @@ export function failedIsFailed(Replica: Class): void {
   for (const { to, message } of questions) n1.receive(to, n1.replyOf(to, message) as Message);
   n1.run(["n2", "n3"], plain.timeoutMs);
   const store = n1.sent("Store")[0];
-  claim(
+  assertThat(
     reply.outcome === "info" || (store === undefined && n1.fetch("x") === null),
     `Put x = a got ${replyText(reply)}. Then an answer to its Fetch came, and ${store ? `n1 sent Store x = a to ${store.to}` : "n1 stored x = a"}: what failed never happens (invariant 7)`,
   );
@@ -191,13 +191,13 @@ export function oldAnswers(Replica: Class): void {
       n1.receive("n2", { type: "FetchReply", op: message.op, key: "x", row: null });
     n1.run([], plain.retryMs - 1);
     const what = `n1 asked n2 for x, and got no answer${crashes}. Then x was written. n1 asked anew, and n2's answer to the first question came, no row`;
-    claim(
+    assertThat(
       n1.read(id) === undefined,
       `${what}: it says nothing about now, and n1 answered ${replyText(n1.read(id))} (invariant 4)`,
     );
     n1.peers.get("n2")?.set("x", row("x", 1, "n2", "a"));
     n1.run(["n2"], 3 * plain.retryMs);
-    claim(
+    assertThat(
       n1.read(id)?.value === "a",
       `${what}. Then n2 answered the second question with a (1, n2): get x should give a, but n1 gave ${replyText(n1.read(id))} (invariant 4)`,
     );
@@ -212,12 +212,12 @@ export function otherConfirmations(Replica: Class): void {
     n1.advance(20);
   }
   const version = n1.sent("Store")[0]?.message.version;
-  claim(version !== undefined, "R replicas answered the Fetch of put x = a, and n1 sent no Store");
+  assertThat(version !== undefined, "R replicas answered the Fetch of put x = a, and n1 sent no Store");
   const older = { counter: version.counter - 1, node: "n3" };
   n1.receive("n2", { type: "StoreReply", key: "x", version: older });
   n1.receive("n3", { type: "StoreReply", key: "y", version });
   n1.receive("n3", { type: "StoreReply", key: "x", version: { counter: version.counter, node: "n3" } });
-  claim(
+  assertThat(
     n1.written(id) === undefined,
     `Put x = a has version ${versionText(version)}. n2 confirmed x ${versionText(older)}, and n3 confirmed y ${versionText(version)} and x (${version.counter}, n3). No replica has confirmed x ${versionText(version)}, and n1 answered ${replyText(n1.written(id))} (invariants 1 and 3)`,
   );

@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import {
   Bench,
   isBelow,
@@ -19,22 +19,25 @@ const [old, late] = [row("x", 3, "n2", "old"), row("x", 4, "n1", "new")];
 
 export function answersFetch(Replica: Class): void {
   const n1 = new Bench(Replica, plain);
-  claim(n1.fetch("x") === null, `n1 has nothing of x, and it answered Fetch with ${rowText(n1.fetch("x"))}`);
+  assertThat(
+    n1.fetch("x") === null,
+    `n1 has nothing of x, and it answered Fetch with ${rowText(n1.fetch("x"))}`,
+  );
   n1.store(old);
   const got = n1.fetch("x");
-  claim(
+  assertThat(
     isEqual(got?.version, old.version) && got?.value === "old",
     `n1 was sent Store x = old ${versionText(old.version)}, and it answers Fetch with ${rowText(got)}`,
   );
   const strange = Object.keys(got ?? {}).find((name) => !(name in old));
-  claim(
+  assertThat(
     strange === undefined,
     `n1 was sent Store x = old, and the row in its FetchReply has a "${strange}": a row is key, version and value`,
   );
   const other = new Bench(Replica, plain);
   for (const [i, key] of keys.entries()) {
     const before = other.fetch(key);
-    claim(
+    assertThat(
       before === null,
       `n1 has rows of ${keys.slice(0, i).join(", ")}, and nothing of ${JSON.stringify(key)}. It answered Fetch for ${JSON.stringify(key)} with row = ${formatValue(before)}: any text is a key`,
     );
@@ -42,7 +45,7 @@ export function answersFetch(Replica: Class): void {
   }
   for (const key of keys) {
     const got = other.fetch(key);
-    claim(
+    assertThat(
       got?.value === `of ${key}` && got.key === key,
       `n1 was sent a Store for each of ${keys.map((it) => JSON.stringify(it)).join(", ")}, and it answers Fetch for ${JSON.stringify(key)} with ${rowText(got)}: any text is a key`,
     );
@@ -65,7 +68,7 @@ export function keepsTheNewer(Replica: Class): void {
     for (const it of rows) n1.store(it);
     const best = rows.reduce((a, b) => (isBelow(a.version, b.version) ? b : a));
     const got = n1.fetch("x");
-    claim(
+    assertThat(
       isEqual(got?.version, best.version) && got?.value === best.value,
       `Store came to n1 with ${rows.map(rowText).join(", then ")}: it should keep ${rowText(best)}, and it has ${rowText(got)} (invariant 6)`,
     );
@@ -73,12 +76,12 @@ export function keepsTheNewer(Replica: Class): void {
       const confirmed = n1
         .sent("StoreReply", "n2")
         .filter(({ message }) => isEqual(message.version, it.version));
-      claim(
+      assertThat(
         confirmed.length > 0,
         `Store came to n1 with ${rows.map(rowText).join(", then ")}, and StoreReply ${versionText(it.version)} did not go to n2, which had sent the Store: a replica with a newer row confirms the older one too (invariant 8)`,
       );
       const count = rows.filter(({ version }) => isEqual(version, it.version)).length;
-      claim(
+      assertThat(
         confirmed.length >= count,
         `n2 sent n1 Store with ${rowText(it)} twice, since the first confirmation may be lost, and n1 sent StoreReply once: every Store is answered (invariant 8)`,
       );
@@ -97,12 +100,15 @@ export function confirmsWhatIsSafe(Replica: Class): void {
     const heard = sent.some((it) => it.message.type === "StoreReply");
     const got = n1.fetch("x");
     const what = `n1 had ${rowText(old)}. Store came with ${rowText(late)}; ${crash.text}; after its restart it has ${rowText(got)}`;
-    claim(!heard || isEqual(got?.version, late.version), `${what}, and it had sent StoreReply (invariant 2)`);
-    claim(
+    assertThat(
+      !heard || isEqual(got?.version, late.version),
+      `${what}, and it had sent StoreReply (invariant 2)`,
+    );
+    assertThat(
       got !== null && !isBelow(got.version, old.version),
       `${what}: what it had confirmed before is gone (invariant 2)`,
     );
-    claim(
+    assertThat(
       got.value === (isEqual(got.version, late.version) ? "new" : "old"),
       `${what}: a value and a version that do not belong together (invariant 5)`,
     );
@@ -112,7 +118,7 @@ export function confirmsWhatIsSafe(Replica: Class): void {
   n1.fetch("x");
   n1.crash();
   const got = n1.fetch("x");
-  claim(
+  assertThat(
     isEqual(got?.version, late.version) && got?.value === "new",
     `n1 answered StoreReply and FetchReply with ${rowText(late)}; it crashed; after its restart it has ${rowText(got)} (invariant 2)`,
   );
@@ -129,7 +135,7 @@ export function ownCopyIsSafe(Replica: Class): void {
     bench.receiveAndCrash("n2", reply, crash);
     if (bench.written(id)?.outcome !== "ok") continue;
     const got = bench.fetch("x");
-    claim(
+    assertThat(
       got?.value === "a",
       `W = 2, and only n2 had sent StoreReply, so n1 counted its own copy and told its application that put x = a is ok; ${crash.text}; after its restart n1 has ${rowText(got)} (invariants 2 and 3)`,
     );
@@ -146,11 +152,11 @@ function atLastReply(Replica: Class) {
     bench.advance(plain.retryMs / 2);
   }
   const store = bench.sent("Store", "n2")[0]?.message;
-  claim(
+  assertThat(
     store !== undefined,
     "n2 answered the Fetch of put x = a, so R = 2 is reached, and no Store came to n2",
   );
-  claim(
+  assertThat(
     bench.written(id) === undefined,
     `Only n1 has x = a, but n1 gave ${replyText(bench.written(id))} (invariant 3)`,
   );

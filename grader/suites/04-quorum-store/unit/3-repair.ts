@@ -1,5 +1,5 @@
 import type { Exercise, Message, Row } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { Bench, five, isEqual, plain, row, rowText } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
@@ -32,7 +32,7 @@ export function lateAnswers(Replica: Class): void {
     n1.run(["n2", "n3", "n4", "n5"], retryMs);
     for (const node of ["n1", "n2", "n3", "n4", "n5"]) {
       const it = node === "n1" ? n1.fetch("x") : n1.peers.get(node)?.get("x");
-      claim(
+      assertThat(
         isEqual(it?.version, c3.version),
         `n1, n2 and n3 answered get x with ${rowText(a1)}, which is R. Then n4 answered ${rowText(fourth)}, and then n5 ${rowText(fifth)}, before timeoutMs. ${node} should have ${rowText(c3)}, and it has ${rowText(it)} (invariant 9)`,
       );
@@ -52,7 +52,7 @@ export function repairsInEachRead(Replica: Class): void {
       n1.answer([], 1, ["n2"]);
       n1.advance(10);
     }
-    claim(
+    assertThat(
       n1.sent("Store", "n2").length > before,
       `n1 has ${rowText(b2)}, and n2 answered ${times === 1 ? "get x" : "two gets of x, one after the other,"} with ${rowText(a1)}. ${times === 1 ? "n1 sent it no Store" : "The Store of the first was lost, and the second sent it none"} (invariant 9)`,
     );
@@ -70,7 +70,7 @@ export function repairsInTime(Replica: Class): void {
     n1.run(nodes, timeoutMs + 1);
     for (const late of ["n2", "n3"].filter((node) => !nodes.includes(node))) answerLate(n1, late);
     const store = n1.sent("Store")[0];
-    claim(
+    assertThat(
       store === undefined,
       `timeoutMs was over for get x, ${nodes.length > 0 ? "which n1 and n2 had answered" : "which only n1 had answered"}, when n3 answered ${rowText(a1)}, and n1 sent ${store?.to} Store with ${rowText(store?.message)}: what was found so long ago may have been deleted and collected since`,
     );
@@ -86,7 +86,7 @@ export function onlyReadsRepair(Replica: Class): void {
   n1.run(["n2"], retryMs / 2);
   answerLate(n1, "n3");
   const old = n1.sent("Store").find(({ message }) => message.value !== "b");
-  claim(
+  assertThat(
     old === undefined,
     `n1 and n2 had ${rowText(a1)}, and confirmed put x = b. Then n3 answered the Fetch of that put: it has no row. n1 sent ${old?.to} Store with ${rowText(old?.message)}, which is out of date: only a read repairs`,
   );
@@ -99,7 +99,7 @@ export function repairsWhereTold(Replica: Class): void {
   n1.ask("get", "x");
   n1.run(["n2", "n3"], 2 * retryMs);
   const count = n1.sent("Store").length;
-  claim(
+  assertThat(
     count === 0,
     `readRepair is false. n1 had ${rowText(b2)}, n2 answered ${rowText(a1)}, and get x sent ${count} Stores`,
   );

@@ -1,5 +1,5 @@
 import type { Exercise, ReplicaConfig, Row, Version } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import {
   Bench,
   isBelow,
@@ -26,7 +26,7 @@ export function eachTombstoneAlone(Replica: Class, config: ReplicaConfig): void 
   const id = n1.ask("delete", "x");
   n1.run(["n2"], 3 * retryMs);
   const version = n1.written(id)?.version;
-  claim(
+  assertThat(
     version !== undefined && version !== null,
     `n1 and n2 answer delete x, but n1 gave ${replyText(n1.written(id))}`,
   );
@@ -41,7 +41,7 @@ export function eachTombstoneAlone(Replica: Class, config: ReplicaConfig): void 
   const versions = both.sent("Store").map(({ message }) => message.version);
   const newer = versions.reduce((a, b) => (isBelow(a, b) ? b : a), { counter: 0, node: "" });
   const older = versions.find((it) => !isEqual(it, newer));
-  claim(
+  assertThat(
     older !== undefined,
     "Two deletes of x were open at n1, R replicas answered, and n1 did not send two tombstones",
   );
@@ -62,12 +62,12 @@ function isCollectedLast(
 ): void {
   const collected = () => n1.sent("Collect", "n3").map(({ message }) => versionText(message.version));
   for (const [from, it] of confirmed) n1.receive(from, { type: "StoreReply", key: "x", version: it });
-  claim(
+  assertThat(
     !collected().includes(versionText(version)),
     `${what}. n3 has confirmed the older tombstone and not the newer one, ${versionText(version)}: it may have a value that was put between them. n1 sent Collect for ${versionText(version)} (invariant 10)`,
   );
   n1.receive("n3", { type: "StoreReply", key: "x", version });
-  claim(
+  assertThat(
     collected().includes(versionText(version)),
     `${what}. Every replica has confirmed the newer tombstone, ${versionText(version)}: n3 should be sent Collect for it, and it was sent Collect for ${collected().join(" and ") || "none"}`,
   );
@@ -84,7 +84,7 @@ export function eachDeleteGoesOn(Replica: Class, config: ReplicaConfig): void {
   n1.run(["n2", "n3"], timeoutMs - 3 * retryMs - 10);
   for (const key of keys) {
     const isSent = n1.sent("Collect", "n3").some(({ message }) => message.key === key);
-    claim(
+    assertThat(
       isSent,
       `Deletes of ${keys.map((it) => JSON.stringify(it)).join(", ")} were open at n1 at the same time, and n3 was silent for ${3 * retryMs} ms. Then it answered, before timeoutMs was over: it has ${rowText(n1.peers.get("n3")?.get(key))} of ${JSON.stringify(key)}, and should have been sent Collect for it`,
     );
@@ -96,7 +96,7 @@ export function countsNodesByName(Replica: Class, config: ReplicaConfig): void {
   const n2 = new Bench(Replica, { ...config, replicas: ["n1", "n11", "n2"] }, "n2");
   n2.ask("delete", "x");
   n2.run(["n11"], timeoutMs);
-  claim(
+  assertThat(
     n2.sent("Collect").length === 0,
     "The replicas are n1, n11 and n2. n2 and n11 have confirmed the tombstone of x, and n1 has not: it may still have the value. n2 sent Collect (invariant 10)",
   );
@@ -117,12 +117,12 @@ export function eachGraceItsOwn(Replica: Class, config: ReplicaConfig): void {
   n1.advance(graceMs - 1);
   const got = n1.fetch("x");
   const what = `Collect came for the tombstone ${versionText(first.version)} of x, and ${graceMs / 2} ms later for a newer one, ${versionText(second.version)}`;
-  claim(
+  assertThat(
     isEqual(got?.version, second.version),
     `${what}. ${graceMs - 1} ms after that n1 should still have the newer one, since graceMs is ${graceMs}, and it has ${rowText(got)} (invariant 10)`,
   );
   n1.advance(2);
-  claim(
+  assertThat(
     n1.fetch("x") === null,
     `${what}. ${graceMs + 1} ms after that nothing of x should be left at n1, and it has ${rowText(n1.fetch("x"))}`,
   );
@@ -133,7 +133,7 @@ export function noGraceIsShort(Replica: Class, config: ReplicaConfig): void {
   const n1 = new Bench(Replica, { ...config, graceMs: 0 });
   n1.ask("delete", "x");
   n1.run(["n2", "n3"], timeoutMs);
-  claim(
+  assertThat(
     n1.sent("Collect", "n3").length > 0 && n1.fetch("x") === null,
     `graceMs is 0, and every replica has confirmed the tombstone of x: it should go at once, and n1 has ${rowText(n1.fetch("x"))}. Only null means that tombstones are kept forever`,
   );

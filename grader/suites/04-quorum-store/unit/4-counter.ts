@@ -1,5 +1,5 @@
 import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
-import { claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, crashPoints } from "../../../testkit/index.ts";
 import { Bench, isBelow, plain, row, rowText, versionText } from "./replica-harness.ts";
 
 const [value, tombstone] = [row("x", 4, "n2", "a"), row("x", 5, "n2", null)];
@@ -33,7 +33,7 @@ export function counterOutlivesCrashes(Replica: Exercise["Replica"], config: Rep
   };
   const probe = dropping();
   probe.advance(graceMs);
-  for (const crash of crashesAmong("n1", probe.solo.effects)) {
+  for (const crash of crashPoints("n1", probe.solo.effects)) {
     const n1 = dropping();
     n1.advanceAndCrash(crash);
     n1.receive("n2", collect);
@@ -50,7 +50,7 @@ function staysNewer(n1: Bench, what: string): void {
   const id = n1.ask("put", "x", "b");
   n1.run(["n2"], 3 * plain.retryMs);
   const got = n1.written(id)?.version;
-  claim(
+  assertThat(
     got !== undefined && got !== null && isBelow(tombstone.version, got),
     `${what}. Then put x = b got version ${versionText(got)}: n3 may still have the tombstone, which is newer (invariants 2 and 5)`,
   );

@@ -1,5 +1,5 @@
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { Bench, isEqual, keys, plain, replyText, row, rowText, versionText } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
@@ -19,7 +19,7 @@ export function everyHintIsConfirmed(Replica: Class, config: ReplicaConfig): voi
     n4.receive("n1", hintOf(had, "n3"));
     n4.receive("n2", hintOf(it, "n3"));
     const reply = n4.sent("HintReply", "n2")[0]?.message;
-    claim(
+    assertThat(
       isEqual(reply?.version, it.version),
       `n4 had a hint of ${rowText(had)} for n3. Then n2 sent it a hint of ${rowText(it)} for n3, and should get HintReply with ${versionText(it.version)}; it got ${reply ? `one with ${versionText(reply.version)}` : "none"} (invariant 11)`,
     );
@@ -35,7 +35,7 @@ export function handsOver(Replica: Class, config: ReplicaConfig): void {
     n4.receive("n1", hintOf({ ...first, key: `y${i}` }, "n3"));
   }
   const stores = n4.sent("Store", "n3").filter(({ message }) => message.key === "x");
-  claim(
+  assertThat(
     stores.length > 0,
     `n4 has had a hint of x for n3 for ${3 * handOffMs} ms, and handOffMs is ${handOffMs}. Every ${handOffMs / 4} ms it got a hint of another key, and it sent n3 no Store of x (invariant 11)`,
   );
@@ -49,7 +49,7 @@ export function handsOverAgain(Replica: Class, config: ReplicaConfig): void {
     n4.receive("n1", hintOf(it, "n3"));
     const before = n4.sent("Store", "n3").length;
     n4.advance(2 * handOffMs);
-    claim(
+    assertThat(
       n4.sent("Store", "n3").length > before,
       `n4 has 150 hints for n2, which is down, and got one of ${rowText(it)} for n3. Within ${2 * handOffMs} ms it sent n3 no Store (invariant 11)`,
     );
@@ -60,7 +60,7 @@ export function handsOverAgain(Replica: Class, config: ReplicaConfig): void {
     const before = alone.sent("Store", "n3").length;
     alone.receive("n1", hintOf(it, "n3"));
     alone.advance(2 * handOffMs);
-    claim(
+    assertThat(
       alone.sent("Store", "n3").length > before,
       `${it === first ? "n4 got its first hint" : "n3 had confirmed n4's only hint, and later n4 got another one"}, ${rowText(it)} for n3. Within ${2 * handOffMs} ms it sent n3 no Store (invariant 11)`,
     );
@@ -76,7 +76,7 @@ export function eachItsOwnHint(Replica: Class, sloppy: ReplicaConfig): void {
   n1.run(["n4"], timeoutMs - 1);
   for (const { value, id } of puts) {
     const hints = new Set(n1.sent("Hint", "n4").map(({ message }) => rowText(message)));
-    claim(
+    assertThat(
       n1.written(id)?.outcome === "ok",
       `sloppy is true, W = 2. Put x = a and put x = b were open at n1 at the same time, and only n4, a spare, answers. It was sent hints of ${[...hints].join(" and ") || "nothing"}: put x = ${value} should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 5)`,
     );
@@ -88,14 +88,14 @@ export function goesOnTrying(Replica: Class, config: ReplicaConfig): void {
   const n1 = new Bench(Replica, config);
   const id = n1.ask("put", "x", "a");
   n1.run(["n2"], 3 * retryMs);
-  claim(
+  assertThat(
     n1.written(id)?.outcome === "ok",
     `n1 and n2 have put x = a, but n1 gave ${replyText(n1.written(id))}`,
   );
   for (const type of ["Store", "Hint"] as const) {
     const before = n1.sent(type).filter(({ message }) => type === "Hint" || message.value === "a").length;
     n1.run(["n2"], 2 * retryMs + 1);
-    claim(
+    assertThat(
       n1.sent(type).length > before,
       `Put x = a is acknowledged, and neither n3 nor a spare has confirmed it. Within ${2 * retryMs} ms n1 sent no ${type} again: what was sent may be lost (invariant 11)`,
     );
@@ -111,11 +111,11 @@ export function standsForOne(Replica: Class, sloppy: ReplicaConfig): void {
     n6.advance(25);
   }
   const homes = [...new Set(n6.sent("Hint", "n4").map(({ message }) => message.home))];
-  claim(
+  assertThat(
     homes.length > 1,
     `n1, n2 and n3 were silent, n4 is the only spare, and it was sent a hint for ${homes.join(" and ") || "none of them"}. Then n1 confirmed put x = a: n4 should get a hint for another one, whatever it has confirmed before (invariant 11)`,
   );
-  claim(
+  assertThat(
     n6.written(id)?.outcome === "info",
     `sloppy is true, W = 3. n1 has put x = a, and n4 has hints for ${homes.join(" and ")}, which is two nodes and two disks: its outcome should be info, but n6 gave ${replyText(n6.written(id))} (invariants 1 and 3)`,
   );
@@ -126,7 +126,7 @@ export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
   n1.ask("get", "x");
   n1.run(["n2", "n3"], retryMs - 1);
   const early = n1.sent("Fetch").find(({ to }) => sloppy.spares.includes(to));
-  claim(
+  assertThat(
     early === undefined,
     `sloppy is true, and every replica answers at once. get x asked ${early?.to}, a spare, too: two spares could answer it, and no replica (invariant 1)`,
   );
@@ -138,14 +138,14 @@ export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
   const hasty = busy
     .sent("Fetch")
     .find(({ to, message }) => sloppy.spares.includes(to) && message.key === "x");
-  claim(
+  assertThat(
     hasty === undefined,
     `sloppy is true, and n2 and n3 are silent. get x began ${retryMs - 10} ms after get y. When it was ${retryMs - 10} ms old, it had asked ${hasty?.to}, a spare: a replica has retryMs, ${retryMs}, to answer each of them`,
   );
   const silent = new Bench(Replica, sloppy);
   const id = silent.ask("get", "x");
   silent.run(["n4", "n5"], 4 * retryMs);
-  claim(
+  assertThat(
     silent.read(id)?.outcome === "ok",
     `sloppy is true, R = 2. n2 and n3 are silent, n1 itself and the spares answer: get x should be ok within ${4 * retryMs} ms, but n1 gave ${replyText(silent.read(id))} (invariant 8)`,
   );
@@ -159,7 +159,7 @@ export function sparesKeepHintsOnly(Replica: Class, strict: ReplicaConfig): void
     n1.ask("get", "x");
     n1.run(["n4"], timeoutMs);
     const sent = [...n1.sent(sloppy ? "Store" : "Fetch", "n4"), ...n1.sent(sloppy ? "Store" : "Fetch", "n5")];
-    claim(
+    assertThat(
       sent.length === 0,
       sloppy
         ? `sloppy and readRepair are true. n2 and n3 were silent, and n4, a spare, answered get x that it has no row. n1 sent it Store with ${rowText(first)}: a read repairs replicas, and a spare keeps nothing but hints`
@@ -188,7 +188,7 @@ export function answersWithTheNewest(Replica: Class, sloppy: ReplicaConfig): voi
       null,
     );
     const got = n1.fetch("x");
-    claim(
+    assertThat(
       isEqual(got?.version, best?.version) && got?.value === best?.value,
       `n1 has ${rowText(mine)} of x, and hints of ${hints.map((it) => `${it.key} = ${rowText(it)}`).join(" and ")}: it should answer Fetch for x with ${rowText(best)}, and it answers ${rowText(got)}`,
     );

@@ -1,5 +1,5 @@
 import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { Bench, plain, replyText, row, rowText } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
@@ -21,14 +21,14 @@ export function eachWritesBack(Replica: Class, config: ReplicaConfig): void {
       n1.advance(10);
     }
     for (const id of ids) {
-      claim(
+      assertThat(
         n1.read(id) === undefined,
         `${what}. No replica has confirmed a Store, but one of the reads gave ${replyText(n1.read(id))}. The next read may not meet n2 (invariant 13)`,
       );
     }
     n1.run(["n2", "n3"], 2 * retryMs);
     for (const id of ids) {
-      claim(
+      assertThat(
         n1.read(id)?.value === "new",
         `${what}. Then n2 and n3 answered every Store: both should give new, and one has ${replyText(n1.read(id))} (invariant 8)`,
       );
@@ -43,7 +43,7 @@ export function eachVersionOnItsOwn(Replica: Class, config: ReplicaConfig): void
   for (const node of peers) n1.peers.get(node)?.set("x", late);
   const first = n1.ask("get", "x");
   n1.run(["n2", "n3"], 2 * retryMs);
-  claim(
+  assertThat(
     n1.read(first)?.value === "new",
     `All replicas have ${rowText(late)}, and get x gave ${replyText(n1.read(first))}`,
   );
@@ -53,7 +53,7 @@ export function eachVersionOnItsOwn(Replica: Class, config: ReplicaConfig): void
     n1.answer([], 1, ["n2", "n3"]);
     n1.advance(10);
   }
-  claim(
+  assertThat(
     n1.read(second) === undefined,
     `All replicas had ${rowText(late)}, and n1 had read it. Then n1 found ${rowText(later)} at n2 alone, no replica confirmed a Store of that, and get x gave ${replyText(n1.read(second))} (invariant 13)`,
   );

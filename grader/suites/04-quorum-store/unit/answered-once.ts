@@ -1,5 +1,5 @@
 import type { Exercise, Message } from "#protocol/04-quorum-store";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { Bench, five, plain, replyText, row } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
@@ -10,7 +10,7 @@ const others = ["n2", "n3", "n4", "n5"];
 /** A request has one answer, whatever comes after it. */
 export function isAnsweredOnce(n1: Bench, id: number, what: string): void {
   const answers = n1.answersTo(id);
-  claim(
+  assertThat(
     answers.length === 1,
     `${what}, and its answers are ${answers.map(replyText).join(", then ") || "none"}: a request has one (invariant 8)`,
   );
@@ -23,7 +23,7 @@ export function isOver(n1: Bench, what: string): void {
   const late = n1.everSent
     .slice(before)
     .find(({ message: { type } }) => type === "Fetch" || type === "Store" || type === "Hint");
-  claim(
+  assertThat(
     late === undefined,
     `${what}. After timeoutMs, ${timeoutMs}, n1 still sent ${late?.message.type} to ${late?.to}: an operation that is over sends nothing, and graceMs is only longer than that`,
   );

@@ -1,4 +1,4 @@
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Row,
   WriteReply,
 } from "#protocol/04-quorum-store";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { isBelow, versionText } from "../cluster/rows.ts";
 
 export {
@@ -33,7 +33,7 @@ type Sent = { readonly to: NodeId; readonly message: Message };
  * and when. What the node sends to itself arrives at once.
  */
 export class Bench {
-  readonly solo: Solo<Message, unknown>;
+  readonly solo: NodeHarness<Message, unknown>;
   readonly peers = new Map<NodeId, Map<string, Row>>();
   /** Everything that was sent to others, in all lives. */
   readonly everSent: Sent[] = [];
@@ -58,7 +58,7 @@ export class Bench {
     ]);
     const nodes = [...all].filter((node) => node !== self);
     for (const node of nodes) this.peers.set(node, new Map());
-    this.solo = new Solo(this.#make(), { self, peers: nodes });
+    this.solo = new NodeHarness(this.#make(), { self, peers: nodes });
     this.#take(this.solo.sent);
   }
 
@@ -154,7 +154,7 @@ export class Bench {
     this.receive("p", { type: "Fetch", op: "probe", key });
     const replies = this.solo.sent.filter(({ to }) => to === "p").map((it) => it.message);
     const reply = replies.find((it) => it.type === "FetchReply");
-    claim(
+    assertThat(
       reply?.type === "FetchReply",
       `p asked ${this.self} with Fetch for ${key}, and no FetchReply came: every Fetch is answered at once`,
     );
@@ -192,7 +192,7 @@ export class Bench {
   /** Every way in which the node can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: Message): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong(this.self, this.solo.effects);
+    return crashPoints(this.self, this.solo.effects);
   }
 
   /** A message comes, the node crashes in its handler, and starts again. Gives what it had sent before. */

@@ -7,8 +7,8 @@ import {
   type ServerMessage,
   shardOf,
 } from "#protocol/05-partitioning";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const key = "k7";
 const shard = shardOf(key);
@@ -28,7 +28,7 @@ export const cached: Template<Exercise> = {
           else ctx.send(from, { type: "WrongShard", seq: it.seq, version: it.version });
         },
       }) as AnyNode;
-    const play = new Play<DirectoryMessage | RouterMessage>(draw, {
+    const play = new QuestionRun<DirectoryMessage | RouterMessage>(draw, {
       nodes: {
         d: () => new work.Directory({ map }) as AnyNode,
         r: () => new work.Router({ directory: "d", retryMs: 200 }) as AnyNode,
@@ -83,7 +83,7 @@ export const cached: Template<Exercise> = {
 };
 
 /** r reads the key. Returns the nodes that r asks. */
-function ask(play: Play<DirectoryMessage | RouterMessage>, seq: number): NodeId[] {
+function ask(play: QuestionRun<DirectoryMessage | RouterMessage>, seq: number): NodeId[] {
   const before = play.arrived.length;
   play.loses = undefined;
   play.say("r", { type: "Ask", seq, op: "get", key, value: null });
@@ -94,7 +94,7 @@ function ask(play: Play<DirectoryMessage | RouterMessage>, seq: number): NodeId[
   return [...new Set(asked.map(({ to }) => to))];
 }
 
-function restart<Message extends object>(play: Play<Message>, id: NodeId): void {
+function restart<Message extends object>(play: QuestionRun<Message>, id: NodeId): void {
   play.sim.crash(id);
   play.pass(10);
   play.sim.restart(id);
@@ -104,7 +104,7 @@ function restart<Message extends object>(play: Play<Message>, id: NodeId): void 
 /** n1 has the shard, and m can move it to n2. */
 function cluster(work: Exercise, draw: Draw, show: readonly string[], hide: RegExp) {
   const config = { mover: "m", rowsPerMessage: 10, retryMs: 200 };
-  const play = new Play<ServerMessage | MoverMessage>(draw, {
+  const play = new QuestionRun<ServerMessage | MoverMessage>(draw, {
     nodes: {
       n1: () => new work.Server({ ...config, shards: [shard] }) as AnyNode,
       n2: () => new work.Server({ ...config, shards: [] }) as AnyNode,

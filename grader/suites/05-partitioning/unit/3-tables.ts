@@ -1,6 +1,6 @@
 import { Stream } from "#lib/random";
 import type { Range, RangeShard, RangeStore, Scan } from "#protocol/05-partitioning";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { shownList } from "./keys.ts";
 
 /** In the order of their code units, which is neither that of numbers nor that of a dictionary. */
@@ -32,10 +32,10 @@ export function possibleCuts(keys: readonly string[]): number[] {
 
 export function covers(store: RangeStore, when: string): void {
   const shards = store.shards();
-  same(shards[0]?.from, null, `The lower bound of the first shard ${when} (invariant 5)`);
-  same(shards.at(-1)?.to, null, `The upper bound of the last shard ${when} (invariant 5)`);
+  assertEqual(shards[0]?.from, null, `The lower bound of the first shard ${when} (invariant 5)`);
+  assertEqual(shards.at(-1)?.to, null, `The upper bound of the last shard ${when} (invariant 5)`);
   for (const [i, shard] of shards.slice(1).entries()) {
-    same(
+    assertEqual(
       shard.from,
       shards[i]?.to,
       `The lower bound of ${shard.shard}, whose left neighbor is ${shards[i]?.shard}, ${when} (invariant 5)`,
@@ -43,7 +43,7 @@ export function covers(store: RangeStore, when: string): void {
   }
   const ids = shards.map(({ shard }) => shard);
   const twice = ids.find((id, i) => ids.indexOf(id) !== i);
-  claim(
+  assertThat(
     twice === undefined,
     `Two shards are called ${twice} ${when}: the id of a right half is never used again`,
   );
@@ -52,7 +52,7 @@ export function covers(store: RangeStore, when: string): void {
 export function sameKeys({ rows }: Scan, expected: readonly string[], what: string): void {
   const keys = rows.map(([key]) => key);
   const isSame = keys.length === expected.length && keys.every((key, i) => key === expected[i]);
-  claim(isSame, `${what} should be ${shownList(expected)}, and they are ${shownList(keys)}`);
+  assertThat(isSame, `${what} should be ${shownList(expected)}, and they are ${shownList(keys)}`);
 }
 
 export function inside(range: Range, key: string): boolean {
@@ -80,7 +80,7 @@ export function filled(
 
 export function largestOf(store: RangeStore): RangeShard {
   const [largest] = [...store.shards()].sort((a, b) => b.rowCount - a.rowCount);
-  claim(largest !== undefined, "A store has no shards");
+  assertThat(largest !== undefined, "A store has no shards");
   return largest;
 }
 
@@ -89,7 +89,7 @@ export function splitTimes(store: RangeStore, times: number): void {
   for (let i = 0; i < times; i++) {
     const largest = largestOf(store);
     const right = store.split(largest.shard);
-    claim(
+    assertThat(
       right !== null,
       `split(${largest.shard}) is null, and the shard holds ${largest.rowCount} rows with different keys`,
     );

@@ -1,9 +1,9 @@
-import type { Solo } from "#lib/sim";
+import type { NodeHarness } from "#lib/sim";
 import type { DirectoryMessage, Exercise } from "#protocol/05-partitioning";
-import { claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, crashPoints } from "../../../testkit/index.ts";
 import { alike, map10, to } from "./4-harness.ts";
 
-type Bench = Solo<DirectoryMessage, unknown>;
+type Bench = NodeHarness<DirectoryMessage, unknown>;
 
 function tellsOf(message: DirectoryMessage, version: number): boolean {
   if (message.type === "MapReply") return message.map.version === version;
@@ -15,7 +15,7 @@ export function keepsVersions(start: () => Bench, create: () => InstanceType<Exe
   const assign = { type: "Assign", shard: "s1", to: "n3", expectedVersion: 9 } as const;
   const untouched = start();
   untouched.receive("a1", assign);
-  for (const crash of crashesAmong("d", untouched.effects)) {
+  for (const crash of crashPoints("d", untouched.effects)) {
     const d = start();
     const sent = d.receiveAndCrash("a1", assign, crash.count, crash.kept);
     d.restart(create());
@@ -23,15 +23,15 @@ export function keepsVersions(start: () => Bench, create: () => InstanceType<Exe
     const [reply] = to(d.receive("r1", { type: "GetMap" }), "r1").slice(-1);
     const map = reply?.type === "MapReply" ? reply.map : undefined;
     const when = `By map version 9, s1 is on n1. Assign s1 to n3 came; ${crash.text}; after its restart the map has version ${map?.version}`;
-    claim(
+    assertThat(
       map?.version === 10 || (map?.version === 9 && !heard),
       `${when}, and it had told ${heard?.to} of version 10 (${heard?.message.type}) (invariant 6)`,
     );
-    claim(
+    assertThat(
       map.version === 10 || map.owners.s1 === "n1",
       `${when}, in which s1 is on ${map.owners.s1}: version 9 means two maps (invariant 6)`,
     );
-    claim(
+    assertThat(
       !heard || map.owners.s1 === "n3",
       `${when}, in which s1 is on ${map.owners.s1}, and it had sent ${heard?.message.type} (invariant 6)`,
     );

@@ -1,7 +1,7 @@
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Ask, DirectoryMessage, Request, RouterMessage, ShardMap } from "#protocol/05-partitioning";
-import { Broken } from "../../../testkit/index.ts";
+import { AssertionFailure } from "../../../testkit/index.ts";
 import { map1 } from "../cluster/directory-invariants.ts";
 
 /** Three maps in a row. As texts, their versions would stand in another order. */
@@ -40,7 +40,7 @@ export function alike(actual: unknown, expected: unknown, sentence: string): voi
   if (!found) return;
   const it = found.path.length > 0 ? found.path.join(".") : "it";
   const [want, got] = [found.expected, found.actual].map((value) => formatValue(value, 300));
-  throw new Broken(`${sentence}: ${it} should be ${want}, and it is ${got}`);
+  throw new AssertionFailure(`${sentence}: ${it} should be ${want}, and it is ${got}`);
 }
 
 interface Difference {

@@ -1,6 +1,6 @@
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, MoverMessage, ShardMap } from "#protocol/05-partitioning";
-import { type Crash, claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { firstMap, moveConfig } from "../cluster/move.ts";
 
 type Class = Exercise["Mover"];
@@ -13,12 +13,12 @@ const map9: ShardMap = { version: 9, owners: { ...map8.owners, s1: "n2" } };
 const move = { type: "Move", shard: "s1", to: "n2" } as const;
 
 class MoverBench {
-  readonly solo: Solo<MoverMessage, unknown>;
+  readonly solo: NodeHarness<MoverMessage, unknown>;
   readonly #make: () => InstanceType<Class>;
 
   constructor(Mover: Class) {
     this.#make = () => new Mover({ map: map8, retryMs: moveConfig.retryMs });
-    this.solo = new Solo(this.#make(), { self: "d", peers: ["n1", "n2", "n3", "c1"] });
+    this.solo = new NodeHarness(this.#make(), { self: "d", peers: ["n1", "n2", "n3", "c1"] });
   }
 
   restart(): Sent {
@@ -28,7 +28,7 @@ class MoverBench {
   /** Every way in which the mover can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: string, message: MoverMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("d", this.solo.effects);
+    return crashPoints("d", this.solo.effects);
   }
 
   /** A message comes, the mover crashes in its handler, and starts again. Gives what it sent before the crash and at its start. */
@@ -50,7 +50,7 @@ class MoverBench {
 
   map(): ShardMap {
     const reply = this.solo.receive("c1", { type: "GetMap" }).find((it) => it.to === "c1")?.message;
-    claim(
+    assertThat(
       reply?.type === "MapReply",
       `d answered GetMap with ${reply ? reply.type : "nothing"}, and not with MapReply`,
     );
@@ -73,25 +73,25 @@ function typesIn(sent: Sent, peer: string): string[] {
 
 export function begins(Mover: Class): void {
   const d = new MoverBench(Mover);
-  same(d.map(), map8, "The map before any move");
+  assertEqual(d.map(), map8, "The map before any move");
   d.solo.receive(app, { type: "Move", shard: "s2", to: "n2" });
-  same(
+  assertEqual(
     d.look(app),
     [{ type: "Moved", shard: "s2", to: "n2" }],
     "What the operator gets who wants s2 on n2, where it is",
   );
   const sent = d.solo.receive(app, move).filter(({ message }) => message.type === "BeginMove");
-  same(
+  assertEqual(
     sent.map((it) => it.message),
     [{ type: "BeginMove", ...step, to: "n2" }],
     "The BeginMoves that the mover sends when s1 is to go to n2",
   );
-  same(sent[0]?.to, "n1", "To whom BeginMove goes when n1 owns s1");
+  assertEqual(sent[0]?.to, "n1", "To whom BeginMove goes when n1 owns s1");
   d.solo.receive(app, { type: "Move", shard: "s3", to: "n1" });
   d.solo.receive(app, { type: "Move", shard: "s2", to: "n2" });
   d.solo.advance(3 * moveConfig.retryMs);
   const begun = d.solo.sent.filter(({ message }) => message.type === "BeginMove" && message.shard === "s3");
-  same(begun.length, 0, "The number of BeginMoves for s3 while s1 is moving: one move at a time");
+  assertEqual(begun.length, 0, "The number of BeginMoves for s3 while s1 is moving: one move at a time");
 }
 
 export function goesOn(Mover: Class): void {
@@ -108,7 +108,7 @@ export function goesOn(Mover: Class): void {
       d.solo.advance(60_000);
       d.solo.clearSent();
       const clock = clockErrorMs === 0 ? "" : ", and the clock of d was set back by an hour";
-      claim(
+      assertThat(
         d.later("n1").includes("BeginMove"),
         `${when} for a minute${clock}; no BeginMove went to n1 within ${3 * moveConfig.retryMs} ms after that: the move has stopped forever (invariant 11)`,
       );
@@ -119,7 +119,7 @@ export function goesOn(Mover: Class): void {
     d.receiveAndCrash(app, move, crash);
     d.solo.receive(app, move);
     const sent = d.solo.advance(3 * moveConfig.retryMs).filter(({ message }) => message.type === "BeginMove");
-    claim(
+    assertThat(
       sent.length > 0,
       `Move came; ${crash.text}; the operator asked again, and no BeginMove went out (invariant 11)`,
     );
@@ -141,7 +141,7 @@ export function sendsAgain(Mover: Class): void {
       ["n1", "Drop"],
     ] as const) {
       d.solo.clearSent();
-      claim(
+      assertThat(
         d.later(peer).includes(type),
         `${crashes ? "d crashed after Copied" : "Copied came"}, and ${peer} had not answered; no ${type} went to ${peer} within ${3 * moveConfig.retryMs} ms (invariant 11)`,
       );
@@ -155,14 +155,14 @@ export function waitsForCopied(Mover: Class): void {
   d.solo.receive(app, move);
   d.solo.advance(3 * moveConfig.retryMs);
   const { version, owners } = d.map();
-  claim(
+  assertThat(
     version === 8 && owners.s1 === "n1",
     `n1 was told to send s1 to n2, and no Copied has come; the map has version ${version} already, with s1 on ${owners.s1}: it must name a server that has the shard safe (invariant 10)`,
   );
   const early = d.solo.sent.find(({ message }) => message.type === "Take" || message.type === "Drop");
-  claim(!early, `No Copied has come, and d sent ${early?.message.type} to ${early?.to} (invariant 10)`);
+  assertThat(!early, `No Copied has come, and d sent ${early?.message.type} to ${early?.to} (invariant 10)`);
   d.solo.receive("n1", { type: "Copied", ...step });
-  same(d.map(), map9, "The map after Copied");
+  assertEqual(d.map(), map9, "The map after Copied");
 }
 
 export function flipsForGood(Mover: Class): void {
@@ -173,15 +173,15 @@ export function flipsForGood(Mover: Class): void {
     const when = `Copied came; ${crash.text}`;
     const map = d.map();
     const { version } = map;
-    claim(
+    assertThat(
       version === 9 || (version === 8 && !told),
       `${when}; after its restart its map has version ${version}, and not 9, and d has sent ${told?.message.type} to ${told?.to} (invariant 6)`,
     );
-    same(map, version === 9 ? map9 : map8, `${when}. After its restart, the map (invariant 6)`);
+    assertEqual(map, version === 9 ? map9 : map8, `${when}. After its restart, the map (invariant 6)`);
     d.solo.receive("n1", copied);
-    same(d.map(), map9, `${when}. Copied came again, and then the map (invariant 6)`);
+    assertEqual(d.map(), map9, `${when}. Copied came again, and then the map (invariant 6)`);
     d.solo.clearSent();
-    claim(
+    assertThat(
       d.later("n2").includes("Take"),
       `${when}. Copied came again, and no Take went to n2 (invariant 11)`,
     );
@@ -199,7 +199,7 @@ export function ends(Mover: Class): void {
     if (order[0] === "DropOk" && !asked.includes("Drop")) continue; // It waits for TakeOk first.
     d.solo.clearSent();
     d.solo.receive(app, move);
-    same(
+    assertEqual(
       d.look(app),
       [],
       "What the operator gets who asks again when the map has changed, and neither TakeOk nor DropOk has come",
@@ -208,12 +208,12 @@ export function ends(Mover: Class): void {
       d.solo.receive(type === "TakeOk" ? "n2" : "n1", { type, ...step });
       const told = d.look(app);
       const expected = i === 0 ? [] : [{ type: "Moved", shard: "s1", to: "n2" }];
-      same(told, expected, `What the operator gets after ${order.slice(0, i + 1).join(" and ")}`);
+      assertEqual(told, expected, `What the operator gets after ${order.slice(0, i + 1).join(" and ")}`);
     }
     const rest = d.solo.advance(5 * moveConfig.retryMs).map(({ message }) => message.type);
-    same(rest, [], "What the mover sends after the move is over");
+    assertEqual(rest, [], "What the mover sends after the move is over");
     const next = d.solo.receive(app, { type: "Move", shard: "s1", to: "n1" });
-    same(
+    assertEqual(
       next,
       [{ to: "n2", message: { type: "BeginMove", shard: "s1", version: 10, to: "n1" } }],
       "What the mover sends for the next move of s1, from n2 back to n1",
@@ -239,7 +239,7 @@ function endsAfterCrash(Mover: Class): void {
       if (d.later(peer).includes(type)) d.solo.receive(peer, { type: `${type}Ok`, ...step });
     }
     d.solo.receive(app, move);
-    claim(
+    assertThat(
       d.look(app).some(({ type }) => type === "Moved"),
       `DropOk came, the last answer of the move; ${crash.text}. Whatever d sent after its restart was answered, the operator asked again, and was not told Moved (invariant 11)`,
     );
@@ -252,7 +252,7 @@ export function ignoresOtherMoves(Mover: Class): void {
   for (const type of ["Copied", "TakeOk", "DropOk"] as const) {
     d.solo.receive(type === "TakeOk" ? "n2" : "n1", { type, shard: "s1", version: 8 });
   }
-  same(
+  assertEqual(
     d.map(),
     map8,
     "The map after a Copied of another move, with version 8, when this one will make version 9 (invariant 10)",
@@ -272,12 +272,16 @@ function ignoresLateAnswers(Mover: Class, only: "TakeOk" | "DropOk"): void {
   d.solo.receive(app, { type: "Move", shard: "s1", to: "n3" });
   d.solo.clearSent();
   d.solo.receive("n1", copied);
-  same(d.map(), map9, "The map after a late Copied of move 9, while move 10 is going on (invariant 10)");
+  assertEqual(
+    d.map(),
+    map9,
+    "The map after a late Copied of move 9, while move 10 is going on (invariant 10)",
+  );
   d.solo.receive("n2", { type: "Copied", shard: "s1", version: 10 });
-  same(d.map().version, 10, "The version of the map after Copied of move 10");
+  assertEqual(d.map().version, 10, "The version of the map after Copied of move 10");
   answerAll();
   d.solo.receive(only === "TakeOk" ? "n3" : "n2", { type: only, shard: "s1", version: 10 });
-  same(
+  assertEqual(
     d.look(app),
     [],
     `What the operator gets when all answers of move 9 have come again, late, and of move 10 only ${only}`,

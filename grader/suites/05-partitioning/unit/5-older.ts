@@ -1,6 +1,6 @@
 import { formatMessage } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/05-partitioning";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { moveConfig } from "../cluster/move.ts";
 import { row, source, target } from "./5-target.ts";
 import { shown } from "./keys.ts";
@@ -19,7 +19,7 @@ export function ignoresOlderMoves(Server: Class): void {
     n2.receiveShard([row(k, 3, nine)], []);
     const late = "n2 gave s1 to n3 in move 10, and then got copies of all messages of move 9";
     answered(n2.ask("get", k), noDone, `${late}. The answer to get ${k} (invariant 9)`);
-    claim(
+    assertThat(
       !n2.hasOnDisk(nine),
       `${late}. Now its disk holds the row of ${k} again, of a shard that it has dropped`,
     );
@@ -71,7 +71,7 @@ function ignoresOlderAnswers(Server: Class): void {
   const what =
     "n1 was sending s1 to n2 in move 11, and late copies of RowsOk, HandoverOk and Drop of move 9 came";
   late();
-  claim(
+  assertThat(
     !typesIn(n1.everSent, "n2").includes("Handover"),
     `${what}. n2 has confirmed nothing, and n1 sent it a Handover, which says that n2 has all rows (invariant 7)`,
   );
@@ -80,14 +80,14 @@ function ignoresOlderAnswers(Server: Class): void {
   n1.handover(given);
   late();
   const copied = n1.everSent.some(({ message }) => message.type === "Copied" && message.version === 11);
-  claim(
+  assertThat(
     !copied,
     `${what}. n2 has sent no HandoverOk, and n1 told the mover Copied of move 11 (invariant 10)`,
   );
   n1.crash();
   n1.handover(given);
   const missing = keys.find((key) => !given.has(key));
-  claim(
+  assertThat(
     missing === undefined,
     `${what}. Then n1 handed over, and n2 was never given the row of ${shown(missing ?? "")} (invariant 7)`,
   );
@@ -102,7 +102,7 @@ function ignoresOlderWhileReceiving(n2: ServerBench): void {
   const late = n2.solo.receive("n1", { type: "Handover", ...step, sessions });
   const wrong = late.find(({ message }) => message.type === "HandoverOk" && message.version !== 9);
   const between = "Rows of move 11 came to n2, and then late copies of Rows and Handover of move 9";
-  claim(!wrong, `${between}: it answered the late Handover with ${formatMessage(wrong?.message)}`);
+  assertThat(!wrong, `${between}: it answered the late Handover with ${formatMessage(wrong?.message)}`);
   n2.solo.receive("d", { type: "Take", ...step });
   answered(n2.ask("get", k), noDone, `${between}, and of Take. The answer to get ${k} (invariant 9)`);
   n2.solo.receive("n3", { type: "Rows", ...fourth, rows: [row(other, 8, "fourth")] });

@@ -1,5 +1,5 @@
 import type { Exercise, Rows } from "#protocol/05-partitioning";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { moveConfig } from "../cluster/move.ts";
 import { shown } from "./keys.ts";
 import { keys, rowsIn, ServerBench } from "./server-harness.ts";
@@ -14,7 +14,7 @@ export function repeatsOnlyWhatIsMissing(Server: Exercise["Server"]): void {
   n1.clearSent();
   n1.confirm(first, new Map());
   const early = keysOf(rowsIn(n1.solo.sent, "n2")).find((key) => underWay.includes(key));
-  claim(
+  assertThat(
     early === undefined,
     `n1 was sending s1 to n2, and n2 confirmed the first Rows. At once n1 sent the row of ${shown(early ?? "")} a second time: it should wait for ${moveConfig.retryMs} ms, since the answer may be on its way`,
   );
@@ -22,7 +22,7 @@ export function repeatsOnlyWhatIsMissing(Server: Exercise["Server"]): void {
   n1.solo.advance(3 * moveConfig.retryMs);
   const confirmed = keysOf([first]);
   const again = keysOf(rowsIn(n1.solo.sent, "n2")).find((key) => confirmed.includes(key));
-  claim(
+  assertThat(
     again === undefined,
     `n2 confirmed the row of ${shown(again ?? "")}, and no client changed it after that. n1 sent it again: only rows without an answer should go out again`,
   );

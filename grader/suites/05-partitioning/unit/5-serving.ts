@@ -1,5 +1,5 @@
 import type { Exercise } from "#protocol/05-partitioning";
-import { claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, crashPoints } from "../../../testkit/index.ts";
 import { keysIn } from "../cluster/move.ts";
 import { shown } from "./keys.ts";
 import { answered, clients, elsewhere, k, keys, ServerBench, typesIn } from "./server-harness.ts";
@@ -107,7 +107,7 @@ export function keepsAcknowledged(Server: Class): void {
     const isDone = typesIn(n1.receiveAndCrash("c1", put, crash), "c1").includes("Done");
     const when = `${k} held a, and put ${k} = b came; ${crash.text}`;
     const now = n1.ask("get", k, null, 3);
-    claim(
+    assertThat(
       now === "b" || (now === "a" && !isDone),
       isDone
         ? `n1 answered Done to put ${k} = b; ${crash.text}; after its restart ${k} holds ${now}: an acknowledged change is lost (invariant 7)`
@@ -120,7 +120,7 @@ export function keepsAcknowledged(Server: Class): void {
 
 export function survivesFirstStart(Server: Class): void {
   const inS0 = keysIn("s0", 1)[0] as string;
-  for (const crash of crashesAmong("n1", source(Server).solo.effects)) {
+  for (const crash of crashPoints("n1", source(Server).solo.effects)) {
     const n1 = new ServerBench(Server, "n1", ["s0", "s1"], crash);
     n1.restart();
     for (const [key, shard] of [

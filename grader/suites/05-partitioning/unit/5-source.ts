@@ -1,5 +1,5 @@
 import type { Exercise, Row } from "#protocol/05-partitioning";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { keysIn, moveConfig } from "../cluster/move.ts";
 import { shown } from "./keys.ts";
 import {
@@ -35,19 +35,19 @@ export function sendsEveryRow(Server: Class): void {
   for (const key of keys) n1.ask("put", key, `value of ${key}`);
   n1.begin();
   const again = rowsIn(n1.begin(), "n2");
-  claim(
+  assertThat(
     again.length === 0,
     `BeginMove came again while n1 was sending s1, and n1 sent ${again.length} messages with rows at once: when a move has begun, nothing happens`,
   );
   const rows: Map<string, Row> = new Map();
   n1.handover(rows);
   const large = rowsIn(n1.everSent, "n2").find((message) => message.rows.length > moveConfig.rowsPerMessage);
-  claim(
+  assertThat(
     !large,
     `n1 sent ${large?.rows.length} rows in one message: at most rowsPerMessage, ${moveConfig.rowsPerMessage}`,
   );
   for (const key of keys) {
-    same(
+    assertEqual(
       rows.get(key)?.value,
       `value of ${key}`,
       `What the target was given for ${shown(key)} before the Handover (invariant 7)`,
@@ -69,7 +69,7 @@ export function sendsChanges(Server: Class): void {
     for (const [i, key] of keys.entries()) {
       if (!n1.hasAcknowledged(clients[i + 1] as string, 1)) continue;
       const got = rows.get(key)?.value;
-      claim(
+      assertThat(
         got === (op === "put" ? "new" : null),
         `During the move n1 acknowledged ${op} ${shown(key)}${op === "put" ? " = new" : ""}, and the newest row of ${shown(key)} that n2 was given holds ${got ?? "nothing"}: the change stayed on the side of the source (invariant 7)`,
       );
@@ -89,7 +89,7 @@ export function endsUnderWrites(Server: Class): void {
     n1.ask("put", "k5", `${i}`, 50 + i, clients[i]);
   }
   const again = rowsIn(n1.solo.sent, "n2").some((message) => message.rows.some((row) => row.key === lost));
-  claim(
+  assertThat(
     again,
     `The network lost the row of ${shown(lost)}, a client wrote k5 every ${moveConfig.retryMs / 2} ms, and n1 did not send that row again in ${6 * moveConfig.retryMs} ms (invariant 11)`,
   );
@@ -101,7 +101,7 @@ export function endsUnderWrites(Server: Class): void {
     for (const message of rowsIn(sent, "n2")) n1.confirm(message, new Map());
     if (n1.solo.sent.length === 0) n1.solo.advance(moveConfig.retryMs + 1);
   }
-  claim(
+  assertThat(
     false,
     "Clients went on writing while s1 was sent. n2 confirmed 300 times what it was sent, and no Handover came: the last rows need a moment without writes (invariant 11)",
   );
@@ -124,12 +124,12 @@ export function waitsForRows(Server: Class): void {
     n1.solo.advance(silentMs);
     n1.solo.clearSent();
     n1.solo.advance(6 * moveConfig.retryMs);
-    claim(
+    assertThat(
       !typesIn(n1.solo.sent, "n2").includes("Handover"),
       `n2 has not confirmed the row of ${missing}, and n1 sent a Handover, which says that n2 has all rows (invariant 7)`,
     );
     const again = rowsIn(n1.solo.sent, "n2").flatMap((message) => message.rows.map((row) => row.key));
-    claim(
+    assertThat(
       again.includes(first.rows[0]?.key ?? ""),
       `n2 has not confirmed the row of ${missing}.${text} n1 should send the row again, and within ${6 * moveConfig.retryMs} ms it did not (invariant 11)`,
     );
@@ -151,7 +151,7 @@ function waitsForNewestRow(Server: Class): void {
     if (message.type !== "Rows" || message.rows.some((row) => row.key === k)) continue;
     n1.confirm(message, new Map());
   }
-  claim(
+  assertThat(
     !n1.hasAcknowledged("c11", 1) || !typesIn(n1.everSent, "n2").includes("Handover"),
     `n1 acknowledged put ${k} = new, the 10th change of ${k}; n2 has confirmed the 9th only, and n1 sent a Handover, which says that n2 has all rows (invariant 7)`,
   );
@@ -169,7 +169,7 @@ export function handsSessionsOver(Server: Class): void {
     ["c11", 7, null],
   ] as const) {
     const found = sessions.find((session) => session.client === client);
-    same(
+    assertEqual(
       found,
       { client, seq, value },
       `The session of ${client} in the Handover: without it the target would make the change again if it comes again (invariant 8)`,
@@ -183,7 +183,7 @@ export function stopsServing(Server: Class): void {
     if (crashes) n1.crash();
     for (const op of ["get", "put", "delete"] as const) {
       const answer = n1.ask(op, k, op === "put" ? "late" : null);
-      claim(
+      assertThat(
         !isDone(answer),
         `n1 handed s1 over to n2${crashes ? ", crashed and restarted" : ""}, and then answered a ${op} of ${k}: two servers may serve s1 now (invariant 9)`,
       );
@@ -197,7 +197,7 @@ export function remembers(Server: Class): void {
   const { n1, sessions } = handedOver(Server);
   n1.clearSent();
   n1.solo.advance(3 * moveConfig.retryMs);
-  claim(
+  assertThat(
     typesIn(n1.solo.sent, "n2").includes("Handover"),
     `n1 had no HandoverOk, and did not send the Handover again within ${3 * moveConfig.retryMs} ms (invariant 11)`,
   );
@@ -207,12 +207,12 @@ export function remembers(Server: Class): void {
     n1.clearSent();
     n1.solo.advance(moveConfig.retryMs + 1);
     const before = `n1 handed s1 over to n2, crashed ${when} n2 answered and before Drop, and restarted`;
-    claim(
+    assertThat(
       n1.solo.sent.some((it) => it.to === "n2"),
       `${before}; then it sent n2 nothing: it has forgotten the shard before it was told to, or does not go on after a crash (invariant 7)`,
     );
     const again = n1.handoverText();
-    claim(
+    assertThat(
       again === sessions,
       `${before}; the sessions in its Handover were ${sessions}, and now they are ${again}: the source has forgotten the shard before it was told to (invariant 7)`,
     );
@@ -222,12 +222,12 @@ export function remembers(Server: Class): void {
 export function reportsCopied(Server: Class): void {
   const { n1 } = handedOver(Server);
   n1.solo.advance(3 * moveConfig.retryMs);
-  claim(
+  assertThat(
     !typesIn(n1.everSent, "d").includes("Copied"),
     "n1 sent Copied to the mover, and n2 has not sent a HandoverOk (invariant 10)",
   );
   const sent = n1.solo.receive("n2", { type: "HandoverOk", ...step }).filter((it) => it.to === "d");
-  same(
+  assertEqual(
     sent.map((it) => it.message),
     [{ type: "Copied", ...step }],
     "What the mover gets when HandoverOk comes",
@@ -239,7 +239,7 @@ export function forgets(Server: Class): void {
   n1.solo.receive("n2", { type: "HandoverOk", ...step });
   for (let round = 1; round <= 2; round++) {
     const sent = n1.solo.receive("d", dropOfMove);
-    same(typesIn(sent, "d"), ["DropOk"], `What the mover gets for Drop number ${round}`);
+    assertEqual(typesIn(sent, "d"), ["DropOk"], `What the mover gets for Drop number ${round}`);
     hasForgotten(n1, "n1 was told to drop s1, and sent DropOk");
     n1.crash();
   }
@@ -270,14 +270,14 @@ function beforeDrop(Server: Class): ServerBench {
 }
 
 function hasForgotten(n1: ServerBench, what: string): void {
-  claim(
+  assertThat(
     !n1.hasOnDisk("c11"),
     `${what}. The disk of n1 still holds the name c11, of a session of s1: rows and sessions go, so that a shard that comes back finds none that are old`,
   );
   for (const value of [`value of ${k}`, "another value"]) {
-    claim(!n1.hasOnDisk(value), `${what}. The disk of n1 still holds "${value}", of a row of s1`);
+    assertThat(!n1.hasOnDisk(value), `${what}. The disk of n1 still holds "${value}", of a row of s1`);
   }
-  claim(
+  assertThat(
     !n1.hasOnDisk(deleted),
     `${what}. The disk of n1 still holds ${deleted}, a key that had been deleted`,
   );

@@ -1,5 +1,5 @@
 import type { Exercise, Row } from "#protocol/05-partitioning";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 import { answered, k, noDone, other, ServerBench, step, typesIn } from "./server-harness.ts";
 
 type Class = Exercise["Server"];
@@ -75,7 +75,7 @@ export function keepsNewerRows(Server: Class): void {
   const give = (rows: Row[]) => n2.solo.receive("n1", { type: "Rows", ...step, rows });
   give([row(k, 10, "new"), row(other, 10, null), row("k5", 9, "old")]);
   const late = give([row(k, 9, "old"), row(other, 9, "old"), row("k5", 10, "new")]);
-  same(typesIn(late, "n1"), ["RowsOk"], "The answer to rows that come late");
+  assertEqual(typesIn(late, "n1"), ["RowsOk"], "The answer to rows that come late");
   n2.receiveShard([], []);
   answered(
     n2.ask("get", k),
@@ -110,7 +110,7 @@ export function servesWhenTold(Server: Class): void {
   );
   for (let round = 1; round <= 2; round++) {
     const sent = n2.solo.receive("d", { type: "Take", ...step });
-    same(typesIn(sent, "d"), ["TakeOk"], `What the mover gets for Take number ${round}`);
+    assertEqual(typesIn(sent, "d"), ["TakeOk"], `What the mover gets for Take number ${round}`);
     n2.crash();
     answered(
       n2.ask("get", k),
@@ -139,7 +139,7 @@ export function takesEmptyShard(Server: Class): void {
   n1.begin();
   const { sessions } = n1.handover(new Map());
   const n2 = target(Server);
-  same(
+  assertEqual(
     typesIn(n2.solo.receive("n1", { type: "Handover", ...step, sessions }), "n1"),
     ["HandoverOk"],
     "The answer to the Handover of an empty shard",
@@ -161,11 +161,19 @@ export function ignoresLateRows(Server: Class): void {
     rows: [row(k, 3, "a"), row(other, 2, "b"), row("k5", 1, "c")],
   } as const;
   const answer = n2.solo.receive("n1", lateRows);
-  same(typesIn(answer, "n1"), ["RowsOk"], `${after} The answer to late Rows: the source may wait for it`);
+  assertEqual(
+    typesIn(answer, "n1"),
+    ["RowsOk"],
+    `${after} The answer to late Rows: the source may wait for it`,
+  );
   isUnchanged(n2, `${after} Then the first Rows came again, late`);
   const lateHandover = { type: "Handover", ...step, sessions: [session] } as const;
   const second = n2.solo.receive("n1", lateHandover);
-  same(typesIn(second, "n1"), ["HandoverOk"], `${after} The answer to a late Handover: the source may wait`);
+  assertEqual(
+    typesIn(second, "n1"),
+    ["HandoverOk"],
+    `${after} The answer to a late Handover: the source may wait`,
+  );
   isUnchanged(n2, `${after} Then a second Handover came, a late copy that knows c1 up to seq 3`);
 }
 

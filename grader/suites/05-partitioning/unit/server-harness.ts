@@ -1,4 +1,4 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -9,7 +9,13 @@ import type {
   ServerMessage,
   Session,
 } from "#protocol/05-partitioning";
-import { Broken, type Crash, claim, crashesAmong, same } from "../../../testkit/index.ts";
+import {
+  AssertionFailure,
+  assertEqual,
+  assertThat,
+  type Crash,
+  crashPoints,
+} from "../../../testkit/index.ts";
 import { keysIn, moveConfig } from "../cluster/move.ts";
 
 /** Keys of s1: one that begins as another does, the empty one, one that every object has, and one with the sign of a path. */
@@ -35,7 +41,7 @@ export function isDone(answer: string | null): boolean {
 
 /** One server alone; the test is everyone else: the clients, the mover d, the other servers. */
 export class ServerBench {
-  readonly solo: Solo<ServerMessage, unknown>;
+  readonly solo: NodeHarness<ServerMessage, unknown>;
   readonly #make: () => InstanceType<Exercise["Server"]>;
   #seq = 0;
   #before: ServerBench["solo"]["sent"] = [];
@@ -43,7 +49,7 @@ export class ServerBench {
   constructor(Server: Exercise["Server"], self: NodeId, shards: readonly string[], firstCrash?: Crash) {
     this.#make = () => new Server({ mover: "d", shards, ...moveConfig });
     const peers = ["d", "n1", "n2", "n3", ...clients];
-    this.solo = new Solo(this.#make(), { self, peers, isDown: firstCrash !== undefined });
+    this.solo = new NodeHarness(this.#make(), { self, peers, isDown: firstCrash !== undefined });
     if (firstCrash) this.solo.restartAndCrash(this.#make(), firstCrash.count, firstCrash.kept);
   }
 
@@ -68,7 +74,7 @@ export class ServerBench {
   refuses(key: string, sentence: string): void {
     this.ask("get", key, null, 50);
     const wrongShard = { type: "WrongShard", seq: 50, version: requestVersion };
-    same(this.solo.sent.at(-1)?.message, wrongShard, sentence);
+    assertEqual(this.solo.sent.at(-1)?.message, wrongShard, sentence);
   }
 
   /** Everything it has sent, in all its lives. */
@@ -88,7 +94,7 @@ export class ServerBench {
   /** Every way in which the server can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: ServerMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong(this.solo.self, this.solo.effects);
+    return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** A message comes, the server crashes in its handler, and starts again. Gives what was sent before the crash. */
@@ -106,7 +112,7 @@ export class ServerBench {
   firstRows(to = "n2"): Rows {
     if (rowsIn(this.solo.sent, to).length === 0) this.solo.advance(6 * moveConfig.retryMs);
     const [first] = rowsIn(this.solo.sent, to);
-    claim(
+    assertThat(
       first !== undefined,
       `The mover has sent BeginMove, and no Rows went to ${to} within ${6 * moveConfig.retryMs} ms`,
     );
@@ -124,7 +130,7 @@ export class ServerBench {
       }
       if (this.solo.sent.length === 0) this.solo.advance(moveConfig.retryMs + 1);
     }
-    throw new Broken(
+    throw new AssertionFailure(
       `The target, ${to}, has confirmed every row that it was sent, and for six seconds no Handover came: when it has all, the source hands over (invariant 11)`,
     );
   }
@@ -169,7 +175,7 @@ export function answered(got: string | null, want: string | null, sentence: stri
   const found =
     want === noDone ? `there was one, with ${JSON.stringify(got)}` : `it is ${JSON.stringify(got)}`;
   const isAsWanted = want === noDone ? !isDone(got) : got === want;
-  claim(isAsWanted, `${sentence}: ${should}, and ${isDone(got) ? found : `there was ${got}`}`);
+  assertThat(isAsWanted, `${sentence}: ${should}, and ${isDone(got) ? found : `there was ${got}`}`);
 }
 
 function doneIn(sent: Sent, client: NodeId, seq: number): string | null {

@@ -9,7 +9,7 @@ import {
   type NodeId,
   type SimEvent,
 } from "#lib/sim";
-import { counted, formatValue } from "#lib/trace";
+import { formatValue, pluralize } from "#lib/trace";
 import type { Exercise, Fetch, HedgerMessage } from "#protocol/06-cross-shard-queries";
 import { shards, spread } from "./orders.ts";
 
@@ -176,7 +176,7 @@ class Limit implements Invariant {
       (it) => it.effect === "send" && (it.message as HedgerMessage).type === "Select",
     ).length;
     if (this.#selectCount <= this.#fetchCount + Math.floor(this.#fetchCount / 10)) return undefined;
-    return `r1 has got ${counted(this.#fetchCount, "Fetch", "Fetches")}, and has sent ${counted(this.#selectCount, "Select")}.`;
+    return `r1 has got ${pluralize(this.#fetchCount, "Fetch", "Fetches")}, and has sent ${pluralize(this.#selectCount, "Select")}.`;
   }
 }
 

@@ -1,4 +1,4 @@
-import { judged, linearizable, type Model } from "#lib/check";
+import { historyInvariant, linearizable, type Model } from "#lib/check";
 import { History, type Operation as Seen } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Application, Invariant, NodeId } from "#lib/sim";
@@ -154,7 +154,7 @@ function hasEntries(store: Store): Invariant {
 }
 
 function foundRight(history: IndexHistory): Invariant {
-  return judged("a Find gives exactly the users who have this email (invariant 6)", () =>
+  return historyInvariant("a Find gives exactly the users who have this email (invariant 6)", () =>
     linearizable(history.operations, emails),
   );
 }

@@ -1,4 +1,4 @@
-import type { Aggregate, Cell, Condition, Order, Query, Row } from "#lib/query";
+import type { Aggregate, Cell, Condition, Query, Row, SortKey } from "#lib/query";
 import { type Random, Stream } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { shardOf, type Table } from "#protocol/06-cross-shard-queries";
@@ -67,7 +67,7 @@ export function rowsQuery(random: Random): Asked & Required<Pick<Query, "orderBy
   return { columns, orderBy: by.map((column) => randomOrder(random, column)) };
 }
 
-function randomOrder(random: Random, column: string): Order {
+function randomOrder(random: Random, column: string): SortKey {
   return random.int(2) === 0 ? { column } : { column, descending: true };
 }
 

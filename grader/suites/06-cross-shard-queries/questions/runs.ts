@@ -1,8 +1,8 @@
 import { type Query, type Row, select, sqlOf } from "#lib/query";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, IndexMessage, RouterMessage } from "#protocol/06-cross-shard-queries";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { shards } from "../cluster/orders.ts";
 import { Store } from "../cluster/store.ts";
 
@@ -31,7 +31,7 @@ export const missing: Template<Exercise> = {
         .slice(0, 2)
         .map((amount) => ({ id: amount, amount }));
     const table = { name: "orders", shardKey: "id" };
-    const play = new Play<RouterMessage>(draw, {
+    const play = new QuestionRun<RouterMessage>(draw, {
       nodes: {
         r: () => new work.Router({ table, retryMs: 100, deadlineMs: 300 }) as AnyNode,
         ...replying<RouterMessage>(ids, (_from, id, it) =>
@@ -87,7 +87,7 @@ export const halfSaved: Template<Exercise> = {
     const store = new Store();
     store.begin("ann", "a@x");
     const indexer = () => new work.Indexer({ shards, retryMs: 500 }) as AnyNode;
-    const play = new Play<IndexMessage>(draw, {
+    const play = new QuestionRun<IndexMessage>(draw, {
       nodes: {
         n1: indexer,
         n2: indexer,

@@ -1,7 +1,7 @@
 import { type Cell, type Condition, type Query, select, sqlOf } from "#lib/query";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { orders, randomCase, shards } from "../cluster/orders.ts";
 
 type ShardsFor = Exercise["shardsFor"];
@@ -12,7 +12,7 @@ function ordersWhere(...where: Condition[]): Query {
 
 /** leo is on s0, ann and anna are on s1, bob is on s2, and kim is on s3. */
 function asks(shardsFor: ShardsFor, query: Query, expected: readonly NodeId[]): void {
-  same(
+  assertEqual(
     [...shardsFor(query, orders, shards)].sort(),
     expected,
     `${sqlOf(query)}, where orders is cut by customer. The shards to ask (invariant 1)`,
@@ -30,7 +30,7 @@ export function asksOneShard({ shardsFor }: Exercise): void {
   }
   const items = { name: "items", shardKey: "id" };
   const query: Query = { from: "items", columns: ["id"], where: [{ column: "id", is: "=", to: 0 }] };
-  same(
+  assertEqual(
     shardsFor(query, items, shards),
     [shardOf(0, shards)],
     `${sqlOf(query)}, where items is cut by id. The shards to ask (invariant 1)`,
@@ -80,7 +80,7 @@ export function leavesNoneOut({ shardsFor }: Exercise): void {
     );
     if (!lost) continue;
     const shard = shardOf(lost.customer as Cell, shards);
-    claim(
+    assertThat(
       false,
       `${sqlOf(query)} finds an order of ${JSON.stringify(lost.customer)} on ${shard}, but shardsFor names ${asked.join(", ") || "no shard"} (invariant 1)`,
     );

@@ -1,10 +1,10 @@
 import { type Query, type Row, select } from "#lib/query";
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { orders, shards, spread } from "../cluster/orders.ts";
 
-type Sent = Solo<RouterMessage, unknown>["sent"][number];
+type Sent = NodeHarness<RouterMessage, unknown>["sent"][number];
 
 const rows: readonly Row[] = ["leo", "ann", "bob", "kim", "anna"].map((customer, id) => ({ id, customer }));
 const all: Query = { from: "orders", columns: ["id"], orderBy: [{ column: "id" }] };
@@ -13,13 +13,13 @@ const deadlineMs = 220;
 
 /** One router of the work. The test plays the application and the shards. */
 class Bench {
-  readonly #solo: Solo<RouterMessage, unknown>;
+  readonly #solo: NodeHarness<RouterMessage, unknown>;
   readonly #parts = spread(rows);
   readonly #seen = new Set<Sent>();
 
   constructor({ Router }: Exercise) {
     const router = new Router({ table: orders, retryMs, deadlineMs });
-    this.#solo = new Solo(router, { self: "r1", peers: shards });
+    this.#solo = new NodeHarness(router, { self: "r1", peers: shards });
   }
 
   ask(seq: number, asked = shards, query = all): void {
@@ -31,7 +31,7 @@ class Bench {
     const select = this.#solo.sent.findLast(
       ({ to, message }) => to === shard && message.type === "Select" && message.seq === seq,
     )?.message;
-    claim(
+    assertThat(
       select?.type === "Select",
       `The application sent Ask ${seq}, which names ${shard}. r1 has sent no Select with seq ${seq} to ${shard} (invariant 4)`,
     );
@@ -76,7 +76,7 @@ export function waitsForEachShard(work: Exercise): void {
   const r1 = new Bench(work);
   r1.ask(1);
   for (const shard of ["s0", "s1", "s0", "s0"]) r1.reply(shard, 1);
-  same(
+  assertEqual(
     r1.told(),
     [],
     "s0 and s1 have sent their Rows, and those of s0 came three times. s2 and s3 are missing. What the application was told (invariant 2)",
@@ -84,14 +84,14 @@ export function waitsForEachShard(work: Exercise): void {
   r1.reply("s3", 1);
   r1.reply("s2", 1);
   const expected = [answer(1, [0, 1, 2, 3, 4])];
-  same(
+  assertEqual(
     r1.told(),
     expected,
     "Now all four shards have sent their Rows. What the application was told (invariant 2)",
   );
   r1.reply("s2", 1);
   r1.wait(10 * deadlineMs);
-  same(
+  assertEqual(
     r1.told(),
     [],
     "The Rows of s2 came once more. What the application was told since its answer (invariant 4)",
@@ -105,23 +105,23 @@ export function tellsQueriesApart(work: Exercise): void {
   r1.ask(10, ["s3", "s2"], kim);
   r1.reply("s3", 9);
   r1.reply("s2", 9);
-  same(
+  assertEqual(
     r1.told(),
     [],
     "Query 9 went to all shards, and query 10 to s2 and s3. These two have answered query 9. What the application was told (invariant 2)",
   );
   r1.reply("s2", 10);
   r1.reply("s3", 10);
-  same(
+  assertEqual(
     r1.told(),
     [answer(10, [3])],
     "Then both have answered query 10. What the application was told (invariant 2)",
   );
   r1.reply("s0", 9);
   r1.reply("s1", 9);
-  same(r1.told(), [answer(9, [0, 1, 2, 3, 4])], "And s0 and s1 have answered query 9 (invariant 2)");
+  assertEqual(r1.told(), [answer(9, [0, 1, 2, 3, 4])], "And s0 and s1 have answered query 9 (invariant 2)");
   r1.ask(11, []);
-  same(
+  assertEqual(
     r1.told(),
     [answer(11, [])],
     "Query 11 names no shards. What the application was told at once (invariant 4)",
@@ -131,19 +131,23 @@ export function tellsQueriesApart(work: Exercise): void {
 export function asksAgain(work: Exercise): void {
   const r1 = new Bench(work);
   r1.ask(1);
-  same(r1.asked(), shards, "An Ask named four shards. The shards that got a Select");
+  assertEqual(r1.asked(), shards, "An Ask named four shards. The shards that got a Select");
   r1.reply("s1", 1);
   r1.reply("s3", 1);
   r1.wait(retryMs - 1);
-  same(r1.asked(), [], `retryMs is ${retryMs}. The shards that got another Select within ${retryMs - 1} ms`);
+  assertEqual(
+    r1.asked(),
+    [],
+    `retryMs is ${retryMs}. The shards that got another Select within ${retryMs - 1} ms`,
+  );
   r1.wait(2);
-  same(
+  assertEqual(
     r1.asked(),
     ["s0", "s2"],
     `s0 and s2 haven't replied for ${retryMs + 1} ms. The shards that got another Select (invariant 4)`,
   );
   r1.wait(retryMs);
-  same(
+  assertEqual(
     r1.asked(),
     ["s0", "s2"],
     `After another ${retryMs} ms. The shards that got another Select (invariant 4)`,
@@ -151,12 +155,12 @@ export function asksAgain(work: Exercise): void {
   r1.reply("s0", 1);
   r1.reply("s2", 1);
   r1.wait(10 * deadlineMs);
-  same(r1.asked(), [], "The query is answered. The shards that got another Select since then");
+  assertEqual(r1.asked(), [], "The query is answered. The shards that got another Select since then");
   r1.ask(2, ["s0"]);
   r1.ask(3, ["s1"]);
   r1.asked();
   r1.wait(retryMs + 1);
-  same(
+  assertEqual(
     r1.asked(),
     ["s0", "s1"],
     `Query 2 went to s0, and query 3 to s1. Both are silent for ${retryMs + 1} ms. The shards that got another Select (invariant 4)`,
@@ -171,7 +175,7 @@ function asksAgainAfterALateReply(work: Exercise): void {
   r1.wait(retryMs - 10);
   r1.reply("s0", 1);
   r1.wait(11);
-  same(
+  assertEqual(
     r1.asked(),
     ["s1"],
     `A query went to s0 and s1, and retryMs is ${retryMs}. s0 replied after ${retryMs - 10} ms, but s1 has been silent for ${retryMs + 1} ms. The shards that got another Select (invariant 4)`,
@@ -185,25 +189,25 @@ export function failsAsAWhole(work: Exercise): void {
   r1.ask(2, ["s1"]);
   for (const shard of ["s0", "s1", "s3"]) r1.reply(shard, 1);
   r1.wait(deadlineMs - 101);
-  same(
+  assertEqual(
     r1.told(),
     [],
     `s2 is silent for ${deadlineMs - 1} ms, and deadlineMs is ${deadlineMs}. What the application was told`,
   );
   r1.wait(1);
-  same(
+  assertEqual(
     r1.told(),
     [{ type: "Failed", seq: 1, missing: ["s2"] }],
     `s2 is silent for ${deadlineMs} ms, which is deadlineMs. What the application was told (invariants 2 and 4)`,
   );
   r1.reply("s2", 1);
-  same(
+  assertEqual(
     r1.told(),
     [],
     "Query 1 has failed, and then the Rows of s2 came. What the application was told (invariant 4)",
   );
   r1.wait(100);
-  same(
+  assertEqual(
     r1.told(),
     [{ type: "Failed", seq: 2, missing: ["s1"] }],
     "Query 2 was asked 100 ms after query 1, and s1 is silent. What the application was told (invariant 4)",

@@ -1,8 +1,8 @@
 import { type Aggregate, type Query, type Row, select, sqlOf } from "#lib/query";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
-import { same } from "../../../testkit/index.ts";
-import { orders } from "../cluster/orders.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 import { bestSellers, saleRows } from "../cluster/figure-scenarios.ts";
+import { orders } from "../cluster/orders.ts";
 import { answersAnyQuery, answersLikeOneTable, manyOrders, type Plan, sendsAtMost } from "./gather-checks.ts";
 
 const planOf = ({ partOfGroups, gatherGroups }: Exercise): Plan => ({
@@ -65,7 +65,7 @@ export function countsNothing(work: Exercise): void {
   const all = (["count", "sum", "max", "avg", "count distinct", "median"] as const).map((it) => take(it));
   for (const it of [take("count", null), ...all]) {
     const query = grouped([], it);
-    same(
+    assertEqual(
       work.gatherGroups(query, orders, []),
       select([], query),
       `No shard was asked, because customer = 'ann' AND customer = 'bob' leaves none. The answer to ${sqlOf(query)} (invariant 2)`,

@@ -1,11 +1,11 @@
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { shards } from "../cluster/orders.ts";
 import { placeOf, Store } from "../cluster/store.ts";
 
-type Sent = Solo<IndexMessage, unknown>["sent"][number];
+type Sent = NodeHarness<IndexMessage, unknown>["sent"][number];
 
 type Kind = IndexMessage["type"];
 export const retryMs = 50;
@@ -13,14 +13,14 @@ export const retryMs = 50;
 /** One indexer of the work, and shards that answer when the test wants it. */
 export class Bench {
   readonly store = new Store();
-  readonly #solo: Solo<IndexMessage, unknown>;
+  readonly #solo: NodeHarness<IndexMessage, unknown>;
   /** What it has sent to shards, and hasn't reached them yet. */
   #onTheWay: Sent[] = [];
   readonly #toldBefore: IndexMessage[] = [];
 
   constructor({ Indexer }: Exercise) {
     const indexer = new Indexer({ shards, retryMs });
-    this.#solo = new Solo(indexer, { self: "n1", peers: shards });
+    this.#solo = new NodeHarness(indexer, { self: "n1", peers: shards });
     this.store.begin("ann", "a@x");
   }
 
@@ -50,9 +50,9 @@ export class Bench {
       answered.push(next.message);
       const reply = this.reach(next);
       if (reply) this.hear(next.to, reply);
-      claim(answered.length < 1_000, "n1 has sent 1,000 messages for one request");
+      assertThat(answered.length < 1_000, "n1 has sent 1,000 messages for one request");
     }
-    claim(
+    assertThat(
       until === undefined,
       `n1 should send ${until}. It has sent ${answered.map(({ type }) => type).join(", ") || "nothing"} (invariant 8)`,
     );
@@ -66,12 +66,12 @@ export class Bench {
   }
 
   reach({ to, message }: Sent): IndexMessage | undefined {
-    claim(
+    assertThat(
       to === placeOf(message),
       `n1 sent ${formatMessage(message)} to ${to}, but that is on ${placeOf(message)}`,
     );
     const reply = this.store.handle("n1", to, message);
-    claim(this.store.missing() === undefined, `${this.store.missing()} (invariant 5)`);
+    assertThat(this.store.missing() === undefined, `${this.store.missing()} (invariant 5)`);
     return reply;
   }
 

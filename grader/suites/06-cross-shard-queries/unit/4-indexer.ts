@@ -1,5 +1,5 @@
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { Bench, retryMs } from "./4-harness.ts";
 
 const saved = (seq = 1): IndexMessage => ({ type: "Saved", seq });
@@ -9,13 +9,13 @@ export function savesAndFinds(work: Exercise): void {
   const n1 = new Bench(work);
   n1.save("b@x");
   const messages = n1.run();
-  same(
+  assertEqual(
     n1.told(),
     [saved()],
     "ann has the email a@x. n1 was asked to save b@x, and all shards reply. What the application was told (invariant 8)",
   );
-  same(n1.store.rows.get("ann")?.email, "b@x", "After Saved, the email in ann's row (invariant 6)");
-  claim(
+  assertEqual(n1.store.rows.get("ann")?.email, "b@x", "After Saved, the email in ann's row (invariant 6)");
+  assertThat(
     messages.length <= 4,
     `To save an email, n1 needs Read, Enter, Write and Remove. It has sent ${messages.map(({ type }) => type).join(", ")}`,
   );
@@ -23,14 +23,14 @@ export function savesAndFinds(work: Exercise): void {
   n1.find("a@x", 3);
   n1.run();
   const answers = n1.told().sort((a, b) => a.seq - b.seq);
-  same(
+  assertEqual(
     answers,
     [found(2, ["ann"]), found(3, [])],
     "Two Finds at the same time, of b@x and a@x (invariant 6)",
   );
   n1.wait(1_000);
   n1.run();
-  same(
+  assertEqual(
     [...(n1.store.index.get("a@x")?.keys() ?? [])],
     [],
     "A second after all that, the entries in the index for ann's old email a@x (invariant 7)",
@@ -38,21 +38,21 @@ export function savesAndFinds(work: Exercise): void {
   n1.save("", 4, "anna");
   n1.find("", 5);
   n1.run();
-  same(
+  assertEqual(
     [n1.store.rows.get("anna")?.email, [...(n1.store.index.get("")?.keys() ?? [])]],
     ["", ["anna"]],
     "n1 saved the empty text as anna's email. The email in anna's row, and the users in the index for this email (invariants 5 and 6)",
   );
   n1.find("", 6);
   n1.run();
-  same(
+  assertEqual(
     n1.told().at(-1),
     found(6, ["anna"]),
     "anna's email is the empty text. The answer to a Find of it (invariant 6)",
   );
   n1.save("a@x", 7, "anna");
   n1.run();
-  same(
+  assertEqual(
     [...(n1.store.index.get("")?.keys() ?? [])],
     [],
     "anna's email was the empty text, and now it is a@x. The entries in the index for the empty text (invariant 7)",
@@ -67,14 +67,14 @@ export function entersBeforeItWrites(work: Exercise): void {
   n1.reachOnly("Write");
   n1.wait(retryMs + 1);
   const again = n1.lose();
-  same(
+  assertEqual(
     again.map(({ type }) => type),
     ["Enter"],
     `Enter was lost. What n1 sends after retryMs (invariants 5 and 8)`,
   );
   n1.wait(retryMs);
   n1.run();
-  same(n1.told(), [saved()], "Then nothing more is lost. What the application was told (invariant 8)");
+  assertEqual(n1.told(), [saved()], "Then nothing more is lost. What the application was told (invariant 8)");
 }
 
 export function beginsAgain(work: Exercise): void {
@@ -85,15 +85,15 @@ export function beginsAgain(work: Exercise): void {
   store.other("ann", "c@x");
   const { from, reply } = n1.next();
   n1.hear(from, reply);
-  same(
+  assertEqual(
     n1.told(),
     [],
     "n1 has read ann's row. Before its Write arrived, another indexer changed the row, so the Write was refused. What the application was told (invariant 6)",
   );
   n1.run();
-  same(n1.told(), [saved()], "Then all shards reply. What the application was told (invariant 8)");
-  same(store.rows.get("ann")?.email, "b@x", "After Saved, the email in ann's row (invariant 6)");
-  same(
+  assertEqual(n1.told(), [saved()], "Then all shards reply. What the application was told (invariant 8)");
+  assertEqual(store.rows.get("ann")?.email, "b@x", "After Saved, the email in ann's row (invariant 6)");
+  assertEqual(
     ["a@x", "b@x", "c@x"].map((email) => store.index.get(email)?.has("ann") ?? false),
     [false, true, false],
     "ann had a@x, then c@x, and now b@x. Whether the index has an entry for each (invariants 5 and 7)",
@@ -111,7 +111,7 @@ export function keepsWhatComesBack(work: Exercise): void {
   for (const sent of late) n1.reach(sent);
   n1.find("a@x", 3);
   n1.run();
-  same(
+  assertEqual(
     n1.told().at(-1),
     found(3, ["ann"]),
     "ann changed her email from a@x to b@x, and back to a@x. The Remove of the first change came last. The answer to a Find of a@x (invariants 5 and 6)",
@@ -137,8 +137,8 @@ export function ignoresEarlierTries(work: Exercise): void {
   n1.run("Write");
   n1.hear(refused.from, refused.reply);
   n1.run();
-  same(n1.store.rows.get("ann")?.email, "b@x", "At the end, the email in ann's row (invariant 6)");
-  same(
+  assertEqual(n1.store.rows.get("ann")?.email, "b@x", "At the end, the email in ann's row (invariant 6)");
+  assertEqual(
     [...(n1.store.index.get("c@x")?.keys() ?? [])],
     [],
     "n1's first Write was refused, and its second Write changed ann's email from c@x to b@x. The refusal of the first Write came again before the reply to the second. No Remove was lost. The entries in the index for ann's old email c@x (invariant 7)",
@@ -155,12 +155,12 @@ export function believesTheRows(work: Exercise): void {
   n1.find("a@x", 1);
   const messages = n1.run();
   const [answer] = n1.told();
-  same(
+  assertEqual(
     answer?.type === "Found" && [...answer.users].sort(),
     ["ann", "bob"],
     "The index names ann, anna and bob for a@x, but anna's row has b@x. The users that a Find gives (invariant 6)",
   );
-  same(
+  assertEqual(
     messages.flatMap((it) => (it.type === "Read" ? [it.user] : [])).sort(),
     ["ann", "anna", "bob"],
     "The rows that n1 has read for that (invariant 7)",
@@ -178,7 +178,7 @@ export function asksAgain(work: Exercise): void {
   const first = n1.next();
   n1.hear(first.from, first.reply);
   n1.hear(first.from, first.reply);
-  same(
+  assertEqual(
     n1.told(),
     [],
     "n1 has to read two rows. The first one came twice. What the application was told (invariant 6)",
@@ -187,13 +187,13 @@ export function asksAgain(work: Exercise): void {
   n1.wait(retryMs + 1);
   n1.run();
   const [answer, ...more] = n1.told();
-  same(
+  assertEqual(
     answer?.type === "Found" && [...answer.users].sort(),
     ["ann", "bob"],
     "Search and the second Read were lost once. The users that the Find gives (invariants 6 and 8)",
   );
   n1.wait(10 * retryMs);
-  same([...more, ...n1.lose()], [], "The Find is answered. What n1 sends after that");
+  assertEqual([...more, ...n1.lose()], [], "The Find is answered. What n1 sends after that");
   repeatsEachRead(work);
 }
 
@@ -209,7 +209,7 @@ function repeatsEachRead(work: Exercise): void {
   n1.wait(retryMs + 1);
   const again = loseReads();
   const forgotten = lost.filter((user) => !again.includes(user));
-  claim(
+  assertThat(
     forgotten.length === 0,
     `For a Find of a@x, n1 sent a Read for ${lost.join(" and for ")}, and no reply came. retryMs is ${retryMs}, but after ${retryMs + 1} ms n1 hasn't sent the Read for ${forgotten.join(" or for ")} again`,
   );

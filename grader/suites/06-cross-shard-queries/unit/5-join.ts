@@ -1,7 +1,7 @@
 import type { Row } from "#lib/query";
 import { formatValue } from "#lib/trace";
 import type { Exercise, JoinPlan, Movement, Side } from "#protocol/06-cross-shard-queries";
-import { claim, rounds, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, countSteps } from "../../../testkit/index.ts";
 import { type JoinedTable, pairsOf, rowsFor, sideOf, sortedText } from "../cluster/join.ts";
 import { shards } from "../cluster/orders.ts";
 
@@ -11,7 +11,7 @@ function joined(joinRows: Exercise["joinRows"], left: readonly Row[], right: rea
     { shardKey: "label", joinOn: "label", rows: right },
   );
   const answer = joinRows(left, right, ["item", "label"]);
-  claim(
+  assertThat(
     sortedText(answer) === sortedText(expected),
     `${formatValue(left, 200)} and ${formatValue(right, 200)}, joined where item = label, should be ${formatValue(expected, 300)}, but it is ${formatValue(answer, 300)} (invariant 9)`,
   );
@@ -41,16 +41,16 @@ export function looksAtEachRowOnce({ joinRows }: Exercise): void {
   const left = Array.from({ length: 1_000 }, (_, id) => ({ id, item: `item ${id}` }));
   const right = Array.from({ length: 1_000 }, (_, i) => ({ label: `item ${i + 500}`, price: i }));
   let answer: Row[] = [];
-  const used = rounds(() => {
+  const used = countSteps(() => {
     answer = joinRows(left, right, ["item", "label"]);
   });
-  same(
+  assertEqual(
     answer.length,
     500,
     "1,000 orders were joined with 1,000 items, and 500 pairs are equal. The number of rows",
   );
   const most = 20_000 + answer.length;
-  claim(
+  assertThat(
     used <= most,
     `1,000 orders were joined with 1,000 items: that took ${used} rounds of loops and calls of functions, and ${most} are allowed`,
   );
@@ -110,7 +110,7 @@ export function plansFindEachPair({ planJoin }: Exercise): void {
   eachPair((left, right) => {
     const plan = planJoin(sideOf(left), sideOf(right), shards.length);
     const [found, expected] = [joinedBy(plan, left, right).length, pairsOf(left, right).length];
-    claim(
+    assertThat(
       found === expected,
       `Left are ${about(sideOf(left))}, right are ${about(sideOf(right))}. By your plan, left moves "${plan.left}" and right moves "${plan.right}". Then the shards find ${found} pairs, and there are ${expected} (invariant 9)`,
     );
@@ -145,8 +145,8 @@ export function movesFewRows({ planJoin }: Exercise): void {
       const plan = planJoin(left, right, shardCount);
       const moved = cost(plan.left, plan.right);
       const text = `There are ${shardCount} shards. Left are ${about(left)}, right are ${about(right)}. By your plan, left moves "${plan.left}" and right moves "${plan.right}". That moves ${moved} rows`;
-      claim(moved <= best, `${text}, and the best plan moves ${best} (invariant 10)`);
-      claim(Math.abs(plan.rowsMoved - moved) < 1e-6, `${text}, and your rowsMoved is ${plan.rowsMoved}`);
+      assertThat(moved <= best, `${text}, and the best plan moves ${best} (invariant 10)`);
+      assertThat(Math.abs(plan.rowsMoved - moved) < 1e-6, `${text}, and your rowsMoved is ${plan.rowsMoved}`);
     }
   });
 }

@@ -1,10 +1,10 @@
 import type { Query, Row } from "#lib/query";
-import { app, type NodeId, Solo } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { pluralize } from "#lib/trace";
 import type { Exercise, HedgerMessage } from "#protocol/06-cross-shard-queries";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 
-type Sent = Solo<HedgerMessage, unknown>["sent"][number];
+type Sent = NodeHarness<HedgerMessage, unknown>["sent"][number];
 
 const lateMs = 30;
 const copies: readonly [NodeId, NodeId] = ["s1a", "s1b"];
@@ -15,13 +15,13 @@ const rowsFor = (seq: number): Row[] => (seq === 2 ? [] : [{ id: seq }]);
 
 /** One hedger of the work. The test plays the router and the copies. */
 class Bench {
-  readonly #solo: Solo<HedgerMessage, unknown>;
+  readonly #solo: NodeHarness<HedgerMessage, unknown>;
   #seen: readonly Sent[] = [];
 
   /** `quickCount` Fetches have come and gone already, with the numbers from 1,000 on. */
   constructor({ Hedger }: Exercise, quickCount = 0) {
     const peers = [...copies, ...others];
-    this.#solo = new Solo(new Hedger({ lateMs }), { self: "r1", peers, nowMs: 3_600_000 });
+    this.#solo = new NodeHarness(new Hedger({ lateMs }), { self: "r1", peers, nowMs: 3_600_000 });
     for (let seq = 1_000; seq < 1_000 + quickCount; seq++) {
       this.fetch(seq);
       this.reply("s1a", seq);
@@ -43,7 +43,7 @@ class Bench {
 
   /** Fails unless exactly this was sent since the last call. Says who got what: "s1a: Select 7" or "router: Rows 7". */
   expect(expected: readonly string[], sentence: string): void {
-    same(this.#news(), [...expected].sort(), sentence);
+    assertEqual(this.#news(), [...expected].sort(), sentence);
   }
 
   /** How many Selects were sent since the last call. */
@@ -63,14 +63,14 @@ class Bench {
 function told({ to, message }: Sent): string {
   const { seq } = message;
   if (message.type === "Select") {
-    same(
+    assertEqual(
       message.query,
       queryFor(seq),
       `The query in the Select that r1 sent to ${to}, for Fetch ${seq} (invariant 11)`,
     );
     return `${to}: Select ${seq}`;
   }
-  same(
+  assertEqual(
     { to, message },
     { to: app, message: { type: "Rows", seq, rows: rowsFor(seq) } },
     `What r1 sent when the Rows for Fetch ${seq} came (invariant 11)`,
@@ -149,10 +149,10 @@ export function keepsTheLimit(work: Exercise): void {
     const r1 = new Bench(work, quickCount);
     for (let seq = 0; seq < lateCount; seq++) r1.fetch(seq);
     r1.wait(10 * lateMs);
-    same(
+    assertEqual(
       r1.selectCount() - lateCount,
       expected,
-      `${quickCount > 0 ? `${quickCount} Fetches had a quick answer. Then ` : ""}${counted(lateCount, "Fetch came, and its copy is", "Fetches came, and their copies are")} late. How many second copies r1 has asked: one for each ten Fetches, if so many are needed (invariant 12)`,
+      `${quickCount > 0 ? `${quickCount} Fetches had a quick answer. Then ` : ""}${pluralize(lateCount, "Fetch came, and its copy is", "Fetches came, and their copies are")} late. How many second copies r1 has asked: one for each ten Fetches, if so many are needed (invariant 12)`,
     );
   }
 }
@@ -162,7 +162,7 @@ export function paysForEachSelect(work: Exercise): void {
   for (const [seq, expected] of [1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0].entries()) {
     r1.fetch(seq);
     r1.wait(lateMs + 1);
-    same(
+    assertEqual(
       r1.selectCount() - 1,
       expected,
       `10 Fetches had a quick answer. Since then, the first copy is always late, and this is Fetch ${11 + seq}. How many second copies r1 has asked for it (invariant 12)`,

@@ -1,7 +1,7 @@
 import { type Query, type Row, select, sqlOf } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { Broken, claim } from "../../../testkit/index.ts";
+import { AssertionFailure, assertThat } from "../../../testkit/index.ts";
 import { type Kind, orders, randomCase, shards, spread } from "../cluster/orders.ts";
 
 /** What the work makes of a query for the shards, and of their answers. */
@@ -17,7 +17,9 @@ export function partsOf(plan: Plan, query: Query, rows: readonly Row[]): Row[][]
     try {
       return select(own, part);
     } catch (error) {
-      throw new Broken(`${asked(query, part)} ${shards[i]} refuses that: ${(error as Error).message}`);
+      throw new AssertionFailure(
+        `${asked(query, part)} ${shards[i]} refuses that: ${(error as Error).message}`,
+      );
     }
   });
 }
@@ -31,7 +33,7 @@ export function answersLikeOneTable(plan: Plan, query: Query, rows: readonly Row
     const answer = plan.gather(query, order);
     if (textOf(answer, query) === textOf(expected, query)) continue;
     const sent = order.map((part) => formatValue(part, 120)).join(" and ");
-    throw new Broken(
+    throw new AssertionFailure(
       `${asked(query, plan.partOf(query))} The shards sent ${sent}. The answer (invariant 2) should be ${formatValue(expected, 300)}, but it is ${formatValue(answer, 300)}`,
     );
   }
@@ -57,7 +59,7 @@ export function answersAnyQuery(plan: Plan, kind: Kind): void {
 export function sendsAtMost(plan: Plan, query: Query, rows: readonly Row[], most: number): void {
   const counts = partsOf(plan, query, rows).map((part) => part.length);
   const largest = Math.max(...counts);
-  claim(
+  assertThat(
     largest <= most,
     `${asked(query, plan.partOf(query))} ${shards[counts.indexOf(largest)]} sent ${largest} rows, and ${most} would be enough (invariant 3)`,
   );

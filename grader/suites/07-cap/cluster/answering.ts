@@ -2,8 +2,8 @@ import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, RegisterConfig } from "#protocol/07-cap";
-import { Ledger } from "./write-history.ts";
 import { type Action, type ActionHistory, Shopper, type ShopperPlan } from "./shopper.ts";
+import { Ledger } from "./write-history.ts";
 
 export const answeringConfig: RegisterConfig = {
   nodes: ["n1", "n2", "n3"],

@@ -1,4 +1,4 @@
-import { judged, linearizable, type RegisterInput, register } from "#lib/check";
+import { historyInvariant, linearizable, type RegisterInput, register } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Json, NodeId, Simulation } from "#lib/sim";
@@ -40,7 +40,7 @@ function clientOf(
 }
 
 function isLinear(history: RegisterHistory) {
-  return judged("one machine could have given all answers (invariant 1)", () =>
+  return historyInvariant("one machine could have given all answers (invariant 1)", () =>
     linearizable(history.operations, register),
   );
 }

@@ -1,8 +1,8 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { AnsweringMessage, Exercise, RefusingMessage, Sibling } from "#protocol/07-cap";
-import { listed } from "../../../practice/quiz/choices.ts";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { listed } from "../../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 /** The network is cut in the middle of a write. */
 export const refuse: Template<Exercise> = {
@@ -12,7 +12,7 @@ export const refuse: Template<Exercise> = {
     const nodes = ["n1", "n2", "n3", "n4", "n5"].slice(0, random.pick([3, 5, 5]));
     const delays = new Map(nodes.map((id) => [id, random.pick([10, 15, 20, 30])]));
     const config = { nodes, retryMs: 300, deadlineMs: 500 };
-    const play = new Play<RefusingMessage>(draw, {
+    const play = new QuestionRun<RefusingMessage>(draw, {
       nodes: Object.fromEntries(nodes.map((id) => [id, () => new work.RefusingRegister(config) as AnyNode])),
       delayMs: (from, to) => delays.get(from === "n1" ? to : from) ?? 10,
       show: ["value", "outcome"],
@@ -70,7 +70,7 @@ export const answer: Template<Exercise> = {
     const { random } = draw;
     const nodes = ["n1", "n2"];
     const node = () => new work.AnsweringRegister({ nodes, retryMs: 100, deadlineMs: 300 }) as AnyNode;
-    const play = new Play<AnsweringMessage>(draw, {
+    const play = new QuestionRun<AnsweringMessage>(draw, {
       nodes: { n1: node, n2: node },
       show: ["value"],
       hide: /timer|Read|Values|Share$/,

@@ -1,5 +1,5 @@
 import type { Exercise, Forecast, System } from "#protocol/07-cap";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { observe } from "../cluster/forecast-run.ts";
 
 const questions: { readonly [cell in keyof Forecast]: string } = {
@@ -14,7 +14,7 @@ export function isForetold({ forecast }: Exercise, system: System): void {
   const said = forecast(system);
   const { forecast: was, story } = observe(system);
   for (const cell of ["alone", "together", "stale", "lost"] as const) {
-    claim(
+    assertThat(
       said[cell] === was[cell],
       `${system}: you were asked ${questions[cell]}. You say ${JSON.stringify(said[cell])}, and in a run it was ${JSON.stringify(was[cell])}. This is what happened: ${story.join("; ")}`,
     );

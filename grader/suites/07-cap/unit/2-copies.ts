@@ -1,5 +1,5 @@
 import { isNewer } from "#protocol/07-cap";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import {
   copyOf,
   copyText,
@@ -14,7 +14,10 @@ const [older, newer] = [copyOf(9, "n3", "old"), copyOf(10, "n2", "new")];
 
 export function keepsTheNewer(Register: RefusingClass): void {
   const none = new RegisterBench(Register, three).fetch();
-  claim(none === null, `Nothing was written, and n1 answers Fetch with ${copyText(none)} instead of null`);
+  assertThat(
+    none === null,
+    `Nothing was written, and n1 answers Fetch with ${copyText(none)} instead of null`,
+  );
   const tie = copyOf(10, "n3", 0);
   for (const copies of [
     [older, newer],
@@ -28,7 +31,7 @@ export function keepsTheNewer(Register: RefusingClass): void {
     const best = copies.reduce((a, b) => (isNewer(b.version, a.version) ? b : a));
     const text = `n2 sent n1 a Store with ${copies.map(copyText).join(", and then one with ")}`;
     const got = n1.fetch();
-    claim(
+    assertThat(
       isSame(got?.version, best.version) && got?.value === best.value,
       `${text}. n1 should keep ${copyText(best)}, and it has ${copyText(got)} (invariant 1)`,
     );
@@ -38,7 +41,7 @@ export function keepsTheNewer(Register: RefusingClass): void {
         replies.filter((it) => isSame(it, version)).length <
         copies.slice(0, i + 1).filter((it) => isSame(it.version, version)).length,
     );
-    claim(
+    assertThat(
       missing === undefined,
       `${text}. Each Store gets a StoreReply with its version, and the StoreReply with ${versionText(missing?.version ?? newer.version)} is missing`,
     );
@@ -58,12 +61,12 @@ export function confirmsWhatIsSafe(Register: RefusingClass): void {
     const got = n1.fetch();
     const text = `n1 had confirmed ${copyText(older)}. Then Store came with ${copyText(newer)}; ${crash.text}. After its restart n1 has ${copyText(got)}`;
     const hasSaid = sent.some(({ message }) => message.type === "StoreReply");
-    claim(
+    assertThat(
       !hasSaid || isSame(got?.version, newer.version),
       `${text}, although it had sent StoreReply for the new copy (invariant 1)`,
     );
-    claim(got !== null && !isNewer(older.version, got.version), `${text} (invariant 1)`);
-    claim(
+    assertThat(got !== null && !isNewer(older.version, got.version), `${text} (invariant 1)`);
+    assertThat(
       got.value === (isSame(got.version, newer.version) ? newer.value : older.value),
       `${text}: this value and this version don't belong together (invariant 1)`,
     );
@@ -72,7 +75,7 @@ export function confirmsWhatIsSafe(Register: RefusingClass): void {
   n1.receive("n2", store);
   n1.crash();
   const got = n1.fetch();
-  claim(
+  assertThat(
     isSame(got?.version, newer.version) && got?.value === "new",
     `n1 had sent StoreReply for ${copyText(newer)}, and crashed. After its restart n1 has ${copyText(got)} (invariant 1)`,
   );

@@ -1,7 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Copy, RegisterConfig } from "#protocol/07-cap";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import {
   copyOf,
   copyText,
@@ -28,7 +28,7 @@ export function servesWithAMajority(Register: RefusingClass): void {
       const n1 = new RegisterBench(Register, config);
       const id = op === "write" ? n1.write("a") : n1.read();
       n1.run(others, 3 * config.retryMs);
-      claim(
+      assertThat(
         n1.repliesTo(id)[0]?.outcome === "ok",
         `${text} should get ok, because n1 and these nodes are a majority. The reply is ${n1.told(id)} (invariant 4)`,
       );
@@ -39,7 +39,7 @@ export function servesWithAMajority(Register: RefusingClass): void {
         const read = n1.read();
         n1.run(others, 3 * config.retryMs);
         const [reply] = n1.repliesTo(read);
-        claim(
+        assertThat(
           reply?.outcome === "ok" && reply.value === value,
           `n1 wrote ${formatValue(value)}, and then it read. The read should give ${formatValue(value)}, and it got ${reply?.outcome === "ok" ? `ok, value = ${formatValue(reply.value)}` : n1.told(read)} (invariant 1)`,
         );
@@ -55,14 +55,14 @@ export function countsItsOwnVersion(Register: RefusingClass): void {
   const id = n1.write("a");
   n1.run([], 2 * five.retryMs, ["n2", "n3"]);
   const version = n1.sent("Store")[0]?.message.version;
-  claim(version !== undefined, "n2 and n3 answered the Fetch of a write, and n1 sent no Store");
+  assertThat(version !== undefined, "n2 and n3 answered the Fetch of a write, and n1 sent no Store");
   const others = [
     { counter: version.counter, node: "n5" },
     { counter: version.counter - 1, node: "n1" },
   ];
   for (const other of others)
     for (const node of ["n2", "n3"]) n1.receive(node, { type: "StoreReply", version: other });
-  claim(
+  assertThat(
     n1.repliesTo(id)[0]?.outcome !== "ok",
     `n1 wrote a as ${versionText(version)}. n2 and n3 confirmed ${others.map(versionText).join(" and ")}, which are other writes, and n1 replied ${n1.told(id)} (invariant 1)`,
   );
@@ -83,7 +83,7 @@ export function fewerAreNotEnough(Register: RefusingClass): void {
         }
         n1.run(few, config.retryMs);
       }
-      claim(
+      assertThat(
         n1.repliesTo(id)[0]?.outcome !== "ok",
         `Of ${config.nodes.length} nodes, ${reached}, and every answer arrives several times. n1's ${op} got ${n1.told(id)}, although these are no majority (invariant 1)`,
       );
@@ -103,7 +103,7 @@ export function readsTheNewest(Register: RefusingClass): void {
     const id = n1.read();
     for (const node of order) n1.run([node], 10, [node]);
     n1.run(["n2", "n3"], 2 * five.retryMs);
-    claim(
+    assertThat(
       n1.repliesTo(id)[0]?.value === "ten",
       `n1 has own (2, n4), n2 has nine (9, n5), n3 has ten (10, n4), and they answered in the order ${order.join(", ")}. n1's read should give ten, and it got ${n1.told(id)} (invariant 1)`,
     );
@@ -113,7 +113,7 @@ export function readsTheNewest(Register: RefusingClass): void {
     const read = equal.read();
     for (const node of order) equal.run([node], 10, [node]);
     equal.run(["n2", "n3"], 2 * five.retryMs);
-    claim(
+    assertThat(
       equal.repliesTo(read)[0]?.value === "five",
       `n2 has four (9, n4), n3 has five (9, n5), and they answered in the order ${order.join(", ")}. If the counters are equal, the larger node wins, so n1's read should give five. It got ${equal.told(read)} (invariant 1)`,
     );
@@ -142,14 +142,14 @@ export function finishesWhatItSaw(Register: RefusingClass): void {
       const id = n1.read();
       n1.run(["n2", "n3"], five.retryMs);
       const count = holdersOf(n1, half);
-      claim(
+      assertThat(
         n1.repliesTo(id)[0]?.value === "half" && count >= 3,
         `${text} n1 read together with n2 and n3, and got ${n1.told(id)}. Now the copy ${versionText(half.version)} is on ${count} of five nodes. If the next read asks the other nodes, that read will find an older copy (invariant 1)`,
       );
       const silent = start();
       const open = silent.read();
       silent.run([], 3 * five.retryMs, ["n2", "n3"]);
-      claim(
+      assertThat(
         silent.repliesTo(open).length === 0,
         `${text} n1 read, n2 and n3 answered its Fetch, and no node answered a Store. n1 replied ${silent.told(open)}, although no majority is known to have the copy ${versionText(half.version)} (invariant 1)`,
       );
@@ -166,7 +166,7 @@ export function answersWhatWasStored(Register: RefusingClass): void {
   told.run([], 10, ["n2", "n3"]);
   told.receive("n4", { type: "Store", ...late });
   told.run(["n2", "n3"], 2 * five.retryMs);
-  claim(
+  assertThat(
     told.repliesTo(reading)[0]?.value !== "late" || holdersOf(told, late) >= 3,
     `n1 read. n2 and n3 answered, and the newest copy was ${copyText(found)}. While n1 stored this copy at n2 and n3, a Store came to n1 from n4, with ${copyText(late)}. n1's read got ${told.told(reading)}, but that copy is on ${holdersOf(told, late)} of five nodes. The next read may find an older copy (invariant 1)`,
   );
@@ -175,13 +175,13 @@ export function answersWhatWasStored(Register: RefusingClass): void {
   n1.copies.set("n4", late);
   const id = n1.read();
   const question = n1.sent("Fetch", "n4")[0];
-  claim(question !== undefined, "n1's application read, and n1 sent no Fetch to n4");
+  assertThat(question !== undefined, "n1's application read, and n1 sent no Fetch to n4");
   n1.run(["n2"], 10, ["n2", "n3"]);
   n1.receive("n4", { type: "FetchReply", op: question.message.op, copy: late });
   n1.run(["n4"], 3 * five.retryMs);
   const [reply] = n1.repliesTo(id);
   const count = holdersOf(n1, late);
-  claim(
+  assertThat(
     reply?.value !== "late" || count >= 3,
     `n1 read. n2 and n3 answered, and the newest copy was ${copyText(found)}. While n1 stored this copy, n4 answered the Fetch, too, with ${copyText(late)}. n1 replied ${n1.told(id)}, but that copy is on ${count} of five nodes. The next read may find an older copy (invariant 1)`,
   );
@@ -199,20 +199,20 @@ export function newVersions(Register: RefusingClass): void {
   const stores = n1.sent("Store");
   const versionOf = (value: string) => stores.find(({ message }) => message.value === value)?.message.version;
   const [a, b] = [versionOf("a"), versionOf("b")];
-  claim(
+  assertThat(
     a !== undefined && b !== undefined,
     `Two writes, of a and b, were open at n1, and n2 and n3 answered. They got ${ids.map((id) => n1.told(id)).join(" and ")}, and n1 sent no Store for one of them`,
   );
-  claim(
+  assertThat(
     a.counter > 41 && b.counter > 41,
     `n3 has theirs (41, n5). n1 wrote a as ${versionText(a)} and b as ${versionText(b)}: a write is newer than all that a majority has (invariant 1)`,
   );
-  claim(
+  assertThat(
     !isSame(a, b),
     `Two writes, of a and b, were open at n1 at the same time, and both got the version ${versionText(a)} (invariant 1)`,
   );
   const changed = stores.find(({ message }) => !isSame(message.version, message.value === "a" ? a : b));
-  claim(
+  assertThat(
     changed === undefined,
     `n1 sent a Store of ${changed?.message.value} as ${versionText(a)}, and later one as ${versionText(changed?.message.version ?? a)}: a write keeps its version (invariant 1)`,
   );
@@ -224,7 +224,7 @@ export function usesAVersionOnce(Register: RefusingClass): void {
     const n1 = new RegisterBench(Register, three);
     n1.write("a");
     const fetch = n1.sent("Fetch", "n2")[0];
-    claim(fetch !== undefined, "n1's application wrote a, and n1 sent no Fetch to n2");
+    assertThat(fetch !== undefined, "n1's application wrote a, and n1 sent no Fetch to n2");
     return { n1, reply: { type: "FetchReply", op: fetch.message.op, copy: null } as const };
   };
   const probe = beforeStores();
@@ -237,11 +237,11 @@ export function usesAVersionOnce(Register: RefusingClass): void {
     n1.write("b");
     n1.run(["n3"], 3 * three.retryMs);
     const second = n1.sent("Store").find(({ message }) => message.value === "b")?.message.version;
-    claim(
+    assertThat(
       second !== undefined,
       `n1 wrote a; ${crash.text}. Then it wrote b, n3 answered, and n1 sent no Store`,
     );
-    claim(
+    assertThat(
       !isSame(first, second),
       `n1 sent a Store of a with the version ${versionText(first)}; ${crash.text}. After its restart it wrote b, with the same version. Now nodes can have different values and believe that they agree (invariant 1)`,
     );

@@ -1,7 +1,7 @@
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AnsweringMessage, Exercise, Sibling, Values } from "#protocol/07-cap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { answeringConfig } from "../cluster/answering.ts";
 import { Group } from "./group.ts";
 
@@ -35,11 +35,14 @@ class Registers extends Group<AnsweringMessage> {
       (this.told.get(node) ?? []).filter((it): it is Values => it.type === "Values" && it.id === this.#id);
     for (let ms = 0; ms < deadlineMs && find().length === 0; ms += 10) this.run(10, []);
     const [answer, ...more] = find();
-    claim(
+    assertThat(
       answer !== undefined,
       `${node} is cut off from all other nodes. ${node} got ${what}, and ${deadlineMs} ms later its application has no answer (invariant 2)`,
     );
-    claim(more.length === 0, `${node} got ${what}, and answered it ${more.length + 1} times (invariant 2)`);
+    assertThat(
+      more.length === 0,
+      `${node} got ${what}, and answered it ${more.length + 1} times (invariant 2)`,
+    );
     return answer.values;
   }
 }
@@ -49,16 +52,16 @@ const namesOf = (siblings: readonly Sibling[]) => siblings.map(({ name }) => nam
 
 export function answersAlone(Register: AnsweringClass): void {
   const group = new Registers(Register);
-  same(group.read("n1"), [], "Nothing was written. The values that n1's first Read got");
+  assertEqual(group.read("n1"), [], "Nothing was written. The values that n1's first Read got");
   for (const value of ["", 0, false, null, { a: [1] }]) {
     const before = group.read("n1");
     const after = group.write("n1", value, namesOf(before));
-    same(
+    assertEqual(
       valuesOf(after),
       [value],
       `n1's application replaced ${formatValue(valuesOf(before))} by ${formatValue(value)}. The values in the answer`,
     );
-    same(valuesOf(group.read("n1")), [value], `Then it read. The values that it got`);
+    assertEqual(valuesOf(group.read("n1")), [value], `Then it read. The values that it got`);
   }
 }
 
@@ -69,7 +72,7 @@ export function namesEachValue(Register: AnsweringClass): void {
     const values = group.write("n2", `v${count}`, names.slice(-1));
     const mine = values.find(({ value }) => value === `v${count}`);
     names.push(mine?.name ?? "none");
-    same(
+    assertEqual(
       mine?.name,
       `n2:${count}`,
       `n2 took value number ${count}${count > 5 ? ", and n2 had crashed after number 5" : ""}. The name of this value`,
@@ -81,7 +84,7 @@ export function namesEachValue(Register: AnsweringClass): void {
   group.write("n3", "theirs", namesOf(group.read("n3")));
   group.run(soonMs);
   const last = group.write("n2", "v13", namesOf(group.read("n2")));
-  same(
+  assertEqual(
     namesOf(last),
     ["n2:13"],
     "n2 had taken 12 values, and a client at n3 replaced them. Then n2 took value number 13. The names that are there now",
@@ -93,7 +96,7 @@ export function replacesWhatWasSeen(Register: AnsweringClass): void {
   const [first] = group.write("n1", "a");
   group.write("n1", "b");
   const values = group.write("n1", "c", [first?.name ?? ""]);
-  same(
+  assertEqual(
     valuesOf(values).sort(),
     ["b", "c"],
     "A client wrote a, and a second client wrote b without having seen a. A third client had seen only a, and replaced a by c. The values that are there now (invariants 5 and 6)",
@@ -101,7 +104,7 @@ export function replacesWhatWasSeen(Register: AnsweringClass): void {
   const slow = new Registers(Register);
   const [old] = slow.write("n1", "a");
   slow.write("n1", "b", [old?.name ?? ""]);
-  same(
+  assertEqual(
     valuesOf(slow.write("n1", "c", [old?.name ?? ""])).sort(),
     ["b", "c"],
     "Two clients at n1 had seen a. The first client replaced a by b, and then the second client replaced a by c, without having seen b. The values that are there now (invariant 5)",
@@ -109,14 +112,14 @@ export function replacesWhatWasSeen(Register: AnsweringClass): void {
   const equal = new Registers(Register);
   const [tea] = equal.write("n1", "tea");
   equal.write("n1", "tea");
-  same(
+  assertEqual(
     valuesOf(equal.write("n1", "cup", [tea?.name ?? ""])).sort(),
     ["cup", "tea"],
     "Two clients wrote tea at n1, and neither had read. A third client had seen only the first tea and replaced it by cup. The values that are there now (invariant 5)",
   );
   const many = new Registers(Register);
   for (let i = 1; i <= 12; i++) many.write("n1", i);
-  same(
+  assertEqual(
     valuesOf(many.write("n1", 13, ["n1:1"])).length,
     12,
     "Twelve clients wrote 1 to 12 at n1 without reading. Then a client replaced only n1:1. How many values are there now (invariant 5)",
@@ -135,11 +138,11 @@ export function answersWhatIsSafe(Register: AnsweringClass): void {
     const told = group.receiveAndCrash("n1", "app", update, crash);
     const values = valuesOf(group.read("n1"));
     const text = `n1 had old. A client replaced old by new; ${crash.text}. After its restart n1 has ${formatValue(values)}`;
-    claim(
+    assertThat(
       told.length === 0 || (values.length === 1 && values[0] === "new"),
       `${text}, although n1 had answered the client (invariant 5)`,
     );
-    claim(values.length === 1, `${text}: it should be either old or new (invariants 5 and 6)`);
+    assertThat(values.length === 1, `${text}: it should be either old or new (invariants 5 and 6)`);
   }
 }
 
@@ -148,7 +151,7 @@ export function agreesByShares(Register: AnsweringClass): void {
   const [first] = group.write("n1", "a");
   group.run(soonMs);
   const seen = group.read("n3");
-  same(
+  assertEqual(
     valuesOf(seen),
     ["a"],
     `n1 took a, and for ${soonMs} ms all nodes could reach each other. The values of n3 (invariant 7)`,
@@ -159,7 +162,7 @@ export function agreesByShares(Register: AnsweringClass): void {
   calm.write("n3", "b", namesOf(calm.read("n3")));
   calm.run(soonMs);
   for (const node of nodes) {
-    same(
+    assertEqual(
       valuesOf(calm.read(node)),
       ["b"],
       `n1 took a. Later, a client at n3 replaced a by b. All nodes could reach each other the whole time. The values of ${node} (invariants 6 and 7)`,
@@ -174,7 +177,7 @@ export function agreesByShares(Register: AnsweringClass): void {
   for (const it of [...old, ...old]) group.arrive(it);
   for (const node of nodes) {
     const values = valuesOf(group.read(node)).sort();
-    same(
+    assertEqual(
       values,
       ["b", "c"],
       `While n3 was cut off, a client there replaced a (${first?.name}) by b, and another client wrote c at n1. Then all nodes could reach each other, and old messages arrived again. The values of ${node} (invariants 5 to 7)`,
@@ -189,9 +192,9 @@ export function keepsWhatItHeard(Register: AnsweringClass): void {
   group.run(soonMs, ["n2"]);
   group.write("n1", "b", [a?.name ?? ""]);
   group.run(soonMs, ["n2"]);
-  same(valuesOf(group.read("n2")), ["b"], "n1 replaced a by b and told n2 so. The values of n2");
+  assertEqual(valuesOf(group.read("n2")), ["b"], "n1 replaced a by b and told n2 so. The values of n2");
   group.crash("n2");
-  same(
+  assertEqual(
     valuesOf(group.read("n2")),
     ["b"],
     "n2 had heard from n1 that b replaced a, and had shown b to a client. Then n2 crashed. Its values after the restart (invariant 6)",
@@ -201,7 +204,7 @@ export function keepsWhatItHeard(Register: AnsweringClass): void {
     group.write("n1", "a");
     for (let ms = 0; ms < soonMs && !group.sent.some(({ to }) => to === "n2"); ms += 10) group.tick();
     const share = group.sent.find(({ to }) => to === "n2");
-    claim(share !== undefined, `n1 took a, and sent nothing to n2 for ${soonMs} ms (invariant 7)`);
+    assertThat(share !== undefined, `n1 took a, and sent nothing to n2 for ${soonMs} ms (invariant 7)`);
     return { group, share: share.message };
   };
   const probe = told();
@@ -211,7 +214,7 @@ export function keepsWhatItHeard(Register: AnsweringClass): void {
     group.receiveAndCrash("n2", "n1", share, crash);
     group.run(soonMs);
     for (const node of ["n1", "n2"]) {
-      same(
+      assertEqual(
         valuesOf(group.read(node)),
         ["a"],
         `n1 took a and told n2; ${crash.text}. After its restart, all nodes could reach each other for ${soonMs} ms. The values of ${node} (invariants 5 and 7)`,
@@ -226,7 +229,7 @@ export function sharesForever(Register: AnsweringClass): void {
   group.run(100 * retryMs, []);
   group.run(soonMs, ["n2", "n3"]);
   for (const node of ["n2", "n3"]) {
-    same(
+    assertEqual(
       valuesOf(group.read(node)),
       ["a"],
       `n1 took a, and every message was lost for ${100 * retryMs} ms. Then messages arrived again for ${soonMs} ms. The values of ${node} (invariant 7)`,
@@ -238,7 +241,7 @@ export function sharesForever(Register: AnsweringClass): void {
     busy.run(retryMs / 2);
   }
   for (const node of ["n2", "n3"]) {
-    claim(
+    assertThat(
       busy.read(node).length > 0,
       `For ${soonMs} ms, a client wrote at n1 every ${retryMs / 2} ms, and all nodes could reach each other. ${node} has no value: a node shares every ${retryMs} ms, also when it is busy (invariant 7)`,
     );
@@ -248,7 +251,7 @@ export function sharesForever(Register: AnsweringClass): void {
   restarted.sent = [];
   restarted.crash("n1");
   restarted.run(soonMs);
-  same(
+  assertEqual(
     valuesOf(restarted.read("n3")),
     ["a"],
     `n1 took a and crashed at once. After its restart, all nodes could reach each other for ${soonMs} ms. The values of n3 (invariant 7)`,

@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { brokenStory, type Done, frozen, type Kind } from "./4-merge-histories.ts";
 
 const items = ["cup", "cups", "", "constructor", "__proto__"];
@@ -46,10 +46,10 @@ function carts({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): Kind<Ca
 }
 
 export function countsAlone({ emptyCounter, add, totalOf }: Exercise): void {
-  same(totalOf(frozen(emptyCounter())), 0, "The total of an empty counter");
+  assertEqual(totalOf(frozen(emptyCounter())), 0, "The total of an empty counter");
   let counter = frozen(emptyCounter());
   for (const amount of [5, -2, 0, -4]) counter = frozen(add(counter, "n1", amount));
-  same(totalOf(counter), -1, "n1 added 5, −2, 0 and −4 to a counter. Its total (invariant 9)");
+  assertEqual(totalOf(counter), -1, "n1 added 5, −2, 0 and −4 to a counter. Its total (invariant 9)");
 }
 
 export function countsTogether(work: Exercise): void {
@@ -57,42 +57,47 @@ export function countsTogether(work: Exercise): void {
   const start = frozen(add(emptyCounter(), "n1", 10));
   const [one, other] = [frozen(add(start, "n1", 1)), frozen(add(start, "n2", -3))];
   const both = frozen(mergeCounters(one, other));
-  same(
+  assertEqual(
     totalOf(both),
     8,
     "n1 and n2 have a counter with 10. At the same time, n1 adds 1 and n2 adds −3. The total after they merge (invariant 9)",
   );
-  same(
+  assertEqual(
     totalOf(mergeCounters(both, frozen(mergeCounters(other, both)))),
     8,
     "The two merged once more, with copies that they had merged before. The total (invariant 8)",
   );
   const broken = brokenStory(counters(work));
-  claim(broken === undefined, `${broken} (invariants 8 and 9)`);
+  assertThat(broken === undefined, `${broken} (invariants 8 and 9)`);
 }
 
 export function cartsAlone({ emptyCart, put, take, itemsOf }: Exercise): void {
-  same(itemsOf(frozen(emptyCart())), [], "The items of an empty cart");
+  assertEqual(itemsOf(frozen(emptyCart())), [], "The items of an empty cart");
   let cart = frozen(emptyCart());
   for (const item of [...items, "cup"]) cart = frozen(put(cart, "n1", item));
-  same(
+  assertEqual(
     itemsOf(cart),
     [...items].sort(),
     `n1 put ${JSON.stringify([...items, "cup"])} into a cart. Its items`,
   );
   for (const item of ["cup", "__proto__", "saucer"]) cart = frozen(take(cart, "n1", item));
-  same(
+  assertEqual(
     itemsOf(cart),
     ["", "constructor", "cups"],
     'Then n1 took out "cup", "__proto__" and "saucer", which was never there. The items',
   );
   const odd = oddItems.reduce((cart, item) => frozen(put(cart, "n1", item)), frozen(emptyCart()));
-  same(itemsOf(odd), [...oddItems].sort(), `n1 put ${JSON.stringify(oddItems)} into a cart. Its items`);
+  assertEqual(
+    itemsOf(odd),
+    [...oddItems].sort(),
+    `n1 put ${JSON.stringify(oddItems)} into a cart. Its items`,
+  );
 }
 
 export function putWinsIfUnseen({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): void {
   const merged = (a: Json, b: Json, text: string, expected: readonly string[]) => {
-    for (const both of [mergeCarts(a, b), mergeCarts(b, a)]) same(itemsOf(frozen(both)), expected, text);
+    for (const both of [mergeCarts(a, b), mergeCarts(b, a)])
+      assertEqual(itemsOf(frozen(both)), expected, text);
   };
   const start = frozen(put(emptyCart(), "n1", "tea"));
   merged(
@@ -111,7 +116,7 @@ export function putWinsIfUnseen({ emptyCart, put, take, itemsOf, mergeCarts }: E
 
 export function mergesInAnyOrder(work: Exercise): void {
   const broken = brokenStory(carts(work));
-  claim(broken === undefined, `${broken} (invariants 8 and 9)`);
+  assertThat(broken === undefined, `${broken} (invariants 8 and 9)`);
 }
 
 const mostCharacters = 200;
@@ -122,13 +127,13 @@ export function forgetsWhatIsGone({ emptyCart, put, take, itemsOf, mergeCarts }:
     one = frozen(take(frozen(put(one, "n1", "cup")), "n1", "cup"));
     if (round % 100 === 0) other = frozen(mergeCarts(other, one));
   }
-  same(
+  assertEqual(
     itemsOf(mergeCarts(other, put(one, "n1", "cup"))),
     ["cup"],
     "n1 put a cup into a cart and took it out again, 1,000 times, and n2 had merged an older copy. Then n1 put in a cup once more. The items after they merge (invariant 9)",
   );
   const size = Math.max(...[one, mergeCarts(one, other)].map((cart) => JSON.stringify(cart).length));
-  claim(
+  assertThat(
     size <= mostCharacters,
     `n1 put a cup into a cart and took it out again, 1,000 times. The cart is empty, and as JSON it has ${size} characters: at most ${mostCharacters} are allowed`,
   );

@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, Price, Setting, Trips } from "#protocol/07-cap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { measured, regions, tripsOf, world } from "../cluster/regions.ts";
 
 export function settingText(setting: Setting, from: string): string {
@@ -13,7 +13,7 @@ export function settingText(setting: Setting, from: string): string {
 }
 
 function othersText(count: number): string {
-  return count === 0 ? "no other" : counted(count, "other");
+  return count === 0 ? "no other" : pluralize(count, "other");
 }
 
 function tripsText(setting: Setting, trips: Trips, from: string): string {
@@ -24,7 +24,7 @@ function tripsText(setting: Setting, trips: Trips, from: string): string {
 
 function check(work: Exercise, setting: Setting, trips: Trips, from: string, what: keyof Price): void {
   const expected = measured(setting, trips, from)[what];
-  same(
+  assertEqual(
     work.price(setting, trips, from)[what],
     expected,
     `${settingText(setting, from)}${tripsText(setting, trips, from)}. In a run, a ${what === "readMs" ? "read" : "write"} took ${expected} ms. Your ${what} (invariant 10)`,
@@ -99,7 +99,7 @@ export function choosesLeader({ bestLeader }: Exercise): void {
         return writes.reduce((sum, [from, count]) => sum + count * measured(setting, world, from).writeMs, 0);
       });
       const got = bestLeader(replicas, world, waitsFor, writesFrom);
-      claim(
+      assertThat(
         totals[replicas.indexOf(got)] === Math.min(...totals),
         `Replicas in eu, us and asia, and the leader waits for ${othersText(waitsFor)}. Writes: ${writes.map(([from, count]) => `${count} from ${from}`).join(", ")}. In a run, these writes took ${replicas.map((leader, i) => `${totals[i]} ms with ${leader}`).join(", ")} as the leader, all together. You chose ${got} (invariant 10)`,
       );
@@ -111,7 +111,7 @@ export function choosesLeader({ bestLeader }: Exercise): void {
     ["b", "a"],
   ]) {
     const got = bestLeader(order, equal, 1, { a: 1, b: 1 });
-    claim(
+    assertThat(
       got === order[0],
       `Replicas in ${order.join(", ")} are equally good leaders. The first in the list should lead, and you chose ${got}`,
     );

@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Sold, TicketConfig, TicketMessage } from "#protocol/07-cap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { Group } from "./group.ts";
 
 type OfficeClass = Exercise["TicketOffice"];
@@ -41,12 +41,12 @@ class Offices extends Group<TicketMessage> {
 export function sellsItsOwn(Office: OfficeClass): void {
   const offices = new Offices(Office, { n1: 2, n2: 1 });
   const answers = [offices.sell("n1"), offices.sell("n2"), offices.sell("n1")];
-  same(
+  assertEqual(
     answers,
     [true, true, true],
     "n1 has two tickets and n2 has one, and no message arrives. Two customers come to n1 and one to n2. Whether each customer has a ticket at once",
   );
-  same(
+  assertEqual(
     [offices.sell("n1", deadlineMs + 10), offices.sell("n11", deadlineMs + 10)],
     [false, false],
     `Then another customer comes to n1 and one to n11, and after ${deadlineMs} ms no ticket has come. Whether each of the two has a ticket (invariants 2 and 11)`,
@@ -55,7 +55,7 @@ export function sellsItsOwn(Office: OfficeClass): void {
   for (const node of ["n1", "n11"] as const) {
     const count = (offices.told.get(node) ?? []).length;
     const expected = node === "n1" ? 3 : 1;
-    claim(
+    assertThat(
       count === expected,
       `${node} had ${expected} customers and sent ${count} answers: each Sell gets one answer (invariant 2)`,
     );
@@ -65,12 +65,12 @@ export function sellsItsOwn(Office: OfficeClass): void {
 export function asksTheOthers(Office: OfficeClass): void {
   const offices = new Offices(Office);
   const first = offices.sell("n2", 2 * retryMs, ["n1", "n2"]);
-  claim(
+  assertThat(
     first === true,
     `n1 has 6 tickets, and a customer comes to n2. n1 and n2 reach each other for ${2 * retryMs} ms, and the customer has ${first === undefined ? "no answer" : "no ticket"} (invariant 4)`,
   );
   const last = new Offices(Office, { n1: 1 }).sell("n2", 2 * retryMs, ["n1", "n2"]);
-  claim(
+  assertThat(
     last === true,
     `n1 has the last ticket, and a customer comes to n2. n1 and n2 reach each other for ${2 * retryMs} ms, and the customer has ${last === undefined ? "no answer" : "no ticket"} (invariant 11)`,
   );
@@ -78,7 +78,7 @@ export function asksTheOthers(Office: OfficeClass): void {
   late.ask("n11", { type: "Sell", id: 99 });
   late.run(3 * retryMs, []);
   late.run(2 * retryMs, config.nodes);
-  claim(
+  assertThat(
     late.answersTo("n11", 99)[0]?.ok === true,
     `A customer came to n11, which has no ticket. For ${3 * retryMs} ms every message was lost, and then none for ${2 * retryMs} ms. n1 has 6 tickets, and the customer should have one of them (invariant 4)`,
   );
@@ -89,7 +89,7 @@ export function givesAgainAndAgain(Office: OfficeClass): void {
   const offices = new Offices(Office);
   for (let count = 1; count <= 6; count++) {
     const ok = offices.sell("n2", deadlineMs + 10, ["n1", "n2"]);
-    claim(
+    assertThat(
       ok === true,
       `n1 had 6 tickets, and customers came to n2, one after another. The offices could reach each other. Customer ${count} has ${ok === undefined ? "no answer" : "no ticket"}, although only ${count - 1} were sold (invariant 11)`,
     );
@@ -102,7 +102,7 @@ export function keepsWhatIsOnItsWay(Office: OfficeClass): void {
   lost.ask("n2", { type: "Sell", id: 96 });
   lost.run(2 * retryMs, ["n1"]);
   lost.run(2 * retryMs, ["n1", "n2"]);
-  claim(
+  assertThat(
     lost.answersTo("n2", 96)[0]?.ok === true,
     `n1 had the last ticket, and a customer came to n2. For ${2 * retryMs} ms, n1 heard n2, and everything that n1 sent was lost. Then the two could reach each other for ${2 * retryMs} ms. The customer should have the ticket (invariant 11)`,
   );
@@ -112,7 +112,7 @@ export function keepsWhatIsOnItsWay(Office: OfficeClass): void {
   const gift = late.sent.splice(0);
   late.run(deadlineMs + 10, []);
   for (const it of gift) late.arrive(it);
-  claim(
+  assertThat(
     late.sell("n11", 3 * retryMs, ["n2", "n11"]) === true,
     `n1 gave the last ticket to n2, and n2 heard of it only when its customer had left. Then a customer came to n11, which reached n2 for ${3 * retryMs} ms and didn't reach n1. n2 has the ticket, so this customer should get it from there (invariant 11)`,
   );
@@ -128,14 +128,14 @@ export function servesAllWhoWait(Office: OfficeClass): void {
   }
   const comingMs = (ids.length * retryMs) / 2;
   alone.run(deadlineMs + 10 - comingMs, []);
-  claim(
+  assertThat(
     alone.answersTo("n2", 93).length === 0,
     `Three customers came to n2, one every ${retryMs / 2} ms. n2 had no ticket and reached no other office. When the first customer's ${deadlineMs} ms were over, the third customer was refused, too. That customer could still have got a ticket (invariant 2)`,
   );
   alone.run(comingMs, []);
   for (const [i, id] of ids.entries()) {
     const answers = alone.answersTo("n2", id);
-    claim(
+    assertThat(
       answers.length === 1 && answers[0]?.ok === false,
       `Three customers came to n2, one every ${retryMs / 2} ms. n2 had no ticket and reached no other office. Each customer should hear so once, ${deadlineMs} ms after coming. Number ${i + 1} got ${answers.length} answers (invariant 2)`,
     );
@@ -145,7 +145,7 @@ export function servesAllWhoWait(Office: OfficeClass): void {
   for (const id of ids.slice(1)) soon.ask("n2", { type: "Sell", id });
   soon.run(retryMs - 10, []);
   soon.run(deadlineMs - retryMs, ["n1", "n2"]);
-  claim(
+  assertThat(
     soon.soldCount() === 2,
     `Two customers came to n2, and the first messages were lost. Then n2 reached n1, which has 6 tickets, for ${deadlineMs - retryMs} ms. Both customers should have a ticket. Tickets sold: ${soon.soldCount()} (invariant 11)`,
   );
@@ -157,7 +157,7 @@ export function servesAllWhoWait(Office: OfficeClass): void {
     busy.ask("n2", { type: "Sell", id });
     busy.run(retryMs / 2, ["n1", "n2"]);
   }
-  claim(
+  assertThat(
     busy.answersTo("n2", 91)[0]?.ok === true,
     `A customer came to n2, and n2's first messages were lost. Then n2 reached n1, which has 6 tickets, and every ${retryMs / 2} ms another customer came to n2. The first customer has ${busy.answersTo("n2", 91).length === 0 ? "no answer" : "no ticket"}: n2 should ask again every ${retryMs} ms, also when it is busy (invariant 11)`,
   );
@@ -169,7 +169,7 @@ export function servesAllWhoWait(Office: OfficeClass): void {
   many.deliver(["n2"]);
   const before = many.soldCount();
   many.sell("n2");
-  claim(
+  assertThat(
     before >= ids.length || many.soldCount() === before,
     `Three customers waited at n2, and tickets arrived there from n1. ${before} of the three customers got a ticket. Then a fourth customer came, no message arrived, and n2 sold another ticket. So n2 had a ticket while a customer was waiting (invariant 11)`,
   );
@@ -190,13 +190,13 @@ export function sellsEachOnce(Office: OfficeClass): void {
     }
     offices.run(retryMs);
     const sold = offices.soldCount();
-    claim(
+    assertThat(
       sold <= 6,
       `There are 6 tickets. Each message arrived twice, some of them late, and after ${round + 1} customers ${sold} tickets are sold (invariant 11)`,
     );
   }
   offices.run(deadlineMs);
-  claim(
+  assertThat(
     offices.soldCount() === 6,
     `There are 6 tickets, and 12 customers came. Each message arrived twice, some of them late, and ${offices.soldCount()} tickets are sold (invariant 11)`,
   );
@@ -210,7 +210,7 @@ export function survivesCrashes(Office: OfficeClass): void {
     const offices = new Offices(Office, one);
     offices.receiveAndCrash("n1", "app", sell, crash);
     offices.sell("n1", deadlineMs + 10, config.nodes);
-    claim(
+    assertThat(
       offices.soldCount() <= 1,
       `n1 has one ticket, and sold it; ${crash.text}. After its restart n1 sold the ticket once more (invariant 11)`,
     );
@@ -219,7 +219,7 @@ export function survivesCrashes(Office: OfficeClass): void {
     const offices = new Offices(Office, one);
     offices.ask("n2", { type: "Sell", id: 97 });
     const want = offices.sent.find(({ to }) => to === "n1");
-    claim(want !== undefined, "A customer came to n2, which has no ticket, and n2 sent nothing to n1");
+    assertThat(want !== undefined, "A customer came to n2, which has no ticket, and n2 sent nothing to n1");
     return { offices, want: want.message };
   };
   const probe = wanted();
@@ -230,7 +230,7 @@ export function survivesCrashes(Office: OfficeClass): void {
     offices.deliver(["n2"]);
     offices.sell("n1");
     offices.run(deadlineMs, config.nodes);
-    claim(
+    assertThat(
       offices.soldCount() <= 1,
       `n1 has one ticket, and n2 wanted it; ${crash.text}. Then a customer came to each of the two offices, and both customers have the ticket (invariant 11)`,
     );

@@ -1,5 +1,5 @@
-import { app, type Node, type NodeId, Solo } from "#lib/sim";
-import { type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { app, type Node, NodeHarness, type NodeId } from "#lib/sim";
+import { type Crash, crashPoints } from "../../../testkit/index.ts";
 
 interface OnItsWay<Message> {
   readonly from: NodeId;
@@ -14,14 +14,14 @@ export class Group<Message extends { readonly type: string }> {
   sent: OnItsWay<Message>[] = [];
   /** What each node has told its application, the oldest first. */
   readonly told = new Map<NodeId, Message[]>();
-  readonly #solos = new Map<NodeId, Solo<Message, unknown>>();
+  readonly #solos = new Map<NodeId, NodeHarness<Message, unknown>>();
   readonly #make: () => Node<Message, unknown>;
 
   constructor(nodes: readonly NodeId[], make: () => Node<Message, unknown>) {
     this.nodes = nodes;
     this.#make = make;
     for (const self of nodes) {
-      const solo = new Solo(make(), { self, peers: nodes.filter((id) => id !== self) });
+      const solo = new NodeHarness(make(), { self, peers: nodes.filter((id) => id !== self) });
       this.#solos.set(self, solo);
       this.told.set(self, []);
       this.#take(self, solo.sent);
@@ -68,7 +68,7 @@ export class Group<Message extends { readonly type: string }> {
   crashesAt(node: NodeId, from: NodeId, message: Message): Crash[] {
     const solo = this.#solos.get(node)!;
     solo.receive(from, message);
-    return crashesAmong(node, solo.effects);
+    return crashPoints(node, solo.effects);
   }
 
   /** A message comes, and the node crashes in its handler and starts again. Gives what it had told its application before. */

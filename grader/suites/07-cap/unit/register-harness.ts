@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import {
   type Copy,
@@ -9,7 +9,7 @@ import {
   type Reply,
   type Version,
 } from "#protocol/07-cap";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export type RefusingClass = Exercise["RefusingRegister"];
 export type Sent = { readonly to: NodeId; readonly message: RefusingMessage };
@@ -28,7 +28,7 @@ export const three: RegisterConfig = { ...five, nodes: ["n1", "n2", "n3"] };
  * when. What n1 sends to itself arrives at once.
  */
 export class RegisterBench {
-  readonly solo: Solo<RefusingMessage, unknown>;
+  readonly solo: NodeHarness<RefusingMessage, unknown>;
   readonly copies = new Map<NodeId, Copy>();
   /** Everything that n1 has sent to others, in all its lives. */
   readonly everSent: Sent[] = [];
@@ -41,7 +41,7 @@ export class RegisterBench {
   constructor(Register: RefusingClass, config: RegisterConfig) {
     this.#make = () => new Register(config);
     const peers = config.nodes.filter((node) => node !== "n1");
-    this.solo = new Solo(this.#make(), { self: "n1", peers, nowMs: 2 * hourMs });
+    this.solo = new NodeHarness(this.#make(), { self: "n1", peers, nowMs: 2 * hourMs });
     this.#take(this.solo.sent);
   }
 
@@ -109,7 +109,7 @@ export class RegisterBench {
     const before = this.everSent.length;
     this.receive("n2", { type: "Fetch", op: "probe" });
     const reply = this.everSent.slice(before).find((it) => it.message.type === "FetchReply")?.message;
-    claim(reply?.type === "FetchReply", "n2 sent Fetch to n1, and n1 sent no FetchReply");
+    assertThat(reply?.type === "FetchReply", "n2 sent Fetch to n1, and n1 sent no FetchReply");
     return reply.copy;
   }
 
@@ -131,7 +131,7 @@ export class RegisterBench {
   /** Every way in which n1 can crash when this message comes. n1 takes the message, so this bench is of no use after that. */
   crashesAt(from: NodeId, message: RefusingMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("n1", this.solo.effects);
+    return crashPoints("n1", this.solo.effects);
   }
 
   /** A message comes, n1 crashes in its handler, and starts again. Gives what it had sent before. */

@@ -1,8 +1,8 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, StoreMessage } from "#protocol/08-clocks";
-import { listed } from "../../../practice/quiz/choices.ts";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { listed } from "../../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { byHlc, byTheClock, LastWriter, type RegisterMessage } from "../cluster/last-writer.ts";
 
 /** Two clients read and write at two servers, which don't always hear of each other. */
@@ -11,7 +11,7 @@ export const siblings: Template<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const server = (peer: NodeId) => () => new work.Store({ peers: [peer], shareMs: 500 }) as AnyNode;
-    const play = new Play<StoreMessage>(draw, {
+    const play = new QuestionRun<StoreMessage>(draw, {
       nodes: { n1: server("n2"), n2: server("n1") },
       clients: ["c1", "c2"],
       show: ["value", "values"],
@@ -72,7 +72,7 @@ export const lastWriter: Template<Exercise> = {
     const isHybrid = random.chance(0.75);
     const server = (peer: NodeId) => () =>
       new LastWriter(peer, isHybrid ? byHlc(work.createHlc(1_000)) : byTheClock) as AnyNode;
-    const play = new Play<RegisterMessage>(draw, {
+    const play = new QuestionRun<RegisterMessage>(draw, {
       nodes: { n1: server("n2"), n2: server("n1") },
       clients: ["c1", "c2"],
       trustsClocks: true,

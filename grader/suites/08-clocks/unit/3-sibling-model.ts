@@ -2,7 +2,7 @@ import { Stream } from "#lib/random";
 import { frozenCopy, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Siblings, Vector } from "#protocol/08-clocks";
-import { Broken } from "../../../testkit/index.ts";
+import { AssertionFailure } from "../../../testkit/index.ts";
 
 /** What a server truly knows of a key: the writes that have come to it in any way, and those of them that are not replaced. */
 interface Truth {
@@ -76,7 +76,7 @@ function readingOf({ id, truth, siblings }: Replica): Reading {
 function copied(siblings: Siblings, what: string): Siblings {
   const copy = frozenCopy(siblings, what, () => "");
   if (typeof copy?.seen !== "object" || !Array.isArray(copy.versions)) {
-    throw new Broken(`${what} ${formatValue(copy)}: it should be { seen, versions }`);
+    throw new AssertionFailure(`${what} ${formatValue(copy)}: it should be { seen, versions }`);
   }
   return copy;
 }
@@ -100,10 +100,14 @@ function judge({ id, siblings, truth }: Replica, story: readonly string[]): void
   const told = `${story.slice(-6).join("; ")}. Then ${id} has ${values.join(" and ") || "nothing"}`;
   const missing = [...truth.alive].find((value) => !values.includes(value));
   if (missing)
-    throw new Broken(
+    throw new AssertionFailure(
       `${told}: ${missing} is gone, and no write that knew of it has replaced it (invariant 4)`,
     );
   const extra = values.find((value) => !truth.alive.has(value));
-  if (extra) throw new Broken(`${told}: ${extra} has been replaced by a write that knew of it (invariant 5)`);
-  if (new Set(values).size < values.length) throw new Broken(`${told}: a write is there twice (invariant 5)`);
+  if (extra)
+    throw new AssertionFailure(
+      `${told}: ${extra} has been replaced by a write that knew of it (invariant 5)`,
+    );
+  if (new Set(values).size < values.length)
+    throw new AssertionFailure(`${told}: a write is there twice (invariant 5)`);
 }

@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/08-clocks";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { relation } from "../cluster/timestamp-checks.ts";
 import { valuesOf } from "./3-sibling-model.ts";
 import { state, version } from "./3-siblings.ts";
@@ -15,35 +15,43 @@ const list = (values: readonly string[]) => values.join(" and ") || "nothing";
 export function answers(Store: Class): void {
   const n1 = new StoreBench(Store);
   const empty = n1.get("k");
-  same(empty.values, [], "The values of a key that no client has written");
-  claim(
+  assertEqual(empty.values, [], "The values of a key that no client has written");
+  assertThat(
     relation(empty.context, {}) === "equal",
     `The context of a key that no client has written is ${formatValue(empty.context)}: it should be {}`,
   );
   n1.put("k", "a");
-  same(n1.values("k"), ["a"], "The values of k after a Put of a");
-  same(n1.values("other"), [], "The values of another key after a Put of k");
+  assertEqual(n1.values("k"), ["a"], "The values of k after a Put of a");
+  assertEqual(n1.values("other"), [], "The values of another key after a Put of k");
   const keys = ["k10", "k1", "Ann", "ann", "a/b", "a", "constructor", "seen", ""];
   for (const key of keys) {
-    same(n1.values(key), [], `The values of the key ${formatValue(key)}, after Puts of other keys only`);
+    assertEqual(
+      n1.values(key),
+      [],
+      `The values of the key ${formatValue(key)}, after Puts of other keys only`,
+    );
     n1.put(key, `of ${key}`);
   }
   for (const key of keys)
-    same(n1.values(key), [`of ${key}`], `The values of the key ${formatValue(key)}, after one Put of it`);
+    assertEqual(
+      n1.values(key),
+      [`of ${key}`],
+      `The values of the key ${formatValue(key)}, after one Put of it`,
+    );
   n1.put("none", "");
-  same(n1.values("none"), [""], 'The values of a key after a Put of ""');
+  assertEqual(n1.values("none"), [""], 'The values of a key after a Put of ""');
 }
 
 export function makesSiblings(Store: Class): void {
   const n1 = new StoreBench(Store);
   n1.put("k", "a");
   n1.put("k", "b");
-  claim(
+  assertThat(
     list(n1.values("k")) === "a and b",
     `Two clients put a and b at n1, neither of which had seen the other's, and n1 answers with ${list(n1.values("k"))}: both should be there (invariant 4)`,
   );
   n1.put("k", "c", n1.get("k").context);
-  claim(
+  assertThat(
     list(n1.values("k")) === "c",
     `A client that had read a and b put c with that context, and n1 answers with ${list(n1.values("k"))}: c replaces both (invariant 5)`,
   );
@@ -55,7 +63,7 @@ export function replacesLess(Store: Class): void {
   const { context } = n1.get("k");
   n1.put("k", "b", context);
   n1.put("k", "c", context);
-  claim(
+  assertThat(
     list(n1.values("k")) === "b and c",
     `Two clients had read a and put b and c, and n1 answers with ${list(n1.values("k"))}: both replace a, and neither had seen the other (invariants 4 and 5)`,
   );
@@ -66,7 +74,7 @@ export function takesEqualValues(Store: Class): void {
   n1.put("k", "a");
   n1.put("k", "b");
   n1.put("k", "a", n1.get("k").context);
-  claim(
+  assertThat(
     list(n1.values("k")) === "a",
     `n1 had a and b; a client that had read both chose a, and put a again with that context, and n1 answers with ${list(n1.values("k"))}: this Put replaces both (invariant 5)`,
   );
@@ -75,7 +83,7 @@ export function takesEqualValues(Store: Class): void {
   const { context } = other.get("k");
   other.put("k", "a");
   other.put("k", "c", context);
-  claim(
+  assertThat(
     list(other.values("k")) === "a and c",
     `n1 had a, and a client read it. Another client, which had read nothing, put a as well. The first client put c with its context, and n1 answers with ${list(other.values("k"))}: no client that had seen the second a has replaced it (invariant 4)`,
   );
@@ -86,7 +94,7 @@ export function givesWhatItHasSeen(Store: Class): void {
   const seen = { n2: 5, n3: 2 };
   n1.share("n3", "k", state(seen, version("n3", 2, "y")));
   const { context } = n1.get("k");
-  claim(
+  assertThat(
     relation(context, seen) === "equal",
     `n3 told n1 that the seen of k is ${formatValue(seen)} and its only version is y, with the dot (n3, 2), and n1 gives the context ${formatValue(context)}: the context of a GetReply is seen, with the writes that have been replaced (invariant 5)`,
   );
@@ -98,7 +106,7 @@ export function keepsAcknowledged(Store: Class): void {
     const n1 = new StoreBench(Store);
     const { isAnswered } = n1.putAndCrash("k", "a", {}, crash);
     const values = list(n1.values("k"));
-    claim(
+    assertThat(
       !isAnswered || values === "a",
       `n1 answered a Put of k = a with PutReply; ${crash.text}; after its restart it has ${values} (invariant 4)`,
     );
@@ -106,7 +114,7 @@ export function keepsAcknowledged(Store: Class): void {
   const n1 = new StoreBench(Store);
   n1.put("k", "a");
   n1.crash();
-  claim(
+  assertThat(
     list(n1.values("k")) === "a",
     `n1 answered a Put of k = a, crashed, and has ${list(n1.values("k"))} (invariant 4)`,
   );
@@ -130,11 +138,11 @@ export function tellsEverything(Store: Class): void {
         const last = shares.findLast(({ to, message }) => to === peer && message.key === key);
         const got = last && list(valuesOf(last.message.siblings));
         const when = `n1 has ${formatValue(key)} = ${values}. In period ${round} of ${shareMs} ms`;
-        claim(
+        assertThat(
           got !== undefined,
           `${when} it sent ${peer} no Share of ${formatValue(key)}, so ${peer} may never hear of it (invariant 6)`,
         );
-        claim(
+        assertThat(
           got === values,
           `${when} the last Share of ${formatValue(key)} that it sent ${peer} had the values ${got}: it should have ${values}, once (invariant 6)`,
         );
@@ -148,7 +156,7 @@ export function tellsEverything(Store: Class): void {
     n1.put("busy", `${i}`);
     for (const { to, message } of n1.sharesWithin(shareMs - 10)) if (message.key === "k") told.add(to);
   }
-  same(
+  assertEqual(
     [...told].sort(),
     [...peers].sort(),
     `Which peers n1 sent a Share of k, while for ${10 * (shareMs - 10)} ms a Put of another key came every ${shareMs - 10} ms (invariant 6)`,
@@ -159,7 +167,7 @@ export function takesIn(Store: Class): void {
   const n1 = new StoreBench(Store);
   n1.put("k", "a");
   n1.share("n2", "k", state({ n2: 1 }, version("n2", 1, "x")));
-  same(
+  assertEqual(
     n1.values("k"),
     ["a", "x"],
     "The values of k after a Put of a, and a Share of n2 with x (invariant 4)",
@@ -167,7 +175,7 @@ export function takesIn(Store: Class): void {
   const { context } = n1.get("k");
   n1.put("k", "c", context);
   n1.share("n2", "k", state({ n2: 1 }, version("n2", 1, "x")));
-  same(
+  assertEqual(
     n1.values("k"),
     ["c"],
     "The values of k after c, whose client had read a and x, and the same Share again (invariant 5)",
@@ -186,18 +194,18 @@ export function reusesNoDot(Store: Class): void {
     const known = n1.told("k").versions;
     for (const [i, { dot, value }] of known.entries()) {
       const twin = known.slice(0, i).find((it) => it.dot.node === dot.node && it.dot.counter === dot.counter);
-      claim(
+      assertThat(
         twin === undefined,
         `n1 took a; b came, and ${crash.text}; then it took c, and now both ${twin?.value} and ${value} have the dot ${formatValue(dot)}: a dot names one write (invariant 4)`,
       );
       const other = heard.find((it) => it.dot.node === dot.node && it.dot.counter === dot.counter);
-      claim(
+      assertThat(
         other === undefined || other.value === value,
         `n1 told its peers of ${other?.value}, with the dot ${formatValue(dot)}; ${crash.text}; then it gave the same dot to ${value}: who knows the one will never take the other (invariant 4)`,
       );
     }
     const values = n1.values("k");
-    claim(
+    assertThat(
       values.includes("a") && values.includes("c"),
       `n1 took a; b came, and ${crash.text}; then it took c, whose client had seen nothing, and has ${list(values)} (invariant 4)`,
     );
@@ -209,7 +217,7 @@ export function staysReplaced(Store: Class): void {
   n1.put("k", "a");
   n1.put("k", "b", n1.get("k").context);
   n1.crash();
-  same(
+  assertEqual(
     n1.values("k"),
     ["b"],
     "The values of k after a, and b whose client had read a, and a crash (invariants 4 and 5)",
@@ -217,7 +225,7 @@ export function staysReplaced(Store: Class): void {
   const dots = n1.told("k").versions.map(({ dot }) => dot.counter);
   n1.put("k", "c");
   const after = n1.told("k").versions.find(({ value }) => value === "c")?.dot.counter ?? 0;
-  claim(
+  assertThat(
     after > Math.max(...dots),
     `Before the crash n1 gave the counters up to ${Math.max(...dots)}; after it, c got ${after} (invariant 4)`,
   );
@@ -232,7 +240,7 @@ export function agrees(Store: Class): void {
   const mine = n1.told("k");
   n1.share("n2", "k", fromOther);
   other.share("n3", "k", mine);
-  same(
+  assertEqual(
     other.values("k"),
     n1.values("k"),
     "What one server has after it heard from the other, and what the other has after it heard from the first (invariant 6)",

@@ -1,6 +1,6 @@
 import { Stream } from "#lib/random";
 import { frozenCopy, type NodeId } from "#lib/sim";
-import { Broken } from "../../../testkit/index.ts";
+import { AssertionFailure } from "../../../testkit/index.ts";
 import { type AnyClock, Execution, type Happening } from "../cluster/execution.ts";
 import { epochMs, type Judge, judgeRefusal } from "../cluster/timestamp-checks.ts";
 
@@ -65,7 +65,7 @@ export function execute<Stamp>(
     const copy = frozenCopy(stamp, "The clock gave", () => "");
     const event = execution.add(node, kind, copy, cause, clockMs);
     const sentence = judge(event, execution);
-    if (sentence) throw new Broken(sentence);
+    if (sentence) throw new AssertionFailure(sentence);
     return event;
   };
   while (execution.count < plan.eventCount) {
@@ -79,7 +79,7 @@ export function execute<Stamp>(
       const stamp = (clocks.get(to) as AnyClock<Stamp>).receive(clockMs, event.stamp);
       if (plan.maxOffsetMs !== undefined) {
         const refusal = judgeRefusal(to, clockMs, String(event.stamp), stamp, plan.maxOffsetMs);
-        if (refusal) throw new Broken(refusal);
+        if (refusal) throw new AssertionFailure(refusal);
       }
       if (stamp !== null) add(to, "receive", stamp, clockMs, event);
       continue;

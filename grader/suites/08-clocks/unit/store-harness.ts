@@ -1,7 +1,7 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GetReply, Share, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export const shareMs = 100;
 /** The other servers. */
@@ -11,7 +11,7 @@ type Sent = readonly { readonly to: NodeId; readonly message: StoreMessage }[];
 
 /** One server alone, n1; the test is its clients, and the other servers. */
 export class StoreBench {
-  readonly solo: Solo<StoreMessage, unknown>;
+  readonly solo: NodeHarness<StoreMessage, unknown>;
   readonly #make: () => InstanceType<Exercise["Store"]>;
   /** The last request of each client: they count by themselves, so two clients have the same numbers. */
   readonly #requests = new Map<NodeId, number>();
@@ -19,7 +19,7 @@ export class StoreBench {
 
   constructor(Store: Exercise["Store"]) {
     this.#make = () => new Store({ peers, shareMs });
-    this.solo = new Solo(this.#make(), { self: "n1", peers: [...peers, "c1", "c2", "c3"] });
+    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: [...peers, "c1", "c2", "c3"] });
   }
 
   get(key: string): GetReply {
@@ -28,7 +28,7 @@ export class StoreBench {
     const replies = sent.flatMap(({ to, message }) =>
       to === "c3" && message.type === "GetReply" && message.request === request ? [message] : [],
     );
-    claim(
+    assertThat(
       replies.length === 1,
       `A Get of ${formatValue(key)} with request ${request} got ${replies.length} GetReplies with that number: it should get one`,
     );
@@ -44,7 +44,7 @@ export class StoreBench {
     const client = this.#putCount++ % 2 === 0 ? "c1" : "c2";
     const request = this.#nextRequest(client);
     const sent = this.solo.receive(client, { type: "Put", request, key, value, context });
-    claim(
+    assertThat(
       isAnswered(sent, client, request),
       `A Put of ${formatValue(key)} = ${formatValue(value)} by ${client} with request ${request} got no PutReply with that number`,
     );
@@ -57,7 +57,7 @@ export class StoreBench {
   /** Every way in which the server can crash in a Put of this. It takes the Put, so it is of no use after that. */
   crashesAt(key: string, value: string, context: Vector): Crash[] {
     this.solo.receive("c1", { type: "Put", request: this.#nextRequest("c1"), key, value, context });
-    return crashesAmong("n1", this.solo.effects);
+    return crashPoints("n1", this.solo.effects);
   }
 
   /** A Put comes, the server crashes in its handler, and starts again. */
@@ -89,7 +89,7 @@ export class StoreBench {
     const share = this.sharesWithin(shareMs + 1).findLast(
       ({ to, message }) => to === "n2" && message.key === key,
     );
-    claim(share !== undefined, `n1 has ${key}, and sent n2 no Share of it for ${shareMs + 1} ms`);
+    assertThat(share !== undefined, `n1 has ${key}, and sent n2 no Share of it for ${shareMs + 1} ms`);
     return share.message.siblings;
   }
 

@@ -1,6 +1,6 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Committed, Exercise, TransactionMessage } from "#protocol/08-clocks";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { transactOf } from "../cluster/truetime.ts";
 
 /** An answer, when it was sent, and what the server's clock said then. */
@@ -8,13 +8,13 @@ export type Answered = Readonly<{ to: NodeId; committed: Committed; trueMs: numb
 
 /** One server alone, n1; the test is its clients, and time. */
 export class TransactionBench {
-  readonly solo: Solo<TransactionMessage, unknown>;
+  readonly solo: NodeHarness<TransactionMessage, unknown>;
   readonly answers: Answered[] = [];
   readonly #make: () => InstanceType<Exercise["TransactionServer"]>;
 
   constructor(Server: Exercise["TransactionServer"], uncertaintyMs = 20) {
     this.#make = () => new Server();
-    this.solo = new Solo(this.#make(), { self: "n1", peers: ["c1", "c2", "c3"], nowMs: 1_000 });
+    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: ["c1", "c2", "c3"], nowMs: 1_000 });
     this.solo.uncertaintyMs = uncertaintyMs;
   }
 
@@ -50,7 +50,7 @@ export class TransactionBench {
       this.advance(1);
     }
     const { earliest, latest } = this.interval;
-    claim(
+    assertThat(
       false,
       `${txn || 'The transaction ""'} ${how}, and n1 has not answered it for 400 ms; its clock says [${earliest}, ${latest}] now`,
     );
@@ -65,7 +65,7 @@ export class TransactionBench {
   /** Every way in which the server can crash when this comes. It takes it, so it is of no use after that. */
   crashesAt(txn: string, keys: readonly string[]): Crash[] {
     this.solo.receive("c1", transactOf(txn, keys));
-    return crashesAmong("n1", this.solo.effects);
+    return crashPoints("n1", this.solo.effects);
   }
 
   askAndCrash(txn: string, keys: readonly string[], { count, kept }: Crash): void {

@@ -1,4 +1,4 @@
-import { causal, judged, type SessionInput } from "#lib/check";
+import { causal, historyInvariant, type SessionInput } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Random } from "#lib/random";
@@ -83,7 +83,7 @@ export function discussion(
       whenDone(
         () => clients.every((client) => client.isDone),
         history,
-        judged("no user sees a post without everything that led to it (invariant 8)", () =>
+        historyInvariant("no user sees a post without everything that led to it (invariant 8)", () =>
           causal(history.operations),
         ),
       ),

@@ -1,4 +1,4 @@
-import { judged, type SessionInput, sessions } from "#lib/check";
+import { historyInvariant, type SessionInput, sessions } from "#lib/check";
 import { History, type Operation } from "#lib/history";
 import type { Cluster } from "#lib/nemesis";
 import type { Application, Json, NodeId } from "#lib/sim";
@@ -52,7 +52,7 @@ export function reloads(commentCount: number): Cluster<Exercise> {
     } as never,
     history: history as never,
     invariants: [
-      judged("a user who reloads the page sees her own comment (invariant 1)", () =>
+      historyInvariant("a user who reloads the page sees her own comment (invariant 1)", () =>
         sessions(history.operations, guarantees.map(checked)),
       ),
     ],

@@ -1,4 +1,4 @@
-import { judged, type SessionGuarantee, type SessionInput, sessions } from "#lib/check";
+import { historyInvariant, type SessionGuarantee, type SessionInput, sessions } from "#lib/check";
 import { History, type Operation } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
@@ -132,7 +132,7 @@ export function gatewayCluster(setting: RunSetting, plan: UsersPlan): Cluster<Ex
     applications: Object.fromEntries(gateways.map((id) => [id, browsersAt(id, users, history)])) as never,
     history: history as never,
     invariants: [
-      judged(`each session gets what was promised: ${names} (invariants 1 to 4)`, () =>
+      historyInvariant(`each session gets what was promised: ${names} (invariants 1 to 4)`, () =>
         sessions(history.operations, promised.map(checked)),
       ),
     ],

@@ -8,9 +8,9 @@ import type {
   ReplicaMessage,
   Vector,
 } from "#protocol/09-consistency-models";
-import { listed } from "../../../practice/quiz/choices.ts";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { listed } from "../../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { LaggingReplica } from "../cluster/store.ts";
 
 const guarantees: readonly Guarantee[] = [
@@ -25,7 +25,7 @@ function site(work: Exercise, draw: Draw, promised: readonly Guarantee[]) {
   const replica = () => new LaggingReplica(["n1", "n2"], 1) as AnyNode;
   const gateway = (id: NodeId) => () =>
     new work.Gateway({ replicas: [id], guarantees: promised, retryMs: 150, deadlineMs: 200 }) as AnyNode;
-  const play = new Play<GatewayMessage>(draw, {
+  const play = new QuestionRun<GatewayMessage>(draw, {
     nodes: { n1: replica, n2: replica, g1: gateway("n1"), g2: gateway("n2") },
     clients: ["bob"],
     delayMs: 4,
@@ -106,7 +106,7 @@ export const shows: Template<Exercise> = {
   name: "09.3/shows",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<ReplicaMessage>(draw, {
+    const play = new QuestionRun<ReplicaMessage>(draw, {
       nodes: { n3: () => new work.Replica({ replicas: ["n1", "n2", "n3"], shareMs: 10_000 }) as AnyNode },
       clients: ["n1", "n2"],
       show: ["key", "after"],

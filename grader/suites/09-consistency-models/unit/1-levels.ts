@@ -1,5 +1,5 @@
 import type { Exercise, Story } from "#protocol/09-consistency-models";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { brokenBy } from "../cluster/example-histories.ts";
 
 /** Says whether the promise is broken at all, and whether a weaker one is, but not which one. */
@@ -10,24 +10,24 @@ export function isNamed({ broken }: Exercise, story: Story): void {
   if (said === weakest) return;
   const text = `You say that "${story}" breaks "${said}".`;
   if (said === "eventual") {
-    claim(
+    assertThat(
       false,
       `${text} But "eventually" has no date. Whatever a client has read so far, the store may still come right`,
     );
   }
   if (said === "nothing")
-    claim(
+    assertThat(
       false,
       `You say that "${story}" breaks nothing. But a store that keeps all promises could not have given these answers`,
     );
   if (weakest === "nothing")
-    claim(
+    assertThat(
       false,
       `${text} But a single machine could have given all these answers, so no promise is broken. Look at the times`,
     );
-  claim(
+  assertThat(
     all.includes(said),
     `${text} But a store that keeps exactly this promise could have given these answers`,
   );
-  claim(false, `${text} That's true, but it also breaks a weaker promise`);
+  assertThat(false, `${text} That's true, but it also breaks a weaker promise`);
 }

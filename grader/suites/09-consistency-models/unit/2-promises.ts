@@ -1,5 +1,5 @@
 import type { Guarantee } from "#protocol/09-consistency-models";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { guarantees } from "../cluster/users.ts";
 import {
   config,
@@ -42,7 +42,7 @@ export function keepsEach(Gateway: GatewayClass, guarantee: Guarantee): void {
     const after = nextAfter(Gateway, promised, deeds, type);
     for (const [does, node, count] of deeds) {
       if (does !== did) continue;
-      claim(
+      assertThat(
         (after[node] ?? 0) >= count,
         `${textOf(promised, type)}, and it has to wait for ${nameText({ node, count })}. Its after is ${JSON.stringify(after)} (invariant ${guarantees.indexOf(guarantee) + 1})`,
       );
@@ -60,11 +60,11 @@ export function waitsForNothingElse(Gateway: GatewayClass): void {
       for (const [node, count] of Object.entries(after)) {
         const most = Math.max(0, ...needed.filter(([, of]) => of === node).map((deed) => deed[2]));
         const waits = `${textOf(promised, type)}, and it waits for ${nameText({ node, count })}`;
-        claim(
+        assertThat(
           count !== othersCount,
           `${waits}. Only another session has read that write, by way of the same gateway. So this user waits for longer than promised (invariant 5)`,
         );
-        claim(
+        assertThat(
           count <= most,
           `${waits}. ${most > 0 ? `Nothing after ${nameText({ node, count: most })} is promised` : "That isn't promised"}, so the user waits for longer than necessary (invariant 5)`,
         );
@@ -82,7 +82,7 @@ export function tokenStaysSmall(Gateway: GatewayClass): void {
   );
   const size = JSON.stringify(tokenAfter(Gateway, guarantees, many)).length;
   const most = mostCharacters * config.replicas.length;
-  claim(
+  assertThat(
     size <= most,
     `After 100 requests to a store with ${config.replicas.length} replicas, a session's token has ${size} characters as JSON. At most ${most} are allowed`,
   );

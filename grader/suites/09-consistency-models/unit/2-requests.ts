@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { guarantees } from "../cluster/users.ts";
 import { config, GatewayBench, type GatewayClass, hourMs, tokenAfter } from "./gateway-harness.ts";
 
@@ -12,10 +12,14 @@ export function passesOnValues(Gateway: GatewayClass): void {
     const key = ["x", "", "constructor", "x y", "__proto__"][i] as string;
     const id = gateway.ask(key, null);
     const [question] = gateway.take();
-    same(question?.message.key, key, `A browser reads the key ${JSON.stringify(key)}. The key in the Get`);
+    assertEqual(
+      question?.message.key,
+      key,
+      `A browser reads the key ${JSON.stringify(key)}. The key in the Get`,
+    );
     gateway.reply(question!, value === null ? null : { node: "n1", count: 1 }, value as Json);
     const answers = gateway.answersTo(id);
-    claim(
+    assertThat(
       answers.length === 1 && answers[0]?.outcome === "ok" && answers[0].value === value,
       `A replica found ${formatValue(value as Json)}, and the browser got ${answers.map((it) => `${it.outcome}, ${formatValue(it.value)}`).join(", then ") || "no answer"} (invariant 7)`,
     );
@@ -28,18 +32,22 @@ export function writesOnce(Gateway: GatewayClass): void {
   const id = gateway.ask("x", null, "a");
   gateway.solo.advance(5 * retryMs + 10);
   const puts = gateway.take();
-  claim(
+  assertThat(
     puts.length > 2,
     `A browser writes, and no replica replies for ${5 * retryMs} ms. g1 asked ${puts.length === 1 ? "once" : `${puts.length} times`}: it should ask again each ${retryMs} ms (invariant 7)`,
   );
   const [first] = puts;
   const other = puts.find(({ to, message }) => to !== first?.to || message.op !== first.message.op);
-  claim(
+  assertThat(
     other === undefined,
     `A browser writes once. g1 sent Put ${first?.message.op} to ${first?.to} and Put ${other?.message.op} to ${other?.to}. If both arrive, x is written twice, and the second write may replace what another user wrote in between (invariant 6)`,
   );
   gateway.reply(puts.at(-1)!, { node: puts.at(-1)!.to, count: 1 });
-  same(gateway.answersTo(id)[0]?.outcome, "ok", "Then the replica replied Stored. The outcome of the write");
+  assertEqual(
+    gateway.answersTo(id)[0]?.outcome,
+    "ok",
+    "Then the replica replied Stored. The outcome of the write",
+  );
 }
 
 export function readsElsewhere(Gateway: GatewayClass): void {
@@ -47,12 +55,12 @@ export function readsElsewhere(Gateway: GatewayClass): void {
   const id = gateway.ask("x", null);
   gateway.solo.advance(3 * retryMs);
   const gets = gateway.take();
-  claim(
+  assertThat(
     gets.length > 1,
     `A browser reads, and no replica replies for ${3 * retryMs} ms. g1 asked once: it should ask again each ${retryMs} ms (invariant 7)`,
   );
   for (const get of gets) gateway.reply(get, { node: "n2", count: 3 }, "a");
-  claim(
+  assertThat(
     gateway.answersTo(id).length === 1,
     `All Gets of a read were answered in the end, and the browser got ${gateway.answersTo(id).length} answers (invariant 7)`,
   );
@@ -71,7 +79,7 @@ export function keepsRequestsApart(Gateway: GatewayClass): void {
   const text = "A Read of x, a Write of y and a Read of z are open at g1 at the same time";
   for (const { key, what } of asked) {
     const count = questions.filter(({ message }) => message.key === key).length;
-    claim(
+    assertThat(
       count > 1,
       `${text}, and no replica replies for ${3 * retryMs} ms. g1 sent ${what} ${count === 1 ? "once, and never again" : "to no replica"}: it should ask again for each of the three (invariant 7)`,
     );
@@ -81,7 +89,7 @@ export function keepsRequestsApart(Gateway: GatewayClass): void {
     const question = questions.findLast(({ message }) => message.key === key)!;
     gateway.reply(question, { node: question.to, count: 1 }, `value of ${key}`);
     const answer = gateway.answersTo(id)[0];
-    same(
+    assertEqual(
       [answer?.outcome, answer?.value],
       ["ok", key === "y" ? null : `value of ${key}`],
       `${text}. A replica replied to ${what}. The outcome and the value that its browser got (invariant 7)`,
@@ -91,7 +99,7 @@ export function keepsRequestsApart(Gateway: GatewayClass): void {
   for (const [i, { id, what }] of asked.entries()) {
     const outcomes = gateway.answersTo(id).map(({ outcome }) => outcome);
     const expected = i === 0 ? "fail" : "ok";
-    claim(
+    assertThat(
       outcomes.length === 1 && outcomes[0] === expected,
       `${text}. Replicas replied to the last two, and never to the first. After its deadline, ${what} should have one answer, ${expected}, and it has ${outcomes.join(" and ") || "none"} (invariant 7)`,
     );
@@ -108,7 +116,7 @@ export function namesRequestsOnce(Gateway: GatewayClass): void {
         gateway.ask("x", null, `${self}.${life}.${i}`);
         const op = gateway.take()[0]?.message.op ?? "";
         const now = `request ${i} of ${self}'s life ${life}`;
-        claim(
+        assertThat(
           !seen.has(op),
           `The op ${JSON.stringify(op)} is used for ${seen.get(op)} and for ${now}. A replica that knows this op doesn't write again (invariant 6)`,
         );
@@ -136,27 +144,27 @@ export function endsInTime(Gateway: GatewayClass): void {
       gateway.solo.advance(deadlineMs - 10);
       const text = `No replica replies to a ${type}.${clock}`;
       const early = gateway.answersTo(id)[0];
-      claim(
+      assertThat(
         early === undefined,
         `${text} After ${deadlineMs - 10} ms g1 has already given up, and answered ${early?.outcome}: a request has ${deadlineMs} ms, measured with a timer (invariant 7)`,
       );
       gateway.solo.advance(20);
       const [answer] = gateway.answersTo(id);
-      claim(
+      assertThat(
         answer?.outcome === outcome,
         `${text} After ${deadlineMs} ms its outcome should be ${outcome}, and ${answer ? `it is ${answer.outcome}` : "there is no answer"} (invariants 6 and 7)`,
       );
       const questions = gateway.take();
       gateway.reply(questions[0]!, { node: "n1", count: 5 }, "late");
       gateway.solo.advance(5 * retryMs);
-      claim(
+      assertThat(
         gateway.answersTo(id).length === 1 && gateway.take().length === 0,
         `${text} It was answered with ${outcome}. Then a late reply came, and g1 sent another message for this request (invariant 7)`,
       );
       const next = new GatewayBench(Gateway, guarantees, "g2");
       next.ask("x", answer.token);
       const after = next.take()[0]?.message.after ?? {};
-      claim(
+      assertThat(
         (after.n1 ?? 0) >= 4,
         `A session had written write 4 of n1. Then a ${type} got ${outcome}, and the session's next Read waits only for ${JSON.stringify(after)}: the token has been lost (invariant 1)`,
       );

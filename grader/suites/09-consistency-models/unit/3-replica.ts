@@ -1,17 +1,17 @@
 import type { Json } from "#lib/sim";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { post, ReplicaBench, type ReplicaClass } from "./replica-harness.ts";
 
 export function answersAtOnce(Replica: ReplicaClass): void {
   const n1 = new ReplicaBench(Replica);
-  same(n1.look("x"), null, "Nothing was posted. What a user of n1 sees for x");
+  assertEqual(n1.look("x"), null, "Nothing was posted. What a user of n1 sees for x");
   for (const [key, value] of [
     ["x", "lunch?"],
     ["constructor", 0],
     ["", false],
   ] as const) {
     n1.say(key, value);
-    same(
+    assertEqual(
       n1.look(key),
       value,
       `A user of n1 posted ${JSON.stringify(value)} for the key ${JSON.stringify(key)}, and then looked`,
@@ -34,7 +34,7 @@ export function laterWins(Replica: ReplicaClass): void {
     const n1 = new ReplicaBench(Replica);
     for (const it of posts) n1.hear([it]);
     const text = posts.map((it) => `${it.value} (time ${it.time}, ${it.name.node})`).join(" and then ");
-    same(n1.look("x"), winner, `For one key, n1 was sent ${text}. What its user sees (invariant 9)`);
+    assertEqual(n1.look("x"), winner, `For one key, n1 was sent ${text}. What its user sees (invariant 9)`);
   }
 }
 
@@ -43,20 +43,20 @@ export function newerThanSeen(Replica: ReplicaClass): void {
   const n1 = new ReplicaBench(Replica);
   n1.hear([post("n2", 1, "x", "theirs", { time: 700 })]);
   n1.say("x", "mine");
-  same(
+  assertEqual(
     n1.look("x"),
     "mine",
     "n1 showed theirs, with time 700. Then its user posted mine for the same key. What the user sees (invariant 8)",
   );
   const mine = n1.lastPost();
-  claim(
+  assertThat(
     mine.time > 700,
     `n1 showed a post with time 700. Then its user posted mine, with time ${mine.time}, so all other replicas will show the old post (invariant 8)`,
   );
-  same(mine.name, { node: "n1", count: 1 }, "The name of the first post of n1");
+  assertEqual(mine.name, { node: "n1", count: 1 }, "The name of the first post of n1");
   n1.crash();
   n1.say("x", "corrected");
-  same(
+  assertEqual(
     n1.look("x"),
     "corrected",
     `n1 showed mine, with time ${mine.time}. Then n1 crashed and started again, and its user posted corrected for the same key, with time ${n1.lastPost().time}. What the user sees (invariant 8)`,
@@ -72,7 +72,7 @@ export function holdsAnswersBack(Replica: ReplicaClass): void {
   const calm = new ReplicaBench(Replica);
   calm.hear([question, answer, thanks]);
   const missing = [question, answer, thanks].filter(({ key }) => calm.look(key) === null);
-  claim(
+  assertThat(
     missing.length === 0,
     `lunch?, yes and great came to n1 in one message and in the right order. n1 should show all three at once, and doesn't show ${missing.map(({ value }) => value).join(" and ")} (invariant 9)`,
   );
@@ -89,14 +89,14 @@ export function holdsAnswersBack(Replica: ReplicaClass): void {
       for (const posts of isTogether ? [order] : order.map((it) => [it])) {
         n1.hear(posts);
         const [hasQuestion, hasAnswer, hasThanks] = seen();
-        claim(
+        assertThat(
           (hasQuestion || !hasAnswer) && (hasAnswer || !hasThanks),
           `${text}. After ${posts.at(-1)?.value} a user of n1 sees ${hasAnswer ? "yes" : "great"}, and not what came before it (invariant 8)`,
         );
       }
       // What was held back may be forgotten, if it comes again.
       for (let round = 0; round < 3; round++) n1.hear(order);
-      same(
+      assertEqual(
         seen(),
         [true, true, true],
         `${text}, and then all three came again. Whether a user sees question, answer and thanks (invariant 9)`,
@@ -120,7 +120,7 @@ export function namesWhatItAnswers(Replica: ReplicaClass): void {
     [fresh, missing.slice(0, 2)],
   ] as const) {
     bench.hear([...known, reply], {}, "n1");
-    same(
+    assertEqual(
       bench.look("reply"),
       null,
       `A user of n1 saw lunch?, yes and great, and posted "me too" with after = ${JSON.stringify(reply.after)}. ${bench.solo.self} has only ${known.map(({ value }) => value).join(" and ")}. What its user sees of the reply (invariant 8)`,
@@ -140,7 +140,7 @@ function namesUnrelatedPosts(Replica: ReplicaClass): void {
     for (const known of two) {
       const other = new ReplicaBench(Replica, known.name.node);
       other.hear([known, reply], {}, "n1");
-      same(
+      assertEqual(
         other.look("reply"),
         null,
         `n1 showed ${order.map(({ value }) => value).join(" and then ")}, which don't answer to each other. Then its user posted "me too" with after = ${JSON.stringify(reply.after)}. ${other.solo.self} has only ${known.value}. What its user sees of the reply (invariant 8)`,
@@ -153,14 +153,14 @@ export function tellsOnlyWhatIsShown(Replica: ReplicaClass): void {
   const n1 = new ReplicaBench(Replica);
   n1.hear([answer, thanks]);
   const { shown } = n1.share("n2");
-  claim(
+  assertThat(
     (shown.n2 ?? 0) === 0,
     `n1 has "yes" of n2 and holds it back, because the question is missing. It told n2 that it shows ${JSON.stringify(shown)}. If n1 crashes now, it loses "yes", and n2 has no reason to send "yes" again (invariant 9)`,
   );
   n1.hear([question, answer, thanks]);
   n1.hear([answer, thanks]);
   n1.hear([answer]);
-  same(
+  assertEqual(
     n1.share("n2").shown.n2,
     2,
     'Then the question came, and n1 showed "yes" and "great", the two posts of n2. Later "yes" came once more. How many posts of n2 n1 says that it shows (invariant 9)',
@@ -173,7 +173,7 @@ export function keepsWhatWasShown(Replica: ReplicaClass): void {
   for (const crash of new ReplicaBench(Replica).crashesAt("n2", message)) {
     const n1 = new ReplicaBench(Replica);
     n1.receiveAndCrash("n2", message, crash);
-    claim(
+    assertThat(
       n1.look("question") !== null || n1.look("answer") === null,
       `Lunch? and its answer came to n1 in one message; ${crash.text}. After its restart n1 shows the answer without the question (invariant 8)`,
     );
@@ -187,16 +187,16 @@ export function keepsWhatWasShown(Replica: ReplicaClass): void {
     const n1 = before();
     const isTold = n1.receiveAndCrash("app", say, crash);
     const seen: Json[] = ["question", "answer", "reply"].map((key) => n1.look(key));
-    claim(
+    assertThat(
       seen[0] !== null && seen[1] !== null,
       `n1 showed lunch? and its answer. Then a user posted a reply; ${crash.text}. After its restart n1 shows ${JSON.stringify(seen)} (invariant 9)`,
     );
-    claim(
+    assertThat(
       !isTold || seen[2] === "me too",
       `n1 told its user that the reply is posted; ${crash.text}. After its restart the reply is gone (invariant 9)`,
     );
     n1.say("more", "more");
-    same(
+    assertEqual(
       n1.lastPost().name.count,
       seen[2] === null ? 1 : 2,
       `A user of n1 posted a reply; ${crash.text}. After the restart n1 ${seen[2] === null ? "doesn't have the reply" : "still has the reply"}. Then the user posted more. The count of this post (a gap would hold it back everywhere, invariant 9)`,
@@ -211,24 +211,27 @@ export function sendsWhatIsMissing(Replica: ReplicaClass): void {
   for (let i = 1; i <= 200; i++) n1.say(`k${i}`, i);
   n1.hear([], { n1: 200 });
   const [quiet, last] = [n1.share("n2", { n1: 200 }), n1.share("n3")];
-  same(
+  assertEqual(
     quiet.posts,
     [],
     "n2 has said that it shows all 200 posts of n1. The posts in n1's next message to it",
   );
   n1.say("new", "new");
   const { posts } = n1.share("n2", { n1: 200 });
-  same(
+  assertEqual(
     posts.map(({ value }) => value),
     ["new"],
     "Then a user of n1 posted one more. The values in n1's next message to n2",
   );
   const size = JSON.stringify(posts).length;
-  claim(
+  assertThat(
     size <= mostCharacters,
     `n1's 201st post has ${size} characters as JSON. At most ${mostCharacters} are allowed: \`after\` grows with the number of replicas, and not with the number of posts`,
   );
-  claim(last.posts.length > 0, "n3 has never said what it shows, and n1 sends it no posts (invariant 9)");
+  assertThat(
+    last.posts.length > 0,
+    "n3 has never said what it shows, and n1 sends it no posts (invariant 9)",
+  );
 }
 
 /** A replica that was away for long needs more than one message can hold. */
@@ -245,7 +248,7 @@ export function catchesUp(Replica: ReplicaClass): void {
     n3.talkTo(n1);
   }
   const missing = Array.from({ length: postCount }, (_, i) => i + 1).filter((i) => !isShown(i));
-  claim(
+  assertThat(
     missing.length === 0,
     `n3 was cut off while users of n1 posted ${postCount} times. Since then, n1 and n3 have told each other ${exchanges} times what they show, and n3 still lacks ${missing.length} of the ${postCount} posts, the first of them post ${missing[0]} (invariant 9)`,
   );

@@ -4,7 +4,7 @@ import { Stream } from "#lib/random";
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Call, Exercise } from "#protocol/09-consistency-models";
-import { claim, rounds, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, countSteps } from "../../../testkit/index.ts";
 
 type OrderOf = Exercise["orderOf"];
 
@@ -46,18 +46,18 @@ function isExplained(orderOf: OrderOf, calls: readonly Call[], isPossible: boole
   const order = orderOf(calls);
   const text = calls.map(callText).join("; ");
   if (!isPossible) {
-    claim(
+    assertThat(
       order === null,
       `${text}. No order explains these answers, and yours is ${formatValue(order)} (invariant 11)`,
     );
     return;
   }
-  claim(
+  assertThat(
     order !== null,
     `${text}. One machine could have given these answers, and you found no order (invariant 11)`,
   );
   const flaw = flawOf(calls, order);
-  claim(flaw === undefined, `${text}. Your order is ${formatValue(order)}, and ${flaw} (invariant 11)`);
+  assertThat(flaw === undefined, `${text}. Your order is ${formatValue(order)}, and ${flaw} (invariant 11)`);
 }
 
 export function explainsReads(orderOf: OrderOf): void {
@@ -160,11 +160,11 @@ export function remembersWhereItHasBeen(orderOf: OrderOf): void {
   const many = Array.from({ length: 9 }, (_, id) => writes(id, id, id, 100 + id));
   const calls = [...many, reads(9, 0, 200, 210), reads(10, 1, 220, 230)];
   let order: number[] | null = null;
-  const used = rounds(() => {
+  const used = countSteps(() => {
     order = orderOf(calls);
   });
-  same(order, null, "Nine writes overlap, and then two reads return different values. Your order");
-  claim(
+  assertEqual(order, null, "Nine writes overlap, and then two reads return different values. Your order");
+  assertThat(
     used <= mostRounds,
     `Nine writes overlap, and then two reads return different values. To find that no order explains this, your search took ${used} rounds of loops and calls of functions: at most ${mostRounds} are allowed (invariant 12)`,
   );

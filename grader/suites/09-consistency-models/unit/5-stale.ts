@@ -1,5 +1,5 @@
 import type { Exercise, Trip } from "#protocol/09-consistency-models";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 type StaleReads = Exercise["staleReads"];
 
@@ -17,7 +17,7 @@ function counts(
   expected: number,
 ): void {
   const text = trips.map((trip, i) => `n${i + 1}: ${tripText(trip)}`).join("; ");
-  same(
+  assertEqual(
     staleReads([trips], w, r, afterMs),
     expected,
     `One trial, with these times in ms: ${text}. w = ${w}, r = ${r}, and the read begins ${afterMs} ms after the confirmation. The number of stale reads`,
@@ -51,17 +51,17 @@ export function sortsByTime(staleReads: StaleReads): void {
   counts(staleReads, [a, b, c], [1, 2, 0], 1);
   const trial = [a, b, c];
   staleReads([trial], 1, 1, 0);
-  claim(
+  assertThat(
     trial[0] === a && trial[1] === b && trial[2] === c,
     "Your function has changed the order of the replicas in the list that it was given. So the next question about the same trial may get another answer. Sort a copy",
   );
-  same(staleReads([], 1, 1, 0), 0, "There are no trials. The number of stale reads");
+  assertEqual(staleReads([], 1, 1, 0), 0, "There are no trials. The number of stale reads");
   const many = [
     [a, b, c],
     [near, near, near],
     [a, b, c],
   ];
-  same(
+  assertEqual(
     staleReads(many, 1, 1, 0),
     2,
     "Of three trials, the first and the last have a stale read. Their number",

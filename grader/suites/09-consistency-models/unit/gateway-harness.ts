@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type {
   Answer,
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Name,
   Put,
 } from "#protocol/09-consistency-models";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 export type GatewayClass = Exercise["Gateway"];
 type Sent = { readonly to: NodeId; readonly message: Get | Put };
@@ -23,13 +23,13 @@ export const hourMs = 3_600_000;
 
 /** A gateway of the work. The test is the browsers and all replicas. */
 export class GatewayBench {
-  readonly solo: Solo<GatewayMessage, unknown>;
+  readonly solo: NodeHarness<GatewayMessage, unknown>;
   readonly #make: () => InstanceType<GatewayClass>;
   #id = 0;
 
   constructor(Gateway: GatewayClass, guarantees: readonly Guarantee[], self = "g1") {
     this.#make = () => new Gateway({ ...config, guarantees });
-    this.solo = new Solo(this.#make(), { self, peers: config.replicas, nowMs: 2 * hourMs });
+    this.solo = new NodeHarness(this.#make(), { self, peers: config.replicas, nowMs: 2 * hourMs });
   }
 
   /** A browser asks. With a value it is a Write. Gives the request's id. */
@@ -107,13 +107,13 @@ export function tokenAfter(
     serveAnother(gateway);
     const id = gateway.ask("x", token, did === "wrote" ? "v" : undefined);
     const [question] = gateway.take();
-    claim(
+    assertThat(
       question !== undefined,
       `A ${did === "wrote" ? "Write" : "Read"} came to g1, and g1 sent nothing to any replica`,
     );
     gateway.reply(question, { node, count }, did === "read" ? "v" : null);
     const [answer] = gateway.answersTo(id);
-    claim(
+    assertThat(
       answer?.outcome === "ok",
       `A replica replied ${did === "wrote" ? "Stored" : "Found"}, and the browser got ${answer ? answer.outcome : "no answer"} (invariant 7)`,
     );
@@ -134,6 +134,6 @@ export function nextAfter(
   serveAnother(gateway);
   gateway.ask("x", token, type === "Write" ? "w" : undefined);
   const [question] = gateway.take();
-  claim(question !== undefined, `A ${type} came to g2, and g2 sent nothing to any replica`);
+  assertThat(question !== undefined, `A ${type} came to g2, and g2 sent nothing to any replica`);
   return question.message.after;
 }

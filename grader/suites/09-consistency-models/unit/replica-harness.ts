@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type {
   Exercise,
   Post,
@@ -8,7 +8,7 @@ import type {
   Told,
   Vector,
 } from "#protocol/09-consistency-models";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export type ReplicaClass = Exercise["Replica"];
 
@@ -16,14 +16,14 @@ export const config: ReplicaConfig = { replicas: ["n1", "n2", "n3"], shareMs: 10
 
 /** A replica of the work, alone on a bench. The test plays its user and the other replicas. */
 export class ReplicaBench {
-  readonly solo: Solo<ReplicaMessage, unknown>;
+  readonly solo: NodeHarness<ReplicaMessage, unknown>;
   readonly #make: () => InstanceType<ReplicaClass>;
   #id = 0;
 
   constructor(Replica: ReplicaClass, self = "n1") {
     this.#make = () => new Replica(config);
     const peers = config.replicas.filter((id) => id !== self);
-    this.solo = new Solo(this.#make(), { self, peers });
+    this.solo = new NodeHarness(this.#make(), { self, peers });
   }
 
   /** What the user sees for a key. */
@@ -39,7 +39,7 @@ export class ReplicaBench {
     const told = this.solo
       .receive(app, message)
       .flatMap((it) => (it.to === app && it.message.type === "Told" ? [it.message as Told] : []));
-    claim(
+    assertThat(
       told.length === 1 && told[0]?.id === this.#id,
       `${this.solo.self} got ${what}, and told its application ${told.length === 0 ? "nothing" : "something else"}: each Look and each Say is answered once, and at once (invariant 10)`,
     );
@@ -60,7 +60,7 @@ export class ReplicaBench {
       it.to === to && it.message.type === "Posts" ? [it.message as Posts] : [],
     );
     const last = sent.at(-1);
-    claim(
+    assertThat(
       last !== undefined,
       `${config.shareMs} ms have passed, and ${this.solo.self} has sent no Posts to ${to} (invariant 9)`,
     );
@@ -80,7 +80,7 @@ export class ReplicaBench {
   lastPost(): Post {
     const mine = this.share("n2").posts.filter(({ name }) => name.node === this.solo.self);
     const last = mine.at(-1);
-    claim(
+    assertThat(
       last !== undefined,
       `${this.solo.self} took a Say, and its Posts to n2 don't have the new post (invariant 9)`,
     );
@@ -95,7 +95,7 @@ export class ReplicaBench {
   /** Every way in which it can crash when this message comes. It takes the message, so this bench is of no use after that. */
   crashesAt(from: NodeId, message: ReplicaMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong(this.solo.self, this.solo.effects);
+    return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** A message comes, and the replica crashes in its handler and starts again. Says whether it had answered its user before. */

@@ -1,4 +1,4 @@
-import { invariantsOf, judged, registerTransactions } from "#lib/check";
+import { historyInvariant, invariantsOf, registerTransactions } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Random } from "#lib/random";
@@ -50,7 +50,7 @@ export function bankCluster(setting: RunSetting, plan: BankPlan): Cluster<Exerci
       wholeTotals(tellers),
       wholeResults(tellers),
       rightBalances(tellers),
-      judged("all committed transactions could have run one at a time (invariant 1)", () =>
+      historyInvariant("all committed transactions could have run one at a time (invariant 1)", () =>
         registerTransactions(history.operations, "serializable"),
       ),
     ],

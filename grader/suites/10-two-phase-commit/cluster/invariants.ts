@@ -1,4 +1,12 @@
-import { agreement, type Claim, type Deed, type Fact, type LateFact, precedence, told } from "#lib/check";
+import {
+  agreement,
+  type Fact,
+  type LateFact,
+  type NodeAction,
+  precedence,
+  type SafetyProperty,
+  told,
+} from "#lib/check";
 import type { NodeId } from "#lib/sim";
 import type {
   CoordinatorMessage,
@@ -15,7 +23,7 @@ const outcomeKey = (id: TransactionId) => `the outcome of ${id}`;
 const yesText = (node: NodeId, id: TransactionId) => `${node} had voted yes for ${id}`;
 
 /** Coordinator and participants tell their applications the same outcome, whenever and however often they tell it. */
-export function oneOutcome(): Claim {
+export function oneOutcome(): SafetyProperty {
   return agreement<Message>("a transaction has one outcome, which never changes (invariant 2)", (deed) => {
     if (deed.deed !== "tell") return undefined;
     const { node, message } = deed;
@@ -23,11 +31,11 @@ export function oneOutcome(): Claim {
     const { id, outcome } = message;
     const text = `${node} told its application that ${id} is ${article(outcome)}`;
     return { key: outcomeKey(id), value: outcome, text };
-  }) as Claim;
+  }) as SafetyProperty;
 }
 
 /** No node says commit before each participant has voted yes. */
-export function allYes(): Claim {
+export function allYes(): SafetyProperty {
   return precedence<Message>(
     "a transaction commits only if every participant has voted yes (invariant 3)",
     (deed) => {
@@ -51,11 +59,11 @@ export function allYes(): Claim {
       }
       return undefined;
     },
-  ) as Claim;
+  ) as SafetyProperty;
 }
 
 /** A node says commit only if it was told so: the coordinator first, and only after every yes. */
-export function commitAfterYes(participants: readonly NodeId[]): Claim {
+export function commitAfterYes(participants: readonly NodeId[]): SafetyProperty {
   return precedence<Message>(
     "a transaction commits only if every participant has voted yes (invariant 3)",
     (deed): LateFact | undefined => {
@@ -65,15 +73,15 @@ export function commitAfterYes(participants: readonly NodeId[]): Claim {
         const text = yesText(node, message.id);
         return { key: text, text };
       }
-      const text = saysCommit(deed as Deed<Message>);
+      const text = saysCommit(deed as NodeAction<Message>);
       if (text === undefined) return undefined;
       const { id } = message as { id: TransactionId };
       return { key: text, text, after: participants.map((other) => yesText(other, id)) };
     },
-  ) as Claim;
+  ) as SafetyProperty;
 }
 
-function saysCommit(deed: Deed<Message>): string | undefined {
+function saysCommit(deed: NodeAction<Message>): string | undefined {
   if (deed.deed === "send" && deed.message.type === "Commit") {
     return `${deed.node} sent Commit of ${deed.message.id} to ${deed.to}`;
   }
@@ -97,12 +105,12 @@ export interface Look {
 }
 
 /** What the look finds is what the other transaction has become; while that is open, it finds nothing. */
-export function honestLook({ by, id, at, before, after, ref }: Look): Claim {
+export function honestLook({ by, id, at, before, after, ref }: Look): SafetyProperty {
   return {
     name: `what ${by} reads at ${at} is decided, and what is decided can be read (invariants 4, 6, 7 and 8)`,
     facts(deed): Fact | undefined {
       if (deed.deed === "ask") return undefined;
-      if (deed.deed === "tell") return toldOutcome(deed as Deed<Message>, id);
+      if (deed.deed === "tell") return toldOutcome(deed as NodeAction<Message>, id);
       if (deed.deed !== "send") return undefined;
       const message = deed.message as Message;
       if (message.type === "Vote" && message.yes && deed.node === at) {
@@ -137,7 +145,7 @@ export function honestLook({ by, id, at, before, after, ref }: Look): Claim {
   };
 }
 
-function toldOutcome(deed: Deed<Message>, look: TransactionId): Fact | undefined {
+function toldOutcome(deed: NodeAction<Message>, look: TransactionId): Fact | undefined {
   if (deed.deed !== "tell") return undefined;
   const { node, message } = deed;
   if ((message.type !== "Told" && message.type !== "Decided") || message.id === look) return undefined;

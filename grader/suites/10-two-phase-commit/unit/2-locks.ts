@@ -1,4 +1,4 @@
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { inDoubt, look1, work1 } from "./2-participant.ts";
 import {
   add,
@@ -24,11 +24,11 @@ export function locks(Participant: ParticipantClass): void {
       p1.prepared("c-1", [held]);
       const vote = p1.prepare("d-1", [wanted], "d");
       const what = `p1 voted yes for c-1, which is to ${workText([held])}, and has heard no outcome. d asked for d-1, which is to ${workText([wanted])}`;
-      claim(vote?.yes === false, `${what}: it should vote no (invariant 6), and it ${voteText(vote)}`);
+      assertThat(vote?.yes === false, `${what}: it should vote no (invariant 6), and it ${voteText(vote)}`);
       p1.tell("c-1", outcome);
       const after = p1.prepare("d-2", [wanted], "d");
       const ended = `p1 voted yes for c-1, which is to ${workText([held])}, and it was a ${outcome}. d asked for d-2, which is to ${workText([wanted])}`;
-      claim(
+      assertThat(
         after?.yes === true,
         `${ended}: nothing is in doubt, so it should vote yes, and it ${voteText(after)}`,
       );
@@ -36,7 +36,7 @@ export function locks(Participant: ParticipantClass): void {
   }
   const p1 = inDoubt(Participant);
   const other = p1.prepare("d-1", [add("constructor", 5, "t2")], "d");
-  claim(
+  assertThat(
     other?.yes === true,
     `p1 is in doubt about c-1, which has to do with ann and anna. d asked it to add 5 to constructor: it should vote yes, and it ${voteText(other)}`,
   );
@@ -93,7 +93,10 @@ export function locksForEach(Participant: ParticipantClass): void {
     p1.tell("c-1", "abort");
     const vote = p1.prepare("c-10", [add("ann", -50, "t2")]);
     const text = `${story}, and c said Abort of c-1 once more`;
-    claim(vote?.yes === true, `${text}, and Prepare of c-10: p1 should vote yes, and it ${voteText(vote)}`);
+    assertThat(
+      vote?.yes === true,
+      `${text}, and Prepare of c-10: p1 should vote yes, and it ${voteText(vote)}`,
+    );
     p1.isLocked("ann", `${text}, and p1 voted yes for c-10 (invariant 6)`);
     if (!isInDoubt) continue;
     const other = aborted();
@@ -129,7 +132,7 @@ export function endsEach(Participant: ParticipantClass): void {
   const all = "c-1 to c-30 came to p1, each with an account of its own: c-1 adds −100 to a1 = 100, and so on";
   for (const n of numbers) {
     const vote = p1.prepare(`c-${n}`, [add(`a${n}`, -100, `t${n}`)]);
-    claim(vote?.yes === true, `${all}. For c-${n} p1 should vote yes, and it ${voteText(vote)}`);
+    assertThat(vote?.yes === true, `${all}. For c-${n} p1 should vote yes, and it ${voteText(vote)}`);
   }
   const ended = (rest: number) => numbers.filter((n) => n % 3 === rest);
   for (const n of ended(1)) p1.tell(`c-${n}`, "commit");

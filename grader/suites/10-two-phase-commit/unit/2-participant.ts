@@ -1,4 +1,4 @@
-import { type Crash, claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import {
   accounts,
   add,
@@ -31,14 +31,18 @@ export function inDoubt(Participant: ParticipantClass, asksOthers = false): Part
 
 export function votes(Participant: ParticipantClass): void {
   const p1 = new ParticipantBench(Participant);
-  same(p1.prepared("c-1", work).result, seen1, "p1's yes to add −100 to ann and read anna has as its result");
+  assertEqual(
+    p1.prepared("c-1", work).result,
+    seen1,
+    "p1's yes to add −100 to ann and read anna has as its result",
+  );
   p1.tell("c-1", "commit");
   const second = p1.prepared(
     "c-10",
     [read("ann"), add("constructor", 7, "t2")],
     " c-1 has taken 100 from ann.",
   );
-  same(
+  assertEqual(
     second.result,
     [
       { account: "ann", balance: 0, ref: "t1" },
@@ -54,13 +58,13 @@ export function votes(Participant: ParticipantClass): void {
     "c-1, with the ref t1, has taken 100 from ann, and c-10, which only read ann, is committed",
   );
   const third = p1.prepared("c-11", [add("anna", -50, ""), read("")], " c-10 is over.");
-  same(third.result?.[1], { account: "", balance: 7, ref: null }, 'What p1 found in the account ""');
+  assertEqual(third.result?.[1], { account: "", balance: 7, ref: null }, 'What p1 found in the account ""');
   p1.tell("c-11", "commit");
   p1.holds("anna", 0, "", 'c-11, with the ref "", has taken 50 from anna');
   p1.prepared("c-13", [add("constructor", 0, "t4")], " c-11 is over.");
   p1.tell("c-13", "commit");
   p1.holds("constructor", 7, "t4", "c-13, with the ref t4, has added 0 to constructor");
-  same(p1.prepared("c-12", []).result, [], "p1's yes to do nothing has as its result");
+  assertEqual(p1.prepared("c-12", []).result, [], "p1's yes to do nothing has as its result");
 }
 
 /** What a first start writes, and what the first Prepare does: a crash may fall anywhere, and keep any of it. */
@@ -68,7 +72,7 @@ export function opensOnce(Participant: ParticipantClass): void {
   const first = new ParticipantBench(Participant);
   const started = first.solo.effects;
   first.solo.receive("c", work1);
-  for (const crash of crashesAmong("p1", [...started, ...first.solo.effects])) {
+  for (const crash of crashPoints("p1", [...started, ...first.solo.effects])) {
     const isEarly = crash.count < started.length;
     const p1 = new ParticipantBench(Participant, isEarly ? { firstStart: crash } : {});
     if (!isEarly) p1.receiveAndCrash("c", work1, { ...crash, count: crash.count - started.length });
@@ -91,7 +95,7 @@ export function refuses(Participant: ParticipantClass): void {
     const text = `p1 keeps ann = 100, anna = 50, constructor = 0 and "" = 7. c asked it to ${workText(cannot)}`;
     const inherited = cannot.map(({ account }) => account).find((account) => account in {});
     const why = inherited ? ` (every object has a ${inherited}; Object.hasOwn asks for its own keys)` : "";
-    claim(vote?.yes === false, `${text}: it should vote no, and it ${voteText(vote)}${why}`);
+    assertThat(vote?.yes === false, `${text}: it should vote no, and it ${voteText(vote)}${why}`);
     p1.holds("ann", 100, null, `${text}, and it voted no`);
     p1.holds("anna", 50, null, `${text}, and it voted no: nothing is locked by that`);
   }
@@ -105,7 +109,7 @@ export function keepsItsYes(Participant: ParticipantClass): void {
     if (!votedYes) continue;
     const text = `p1 voted yes for c-1, which adds −100 to ann; ${crash.text}, and started again`;
     const sent = p1.tell("c-1", "commit");
-    same(saidTo(sent, "c"), ["Ack of c-1"], `${text}. What c gets at once when it sends Commit`);
+    assertEqual(saidTo(sent, "c"), ["Ack of c-1"], `${text}. What c gets at once when it sends Commit`);
     p1.holds("ann", 0, "t1", `${text}, and c sent Commit: the yes was a promise (invariant 4)`);
   }
 }
@@ -135,18 +139,22 @@ export function commitsOnce(Participant: ParticipantClass): void {
   const p1 = inDoubt(Participant);
   const sent = p1.tell("c-1", "commit");
   const text = "p1 voted yes for c-1, which adds −100 to ann = 100, and c sent Commit";
-  same(saidTo(sent, "c"), ["Ack of c-1"], `${text}. What c gets`);
-  same(decidedIn(sent), ["Decided commit of c-1"], `${text}. What its application hears`);
+  assertEqual(saidTo(sent, "c"), ["Ack of c-1"], `${text}. What c gets`);
+  assertEqual(decidedIn(sent), ["Decided commit of c-1"], `${text}. What its application hears`);
   p1.holds("ann", 0, "t1", text);
   p1.holds("anna", 50, null, `${text}; it only read anna`);
   const again = p1.tell("c-1", "commit");
-  same(
+  assertEqual(
     saidTo(again, "c"),
     ["Ack of c-1"],
     `${text}, which p1 acknowledged. Then c sent it again. What c gets now`,
   );
   p1.holds("ann", 0, "t1", `${text}, and then sent it again (invariant 8)`);
-  same(decidedIn(again), [], `${text}, and then sent it again. What its application hears the second time`);
+  assertEqual(
+    decidedIn(again),
+    [],
+    `${text}, and then sent it again. What its application hears the second time`,
+  );
   p1.prepared("c-10", [add("ann", 10, "t2")], " c-1 has taken 100 from ann.");
   p1.tell("c-10", "commit");
   p1.tell("c-1", "commit");
@@ -165,7 +173,7 @@ export function acknowledgesWhatIsSafe(Participant: ParticipantClass): void {
       p1.holds("ann", 0, "t1", `${text}. It had sent Ack, and c has forgotten c-1 (invariant 7)`);
       continue;
     }
-    same(
+    assertEqual(
       saidTo(p1.tell("c-1", "commit"), "c"),
       ["Ack of c-1"],
       `${text}. What c gets when it sends Commit again`,
@@ -183,7 +191,7 @@ export function acknowledgesWhatIsSafe(Participant: ParticipantClass): void {
     if (!isAcknowledged) continue;
     const text = `p1 was in doubt about c-1, which only reads ann. Commit came, and p1 sent Ack; ${crash.text}, and started again. c has forgotten c-1`;
     const sent = p1.tell("c-1", "abort");
-    same(
+    assertEqual(
       decidedIn(sent),
       [],
       `${text}, and an Abort came, as to all who ask about what is forgotten. What its application hears (invariant 2)`,
@@ -195,11 +203,11 @@ export function aborts(Participant: ParticipantClass): void {
   const p1 = inDoubt(Participant);
   const sent = p1.tell("c-1", "abort");
   const text = "p1 voted yes for c-1, which adds −100 to ann = 100, and c sent Abort";
-  same(decidedIn(sent), ["Decided abort of c-1"], `${text}. What its application hears`);
-  same(saidTo(sent, "c"), [], `${text}. What c gets, which doesn't wait for an Ack`);
+  assertEqual(decidedIn(sent), ["Decided abort of c-1"], `${text}. What its application hears`);
+  assertEqual(saidTo(sent, "c"), [], `${text}. What c gets, which doesn't wait for an Ack`);
   p1.holds("ann", 100, null, text);
   const again = [...p1.tell("c-1", "abort"), ...p1.tell("c-9", "abort")];
-  same(
+  assertEqual(
     decidedIn(again),
     [],
     `${text}, again, and of a transaction that p1 never heard of. What its application hears`,
@@ -219,7 +227,7 @@ export function keepsCommitAgainstAbort(Participant: ParticipantClass): void {
     if (crashes) p1.crash();
     const sent = p1.tell("c-1", "abort");
     const text = `p1 committed c-1, which adds −100 to ann = 100${crashes ? ", and crashed" : ""}. Then an Abort came, an answer to an old question`;
-    same(decidedIn(sent), [], `${text}. What its application hears (invariant 2)`);
+    assertEqual(decidedIn(sent), [], `${text}. What its application hears (invariant 2)`);
     p1.holds("ann", 0, "t1", `${text} (invariant 2)`);
     p1.tell("c-1", "commit");
     p1.holds("ann", 0, "t1", `${text}, and a Commit after it (invariant 8)`);
@@ -232,8 +240,11 @@ export function votesAgain(Participant: ParticipantClass): void {
     if (crashes) p1.crash();
     const vote = p1.prepare("c-1", work);
     const text = `p1 voted yes for c-1${crashes ? ", and crashed" : ""}, and the same Prepare came again`;
-    claim(vote?.yes === true, `${text}: it should vote yes again, and it ${voteText(vote)} (invariant 4)`);
-    same(vote.result, seen1, `${text}. The result of its vote`);
+    assertThat(
+      vote?.yes === true,
+      `${text}: it should vote yes again, and it ${voteText(vote)} (invariant 4)`,
+    );
+    assertEqual(vote.result, seen1, `${text}. The result of its vote`);
   }
 }
 

@@ -1,5 +1,5 @@
 import { app } from "#lib/sim";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   CoordinatorBench,
   type CoordinatorClass,
@@ -23,17 +23,20 @@ export function prepares(Coordinator: CoordinatorClass): void {
     const found = sent.flatMap(({ to, message }) =>
       to === peer && message.type === "Prepare" ? [message] : [],
     );
-    claim(
+    assertThat(
       found.length === 1,
       `The application submitted r1, for p1, p2 and p3: ${peer} got ${found.length} Prepares, and should get one`,
     );
     const [{ id, work, participants }] = found as [(typeof found)[0]];
     ids.add(id);
-    same(work, workOf[peer], `The work in the Prepare for ${peer}`);
-    same([...participants].sort(), peers, `The participants in the Prepare for ${peer}`);
+    assertEqual(work, workOf[peer], `The work in the Prepare for ${peer}`);
+    assertEqual([...participants].sort(), peers, `The participants in the Prepare for ${peer}`);
   }
-  claim(ids.size === 1, `One transaction has one id, and its three Prepares have ${[...ids].join(" and ")}`);
-  same(toldIn(sent), [], "What the application is told before any vote");
+  assertThat(
+    ids.size === 1,
+    `One transaction has one id, and its three Prepares have ${[...ids].join(" and ")}`,
+  );
+  assertEqual(toldIn(sent), [], "What the application is told before any vote");
 }
 
 export function waitsForAll(Coordinator: CoordinatorClass): void {
@@ -47,17 +50,17 @@ export function waitsForAll(Coordinator: CoordinatorClass): void {
     ...c.yes(id, "p4"),
   ];
   const text = `p1 and p2 have voted yes for ${id}, each twice, and p4, which takes no part, has voted yes; p3 has not voted`;
-  same(toldIn(early), [], `${text}. What the application is told (invariant 3)`);
-  same(whoGets(early, "Commit", id), [], `${text}. Who gets Commit (invariant 3)`);
+  assertEqual(toldIn(early), [], `${text}. What the application is told (invariant 3)`);
+  assertEqual(whoGets(early, "Commit", id), [], `${text}. Who gets Commit (invariant 3)`);
   const sent = c.yes(id, "p3");
-  same(
+  assertEqual(
     whoGets(sent, "Commit", id),
     peers,
     `p1, p2 and p3 have voted yes for ${id}, p2 with the result null. Who gets Commit`,
   );
   const results = Object.fromEntries(peers.map((peer) => [peer, resultOf(peer)]));
   const told = [{ type: "Told", request: "r1", id, outcome: "commit", results }];
-  same(
+  assertEqual(
     toldIn(sent),
     told,
     `p1, p2 and p3 have voted yes for ${id}, p2 with the result null. What the application is told at once`,
@@ -72,9 +75,9 @@ export function waitsForStrangers(Coordinator: CoordinatorClass): void {
     const others = strangers.filter((peer) => peer !== last);
     const early = others.flatMap((peer) => [...c.yes(id, peer), ...c.yes(id, peer)]);
     const text = `constructor, p1 and p11 take part in ${id}, and ${others.join(" and ")} have voted yes`;
-    same(toldIn(early), [], `${text}. What the application is told (invariant 3)`);
+    assertEqual(toldIn(early), [], `${text}. What the application is told (invariant 3)`);
     const results = Object.fromEntries(strangers.map((peer) => [peer, resultOf(peer)]));
-    same(
+    assertEqual(
       toldIn(c.yes(id, last)),
       [{ type: "Told", request: "", id, outcome: "commit", results }],
       `${text}, and then ${last} as well. What the application, whose request is "", is told at once`,
@@ -89,15 +92,15 @@ export function abortsOnNo(Coordinator: CoordinatorClass): void {
   c.yes(id, "p1");
   const sent = c.no(id, "p2");
   const text = `p1 has voted yes for ${id}, and p2 no`;
-  same(toldIn(sent), told, `${text}. What the application is told`);
-  same(whoGets(sent, "Abort", id), ["p1", "p3"], `${text}. Who gets Abort: p2 knows already`);
+  assertEqual(toldIn(sent), told, `${text}. What the application is told`);
+  assertEqual(whoGets(sent, "Abort", id), ["p1", "p3"], `${text}. Who gets Abort: p2 knows already`);
   const late = [...c.yes(id, "p3"), ...c.yes(id, "p2"), ...c.solo.advance(3 * times.voteMs)];
-  same(
+  assertEqual(
     toldIn(late),
     [],
     `${text}; after that p3 and p2 voted yes. What the application is told after the abort (invariant 2)`,
   );
-  same(
+  assertEqual(
     whoGets(late, "Commit", id),
     [],
     `${text}; after that p3 and p2 voted yes. Who gets Commit (invariant 2)`,
@@ -116,7 +119,7 @@ export function abortsOnSilence(Coordinator: CoordinatorClass): void {
 
 function abortsInTime(c: CoordinatorBench, id: string, clock: string): void {
   const early = [...c.yes(id, "p1"), ...c.solo.advance(times.voteMs - 10)];
-  same(
+  assertEqual(
     toldIn(early),
     [],
     `p1 has voted yes for ${id}, and p2 and p3 have ${times.voteMs} ms to vote${clock}. What the application is told after ${times.voteMs - 10} ms`,
@@ -124,19 +127,19 @@ function abortsInTime(c: CoordinatorBench, id: string, clock: string): void {
   // A timer for everything may be a little late; a wait that begins again with each vote is not over yet.
   const sent = [...c.yes(id, "p3"), ...c.solo.advance(times.retryMs)];
   const text = `p1 and p3 have voted yes for ${id}, and p2 has not voted for ${times.voteMs} ms${clock}`;
-  same(whoGets(sent, "Commit", id), [], `${text}. Who gets Commit (invariant 3)`);
-  same(
+  assertEqual(whoGets(sent, "Commit", id), [], `${text}. Who gets Commit (invariant 3)`);
+  assertEqual(
     toldIn(sent).map(({ outcome }) => outcome),
     ["abort"],
     `${text}. What the application is told`,
   );
   const aborted = whoGets(sent, "Abort", id);
-  claim(
+  assertThat(
     aborted.includes("p1") && aborted.includes("p3"),
     `${text}. p1 and p3 should get Abort, and those who get it are: ${aborted.join(", ") || "none"}`,
   );
   const late = [...c.yes(id, "p2"), ...c.solo.advance(times.voteMs)];
-  same(
+  assertEqual(
     [...toldIn(late).map(({ outcome }) => outcome), ...whoGets(late, "Commit", id)],
     [],
     `${text}; it was aborted, and then p2 voted yes. What the application is told, and who gets Commit (invariant 2)`,
@@ -155,7 +158,7 @@ export function waitsForEach(Coordinator: CoordinatorClass): void {
     ...c.solo.advance(2 * times.retryMs),
     ...peers.flatMap((peer) => c.yes(second, peer)),
   ];
-  same(
+  assertEqual(
     toldIn(sent).map(({ id, outcome }) => `${id}: ${outcome}`),
     [`${first}: abort`, `${second}: commit`],
     `No participant votes for ${first}. ${second}, with the same request, was submitted ${between} ms later, and ${2 * times.retryMs} ms after that all have voted yes for it, within its ${times.voteMs} ms. What the application is told`,
@@ -184,13 +187,13 @@ export function savesBeforeSaying(Coordinator: CoordinatorClass): void {
     const later = [...after, ...c.solo.advance(times.retryMs + 1)];
     const again = whoGets(later, "Commit", id);
     if (heard.length === 0) {
-      claim(
+      assertThat(
         again.length === 0 || again.length === peers.length,
         `The last yes for ${id} came; ${crash.text}, before any node had heard an outcome. After its restart it should send Commit to all of p1, p2 and p3 or to none of them, and it sends it to ${again.join(", ")} (invariant 2)`,
       );
       continue;
     }
-    claim(
+    assertThat(
       peers.every((peer) => again.includes(peer)),
       `The last yes for ${id} came. c ${heard.join(" and ")}; ${crash.text}. After its restart it should send Commit to p1, p2 and p3, and it sends it to ${again.join(", ") || "none"}: a commit that a node has heard of must be remembered (invariants 5 and 7)`,
     );
@@ -203,20 +206,20 @@ export function countsByTransaction(Coordinator: CoordinatorClass): void {
   const second = c.submit("r2", ["p1", "p2"]);
   const mixed = [...c.yes(first, "p1"), ...c.yes(second, "p2")];
   const text = `${first} (p1, p2, p3) and ${second} (p1, p2) are open. p1 has voted yes for ${first}, and p2 for ${second}`;
-  same(toldIn(mixed), [], `${text}. What the application is told (invariant 3)`);
+  assertEqual(toldIn(mixed), [], `${text}. What the application is told (invariant 3)`);
   const end = c.yes(second, "p1");
-  same(
+  assertEqual(
     toldIn(end).map(({ request, outcome }) => `${request}: ${outcome}`),
     ["r2: commit"],
     `${text}; then p1 voted yes for ${second}. What the application is told`,
   );
-  same(
+  assertEqual(
     whoGets(end, "Commit", second),
     ["p1", "p2"],
     `${text}; then p1 voted yes for ${second}. Who gets Commit`,
   );
   const rest = [...c.yes(first, "p3"), ...c.yes(first, "p2")];
-  same(
+  assertEqual(
     toldIn(rest).map(({ request, outcome }) => `${request}: ${outcome}`),
     ["r1: commit"],
     `${text}; ${second} was committed; then p3 and p2 voted yes for ${first}. What the application is told`,
@@ -234,14 +237,14 @@ export function ignoresLateVotes(Coordinator: CoordinatorClass): void {
     const id = c.submit("r1");
     const sent = [...c.yes(old, "p3"), ...c.yes(old, "p1"), ...c.yes(old, "p2")];
     const text = `${old} ended with ${crashes ? "a crash of c" : "a no of p3"}, and the application submitted r1 once more, as ${id}. Then votes for ${old} came, all yes`;
-    same(toldIn(sent), [], `${text}. What the application is told (invariant 3)`);
-    same(
+    assertEqual(toldIn(sent), [], `${text}. What the application is told (invariant 3)`);
+    assertEqual(
       [...whoGets(sent, "Commit", old), ...whoGets(sent, "Commit", id)],
       [],
       `${text}. Who gets Commit (invariant 3)`,
     );
     const end = peers.flatMap((peer) => toldIn(c.yes(id, peer)));
-    same(
+    assertEqual(
       end.map(({ outcome }) => outcome),
       ["commit"],
       `${text}; then all voted yes for ${id}. What the application is told`,
@@ -264,7 +267,7 @@ export function namesOnce(Coordinator: CoordinatorClass): void {
     }
     for (const id of c.ids.keys()) {
       const other = givenBy.get(id);
-      claim(
+      assertThat(
         other === undefined,
         `${self} gave a transaction the id ${id}, and so did ${other}: no other may have it (invariant 9)`,
       );
@@ -276,7 +279,7 @@ export function namesOnce(Coordinator: CoordinatorClass): void {
     const { before } = other.receiveAndCrash(app, submit("r1"), crash);
     const used = before.flatMap(({ message }) => (message.type === "Prepare" ? [message.id] : []));
     const next = other.submit("r2");
-    claim(
+    assertThat(
       !used.includes(next),
       `c sent Prepare of ${next} for r1; ${crash.text}. In its next life r2 got the id ${next} as well (invariant 9)`,
     );

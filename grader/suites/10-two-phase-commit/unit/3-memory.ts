@@ -1,5 +1,5 @@
 import type { TransactionId } from "#protocol/10-two-phase-commit";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   CoordinatorBench,
   type CoordinatorClass,
@@ -18,28 +18,28 @@ export function sendsAgain(Coordinator: CoordinatorClass): void {
     c.ack(id, "p2");
     c.ack(id, "p2");
     const text = `${id} is committed${crashes ? "; c crashed and started again" : ""}; p2 has acknowledged, twice`;
-    same(
+    assertEqual(
       toldIn(atStart),
       [],
       `${id} is committed, and c crashed and started again. What its new application is told`,
     );
     for (let round = 1; round <= 3; round++) {
       const sent = c.solo.advance(times.retryMs + 1);
-      same(
+      assertEqual(
         whoGets(sent, "Commit", id),
         ["p1", "p3"],
         `${text}. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
       );
     }
     c.solo.advance(300 * times.retryMs);
-    same(
+    assertEqual(
       whoGets(c.solo.advance(times.retryMs + 1), "Commit", id),
       ["p1", "p3"],
       `${text}, and a minute has passed. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
     );
     c.solo.nowMs += hourMs;
     c.solo.advance(1);
-    same(
+    assertEqual(
       whoGets(c.solo.advance(times.retryMs + 1), "Commit", id),
       ["p1", "p3"],
       `${text}, and then an hour in which c did not get to anything. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
@@ -47,7 +47,7 @@ export function sendsAgain(Coordinator: CoordinatorClass): void {
     c.ack(id, "p1");
     c.ack(id, "p3");
     const quiet = c.solo.advance(5 * times.retryMs);
-    same(
+    assertEqual(
       whoGets(quiet, "Commit", id),
       [],
       `${id} is committed, and all have acknowledged. Who gets Commit after that`,
@@ -86,12 +86,12 @@ export function sendsEachAgain(Coordinator: CoordinatorClass): void {
       sent.flatMap(({ to, message }) => (to === "p2" && message.type === "Commit" ? [message.id] : [])),
     );
     const left = unacknowledged.filter((id) => !again.has(id));
-    claim(
+    assertThat(
       left.length === 0,
       `${text}${when}. In the next ${times.retryMs} ms p2 should get Commit of all these ${unacknowledged.length}, and it gets none of ${left.slice(0, 3).join(", ")}${left.length > 3 ? ` and ${left.length - 3} others` : ""} (invariant 7)`,
     );
     const wrong = aborted.find((id) => again.has(id));
-    claim(
+    assertThat(
       wrong === undefined,
       `${text}${when}. p2 voted no for ${wrong}, and gets Commit of it (invariant 2)`,
     );
@@ -103,12 +103,12 @@ export function staysDecided(Coordinator: CoordinatorClass): void {
   const id = c.committed("r1");
   const sent = [...c.no(id, "p1"), ...c.yes(id, "p2"), ...c.solo.advance(4 * times.voteMs)];
   const text = `${id} is committed. Then a late no of p1 and a second yes of p2 came, and two seconds passed`;
-  same(
+  assertEqual(
     toldIn(sent).filter(({ outcome }) => outcome === "abort"),
     [],
     `${text}. What the application is told of an abort (invariant 2)`,
   );
-  same(whoGets(sent, "Abort", id), [], `${text}. Who gets Abort (invariant 2)`);
+  assertEqual(whoGets(sent, "Abort", id), [], `${text}. Who gets Abort (invariant 2)`);
 }
 
 export function forgets(Coordinator: CoordinatorClass): void {
@@ -128,20 +128,20 @@ export function forgets(Coordinator: CoordinatorClass): void {
   const size = (): number => JSON.stringify([[...c.solo.disk.cells], c.solo.disk.entries]).length;
   const before = size();
   for (let i = 1; i <= 40; i++) commit(`r${i}`, i % 2 === 0);
-  claim(
+  assertThat(
     size() <= before + 400,
     `After 40 commits more, all acknowledged by everyone, half of them after a crash of c, c's disk has grown from ${before} to ${size()} characters: what all have acknowledged is forgotten`,
   );
   const beforeAborts = size();
   for (let i = 1; i <= 40; i++) abort(`a${i}`);
   commit("r41"); // Whatever is written without a sync is now safe as well.
-  claim(
+  assertThat(
     size() <= beforeAborts + 400,
     `After 40 aborts and one commit more, c's disk has grown from ${beforeAborts} to ${size()} characters: an abort is not written down (invariant 7)`,
   );
   const sent = [...c.crash(), ...c.solo.advance(times.retryMs + 1)];
   const again = new Set(sent.flatMap(({ message }) => (message.type === "Commit" ? [message.id] : [])));
-  claim(
+  assertThat(
     again.size <= 2,
     `All have acknowledged 42 commits. After a crash c sends Commit of ${again.size} of them again`,
   );
@@ -158,7 +158,7 @@ export function countsSyncs(Coordinator: CoordinatorClass): void {
     aborts += c.syncs(() => c.yes(id, "p1"));
     aborts += c.syncs(() => c.no(id, "p3"));
   }
-  claim(
+  assertThat(
     aborts < 3,
     `20 transactions were submitted and aborted, and c synced its disk ${aborts} times for them: an abort is not written down`,
   );
@@ -171,7 +171,7 @@ export function countsSyncs(Coordinator: CoordinatorClass): void {
     for (const peer of peers) commits += c.syncs(() => c.yes(id, peer));
     for (const peer of peers) commits += c.syncs(() => c.ack(id, peer));
   }
-  claim(
+  assertThat(
     commits >= 20 && commits < 23,
     `20 transactions were committed and acknowledged, and c synced its disk ${commits} times for them: it should be once for each`,
   );

@@ -1,7 +1,7 @@
-import type { Claim } from "#lib/check";
+import type { SafetyProperty } from "#lib/check";
 import type { NamedExploration } from "#lib/explore";
 import type { Exercise, Told } from "#protocol/10-two-phase-commit";
-import { claim, explored, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, modelCheck } from "../../../testkit/index.ts";
 import { inDoubt } from "./2-participant.ts";
 import { manyEnded } from "./3-memory.ts";
 import {
@@ -32,13 +32,13 @@ export function asksUntilTold(Participant: ParticipantClass): void {
     for (let round = 1; round <= 3; round++) {
       const sent = p1.solo.advance(retryMs + 1);
       const asked = inquiries(sent);
-      same(decidedIn(sent), [], `${text}. What its application hears (invariant 4)`);
-      same(
+      assertEqual(decidedIn(sent), [], `${text}. What its application hears (invariant 4)`);
+      assertEqual(
         asked,
         ["Inquire of c-1"],
         `${text}. What c gets in the ${["first", "second", "third"][round - 1]} ${retryMs} ms (invariant 10)`,
       );
-      same(
+      assertEqual(
         [...saidTo(sent, "p2"), ...saidTo(sent, "p3")],
         [],
         `${text}. What p2 and p3 get, where participants do not ask each other`,
@@ -48,14 +48,14 @@ export function asksUntilTold(Participant: ParticipantClass): void {
     for (const clock of ["", "; then its clock was set back by an hour"]) {
       if (clock) p1.solo.clockErrorMs = -3_600_000;
       p1.solo.advance(retryMs);
-      same(
+      assertEqual(
         inquiries(p1.solo.advance(retryMs)),
         ["Inquire of c-1"],
         `${text} for a minute${clock}. What c gets in the next ${retryMs} ms (invariant 10)`,
       );
     }
     p1.tell("c-1", "commit");
-    same(
+    assertEqual(
       inquiries(p1.solo.advance(5 * retryMs)),
       [],
       `${text} for a while; then Commit came. What c is asked after that`,
@@ -67,10 +67,14 @@ export function asksUntilTold(Participant: ParticipantClass): void {
 export function asksOnlyInDoubt(Participant: ParticipantClass): void {
   const p1 = new ParticipantBench(Participant);
   p1.prepare("c-1", [{ op: "add", account: "ann", amount: -101, ref: "t1" }]);
-  same(inquiries(p1.solo.advance(5 * retryMs)), [], "p1 voted no for c-1. What c is asked within a second");
+  assertEqual(
+    inquiries(p1.solo.advance(5 * retryMs)),
+    [],
+    "p1 voted no for c-1. What c is asked within a second",
+  );
   const p2 = inDoubt(Participant);
   p2.tell("c-1", "abort");
-  same(
+  assertEqual(
     inquiries(p2.solo.advance(5 * retryMs)),
     [],
     "p1 was told that c-1 is an abort. What c is asked within a second",
@@ -84,7 +88,7 @@ export function asksTheRightOne(Participant: ParticipantClass): void {
   for (const when of ["", ", and has crashed"]) {
     if (when) p1.crash();
     const sent = p1.solo.advance(retryMs + 1);
-    same(
+    assertEqual(
       [...saidTo(sent, "c"), ...saidTo(sent, "d")],
       ["Inquire of d-1", "Inquire of c-1/7"],
       `p1 is in doubt about d-1, of which c sent the Prepare, and about c-1/7, of which d did${when}. What c and then d gets`,
@@ -96,28 +100,28 @@ export function answersCommit(Coordinator: CoordinatorClass): void {
   const c = new CoordinatorBench(Coordinator);
   const id = c.committed("r1");
   const text = `${id} is committed`;
-  same(c.inquire(id, "p2"), ["Commit"], `${text}. What p2 gets when it asks`);
+  assertEqual(c.inquire(id, "p2"), ["Commit"], `${text}. What p2 gets when it asks`);
   for (const peer of ["p1", "p3", "p1"]) c.ack(id, peer);
-  same(
+  assertEqual(
     c.inquire(id, "p2"),
     ["Commit"],
     `${text}, and p1, p3 and again p1 have acknowledged. What p2 gets when it asks (invariant 7)`,
   );
-  same(
+  assertEqual(
     c.inquire(id, "p1"),
     ["Commit"],
     `${text}, p1 has acknowledged it and p2 has not. What p1 gets when an old Inquire of it comes (invariant 2)`,
   );
   c.committed("r2"); // Whatever is written without a sync is now safe as well.
   c.crash();
-  same(
+  assertEqual(
     c.inquire(id, "p2"),
     ["Commit"],
     `${text}, p1 and p3 have acknowledged, another commit followed, and c crashed. What p2 gets when it asks (invariant 7)`,
   );
   for (const peer of ["p1", "p3"]) c.ack(id, peer);
   c.crash();
-  same(
+  assertEqual(
     c.inquire(id, "p2"),
     ["Commit"],
     `${text}, p2 has not acknowledged, and c crashed twice. What p2 gets when it asks (invariant 7)`,
@@ -129,9 +133,9 @@ export function answersEach(Coordinator: CoordinatorClass): void {
   for (const when of ["", "; then c crashed and started again"]) {
     if (when) c.crash();
     for (const id of unacknowledged)
-      same(c.inquire(id, "p2"), ["Commit"], `${text}${when}. What p2 gets when it asks about ${id}`);
+      assertEqual(c.inquire(id, "p2"), ["Commit"], `${text}${when}. What p2 gets when it asks about ${id}`);
     for (const id of aborted)
-      same(
+      assertEqual(
         c.inquire(id, "p1"),
         ["Abort"],
         `${text}${when}. ${id} was aborted. What p1 gets when it asks about it`,
@@ -141,15 +145,15 @@ export function answersEach(Coordinator: CoordinatorClass): void {
 
 export function presumesAbort(Coordinator: CoordinatorClass): void {
   const c = new CoordinatorBench(Coordinator);
-  same(c.inquire("c-never", "p1"), ["Abort"], "c knows nothing of c-never. What p1 gets when it asks");
+  assertEqual(c.inquire("c-never", "p1"), ["Abort"], "c knows nothing of c-never. What p1 gets when it asks");
   const id = c.submit("r1");
   c.yes(id, "p1");
   c.crash();
-  same(c.inquire(id, "p1"), ["Abort"], `c crashed while ${id} was open. What p1 gets when it asks`);
+  assertEqual(c.inquire(id, "p1"), ["Abort"], `c crashed while ${id} was open. What p1 gets when it asks`);
   const other = c.submit("r2");
   c.yes(other, "p1");
   c.no(other, "p2");
-  same(
+  assertEqual(
     c.inquire(other, "p1"),
     ["Abort"],
     `p2 voted no for ${other}. What p1, which voted yes, gets when it asks`,
@@ -178,7 +182,7 @@ export function saysOneThing(Coordinator: CoordinatorClass): void {
     const said = [...new Set(answers)].join(" and ");
     const right = heard ? said === "Commit" : said === "Commit" || said === "Abort";
     const what = heard ? "it had said commit before" : "no node had heard an outcome before";
-    claim(
+    assertThat(
       right,
       `The last yes for ${id} came; ${crash.text}; ${what}. To those who asked, also after a second crash, c then said ${said || "nothing"} (invariant 5)`,
     );
@@ -193,16 +197,16 @@ export function waitsWithAnswer(Coordinator: CoordinatorClass): void {
   const rest = [...c.yes(id, "p2"), ...c.yes(id, "p3")];
   const outcomes = toldIn(rest).map(({ outcome }) => outcome);
   const isBoth = answer.includes("Abort") && outcomes.includes("commit");
-  claim(
+  assertThat(
     !isBoth,
     `p1 voted yes for ${id} and asked what became of it, and c answered Abort. Then p2 and p3 voted yes, and c told its application that ${id} is a commit (invariant 2)`,
   );
-  claim(
+  assertThat(
     !answer.includes("Commit"),
     `p1 alone has voted yes for ${id} and asked what became of it, and c answered Commit (invariant 3)`,
   );
   const end = [...rest, ...c.solo.advance(times.voteMs + 1)];
-  claim(
+  assertThat(
     toldIn([...c.solo.sent, ...end]).length > 0,
     `p1 asked about ${id} while it was open, and then all voted yes: the application was told nothing (invariant 10)`,
   );
@@ -215,7 +219,7 @@ export function exploreAll(
   outcomes = ["commit", "abort"],
 ): void {
   const reached = new Set<string>();
-  const witness: Claim = {
+  const witness: SafetyProperty = {
     name: "what is reached",
     facts: (deed) => {
       const message = deed.deed === "tell" ? (deed.message as Partial<Told> | null) : null;
@@ -228,9 +232,9 @@ export function exploreAll(
     const made = of.options(classes);
     return { ...made, claims: [...(made.claims ?? []), witness] };
   };
-  const { states } = explored({ ...of, options }, work);
+  const { states } = modelCheck({ ...of, options }, work);
   for (const outcome of outcomes) {
-    claim(
+    assertThat(
       reached.has(outcome),
       `In the ${states} states of ${of.name} there is none in which the coordinator told its application of a transaction's ${outcome}: with all yes it can be a commit, and with a vote missing an abort`,
     );

@@ -1,4 +1,4 @@
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { inDoubt } from "./2-participant.ts";
 import {
   add,
@@ -26,10 +26,10 @@ export function asksOthers(Participant: ParticipantClass): void {
     p1.solo.advance(3 * retryMs);
     for (const times of ["", " again"]) {
       const sent = p1.solo.advance(3 * retryMs);
-      same(saidTo(sent, "p1"), [], `${text}. What it asks itself`);
+      assertEqual(saidTo(sent, "p1"), [], `${text}. What it asks itself`);
       for (const peer of ["p2", "p3", "c"]) {
         const asked = saidTo(sent, peer).includes("Inquire of c-1");
-        claim(
+        assertThat(
           asked,
           `${text} for a second and more: it should ask ${peer}${times}, and ${peer} got ${saidTo(sent, peer)[0] ?? "nothing"} (invariant 10)`,
         );
@@ -37,7 +37,7 @@ export function asksOthers(Participant: ParticipantClass): void {
     }
     p1.tell("c-1", "abort", "p3");
     const after = p1.solo.advance(5 * retryMs);
-    same(
+    assertEqual(
       [...saidTo(after, "p2"), ...saidTo(after, "p3"), ...saidTo(after, "c")],
       [],
       `${text}; then p3 answered Abort. Whom it asks after that`,
@@ -53,13 +53,13 @@ export function tellsOutcome(Participant: ParticipantClass): void {
       if (crashes && outcome === "commit") p1.crash();
       const right = outcome === "commit" ? "Commit of c-1" : "Abort of c-1";
       const text = `p1 was told that c-1 is a ${outcome}${crashes && outcome === "commit" ? ", and crashed" : ""}. p2 asked it what became of c-1. What p2 gets`;
-      same(answerOf(p1), [right], text);
+      assertEqual(answerOf(p1), [right], text);
     }
   }
   const p1 = inDoubt(Participant, true);
   p1.tell("c-1", "commit");
   p1.tell("c-1", "abort", "p3");
-  same(
+  assertEqual(
     answerOf(p1),
     ["Commit of c-1"],
     "p1 committed c-1, and then got a late Abort. p2 asked it what became of c-1. What p2 gets (invariant 2)",
@@ -69,7 +69,7 @@ export function tellsOutcome(Participant: ParticipantClass): void {
 export function keepsSilent(Participant: ParticipantClass): void {
   const p1 = inDoubt(Participant, true);
   for (const when of ["", " after a crash of p1"]) {
-    same(
+    assertEqual(
       answerOf(p1),
       [],
       `p1 is in doubt about c-1, and p2 asked it what became of it${when}. What p2 gets (invariant 4)`,
@@ -85,8 +85,8 @@ export function refusesForGood(Participant: ParticipantClass): void {
   const unvoted = () => new ParticipantBench(Participant, { asksOthers: true });
   const answer = unvoted().solo.receive("p2", inquire);
   const asked = "p1 has never heard of c-1. p2, which is in doubt, asked it";
-  same(saidTo(answer, "p2"), ["Abort of c-1"], `${asked}. What p2 gets (invariant 10)`);
-  same(decidedIn(answer), [], `${asked}. What the application of p1, which never voted, hears`);
+  assertEqual(saidTo(answer, "p2"), ["Abort of c-1"], `${asked}. What p2 gets (invariant 10)`);
+  assertEqual(decidedIn(answer), [], `${asked}. What the application of p1, which never voted, hears`);
   for (const crash of unvoted().crashesAt("p2", inquire)) {
     const p1 = unvoted();
     const isAnswered = saidTo(p1.receiveAndCrash("p2", inquire, crash), "p2").includes("Abort of c-1");
@@ -101,7 +101,7 @@ export function refusesForGood(Participant: ParticipantClass): void {
   for (let n = 2; n <= 200; n++) p1.solo.receive("p2", { type: "Inquire", id: `c-${n}` });
   const refused = "p1 had not voted for c-1, and answered p2 with Abort, and then for c-2 to c-200 as well";
   refusesLate(p1, refused);
-  same(
+  assertEqual(
     decidedIn(p1.tell("c-1", "abort")),
     [],
     `${refused}. Then c sent Abort of c-1. What p1's application hears: p1 never voted yes`,
@@ -111,13 +111,13 @@ export function refusesForGood(Participant: ParticipantClass): void {
 function refusesLate(p1: ParticipantBench, text: string): void {
   for (const again of ["", " again"]) {
     const vote = p1.prepare("c-1", work);
-    claim(
+    assertThat(
       vote?.yes === false,
       `${text}. Then the Prepare came${again}, late: p2 has aborted, so p1 must vote no, and it ${voteText(vote)} (invariant 2)`,
     );
   }
   p1.holds("ann", 100, null, `${text}. Then the Prepare came, late`);
-  same(answerOf(p1), ["Abort of c-1"], `${text}. Then p2 asked again. What it gets`);
+  assertEqual(answerOf(p1), ["Abort of c-1"], `${text}. Then p2 asked again. What it gets`);
 }
 
 export function refusesAfterNo(Participant: ParticipantClass): void {
@@ -125,7 +125,7 @@ export function refusesAfterNo(Participant: ParticipantClass): void {
     const p1 = new ParticipantBench(Participant, { asksOthers: true });
     p1.prepare("d-1", [add("ann", 1, "t9")], "d");
     const vote = p1.prepare("c-1", work);
-    claim(
+    assertThat(
       vote?.yes === false,
       `p1 is in doubt about d-1, which locks ann. c asked it to add −100 to ann: it should vote no, and it ${voteText(vote)}`,
     );
@@ -137,21 +137,21 @@ export function refusesAfterNo(Participant: ParticipantClass): void {
     p1.tell("d-1", "abort", "d");
     if (!saidTo(sent, "p2").includes("Abort of c-1")) continue;
     const vote = p1.prepare("c-1", work);
-    claim(
+    assertThat(
       vote?.yes === false,
       `p1 voted no for c-1, as ann was locked, and answered p2 with Abort; ${crash.text}, and started again. ann is free again, and the Prepare of c-1 came again: p1 must vote no, and it ${voteText(vote)} (invariant 2)`,
     );
   }
-  same(answerOf(voted()), ["Abort of c-1"], "p1 voted no for c-1, and p2 asked it. What p2 gets");
+  assertEqual(answerOf(voted()), ["Abort of c-1"], "p1 voted no for c-1, and p2 asked it. What p2 gets");
 }
 
 export function believesOthers(Participant: ParticipantClass): void {
   const p1 = inDoubt(Participant, true);
   const sent = p1.tell("c-1", "commit", "p2");
   const text = "p1 was in doubt about c-1, which adds −100 to ann = 100. p2 answered it with Commit";
-  same(decidedIn(sent), ["Decided commit of c-1"], `${text}. What its application hears`);
+  assertEqual(decidedIn(sent), ["Decided commit of c-1"], `${text}. What its application hears`);
   p1.holds("ann", 0, "t1", text);
-  same(
+  assertEqual(
     saidTo(p1.tell("c-1", "commit"), "c"),
     ["Ack of c-1"],
     `${text}. Then c sent Commit as well. What c gets (invariant 10)`,
@@ -159,7 +159,7 @@ export function believesOthers(Participant: ParticipantClass): void {
   p1.holds("ann", 0, "t1", `${text}. Then c sent Commit as well (invariant 8)`);
   const other = inDoubt(Participant, true);
   const aborted = other.tell("c-1", "abort", "p3");
-  same(
+  assertEqual(
     decidedIn(aborted),
     ["Decided abort of c-1"],
     "p1 was in doubt about c-1, and p3 answered it with Abort. What its application hears",
@@ -173,7 +173,7 @@ export function waitsAlone(Participant: ParticipantClass): void {
   p1.solo.receive("c", prepare("c-1", work, everybody));
   for (let minute = 1; minute <= 60; minute++) {
     const text = `p1 voted yes for c-1, and for ${minute === 1 ? "a minute" : `${minute} minutes`} no node answered its Inquire`;
-    same(decidedIn(p1.solo.advance(60_000)), [], `${text}. What its application hears (invariant 4)`);
+    assertEqual(decidedIn(p1.solo.advance(60_000)), [], `${text}. What its application hears (invariant 4)`);
     p1.solo.clearSent();
   }
   const text = "p1 voted yes for c-1, and for an hour no node answered its Inquire";

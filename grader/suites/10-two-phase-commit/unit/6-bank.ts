@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Action, Cost, Exercise, Result } from "#protocol/10-two-phase-commit";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { measuredCost } from "./6-cost.ts";
 
 const placement = { ann: "p1", bob: "p2", cat: "p1", dan: "p3" };
@@ -13,17 +13,17 @@ export function splitsWork({ transferWork, auditWork }: Exercise): void {
     { account: "dan", amount: 0 },
   ];
   const add = (account: string, amount: number): Action => ({ op: "add", account, amount, ref: "t7" });
-  same(
+  assertEqual(
     transferWork(placement, bookings, "t7"),
     { p1: [add("cat", -2), add("ann", -3)], p2: [add("bob", 5)], p3: [add("dan", 0)] },
     `The work of the transfer t7 with ${formatValue(bookings)}, where ${formatValue(placement)}`,
   );
-  same(transferWork(placement, [], "t8"), {}, "The work of a transfer without bookings");
+  assertEqual(transferWork(placement, [], "t8"), {}, "The work of a transfer without bookings");
   const audit = Object.entries(auditWork(placement)).map(([id, actions]) => [
     id,
     actions.map((it) => `${it.op} ${it.account}`).sort(),
   ]);
-  same(
+  assertEqual(
     Object.fromEntries(audit),
     { p1: ["read ann", "read cat"], p2: ["read bob"], p3: ["read dan"] },
     `The work of an audit, where ${formatValue(placement)}`,
@@ -41,14 +41,14 @@ export function splitsForAnyName({ transferWork }: Exercise): void {
     work = transferWork(kept, bookings, "t9");
   } catch (error) {
     const why = "every object has a constructor, and a Map has only what is put into it";
-    claim(false, `${text}: transferWork threw "${(error as Error).message}" (${why})`);
+    assertThat(false, `${text}: transferWork threw "${(error as Error).message}" (${why})`);
   }
-  same(work, right, text);
+  assertEqual(work, right, text);
 }
 
 export function addsUp({ totalOf }: Exercise): void {
   const seen = (account: string, balance: number): Result[number] => ({ account, balance, ref: null });
-  same(
+  assertEqual(
     totalOf({
       p1: [seen("ann", 40), seen("cat", 40)],
       p2: [seen("bob", 61), seen("dan", 0)],
@@ -57,7 +57,7 @@ export function addsUp({ totalOf }: Exercise): void {
     181,
     "The total of ann = 40, cat = 40, bob = 61, dan = 0 and eve = 40",
   );
-  same(totalOf({}), 0, "The total of no accounts");
+  assertEqual(totalOf({}), 0, "The total of no accounts");
 }
 
 const words: { readonly [field in keyof Cost]: string } = {
@@ -72,8 +72,12 @@ export function predicts({ commitCost, abortCost }: Exercise): void {
     const commit = { messages: 4 * n, forcedWrites: 2 * n + 1, hopsToTold: 2, hopsToEnd: 4 };
     const abort = { messages: 3 * n - 1, forcedWrites: n - 1, hopsToTold: 2, hopsToEnd: 3 };
     for (const field of Object.keys(words) as (keyof Cost)[]) {
-      same(commitCost(n)?.[field], commit[field], `A commit with ${n} participants, in ${words[field]}`);
-      same(
+      assertEqual(
+        commitCost(n)?.[field],
+        commit[field],
+        `A commit with ${n} participants, in ${words[field]}`,
+      );
+      assertEqual(
         abortCost(n)?.[field],
         abort[field],
         `An abort with ${n} participants, one of which votes no, in ${words[field]}`,
@@ -86,9 +90,9 @@ export function costs(work: Exercise, outcome: "commit" | "abort", right: (n: nu
   for (const n of [1, 3, 5]) {
     const found = measuredCost(work, n, outcome);
     const what = `${outcome === "commit" ? "A commit" : "An abort"} with ${n} ${n === 1 ? "participant" : "participants"}, when nothing goes wrong`;
-    claim(Number.isFinite(found.hopsToTold), `${what}: the application was never told`);
+    assertThat(Number.isFinite(found.hopsToTold), `${what}: the application was never told`);
     for (const field of Object.keys(words) as (keyof Cost)[]) {
-      claim(
+      assertThat(
         found[field] <= right(n)[field],
         `${what}, took ${found[field]} ${words[field]}${field === "forcedWrites" ? ` (${found.syncsOf})` : ""}, and ${right(n)[field]} are enough (invariant 11)`,
       );

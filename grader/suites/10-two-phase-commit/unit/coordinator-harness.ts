@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type {
   CoordinatorMessage,
   Exercise,
@@ -7,7 +7,7 @@ import type {
   Told,
   TransactionId,
 } from "#protocol/10-two-phase-commit";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export type CoordinatorClass = Exercise["Coordinator"];
 export type Sent = readonly { readonly to: NodeId; readonly message: CoordinatorMessage }[];
@@ -53,7 +53,7 @@ export function no(id: TransactionId): CoordinatorMessage {
 
 /** The coordinator c alone; the test is its application and the participants p1, p2 and p3. */
 export class CoordinatorBench {
-  readonly solo: Solo<CoordinatorMessage, unknown>;
+  readonly solo: NodeHarness<CoordinatorMessage, unknown>;
   readonly #make: () => InstanceType<CoordinatorClass>;
   /** The ids that it has given, and in which of its lives. */
   readonly ids = new Map<TransactionId, number>();
@@ -61,20 +61,20 @@ export class CoordinatorBench {
 
   constructor(Coordinator: CoordinatorClass, self = "c") {
     this.#make = () => withChanceAgain(new Coordinator(times));
-    this.solo = new Solo(this.#make(), { self, peers: [...peers, ...strangers, "p4"] });
+    this.solo = new NodeHarness(this.#make(), { self, peers: [...peers, ...strangers, "p4"] });
   }
 
   /** The application submits a transaction. Gives its id, which the Prepares tell. */
   submit(request: string, participants = peers): TransactionId {
     const sent = this.solo.receive(app, submit(request, participants));
     const found = sent.flatMap(({ message }) => (message.type === "Prepare" ? [message.id] : []));
-    claim(
+    assertThat(
       found.length > 0,
       `The application submitted ${request}, for ${participants.join(", ")}, and c sent no Prepare: each Submit begins a transaction of its own`,
     );
     const id = found[0] as TransactionId;
     const earlier = this.ids.get(id);
-    claim(
+    assertThat(
       earlier === undefined,
       `In life ${this.#life} of ${this.solo.self} a transaction got the id ${id}, which another one had ${earlier === this.#life ? "before" : `in life ${earlier}`} (invariant 9)`,
     );
@@ -104,7 +104,7 @@ export class CoordinatorBench {
     const id = this.submit(request, participants);
     const sent = participants.flatMap((from) => this.yes(id, from));
     const told = toldIn(sent).map(({ outcome }) => outcome);
-    claim(
+    assertThat(
       told.includes("commit"),
       `${participants.join(", ")} have voted yes for ${id}, and c has told its application ${told[0] ?? "nothing"}: all yes is a commit (invariant 3)`,
     );
@@ -120,7 +120,7 @@ export class CoordinatorBench {
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: CoordinatorMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("c", this.solo.effects);
+    return crashPoints("c", this.solo.effects);
   }
 
   /** A message comes, c crashes in its handler, and starts again: what it sent before, and what after. */

@@ -1,4 +1,4 @@
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Vote,
   Work,
 } from "#protocol/10-two-phase-commit";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 
 export type ParticipantClass = Exercise["Participant"];
 export type Sent = readonly { readonly to: NodeId; readonly message: ParticipantMessage }[];
@@ -39,7 +39,7 @@ export interface BenchOptions {
 
 /** The participant p1 alone; the test is everyone else: the coordinators c and d, the participants p2 and p3. */
 export class ParticipantBench {
-  readonly solo: Solo<ParticipantMessage, unknown>;
+  readonly solo: NodeHarness<ParticipantMessage, unknown>;
   readonly #make: () => InstanceType<ParticipantClass>;
   #looks = 0;
 
@@ -47,7 +47,7 @@ export class ParticipantBench {
     const { asksOthers = false, kept = accounts, firstStart } = options;
     this.#make = () => new Participant({ accounts: kept, retryMs, asksOthers });
     const isDown = firstStart !== undefined;
-    this.solo = new Solo(this.#make(), { self: "p1", peers: ["c", "d", "p2", "p3"], isDown });
+    this.solo = new NodeHarness(this.#make(), { self: "p1", peers: ["c", "d", "p2", "p3"], isDown });
     if (!firstStart) return;
     this.solo.restartAndCrash(this.#make(), firstStart.count, firstStart.kept);
     this.#restart();
@@ -62,7 +62,7 @@ export class ParticipantBench {
   prepared(id: TransactionId, work: Work, when = ""): Vote<readonly Seen[]> {
     const vote = this.prepare(id, work);
     const text = `p1 keeps ann = 100, anna = 50, constructor = 0 and "" = 7.${when} c asked it to prepare ${id}, with ${workText(work)}: it should vote yes, and it ${voteText(vote)}`;
-    claim(vote?.yes === true, text);
+    assertThat(vote?.yes === true, text);
     return vote;
   }
 
@@ -84,7 +84,7 @@ export class ParticipantBench {
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
   crashesAt(from: NodeId, message: ParticipantMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("p1", this.solo.effects);
+    return crashPoints("p1", this.solo.effects);
   }
 
   /** A message comes, p1 crashes in its handler and starts again. Gives what it sent before the crash. */
@@ -109,7 +109,7 @@ export class ParticipantBench {
   holds(account: string, balance: number, ref: string | null, sentence: string): void {
     const found = this.look(account);
     const right = accountText({ account, balance, ref });
-    claim(
+    assertThat(
       found === right,
       `${sentence}. Then d reads ${nameText(account)}: it should find ${right}, and it finds ${found}`,
     );
@@ -118,7 +118,7 @@ export class ParticipantBench {
   /** Fails if d can add to an account. (Two that only read it need not keep each other out.) */
   isLocked(account: string, sentence: string): void {
     const vote = this.#addOne(account);
-    claim(
+    assertThat(
       vote?.yes === false,
       `${sentence}. Then d asks to add 1 to ${nameText(account)}: p1 is in doubt about ${nameText(account)} and should vote no, and it ${voteText(vote)}`,
     );
@@ -127,7 +127,7 @@ export class ParticipantBench {
   /** Fails unless d can add to an account. */
   isFree(account: string, sentence: string): void {
     const vote = this.#addOne(account);
-    claim(
+    assertThat(
       vote?.yes === true,
       `${sentence}. Then d asks to add 1 to ${nameText(account)}: nothing is in doubt about it, so p1 should vote yes, and it ${voteText(vote)}`,
     );

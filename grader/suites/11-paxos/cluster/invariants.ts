@@ -1,4 +1,4 @@
-import { agreement, type Claim, type Fact, type Known } from "#lib/check";
+import { agreement, type Fact, type KnownFacts, type SafetyProperty } from "#lib/check";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Ballot, LeaderMessage } from "#protocol/11-paxos";
@@ -52,7 +52,7 @@ function chosenAmong(facts: readonly Done[], phase2Count: number): Done[] {
 }
 
 /** It falls at the proposer that errs, and not later, when two clients have heard two values. */
-function staysChosen(phase2Count: number): Claim<LeaderMessage> {
+function staysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
   return {
     name: "what is chosen is proposed by every later ballot (invariant 1)",
     facts: (deed) => (deed.deed === "send" ? slotFacts(deed.node, deed.message) : undefined),
@@ -73,7 +73,7 @@ function staysChosen(phase2Count: number): Claim<LeaderMessage> {
   };
 }
 
-const keepsPromises: Claim<LeaderMessage> = {
+const keepsPromises: SafetyProperty<LeaderMessage> = {
   name: "an acceptor keeps its promises (invariant 4)",
   facts(deed) {
     if (deed.deed !== "send") return undefined;
@@ -83,7 +83,7 @@ const keepsPromises: Claim<LeaderMessage> = {
     const did = message.type === "Promised" ? "promised" : "accepted";
     return factOf(node, { did, node, ballot }, `${node} ${did} ballot ${ballotText(ballot)}`);
   },
-  objection(fact, known: Known) {
+  objection(fact, known: KnownFacts) {
     const { did, ballot } = doneOf(fact);
     if (did !== "accepted") return undefined;
     const broken = known(fact.key).find((other) => {
@@ -95,7 +95,7 @@ const keepsPromises: Claim<LeaderMessage> = {
 };
 
 /** A proposer or a leader says that something is chosen. */
-function saysChosen(phase2Count: number): Claim<LeaderMessage> {
+function saysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
   return {
     name: "what is called chosen was accepted by enough acceptors in one ballot (invariant 2)",
     facts(deed) {
@@ -136,12 +136,12 @@ const oneValueInASlot = agreement<LeaderMessage>("a slot has one value, forever 
 });
 
 /** Invariants 1 to 4. `phase2Count` is how many acceptors choose a value. */
-export function claims(phase2Count: number): Claim[] {
+export function claims(phase2Count: number): SafetyProperty[] {
   return [
     oneValueInABallot,
     staysChosen(phase2Count),
     keepsPromises,
     saysChosen(phase2Count),
     oneValueInASlot,
-  ] as Claim[];
+  ] as SafetyProperty[];
 }

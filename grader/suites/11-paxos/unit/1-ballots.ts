@@ -1,7 +1,7 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Acceptance, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 
 export function ballot(round: number, proposer = "p1"): Ballot {
@@ -20,7 +20,11 @@ export function comparesBallots({ isNewer }: Exercise): void {
   ];
   for (const [i, a] of newestFirst.entries()) {
     for (const [j, b] of newestFirst.entries()) {
-      same(isNewer(a, b), i < j, `Whether ballot ${ballotText(a)} is newer than ballot ${ballotText(b)}`);
+      assertEqual(
+        isNewer(a, b),
+        i < j,
+        `Whether ballot ${ballotText(a)} is newer than ballot ${ballotText(b)}`,
+      );
     }
   }
 }
@@ -55,7 +59,7 @@ export function findsWhatIsChosen({ chosenValues }: Exercise): void {
   ];
   for (const [count, acceptances, expected] of cases) {
     const acceptors = ["a1", "a2", "a3", "a4"].slice(0, count);
-    same(
+    assertEqual(
       chosenValues(acceptors, acceptances),
       expected,
       `There are ${count} acceptors. ${text(acceptances) || "None has accepted anything"}. The values that are chosen (invariant 2)`,
@@ -67,7 +71,7 @@ export function findsWhatIsChosen({ chosenValues }: Exercise): void {
 export function listsAllThatIsChosen({ chosenValues }: Exercise): void {
   const values = [{ seat: 7 }, { seat: 8 }];
   const story = [b1, b2].flatMap((by, i) => ["a1", "a2"].map((id) => acceptance(id, by, values[i]!)));
-  same(
+  assertEqual(
     [...chosenValues(["a1", "a2", "a3"], story)].sort((a, b) => (canonical(a) < canonical(b) ? -1 : 1)),
     values,
     `There are 3 acceptors. ${text(story)}. The second proposer broke the rules, so two values are chosen. All values that are chosen (invariant 2)`,
@@ -77,13 +81,13 @@ export function listsAllThatIsChosen({ chosenValues }: Exercise): void {
 /** Two of three hold x, and y is decided. */
 export function countsOneBallot({ chosenValues }: Exercise): void {
   const story = [acceptance("a1", b1, "x"), acceptance("a3", b2, "y"), acceptance("a2", b3, "x")];
-  same(
+  assertEqual(
     chosenValues(["a1", "a2", "a3"], story),
     [],
     `There are 3 acceptors. ${text(story)}. The values that are chosen, although a1 and a2 both hold x (invariant 2)`,
   );
   const later = [...story, acceptance("a1", b4, "y"), acceptance("a3", b4, "y")];
-  same(
+  assertEqual(
     chosenValues(["a1", "a2", "a3"], later),
     ["y"],
     `There are 3 acceptors. ${text(later)}. The values that are chosen (invariant 2)`,
@@ -111,7 +115,7 @@ export function takesTheNewest({ valueFor }: Exercise): void {
     const heard = promises
       .flatMap(({ accepted }) => accepted)
       .map((it) => `${formatValue(it.value)} in slot ${it.slot} as ballot ${ballotText(it.ballot)}`);
-    same(
+    assertEqual(
       valueFor(1, promises, "own"),
       expected,
       `The acceptors that have promised had accepted ${heard.join(", ") || "nothing"}. What may be proposed for slot 1, if the proposer's own value is "own" (invariant 1)`,
@@ -123,5 +127,5 @@ export function leavesPromisesAlone({ valueFor }: Exercise): void {
   const promises = [promised([1, b2, "y"]), promised([1, b3, "x"])];
   const before = JSON.stringify(promises);
   valueFor(1, promises, "own");
-  claim(JSON.stringify(promises) === before, "valueFor changed the promises that it was given");
+  assertThat(JSON.stringify(promises) === before, "valueFor changed the promises that it was given");
 }

@@ -1,7 +1,7 @@
-import { type Json, type NodeId, Solo } from "#lib/sim";
+import { type Json, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { type Crash, claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
 
@@ -9,19 +9,19 @@ type AcceptorClass = Exercise["Acceptor"];
 
 /** One acceptor of the work, and scripted proposers. */
 class AcceptorBench {
-  readonly #solo: Solo<AcceptorMessage, unknown>;
+  readonly #solo: NodeHarness<AcceptorMessage, unknown>;
   readonly #Acceptor: AcceptorClass;
 
   constructor(Acceptor: AcceptorClass) {
     this.#Acceptor = Acceptor;
-    this.#solo = new Solo(new Acceptor(), { self: "a1", peers: ["p1", "p2", "p3", "p10"] });
+    this.#solo = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2", "p3", "p10"] });
   }
 
   /** Its answer to the proposer. There is exactly one. */
   ask(from: NodeId, message: AcceptorMessage): AcceptorMessage {
     const sent = this.#solo.receive(from, message);
     const [answer] = sent;
-    claim(
+    assertThat(
       answer !== undefined && sent.length === 1 && answer.to === from,
       `${from} sent a1 ${message.type} as ballot ${"ballot" in message ? ballotText(message.ballot) : ""}. a1 should send one answer to ${from}, and it sent ${sent.map((it) => `${it.message.type} to ${it.to}`).join(", ") || "nothing"} (invariant 8)`,
     );
@@ -39,7 +39,7 @@ class AcceptorBench {
   /** What it tells a ballot that is newer than all others. */
   accepted(from = 1): Promised["accepted"] {
     const answer = this.prepare(ballot(1_000), from);
-    claim(
+    assertThat(
       answer.type === "Promised",
       `Ballot ${ballotText(ballot(1_000))} is newer than any other, and a1 answered ${answer.type}`,
     );
@@ -48,7 +48,7 @@ class AcceptorBench {
 
   crashesAt(from: NodeId, message: AcceptorMessage): Crash[] {
     this.#solo.receive(from, message);
-    return crashesAmong("a1", this.#solo.effects);
+    return crashPoints("a1", this.#solo.effects);
   }
 
   /** Gives whether it had answered before the crash. */
@@ -81,13 +81,13 @@ export function promisesTheNewer(Acceptor: AcceptorClass): void {
   const before: string[] = [];
   for (const [by, isPromised] of steps) {
     const answer = a1.prepare(by);
-    claim(
+    assertThat(
       (answer.type === "Promised") === isPromised,
       `a1 got Prepare as ballot ${ballotText(by)}${before.length > 0 ? `, and before that as ${before.join(", ")}` : ""}. It should answer ${isPromised ? "Promised" : "Refused"}, and it answered ${answerText(answer)} (invariant 4)`,
     );
     const refusal = answer.type === "Refused" ? answer : undefined;
     if (refusal) {
-      same(
+      assertEqual(
         [refusal.ballot, refusal.promised],
         [by, ballot(10, "p2")],
         "a1 refused a ballot. The fields ballot and promised of its answer",
@@ -102,16 +102,16 @@ export function refusesOlderProposals(Acceptor: AcceptorClass): void {
   a1.prepare(ballot(4, "p1"));
   a1.prepare(ballot(5, "p2"));
   const old = a1.accept(ballot(4, "p1"), "x");
-  claim(
+  assertThat(
     old.type === "Refused",
     `a1 had promised ballot 5.p2. Then p1 sent Accept as ballot 4.p1, and a1 answered ${answerText(old)} (invariant 4)`,
   );
-  same(
+  assertEqual(
     a1.accept(ballot(5, "p2"), "y").type,
     "Accepted",
     "a1 had promised ballot 5.p2. Its answer to an Accept of this ballot",
   );
-  same(
+  assertEqual(
     a1.accepted().map(({ value }) => value),
     ["y"],
     "a1 refused x and accepted y. What a1 tells the next ballot (invariant 5)",
@@ -128,12 +128,12 @@ export function acceptingIsAPromise(Acceptor: AcceptorClass): void {
     a1.accept(ballot(4, "p2"), "four", 2),
     a1.prepare(ballot(4, "p2")),
   ]) {
-    claim(
+    assertThat(
       answer.type === "Refused",
       `a1 had promised ballot 3.p1, and then it accepted a proposal of ballot 5.p1. Then ballot 4.p2 came, and a1 answered ${answerText(answer)} (invariant 4)`,
     );
   }
-  same(
+  assertEqual(
     a1.accepted().map(({ value }) => value),
     ["five"],
     "a1 accepted five as ballot 5.p1, and then four came as ballot 4.p2. What it tells the next ballot (invariant 1)",
@@ -152,7 +152,7 @@ export function tellsTheNewest(Acceptor: AcceptorClass): void {
     a1.prepare(by);
     a1.accept(by, value, slot);
   }
-  same(
+  assertEqual(
     a1.accepted(),
     [
       { slot: 1, ballot: ballot(3, "p2"), value: "new" },
@@ -161,26 +161,26 @@ export function tellsTheNewest(Acceptor: AcceptorClass): void {
     ],
     'a1 accepted old and later new for slot 1, "" for slot 9, and 0 for slot 10. What it tells a ballot that asks from slot 1 on (invariant 1)',
   );
-  same(
+  assertEqual(
     a1.accepted(10).map(({ slot }) => slot),
     [10],
     "a1 has accepted something for the slots 1, 9 and 10. The slots that it tells a ballot that asks from slot 10 on",
   );
-  same(
+  assertEqual(
     a1.accepted().map(({ slot }) => slot),
     [1, 9, 10],
     "a1 has accepted something for the slots 1, 9 and 10. One proposer asked from slot 10 on, and then another one, which knows less, from slot 1 on. The slots that a1 tells the second one (invariant 1)",
   );
   const again = new AcceptorBench(Acceptor);
   for (const by of [ballot(1), ballot(3, "p2")]) again.accept(by, "x");
-  same(
+  assertEqual(
     again.accepted().map((it) => ballotText(it.ballot)),
     ["3.p2"],
     "a1 accepted x as ballot 1.p1, and the same value again as ballot 3.p2. With the older ballot, x would lose against a value of ballot 2. The ballot that a1 names for x in its next promise (invariant 1)",
   );
   const filled = new AcceptorBench(Acceptor);
   filled.accept(ballot(2), null, 1);
-  same(
+  assertEqual(
     filled.accepted(),
     [{ slot: 1, ballot: ballot(2), value: null }],
     "A leader has filled slot 1 with null, the command that does nothing, and a1 has accepted that. What a1 tells the next ballot (invariant 1)",
@@ -201,7 +201,7 @@ export function remembersWhatItSaid(Acceptor: AcceptorClass): void {
     const a1 = before();
     const hasSaid = a1.receiveAndCrash("p2", prepare, crash);
     const answer = a1.accept(older, "old");
-    claim(
+    assertThat(
       !hasSaid || answer.type === "Refused",
       `a1 promised ballot 5.p2; ${crash.text}. After its restart it accepted a proposal of ballot 4.p1 (invariant 4)`,
     );
@@ -217,8 +217,8 @@ export function remembersWhatItSaid(Acceptor: AcceptorClass): void {
     const hasSaid = a1.receiveAndCrash("p2", accept, crash);
     const [kept] = a1.accepted();
     const text = `a1 had accepted old as ballot 4.p1. Then it got new as ballot 5.p2; ${crash.text}. After its restart it tells a new ballot that it has accepted ${kept ? `${formatValue(kept.value)} as ballot ${ballotText(kept.ballot)}` : "nothing"}`;
-    claim(!hasSaid || kept?.value === "new", `${text}, although it had answered Accepted (invariant 5)`);
-    claim(
+    assertThat(!hasSaid || kept?.value === "new", `${text}, although it had answered Accepted (invariant 5)`);
+    assertThat(
       kept !== undefined && (kept.value === "new") === (ballotText(kept.ballot) === "5.p2"),
       `${text} (invariant 5)`,
     );

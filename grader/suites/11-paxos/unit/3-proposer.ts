@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, ProposerConfig } from "#protocol/11-paxos";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
 import { ProposerBench } from "./acceptors.ts";
@@ -39,7 +39,7 @@ export function decides(Proposer: ProposerClass): void {
       const p1 = benchOf(Proposer, count);
       propose(p1, value);
       p1.run(nodes, 6 * retryMs);
-      same(
+      assertEqual(
         toldBy(p1),
         [value],
         `p1 wants ${formatValue(value)}, and of ${count} acceptors ${nodes.join(", ")} answer. What the application is told is chosen (invariant 8)`,
@@ -60,7 +60,7 @@ export function fewerAreNotEnough(Proposer: ProposerClass): void {
       p1.answer(nodes, 3);
       p1.advance(retryMs / 2);
     }
-    claim(
+    assertThat(
       p1.sent("Accept").length === 0,
       `Of ${count} acceptors only ${nodes.join(" and ")} have promised, each three times, and p1 sent Accept (invariant 1)`,
     );
@@ -68,7 +68,7 @@ export function fewerAreNotEnough(Proposer: ProposerClass): void {
     propose(ready, "x");
     ready.answer(ready.sent("Prepare").map(({ to }) => to));
     for (let round = 0; round < 5; round++) ready.answer(nodes, 3);
-    claim(
+    assertThat(
       ready.told.length === 0,
       `All ${count} acceptors have promised, and only ${nodes.join(" and ")} have accepted, each three times. p1 told its application that ${formatValue(toldBy(ready)[0])} is chosen (invariant 2)`,
     );
@@ -80,18 +80,18 @@ export function finishesWhatOthersBegan(Proposer: ProposerClass): void {
   p1.acceptors.get("a2")?.answer({ type: "Accept", slot: 1, ballot: ballot(1, "p0"), value: "theirs" });
   propose(p1, "mine");
   p1.run(["a1", "a2"], 6 * retryMs);
-  same(
+  assertEqual(
     p1.proposed(1),
     ["theirs"],
     "a2 had accepted theirs. p1 wants mine, and a1 and a2 promise. The values that p1 proposes (invariant 1)",
   );
-  same(
+  assertEqual(
     toldBy(p1),
     ["theirs"],
     "Then a1 and a2 accepted it. What p1's application is told is chosen (invariant 1)",
   );
   propose(p1, "mine");
-  same(
+  assertEqual(
     toldBy(p1).slice(1),
     ["theirs"],
     "p1 wanted mine, but theirs was chosen. Then p1's application sent Propose again. What it is told is chosen this time (invariant 1)",
@@ -106,7 +106,7 @@ export function staysWithItsValue(Proposer: ProposerClass): void {
   const prepares = p1.sent("Prepare");
   p1.answer(["a1", "a2", "a3"]);
   const by = p1.sent("Accept")[0]?.message.ballot;
-  claim(
+  assertThat(
     by !== undefined,
     "a1, a2 and a3 of five acceptors have promised, and p1 sent no Accept (invariant 8)",
   );
@@ -116,7 +116,7 @@ export function staysWithItsValue(Proposer: ProposerClass): void {
   }
   p1.advance(retryMs);
   const values = p1.sent("Accept").filter(({ message }) => ballotText(message.ballot) === ballotText(by));
-  same(
+  assertEqual(
     [...new Set(values.map(({ message }) => message.value))],
     ["mine"],
     `p1 proposed mine as ballot ${ballotText(by)}. Then a late promise told it that a5 had accepted theirs. The values that this ballot proposes (invariant 3)`,
@@ -139,7 +139,7 @@ export function ignoresOtherWishes(Proposer: ProposerClass): void {
     byBallot.set(ballotText(message.ballot), values.add(message.value));
   }
   for (const [by, values] of byBallot) {
-    claim(
+    assertThat(
       values.size === 1,
       `p1's application wanted first. While answers were missing, it sent Propose again, with second and then third. Ballot ${by} proposed ${[...values].join(" and ")} (invariant 3)`,
     );
@@ -147,7 +147,7 @@ export function ignoresOtherWishes(Proposer: ProposerClass): void {
   const zero = benchOf(Proposer);
   for (const value of [0, "second"]) propose(zero, value);
   zero.run(["a1", "a2"], 6 * retryMs);
-  same(
+  assertEqual(
     zero.proposed(1),
     [0],
     "p1's application wanted 0, and sent Propose with second before any acceptor had answered. p1 has to go on with its first value. The values that p1 proposes",
@@ -159,22 +159,22 @@ export function countsOneBallot(Proposer: ProposerClass): void {
   const p1 = benchOf(Proposer);
   propose(p1, "x");
   const [first] = p1.ballots();
-  claim(first !== undefined, "p1's application wants x, and p1 sent no Prepare");
+  assertThat(first !== undefined, "p1's application wants x, and p1 sent no Prepare");
   p1.receive("a3", { type: "Refused", ballot: first, promised: ballot(7, "p9") });
   p1.run([], 2 * retryMs + 1);
   const second = p1.ballots()[1];
-  claim(
+  assertThat(
     second !== undefined,
     `Ballot ${ballotText(first)} was refused, and after ${2 * retryMs} ms p1 has begun no other ballot (invariant 8)`,
   );
   for (const from of ["a1", "a2"]) p1.receive(from, { type: "Promised", ballot: first, accepted: [] });
-  claim(
+  assertThat(
     p1.sent("Accept").length === 0,
     `p1 has begun ballot ${ballotText(second)}. Then two acceptors promised ballot ${ballotText(first)}, and p1 sent Accept. These promises say nothing about the new ballot (invariant 1)`,
   );
   for (const from of ["a1", "a2"]) p1.receive(from, { type: "Promised", ballot: second, accepted: [] });
   for (const from of ["a1", "a2"]) p1.receive(from, { type: "Accepted", ballot: first, slot: 1 });
-  same(
+  assertEqual(
     toldBy(p1),
     [],
     `p1 proposes x as ballot ${ballotText(second)}, and two acceptors say that they have accepted ballot ${ballotText(first)}. What the application is told is chosen (invariant 2)`,
@@ -190,7 +190,7 @@ export function countsPromisesOfOneBallot(Proposer: ProposerClass): void {
     const by = p1.ballots().at(-1)!;
     p1.receive(id, { type: "Promised", ballot: by, accepted: [] });
     promises.push(`${id} promised ballot ${ballotText(by)}`);
-    claim(
+    assertThat(
       p1.sent("Accept").length === 0 || promises.every((it) => it.endsWith(` ${ballotText(by)}`)),
       `There are 5 acceptors. ${promises.join(", ")}. No ballot has three promises, and p1 sent Accept (invariant 1)`,
     );
@@ -207,8 +207,8 @@ export function usesABallotOnce(Proposer: ProposerClass): void {
   for (let life = 1; life <= 12; life++) {
     propose(p1, `life ${life}`);
     const by = p1.sent("Prepare")[before]?.message.ballot;
-    claim(by !== undefined, `In its life ${life}, p1 got Propose and sent no Prepare (invariant 8)`);
-    claim(
+    assertThat(by !== undefined, `In its life ${life}, p1 got Propose and sent no Prepare (invariant 8)`);
+    assertThat(
       !seen.includes(ballotText(by)),
       `In its life ${life}, p1 uses ballot ${ballotText(by)}, which an earlier life has used. If the earlier life had proposed a value, this ballot may propose two values (invariant 3)`,
     );
@@ -223,7 +223,7 @@ export function usesABallotOnce(Proposer: ProposerClass): void {
     const used = first?.message.type === "Prepare" ? first.message.ballot : undefined;
     propose(other, "y");
     const next = other.sent("Prepare").at(-1)?.message.ballot;
-    claim(
+    assertThat(
       used === undefined || next === undefined || ballotText(used) !== ballotText(next),
       `p1 sent Prepare as ballot ${used && ballotText(used)} for x; ${crash.text}. After its restart it uses the same ballot for y (invariant 3)`,
     );
@@ -236,12 +236,12 @@ export function goesPastWhatStandsInTheWay(Proposer: ProposerClass): void {
     acceptor.answer({ type: "Prepare", ballot: ballot(41, "p2"), from: 1 });
   propose(p1, "x");
   p1.run(["a1", "a2", "a3"], 8 * retryMs);
-  same(
+  assertEqual(
     toldBy(p1),
     ["x"],
     "All acceptors had promised ballot 41.p2, whose proposer is gone. What p1's application is told is chosen (invariant 8)",
   );
-  claim(
+  assertThat(
     p1.ballots().length <= 2,
     `All acceptors had promised ballot 41.p2, and told p1 so. p1 needed ${p1.ballots().length} ballots to get past it, ${p1.ballots().map(ballotText).slice(0, 4).join(", ")} and so on: one refusal is enough to know`,
   );
@@ -258,18 +258,18 @@ export function waitsAnewEachTime(Proposer: ProposerClass): void {
     for (const from of ["a1", "a2"])
       p1.receive(from, { type: "Refused", ballot: by, promised: ballot(by.round + 1, "p2") });
     propose(p1, "x");
-    claim(
+    assertThat(
       p1.ballots().length === count,
       `Ballot ${ballotText(by)} was refused. Then p1's application sent Propose again, and p1 began another ballot at once, without a wait (invariant 8)`,
     );
     while (p1.ballots().length === count && p1.solo.nowMs < fromMs + 3 * retryMs) p1.advance(1);
-    claim(
+    assertThat(
       p1.ballots().length > count,
       `Ballot ${ballotText(by)} was refused, and ${3 * retryMs} ms later p1 has begun no other ballot. retryMs is ${retryMs}, so every wait is over after ${2 * retryMs} ms, also after refusal ${i} (invariant 8)`,
     );
     waits.push(p1.solo.nowMs - fromMs);
   }
-  claim(
+  assertThat(
     Math.max(...waits) - Math.min(...waits) > retryMs / 2,
     `p1 was refused 20 times, and waited ${Math.min(...waits)} to ${Math.max(...waits)} ms each time. Two proposers that wait equally long can refuse each other forever (invariant 8)`,
   );
@@ -281,13 +281,13 @@ export function neverGivesUp(Proposer: ProposerClass): void {
   p1.run([], 50 * retryMs);
   p1.run(["a1"], 10 * retryMs);
   p1.run(["a1", "a3"], 8 * retryMs);
-  same(
+  assertEqual(
     toldBy(p1),
     ["x"],
     `For ${50 * retryMs} ms, no acceptor could be reached. Then a1 could, and then a3, too. What p1's application is told is chosen (invariant 8)`,
   );
   propose(p1, "another");
-  same(
+  assertEqual(
     toldBy(p1),
     ["x", "x"],
     "x is chosen, and p1's application sends another Propose. All that it was told is chosen (invariant 1)",

@@ -1,7 +1,7 @@
 import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LeaderConfig } from "#protocol/11-paxos";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
 import { ProposerBench } from "./acceptors.ts";
@@ -45,12 +45,12 @@ export function preparesOnce(Leader: LeaderClass): void {
     propose(l1, value);
     l1.run(["a1", "a3"]);
   }
-  same(
+  assertEqual(
     heldBy(l1, "a3"),
     { 1: "a", 2: 0, 3: "", 4: "a" },
     'l1 leads, and its application proposes "a", 0, "" and "a" again, which is another command. What a3 has accepted, by slot (invariant 8)',
   );
-  claim(
+  assertThat(
     before === 3 && l1.sent("Prepare").length === before,
     `l1 sent ${l1.sent("Prepare").length} Prepares, for four commands and three acceptors. A single Prepare to each acceptor is enough for all slots`,
   );
@@ -60,7 +60,7 @@ export function doesNotWait(Leader: LeaderClass): void {
   const l1 = leaderOf(Leader);
   lead(l1);
   propose(l1, "a", "b", "a");
-  same(
+  assertEqual(
     [1, 2, 3].map((slot) => l1.proposed(slot)),
     [["a"], ["b"], ["a"]],
     "l1 leads, and its application proposes a, b and another a before any acceptor has answered. What l1 proposes for the slots 1, 2 and 3",
@@ -72,12 +72,12 @@ export function refusesWhenNotLeading(Leader: LeaderClass): void {
   propose(l1, "early");
   l1.ask({ type: "Lead" });
   propose(l1, "too early");
-  same(
+  assertEqual(
     l1.told,
     ["early", "too early"].map((value) => ({ type: "NotLeading", value })),
     "l1's application sent a Propose before Lead, and another Propose before any acceptor had promised. What the application is told",
   );
-  claim(l1.sent("Accept").length === 0, "l1 doesn't lead yet, and it sent Accept (invariant 1)");
+  assertThat(l1.sent("Accept").length === 0, "l1 doesn't lead yet, and it sent Accept (invariant 1)");
 }
 
 /** Slot 1 is chosen, slot 2 reached only a2, slot 3 no acceptor, and slot 4 reached a1 in ballot 1 and a2 in ballot 2. The leader is gone. */
@@ -96,13 +96,13 @@ export function takesOver(Leader: LeaderClass): void {
   // The first ballot may be too old for them.
   for (let i = 0; i < 2; i++) lead(l1, ["a1", "a2"]);
   l1.run(["a1", "a2"], 4 * retryMs);
-  same(
+  assertEqual(
     heldBy(l1, "a1"),
     { 1: "one", 2: "two", 3: null, 4: "four" },
     'An earlier leader left "one" in slot 1, "two" in slot 2 but only at a2, no value in slot 3, and "four" in slot 4, where a1 still had an older value. l1 took over, and a1 and a2 answered. What a1 has accepted, by slot (invariants 1 and 8)',
   );
   propose(l1, "five");
-  same(
+  assertEqual(
     l1.proposed(5),
     ["five"],
     "The last slot that an acceptor had named was 4. Then l1's application proposes five. What l1 proposes for slot 5 (invariant 3)",
@@ -118,7 +118,7 @@ export function findsTheLastSlot(Leader: LeaderClass): void {
   }
   for (let i = 0; i < 2; i++) lead(l1);
   propose(l1, "new");
-  same(
+  assertEqual(
     [10, 11].map((slot) => l1.proposed(slot)),
     [["c10"], ["new"]],
     "An earlier leader had used the slots 1 to 10, and c10 is in slot 10. l1 took over, and its application proposed new. What l1 proposes for the slots 10 and 11 (invariant 1)",
@@ -130,7 +130,7 @@ function proposesOnlyAsPromised(l1: ProposerBench, story: string): void {
   for (const { message } of l1.sent("Accept")) {
     const by = ballotText(message.ballot);
     const count = l1.promisedBy(message.ballot).length;
-    claim(
+    assertThat(
       count >= 2,
       `${story} l1 proposes ${formatValue(message.value)} for slot ${message.slot} as ballot ${by}, and ${count} of 3 acceptors have promised this ballot. So l1 can't know what is chosen (invariant 1)`,
     );
@@ -173,14 +173,14 @@ export function asksAgain(Leader: LeaderClass): void {
   propose(l1, "a");
   l1.run([], 3 * retryMs);
   l1.run(["a1", "a2"], 2 * retryMs);
-  same(
+  assertEqual(
     heldBy(l1, "a1"),
     { 1: "a" },
     `l1 was told to lead, and its application proposed a. Each time, all messages were lost for ${3 * retryMs} ms, and then acceptors answered. What a1 has accepted, by slot (invariant 8)`,
   );
   const count = l1.sent("Accept", "a1").length;
   l1.run(["a1", "a2"], 20 * retryMs);
-  claim(
+  assertThat(
     l1.sent("Accept", "a1").length <= count + 1,
     `a1 and a2 have accepted the only command. In the next ${20 * retryMs} ms, l1 sent ${l1.sent("Accept", "a1").length - count} Accepts to a1. A chosen command needs no further Accept`,
   );
@@ -190,7 +190,7 @@ export function stopsWhenRefused(Leader: LeaderClass): void {
   const l1 = leaderOf(Leader);
   lead(l1);
   const [by] = l1.ballots();
-  claim(by !== undefined, "l1 was told to lead, and sent no Prepare");
+  assertThat(by !== undefined, "l1 was told to lead, and sent no Prepare");
   propose(l1, "a");
   for (const acceptor of l1.acceptors.values())
     acceptor.answer({ type: "Prepare", ballot: ballot(41, "l2"), from: 1 });
@@ -198,11 +198,11 @@ export function stopsWhenRefused(Leader: LeaderClass): void {
   const before = l1.sent("Accept").length;
   propose(l1, "b");
   l1.run(three, 5 * retryMs);
-  claim(
+  assertThat(
     l1.sent("Accept").length === before,
     `l2 leads as ballot 41.l2, and the acceptors refused l1's ballot ${ballotText(by)}. l1 still sends Accept (invariant 8)`,
   );
-  same(
+  assertEqual(
     l1.told.flatMap((it) => (it.type === "NotLeading" ? [it.value] : [])),
     ["b"],
     "l1 proposed a, and was refused. Then its application proposed b. a is on its way, and may still be chosen. The values for which the application is told NotLeading",
@@ -211,11 +211,11 @@ export function stopsWhenRefused(Leader: LeaderClass): void {
   l1.run(three);
   propose(l1, "c");
   l1.run(three, retryMs);
-  claim(
+  assertThat(
     Object.values(heldBy(l1, "a1")).includes("c"),
     `l2 is gone. l1 was told to lead again, after a refusal for ballot 41.l2, and its application proposed c. a1 has accepted ${formatValue(heldBy(l1, "a1"))} (invariant 8)`,
   );
-  claim(
+  assertThat(
     1 in heldBy(l1, "a1"),
     `No acceptor had accepted l1's first command. Then l1 led again, and left slot 1 empty, so no later command can be applied. a1 has accepted ${formatValue(heldBy(l1, "a1"))} (invariants 7 and 8)`,
   );
@@ -227,7 +227,7 @@ export function heedsAnEarlyRefusal(Leader: LeaderClass): void {
   for (const acceptor of l1.acceptors.values())
     acceptor.answer({ type: "Prepare", ballot: ballot(41, "l2"), from: 1 });
   for (let i = 0; i < 2; i++) lead(l1);
-  claim(
+  assertThat(
     l1.ballots().some(({ round }) => round > 41),
     `All acceptors refused l1's Prepare because of ballot 41.l2. Then l1 was told to lead again, so it needs a newer ballot than that. But it has only tried ${l1.ballots().map(ballotText).join(" and ")} (invariant 8)`,
   );
@@ -243,7 +243,7 @@ export function asksAgainWhenBusy(Leader: LeaderClass): void {
     propose(l1, i);
     l1.run(three, retryMs / 2);
   }
-  claim(
+  assertThat(
     heldBy(l1, "a1")[1] === "a",
     `l1 leads, and all its Accepts for slot 1 were lost. In the next ${6 * retryMs} ms its application proposed a command every ${retryMs / 2} ms, and l1 never sent slot 1 again. retryMs is ${retryMs}: do new commands put the timer off? (invariant 8)`,
   );
@@ -254,13 +254,13 @@ export function heedsItsOwnBallot(Leader: LeaderClass): void {
   const l1 = leaderOf(Leader);
   lead(l1, []);
   const [first] = l1.ballots();
-  claim(first !== undefined, "l1 was told to lead, and sent no Prepare");
+  assertThat(first !== undefined, "l1 was told to lead, and sent no Prepare");
   l1.receive("a1", { type: "Refused", ballot: first, promised: ballot(first.round + 1, "l2") });
   lead(l1, ["a2", "a3"]);
   l1.receive("a2", { type: "Refused", ballot: first, promised: ballot(first.round + 1, "l2") });
   l1.receive("a1", { type: "Accepted", ballot: first, slot: 1 });
   propose(l1, "a");
-  same(
+  assertEqual(
     l1.proposed(1),
     ["a"],
     `l1's ballot ${ballotText(first)} was refused, and then it won a newer one. A second refusal of the old ballot came late, and its application proposed a. What it proposes for slot 1 (invariant 8)`,
@@ -273,7 +273,7 @@ export function countsAcceptancesOfOneBallot(Leader: LeaderClass): void {
   lead(l1);
   propose(l1, "a");
   const old = l1.sent("Accept", "a1")[0]?.message;
-  claim(old !== undefined, "l1 leads, and its application proposed a. l1 sent no Accept to a1");
+  assertThat(old !== undefined, "l1 leads, and its application proposed a. l1 sent no Accept to a1");
   const late = l1.acceptors.get("a1")!.answer(old)!;
   l1.acceptors.get("a3")!.answer({ type: "Prepare", ballot: ballot(41, "l2"), from: 1 });
   l1.run(["a3"]);
@@ -282,7 +282,7 @@ export function countsAcceptancesOfOneBallot(Leader: LeaderClass): void {
   l1.receive("a1", late);
   l1.run(["a2"]);
   l1.run(["a1", "a2"], 3 * retryMs);
-  claim(
+  assertThat(
     Object.values(heldBy(l1, "a1")).includes("b"),
     `l1 proposed a as ballot ${ballotText(old.ballot)}, was refused, led again, and proposed b. Only a2 accepted b, and a1's Accepted for the old ballot came late. That answer says nothing about b, but in ${3 * retryMs} ms l1 hasn't sent b to a1 again (invariants 2 and 8)`,
   );

@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/11-paxos";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballot } from "./1-ballots.ts";
 import { lead, leaderOf, propose, retryMs } from "./4-leader.ts";
 import type { ProposerBench } from "./acceptors.ts";
@@ -24,7 +24,7 @@ export function appliesInOrder(Leader: LeaderClass): void {
   ] as const) {
     l1.receive("l2", { type: "Chosen", slot, value });
   }
-  same(
+  assertEqual(
     applied(l1),
     [
       [1, "one"],
@@ -33,7 +33,7 @@ export function appliesInOrder(Leader: LeaderClass): void {
     "l1 heard that the slots 2, 10, 4 and 1 are chosen, and slot 1 twice. What its application is told to apply (invariant 7)",
   );
   l1.receive("l3", { type: "Chosen", slot: 3, value: null });
-  same(
+  assertEqual(
     applied(l1).slice(2),
     [[4, 0]],
     "Then it heard that slot 3 holds nothing. What else its application is told to apply (invariant 7)",
@@ -45,19 +45,19 @@ export function tellsTheOthers(Leader: LeaderClass): void {
   lead(l1);
   propose(l1, "a");
   l1.run(["a1"]);
-  same(
+  assertEqual(
     applied(l1),
     [],
     "l1 leads, and only a1 has accepted a. What its application is told to apply (invariant 2)",
   );
   l1.run(["a1", "a2"], retryMs + 1);
-  same(
+  assertEqual(
     applied(l1),
     [[1, "a"]],
     "Then a2 accepted a, too. What l1's application is told to apply (invariant 8)",
   );
   const heard = l1.sent("Chosen").map(({ to }) => to);
-  claim(
+  assertThat(
     heard.includes("l2") && heard.includes("l3"),
     `a is chosen, and l1 told ${heard.join(", ") || "no other leader"} so. l2 and l3 should hear it (invariant 8)`,
   );
@@ -68,7 +68,7 @@ export function tellsTheOthers(Leader: LeaderClass): void {
   const uninformed = ["l2", "l3"].filter(
     (id) => !next.sent("Chosen", id).some((it) => it.message.slot === 1),
   );
-  claim(
+  assertThat(
     uninformed.length === 0,
     `l1 took over, and found two in slot 2 and a gap in slot 1. l1 has to fill the gap with nothing, and tell the other leaders when that is chosen, because slot 2 waits for it. l1 sent no Chosen for slot 1 to ${uninformed.join(" and ")} (invariant 8)`,
   );
@@ -80,13 +80,13 @@ export function asksForWhatItMissed(Leader: LeaderClass): void {
   const before = l1.everSent.length;
   l1.advance(retryMs + 1);
   const asks = l1.everSent.slice(before).filter(({ message }) => message.type === "Ask");
-  claim(
+  assertThat(
     asks.length > 0 && asks.every(({ message }) => message.type === "Ask" && message.from === 3),
     `l1 knows the slots 1, 2 and 5. After ${retryMs} ms it should ask other leaders from slot 3 on, and it sent ${asks.map(({ to, message }) => `Ask from ${(message as { from: number }).from} to ${to}`).join(", ") || "no Ask"} (invariant 8)`,
   );
   const count = l1.sent("Ask").length;
   l1.advance(30 * retryMs);
-  claim(
+  assertThat(
     l1.sent("Ask").length >= count + 10,
     `l1 got no answer to its Ask, and in ${30 * retryMs} ms it has asked ${l1.sent("Ask").length - count} more times (invariant 8)`,
   );
@@ -94,7 +94,7 @@ export function asksForWhatItMissed(Leader: LeaderClass): void {
   lead(leading);
   const earlier = leading.sent("Ask").length;
   leading.advance(3 * retryMs);
-  claim(
+  assertThat(
     leading.sent("Ask").length > earlier,
     `l1 believes that it leads, and has sent no Ask for ${3 * retryMs} ms. But another leader may have taken over, and then l1 would miss its commands (invariant 8)`,
   );
@@ -108,7 +108,7 @@ export function asksWhenBusy(Leader: LeaderClass): void {
     l1.advance(retryMs / 2);
   }
   const count = l1.sent("Ask", "l2").length;
-  claim(
+  assertThat(
     count >= 5,
     `l1 has missed slot 1. For ${10 * retryMs} ms, it heard of a later slot every ${retryMs / 2} ms, and it sent ${count} Asks to l2. retryMs is ${retryMs}: does each Chosen put the next Ask off? (invariant 8)`,
   );
@@ -124,7 +124,7 @@ export function takesOverFromTheFirstGap(Leader: LeaderClass): void {
   }
   for (let i = 0; i < 2; i++) lead(l1);
   l1.run(["a1", "a2", "a3"], 2 * retryMs);
-  same(
+  assertEqual(
     applied(l1),
     [1, 2, 3, 4].map((slot) => [slot, `c${slot}`]),
     "The slots 1 to 4 are chosen, and l1 heard of 1, 3 and 4. Then l1 took over, with all acceptors, which had accepted c2 in slot 2. The slots and values that its application is told to apply (invariant 1)",
@@ -142,7 +142,7 @@ export function answersWhatItKnows(Leader: LeaderClass): void {
     .flatMap(({ to, message }) =>
       to === "l3" && message.type === "Chosen" ? [[message.slot, message.value] as const] : [],
     );
-  same(
+  assertEqual(
     told.sort(([a], [b]) => a - b),
     [
       [2, 2],
@@ -158,7 +158,7 @@ export function beginsAgainAfterACrash(Leader: LeaderClass): void {
   for (const slot of [1, 2]) l1.receive("l2", { type: "Chosen", slot, value: `c${slot}` });
   l1.crash();
   for (const slot of [1, 2, 3]) l1.receive("l2", { type: "Chosen", slot, value: `c${slot}` });
-  same(
+  assertEqual(
     applied(l1).map(([slot]) => slot),
     [1, 2, 3],
     "l1 had applied the slots 1 and 2, and crashed, so its application begins anew. Then l1 heard of the slots 1, 2 and 3. The slots that the application is told to apply (invariant 7)",

@@ -1,5 +1,5 @@
 import type { Exercise } from "#protocol/11-paxos";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { lead, leaderOf, propose, retryMs } from "./4-leader.ts";
 import { ProposerBench } from "./acceptors.ts";
 
@@ -15,7 +15,7 @@ export function needsToMeet({ phase1For }: Exercise): void {
     [5, 1, 5],
     [5, 5, 1],
   ] as const) {
-    same(
+    assertEqual(
       phase1For(count, phase2Count),
       expected,
       `Of ${count} acceptors, ${phase2Count} are enough to accept. How many must promise, at least`,
@@ -28,7 +28,7 @@ export function usesBothSizes({ Leader, Proposer }: Exercise): void {
   const l1 = leaderOf(Leader, sizes);
   lead(l1, five.slice(0, 3));
   propose(l1, "early");
-  claim(
+  assertThat(
     l1.sent("Accept").length === 0,
     "phase1Count is 4. Three of five acceptors have promised, and l1 leads already (invariant 1)",
   );
@@ -36,12 +36,12 @@ export function usesBothSizes({ Leader, Proposer }: Exercise): void {
   lead(other, five.slice(0, 4));
   propose(other, "a");
   other.run(["a4"]);
-  claim(
+  assertThat(
     other.told.length === 0,
     "phase2Count is 2. Only a4 has accepted a, and l1's application was told something (invariant 2)",
   );
   other.run(["a4", "a5"], 101);
-  same(
+  assertEqual(
     other.told,
     [{ type: "Apply", slot: 1, value: "a" }],
     "phase1Count is 4 and phase2Count is 2. Four acceptors have promised, and a4 and a5 have accepted a. What l1's application is told",
@@ -49,7 +49,7 @@ export function usesBothSizes({ Leader, Proposer }: Exercise): void {
   const quick = leaderOf(Leader, { acceptors: five, phase1Count: 2, phase2Count: 4 });
   lead(quick, ["a1", "a2"]);
   propose(quick, "a");
-  same(
+  assertEqual(
     quick.proposed(1),
     ["a"],
     "phase1Count is 2 and phase2Count is 4. Two acceptors have promised, and l1's application proposes a. What l1 proposes for slot 1 (invariant 8)",
@@ -57,7 +57,7 @@ export function usesBothSizes({ Leader, Proposer }: Exercise): void {
   const p1 = new ProposerBench(() => new Proposer({ ...sizes, retryMs }) as never, sizes);
   propose(p1, "early");
   p1.run(five.slice(0, 3));
-  claim(
+  assertThat(
     p1.sent("Accept").length === 0,
     "phase1Count is 4. Three of five acceptors have promised, and your Proposer of 11.3 sends Accept already (invariant 1)",
   );

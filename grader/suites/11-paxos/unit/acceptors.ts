@@ -1,6 +1,6 @@
-import { app, type Json, type Node, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
-import { type Crash, crashesAmong } from "../../../testkit/index.ts";
+import { type Crash, crashPoints } from "../../../testkit/index.ts";
 
 type Sent = { readonly to: NodeId; readonly message: LeaderMessage };
 type Of<T extends LeaderMessage["type"]> = Sent & { message: Extract<LeaderMessage, { type: T }> };
@@ -31,7 +31,7 @@ export class HonestAcceptor {
 
 /** One proposer or leader of the work, and honest acceptors. A test says which of them can be reached. */
 export class ProposerBench {
-  readonly solo: Solo<LeaderMessage, unknown>;
+  readonly solo: NodeHarness<LeaderMessage, unknown>;
   readonly acceptors = new Map<NodeId, HonestAcceptor>();
   /** Everything that was sent to other nodes, in all lives. */
   readonly everSent: Sent[] = [];
@@ -52,7 +52,10 @@ export class ProposerBench {
     this.#make = make as never;
     for (const id of options.acceptors) this.acceptors.set(id, new HonestAcceptor());
     const self = options.self ?? "p1";
-    this.solo = new Solo(this.#make(), { self, peers: [...options.acceptors, ...(options.peers ?? [])] });
+    this.solo = new NodeHarness(this.#make(), {
+      self,
+      peers: [...options.acceptors, ...(options.peers ?? [])],
+    });
     this.#take(this.solo.sent);
   }
 
@@ -123,7 +126,7 @@ export class ProposerBench {
 
   crashesAt(from: NodeId, message: LeaderMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong(this.solo.self, this.solo.effects);
+    return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** Gives what it sent to other nodes before the crash. */

@@ -1,8 +1,8 @@
 import { type FaultKind, faultKinds, type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
-import { Budget } from "./message-budget.ts";
 import { config, servers } from "./config.ts";
+import { Budget } from "./message-budget.ts";
 import { type ClusterPlan, drawWorkload, progress, RaftCluster } from "./raft-cluster.ts";
 
 /** Faults after which a server still has its memory. */

@@ -1,4 +1,4 @@
-import { agreement, type Claim, type Fact, told } from "#lib/check";
+import { agreement, type Fact, type SafetyProperty, told } from "#lib/check";
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 
@@ -6,13 +6,13 @@ import type { RaftMessage } from "#protocol/12-raft";
 export const quoted = (command: unknown): string => JSON.stringify(command);
 
 /** Facts with the same key never differ. The sentence tells them in their order, because a crash may lie between them. */
-function firstStays(name: string, facts: Claim<RaftMessage>["facts"]): Claim {
+function firstStays(name: string, facts: SafetyProperty<RaftMessage>["facts"]): SafetyProperty {
   const claim = agreement<RaftMessage>(name, facts);
-  const objection: Claim["objection"] = (fact, known) => {
+  const objection: SafetyProperty["objection"] = (fact, known) => {
     const [first] = known(fact.key);
     return claim.objection(fact, known) && `${told(first as Fact)}, and later ${told(fact)}.`;
   };
-  return { ...claim, objection } as Claim;
+  return { ...claim, objection } as SafetyProperty;
 }
 
 type Saying = (node: NodeId, term: number, type: RaftMessage["type"]) => Fact;
@@ -30,7 +30,7 @@ function remembered(factOf: Saying): Saying {
 }
 
 /** Each term has at most one leader, and no other server sends a leader's messages. */
-export function oneLeader(): Claim {
+export function oneLeader(): SafetyProperty {
   const leads = remembered((node, term, type) => {
     const how = type === "BecameLeader" ? "became the leader" : `sent ${type} as the leader`;
     return { key: term, value: node, text: `${node} ${how} of term ${term}` };
@@ -44,7 +44,7 @@ export function oneLeader(): Claim {
 }
 
 /** A candidate votes for itself with its RequestVote. Any server votes for another one with its answer. */
-export function oneVote(): Claim {
+export function oneVote(): SafetyProperty {
   return firstStays(
     "a server votes for at most one candidate in each term, even if it crashes (invariant 6)",
     (deed): Fact | undefined => {
@@ -64,7 +64,7 @@ export function oneVote(): Claim {
 }
 
 /** All servers apply the same command at the same index, and a restored state is the one that was saved. */
-export function oneStateMachine(): Claim {
+export function oneStateMachine(): SafetyProperty {
   return agreement<RaftMessage>(
     "two servers never apply different commands at the same index (invariant 5)",
     (deed): Fact | undefined => {
@@ -76,7 +76,7 @@ export function oneStateMachine(): Claim {
       }
       return deed.deed === "tell" ? applied(deed.node, deed.message) : undefined;
     },
-  ) as Claim;
+  ) as SafetyProperty;
 }
 
 const stateAfter = (index: number) => `the state after entry ${index}`;
@@ -109,7 +109,7 @@ function applied(node: NodeId, message: RaftMessage): Fact | undefined {
 }
 
 /** A server never names a lower term than before. PreVote doesn't count, because its term may never come. */
-function termsGoUp(): Claim {
+function termsGoUp(): SafetyProperty {
   const says = remembered((node, term, type) => {
     return { key: node, value: term, text: `${node} sent ${type} of term ${term}` };
   });
@@ -132,7 +132,7 @@ function termsGoUp(): Claim {
 }
 
 /** The promises that both the long runs and the explorer check. */
-export function explorable(): Claim[] {
+export function explorable(): SafetyProperty[] {
   return [oneLeader(), oneVote(), termsGoUp(), oneStateMachine()];
 }
 

@@ -1,5 +1,5 @@
 import { app, type Invariant, type NodeId, type SimEvent } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { RaftMessage } from "#protocol/12-raft";
 
 /** The messages that one server has sent another one. */
@@ -83,7 +83,7 @@ export class Budget {
     const bytes = sizeOf(message);
     link.bytes += bytes;
     if (link.bytes > bytesEach * (beats + appended) + someMoreBytes) {
-      return `By ${ms} ms, ${node} has sent ${to} ${counted(link.bytes, "byte")} of requests, and the last one is this ${message.type} of ${counted(bytes, "byte")}. At most ${counted(bytesEach * (beats + appended) + someMoreBytes, "byte")} are allowed: ${bytesEach} for each of ${beats} heartbeats and ${appended} new entries, and ${counted(someMoreBytes, "byte")} more.`;
+      return `By ${ms} ms, ${node} has sent ${to} ${pluralize(link.bytes, "byte")} of requests, and the last one is this ${message.type} of ${pluralize(bytes, "byte")}. At most ${pluralize(bytesEach * (beats + appended) + someMoreBytes, "byte")} are allowed: ${bytesEach} for each of ${beats} heartbeats and ${appended} new entries, and ${pluralize(someMoreBytes, "byte")} more.`;
     }
     if (message.type !== "AppendEntries") return undefined;
     inTerm(link, message.term);

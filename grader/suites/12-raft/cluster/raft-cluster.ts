@@ -1,13 +1,13 @@
-import { invariantsOf, judged, kv, linearizable } from "#lib/check";
+import { historyInvariant, invariantsOf, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
-import { explorable } from "./invariants.ts";
 import { config } from "./config.ts";
+import { explorable } from "./invariants.ts";
+import { ClusterWatch } from "./observer.ts";
 import type { ServerMirror } from "./server-mirror.ts";
 import { type Change, Store, type StoreHistory, type Workload } from "./store.ts";
-import { ClusterWatch } from "./observer.ts";
 
 export const progress =
   "when a majority can talk and no more faults come, the servers elect a leader, commit its commands and apply them (invariant 10)";
@@ -84,7 +84,7 @@ export class RaftCluster {
       invariants: [
         ...invariantsOf(explorable(), "messages"),
         this.watch.invariant(),
-        judged("clients see a single state machine (invariant 9)", () =>
+        historyInvariant("clients see a single state machine (invariant 9)", () =>
           linearizable(this.history.operations, kv),
         ),
       ],

@@ -1,7 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
-import { listed } from "../../../practice/quiz/choices.ts";
 import type { Template } from "../../../course/question.ts";
+import { listed } from "../../../practice/quiz/choices.ts";
 import { numbered } from "../cluster/config.ts";
 import { alone, cluster, hurry, leave, type Raft, someTerms } from "./servers.ts";
 

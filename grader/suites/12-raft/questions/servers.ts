@@ -1,11 +1,11 @@
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Entry, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
-import { Play, type PlayOptions } from "../../../practice/quiz/question-run.ts";
 import type { Draw } from "../../../course/question.ts";
+import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { config } from "../cluster/config.ts";
 
-export type Raft = Play<RaftMessage>;
+export type Raft = QuestionRun<RaftMessage>;
 
 /** Hides what an application says to its own server, and the reverse. */
 const quiet = { hide: /'s app/ };
@@ -17,7 +17,7 @@ export function cluster(
   options: Partial<PlayOptions & RaftConfig> = {},
 ) {
   const node = () => new work.Raft({ ...config, ...options, members }) as AnyNode;
-  return new Play<RaftMessage>(draw, {
+  return new QuestionRun<RaftMessage>(draw, {
     nodes: Object.fromEntries(members.map((id) => [id, node])),
     // A leader of earlier terms.
     clients: ["old"],
@@ -35,7 +35,7 @@ export function alone(
   members: readonly NodeId[],
   options: Partial<PlayOptions> = {},
 ): Raft {
-  return new Play<RaftMessage>(draw, {
+  return new QuestionRun<RaftMessage>(draw, {
     nodes: { [self]: () => new work.Raft({ ...config, members }) as AnyNode },
     clients: members.filter((id) => id !== self),
     ...quiet,

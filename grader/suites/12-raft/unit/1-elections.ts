@@ -1,5 +1,6 @@
 import type { Exercise } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import {
   answers,
   awaitStanding,
@@ -11,7 +12,6 @@ import {
   standsInTime,
 } from "./election-harness.ts";
 import { HonestFollower } from "./honest-follower.ts";
-import { same } from "./assert.ts";
 import {
   five,
   gatherMs,
@@ -149,7 +149,7 @@ export function waitsForALeader(Raft: RaftClass): void {
     const [request] = messagesIn(n1.solo.sent, "RequestVote");
     const when =
       "n10, the leader of term 1, sends n1 a heartbeat every 149 ms. The shortest election timeout is 150 ms";
-    claim(request === undefined, `${when}: n1 should not start an election, but it sends RequestVote`);
+    assertThat(request === undefined, `${when}: n1 should not start an election, but it sends RequestVote`);
     standsInTime(n1, 2, `${when}. Then the heartbeats end`, since);
   }
 }
@@ -212,7 +212,7 @@ export function tellsItsApplicationFirst(Raft: RaftClass): void {
     const { sent, term } = n1.lead();
     const when = `n1, one of ${members.length} members, has won the election of term ${term}`;
     const types = sent.map(({ message }) => message.type);
-    claim(
+    assertThat(
       types.indexOf("AppendEntries") === -1 || types.indexOf("BecameLeader") < types.indexOf("AppendEntries"),
       `${when}: n1 should first tell its application BecameLeader, but it sends AppendEntries first`,
     );
@@ -235,10 +235,10 @@ function isHeard(n1: ServerBench, ms: number, step: () => Sent, when: string): v
     const sent = step();
     for (const { to } of messagesIn(sent, "AppendEntries")) last.set(to, n1.solo.nowMs);
     const [request] = messagesIn(sent, "RequestVote");
-    claim(request === undefined, `${when}: a leader starts no election, but n1 sends RequestVote`);
+    assertThat(request === undefined, `${when}: a leader starts no election, but n1 sends RequestVote`);
     for (const [id, atMs] of last) {
       const silent = n1.solo.nowMs - atMs;
-      claim(
+      assertThat(
         silent <= heartbeatMs + gatherMs,
         `${when}. heartbeatMs = ${heartbeatMs}, so n1 should send ${id} an AppendEntries at least every ${heartbeatMs} ms, but it has sent none for ${silent} ms`,
       );
@@ -265,7 +265,7 @@ export function staysOutside(Raft: RaftClass): void {
   const n1 = new ServerBench(Raft, { members: [] });
   const when = "n1 was started with an empty list of members, so it waits to be added";
   const standing = awaitStanding(n1, 0) ?? awaitStanding(n1, 0);
-  claim(standing === undefined, `${when}. n1 should not start an election, but it sends RequestVote`);
+  assertThat(standing === undefined, `${when}. n1 should not start an election, but it sends RequestVote`);
   doesNotLead(n1.solo.sent, when);
   answers(n1, "n10", 1, "yes in term 1", `${when}, and has voted for no server yet`);
 }

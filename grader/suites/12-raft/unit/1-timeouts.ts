@@ -1,5 +1,5 @@
-import { counted } from "#lib/trace";
-import { claim } from "../../../testkit/index.ts";
+import { pluralize } from "#lib/trace";
+import { assertThat } from "../../../testkit/index.ts";
 import { become, giveVote, standsIn, standsInTime } from "./election-harness.ts";
 import { gatherMs, type RaftClass, ServerBench } from "./server-harness.ts";
 
@@ -11,9 +11,9 @@ function areDrawn(times: readonly number[], n1: ServerBench, what: string): void
   const last = sorted.at(-1) ?? 0;
   const text = `electionMinMs = ${electionMinMs}, electionMaxMs = ${electionMaxMs}. ${what}, after ${times.slice(0, 8).join(", ")}, … ms`;
   const isSpread = 2 * (last - first) > electionMaxMs - electionMinMs;
-  claim(
+  assertThat(
     isSpread && 2 * new Set(times).size > times.length,
-    `${text}. These ${times.length} timeouts have only ${counted(new Set(times).size, "value")}, from ${first} to ${last} ms. Each timeout should be drawn anew from the whole range`,
+    `${text}. These ${times.length} timeouts have only ${pluralize(new Set(times).size, "value")}, from ${first} to ${last} ms. Each timeout should be drawn anew from the whole range`,
   );
 }
 

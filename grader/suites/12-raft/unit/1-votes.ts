@@ -1,4 +1,5 @@
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import {
   answers,
   become,
@@ -12,7 +13,6 @@ import {
   standsIn,
   standsInTime,
 } from "./election-harness.ts";
-import { same } from "./assert.ts";
 import { five, messagesIn, type RaftClass, type Sent, ServerBench } from "./server-harness.ts";
 
 const silent = "n1 has heard no leader";
@@ -74,7 +74,7 @@ export function refusesOldTerms(Raft: RaftClass): void {
 /** Fails unless n1 sends heartbeats of this term. */
 function stillLeads(n1: ServerBench, term: number, when: string): void {
   const appends = messagesIn(n1.solo.advance(2 * n1.config.heartbeatMs), "AppendEntries");
-  claim(
+  assertThat(
     appends.some(({ message }) => message.term === term),
     `${when}: n1 should still lead, but for ${2 * n1.config.heartbeatMs} ms it has sent no AppendEntries of term ${term}`,
   );
@@ -110,7 +110,7 @@ export function followsLaterTerms(Raft: RaftClass): void {
       const standing = standsIn(n1, 11, then, since);
       // A leader had no election timer, and the other roles have just heard a leader or given a vote.
       if (name === "leader" || message.type === "RequestVote" || message.type === "AppendEntries") {
-        claim(
+        assertThat(
           standing.afterMs >= n1.config.electionMinMs,
           `${when}. n1 should wait at least electionMinMs = 150 ms before its next election, but it started one after ${standing.afterMs} ms`,
         );
@@ -118,7 +118,7 @@ export function followsLaterTerms(Raft: RaftClass): void {
       const votes = giveVote(n1, "n10", 11);
       leads(votes, 11, `${when}. n1 then becomes a candidate in term 11, and n10 votes for n1`);
       const heard = messagesIn(votes, "AppendEntries", "n2").length;
-      claim(
+      assertThat(
         heard > 0,
         `${when}. n1 then wins the election of term 11: it should send n2 an AppendEntries at once, but it sent none within 10 ms`,
       );

@@ -1,8 +1,8 @@
 import type { Exercise } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import { answer, brings, Leader, slow, success } from "./replication-harness.ts";
-import { same } from "./assert.ts";
 import {
   appliedIn,
   applies,
@@ -69,7 +69,7 @@ export function commitsByMajority(Raft: RaftClass): void {
       const early = messagesIn(sentSoFar, "AppendEntries").find(
         ({ message }) => message.leaderCommit >= index,
       );
-      claim(
+      assertThat(
         !early,
         `${what}. That isn't a majority, but n1 sent ${early?.to} leaderCommit = ${early?.message.leaderCommit} (invariant 4)`,
       );
@@ -193,7 +193,7 @@ export function ignoresLateReplies(Raft: RaftClass): void {
   );
   late.push({ to: "n10", message: leader.next("n10") });
   for (let index = 1; index <= y; index++) {
-    claim(
+    assertThat(
       !brings(late, "n10", index),
       `${text}. Then n10's earlier answers arrived a second time, and n1 sends it entry ${index} again, which n10 has confirmed`,
     );
@@ -237,7 +237,7 @@ export function beginsAnew(Raft: RaftClass): void {
     "invariant 4",
   );
   const applied = appliedIn(leader.acked("n20", index));
-  claim(
+  assertThat(
     applied.endsWith(`${index}: x`),
     `n1 leads term ${leader.term}. n2 and n20 have confirmed entry ${index}, which is x, so three of five servers have it: n1 should apply x, but it applies ${applied || "nothing"}`,
   );

@@ -1,7 +1,7 @@
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
-import { answer, countText, figure7, replyText, sameLog } from "./replication-harness.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
+import { answer, countText, figure7, replyText, sameLog } from "./replication-harness.ts";
 import {
   applies,
   command,
@@ -31,10 +31,13 @@ export function refusesWithoutPrevious(Raft: RaftClass): void {
       const n1 = follower(Raft, ...terms);
       const reply = answer(n1, { term, prevLogIndex, prevLogTerm, entries });
       const text = `The terms of n1's log are ${terms.join(" ")}. n1 gets an AppendEntries of term ${term} with ${countText(entries.length)}, prevLogIndex = ${prevLogIndex} and prevLogTerm = ${prevLogTerm}. But ${why}`;
-      claim(!reply.success, `${text}. n1 should answer success = false, but it answers true (invariant 3)`);
+      assertThat(
+        !reply.success,
+        `${text}. n1 should answer success = false, but it answers true (invariant 3)`,
+      );
       same(reply.matchIndex, 0, `${text}. The matchIndex of n1's answer`);
       same(reply.term, term, `${text}. The term of n1's answer`);
-      claim(
+      assertThat(
         reply.hintIndex >= 0 && reply.hintIndex < prevLogIndex,
         `${text}. The hintIndex of n1's answer should be at least 0 and less than ${prevLogIndex}, but it is ${reply.hintIndex}`,
       );
@@ -63,7 +66,7 @@ export function leadsTheLeaderBack(Raft: RaftClass): void {
     const tried: number[] = [];
     for (let prevLogIndex = 10; ; ) {
       tried.push(prevLogIndex);
-      claim(
+      assertThat(
         tried.length <= 11,
         `${text}. It has tried prevLogIndex = ${tried.join(", ")}, and n1 still refuses`,
       );
@@ -77,7 +80,7 @@ export function leadsTheLeaderBack(Raft: RaftClass): void {
         );
         break;
       }
-      claim(
+      assertThat(
         reply.hintIndex >= 0 && reply.hintIndex < prevLogIndex,
         `${text}. n1 refused prevLogIndex = ${tried.join(", then ")}. Its hintIndex should be at least 0 and less than ${prevLogIndex}, but it is ${reply.hintIndex}`,
       );
@@ -124,7 +127,7 @@ export function saysWhatIsTheLeaders(Raft: RaftClass): void {
     const entries = logOf(1, 1, 1, 2, 2).slice(prevLogIndex, prevLogIndex + count);
     const reply = answer(n1, { term: 3, prevLogIndex, prevLogTerm, entries }, "n2");
     const text = `The terms of n1's log are 1 1 1 2 2. n2, the leader of term 3, sends an AppendEntries with prevLogIndex = ${prevLogIndex} and ${countText(count)}`;
-    claim(reply.success, `${text}: n1 should answer success`);
+    assertThat(reply.success, `${text}: n1 should answer success`);
     same(
       reply.matchIndex,
       prevLogIndex + count,
@@ -280,7 +283,7 @@ export function heedsWhomItRefuses(Raft: RaftClass): void {
       n1.solo.advance(n1.config.heartbeatMs - gatherMs);
     }
     const [request] = messagesIn(n1.solo.sent, "RequestVote");
-    claim(
+    assertThat(
       request === undefined,
       `n1 has two entries. For ${3 * n1.config.electionMaxMs} ms, n10, the leader of its term, sends an AppendEntries with prevLogIndex = 9 every ${n1.config.heartbeatMs} ms: n1 should refuse these and follow n10, but it becomes a candidate in term ${request?.message.term}`,
     );

@@ -1,5 +1,6 @@
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import {
   answer,
@@ -12,7 +13,6 @@ import {
   sameLog,
   slow,
 } from "./replication-harness.ts";
-import { same } from "./assert.ts";
 import {
   command,
   five,
@@ -53,7 +53,7 @@ export function sendsAtOnce(Raft: RaftClass): void {
       );
       same(n1.solo.written.first, 1, "The index of the first entry on n1's disk");
       for (const to of leader.others) {
-        claim(
+        assertThat(
           brings(now, to, index),
           `${leader.text}. Its application proposed ${text}, which is now entry ${index}: n1 should send ${to} an AppendEntries with this entry within 10 ms, but it sent ${textOf(now, to)}`,
         );
@@ -118,7 +118,7 @@ export function triesForEver(Raft: RaftClass): void {
     const when = `${leader.text}. n10 ${isNew ? "has not answered" : "answered at first, and then no more,"}`;
     for (let beat = 1; beat <= 40; beat++) {
       const now = leader.n1.serve([n2], leader.n1.config.heartbeatMs);
-      claim(
+      assertThat(
         messagesIn(now, "AppendEntries", "n10").length > 0,
         `${when} for ${beat} heartbeats: n1 should go on sending it AppendEntries, but it has stopped`,
       );
@@ -262,7 +262,7 @@ export function goesBackOnce(Raft: RaftClass): void {
   const sent = [...n1.hear("n10", refusal), ...n1.hear("n10", refusal)];
   sent.push(...n1.solo.advance(n1.config.heartbeatMs));
   const tried = messagesIn(sent, "AppendEntries", "n10").map(({ message }) => message.prevLogIndex);
-  claim(
+  assertThat(
     tried.every((index) => index >= hintIndex),
     `${leader.text}. n10 refused prevLogIndex = ${prevLogIndex} with hintIndex = ${hintIndex}, and this answer arrived twice: n1 should go back to prevLogIndex = ${hintIndex} and no further, but it tried ${tried.join(", ")}`,
   );

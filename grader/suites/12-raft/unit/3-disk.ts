@@ -1,5 +1,6 @@
 import type { Entry, RaftMessage } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { eachCrash, eachCrashSoonAfter, eachCrashStanding } from "./crash-points.ts";
 import {
   answers,
@@ -13,7 +14,6 @@ import {
   voteText,
 } from "./election-harness.ts";
 import { HonestFollower } from "./honest-follower.ts";
-import { same } from "./assert.ts";
 import {
   logOf,
   messagesIn,
@@ -27,7 +27,7 @@ import {
 /** Fails unless n1 refuses this vote, whatever its term is now. */
 function refuses(n1: ServerBench, from: string, term: number, when: string): void {
   const reply = askVote(n1, from, term);
-  claim(
+  assertThat(
     !reply.voteGranted,
     `${when}. ${from} asks n1 for its vote in term ${term}: n1 should answer no, but it answers ${voteText(reply)} (invariant 6)`,
   );
@@ -81,7 +81,7 @@ function highestSaid(n1: ServerBench): number {
 function takesNothingBack(n1: ServerBench, when: string): void {
   const said = highestSaid(n1);
   const { term } = askVote(n1, "n2", 1);
-  claim(
+  assertThat(
     term >= said,
     `${when}. Before that, n1 had named term ${said}. Now n2 asks for its vote in term 1, and n1 answers that it is in term ${term} (invariant 7)`,
   );
@@ -140,7 +140,7 @@ export function keepsItsOwnVote(Raft: RaftClass): void {
       const late = [...giveVote(n1, "n10", term), ...giveVote(n1, "n2", term)];
       doesNotLead(late, `${when}. Now votes for n1 in term ${term} arrive`);
       const standing = awaitStanding(n1, 0);
-      claim(
+      assertThat(
         standing !== undefined && standing.term > term,
         `${when}, and heard no leader. n1 should become a candidate in a later term than ${term}, but it ${standing ? `became one in term ${standing.term}` : "did not"} (invariant 6)`,
       );
@@ -221,7 +221,7 @@ function hasWhatItApplied(n1: ServerBench, when: string): void {
   for (const { index, command } of applied) {
     const entry = log[index - 1];
     const has = entry?.type === "Command" && entry.command === command;
-    claim(
+    assertThat(
       has,
       `${when}. Before the crash, n1 applied entry ${index}, which is ${String(command)}, because it counted its own copy. After the crash, its log has ${entry ? `another entry ${index}` : `no entry ${index}`} (invariant 8)`,
     );
@@ -242,7 +242,7 @@ export function countsItselfWhenSafe(Raft: RaftClass): void {
     const n10 = new HonestFollower("n10", [], term);
     n1.serve([n10], 20, sent);
     const appends = messagesIn(n1.ask(propose), "AppendEntries", "n10");
-    claim(
+    assertThat(
       appends.length > 0,
       "n1 leads, and its application proposes x: n1 should send n10 an AppendEntries within 10 ms, but it sends none",
     );

@@ -1,6 +1,7 @@
 import type { Json } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import {
   answers,
   become,
@@ -13,7 +14,6 @@ import {
   standsInTime,
 } from "./election-harness.ts";
 import { HonestFollower } from "./honest-follower.ts";
-import { same } from "./assert.ts";
 import {
   applies,
   gatherMs,
@@ -103,7 +103,7 @@ export function appliesAgain(Raft: RaftClass): void {
     );
     const indexes = applied.map(({ index }) => index);
     const isAscending = indexes.every((index, i) => i === 0 || index > (indexes[i - 1] as number));
-    claim(
+    assertThat(
       isAscending,
       `${when}: n1 should apply the entries in the order of the log, but it applied ${indexes.join(", ")}`,
     );
@@ -152,7 +152,7 @@ export function writesOnlyChanges(Raft: RaftClass): void {
     beats += messagesIn(leader.solo.advance(1), "AppendEntries", "n10").length;
     if (leader.solo.effects !== before) doesNotWrite(leader, "n1 leads, and its heartbeat timer runs out");
   }
-  claim(beats > 0, "n1 leads: it should send n10 heartbeats, but it sends none in 120 ms");
+  assertThat(beats > 0, "n1 leads: it should send n10 heartbeats, but it sends none in 120 ms");
   standsIn(new ServerBench(Raft), 1, "n1 has started");
   answersLeaveTheDisk(Raft);
 }
@@ -164,7 +164,7 @@ export function doesNotWrite(n1: ServerBench, when: string): void {
     const count = writes.filter((it) => it === what).length;
     return count === 1 ? `one ${what}` : `${count} ${what}s`;
   };
-  claim(
+  assertThat(
     writes.length === 0,
     `${when}. This changes neither its term nor its vote nor its log, so n1 should leave its disk alone, but its handler has ${times("write")} and ${times("sync")}`,
   );

@@ -1,4 +1,4 @@
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
 import {
   applies,
@@ -77,7 +77,7 @@ export function keepsTheLatest(Raft: RaftClass): void {
       `${text}. Then it crashes and restarts. n1's log after that`,
     );
     const [restore] = reportsIn(n1.startAgain(), "Restore");
-    claim(
+    assertThat(
       restore !== undefined,
       `${text}. Then it crashes and restarts: n1 should send its application Restore, but it sends none`,
     );

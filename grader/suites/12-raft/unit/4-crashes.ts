@@ -1,5 +1,5 @@
 import type { Entry, RaftMessage } from "#protocol/12-raft";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
 import { command, logOf, messagesIn, type RaftClass, reportsIn, type Sent } from "./server-harness.ts";
 import {
@@ -39,7 +39,7 @@ function* falls({ Raft, make, from, message }: Fall): Generator<() => Fallen> {
     yield () => once(crash);
     const { n1 } = once(crash);
     n1.restart();
-    for (const second of crashesAmong("n1", n1.solo.effects)) {
+    for (const second of crashPoints("n1", n1.solo.effects)) {
       yield () => {
         const fallen = once(crash);
         fallen.n1.solo.restartAndCrash(new Raft(fallen.n1.config), second.count, second.kept);
@@ -59,12 +59,12 @@ function held(n1: SnapshotBench, text: string): string {
   const { first, entries } = n1.written();
   const restored =
     told === 0 ? "it gave its application no snapshot" : `it gave its application a snapshot up to ${told}`;
-  claim(
+  assertThat(
     first <= told + 1,
     `${text}. After its restart, ${restored}, but its log begins with entry ${first}. So the entries before that are lost (invariant 8)`,
   );
   const end = first + entries.length - 1;
-  claim(
+  assertThat(
     end >= told,
     `${text}. After its restart, ${restored}, but its log ends at ${end}. So the next entry would get the index ${end + 1} (invariant 8)`,
   );
@@ -132,7 +132,7 @@ export function crashesInInstall(Raft: RaftClass): void {
           `${story}. Before the crash, n1 had answered. The commands that n1 still has after its restart (invariant 8)`,
         );
       } else {
-        claim(
+        assertThat(
           now === want || now === had,
           `${story}. After its restart, n1 should have ${had === want ? had : `${had} as before, or ${want}`}, but it has ${now || "nothing"} (invariant 8)`,
         );

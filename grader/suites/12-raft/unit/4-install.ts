@@ -1,9 +1,17 @@
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { gatherMs } from "../cluster/config.ts";
 import { doesNotWrite } from "./3-restart.ts";
-import { answers } from "./election-harness.ts";
 import { same } from "./assert.ts";
-import { applies, command, logOf, messagesIn, type RaftClass, reportsIn, type Sent } from "./server-harness.ts";
+import { answers } from "./election-harness.ts";
+import {
+  applies,
+  command,
+  logOf,
+  messagesIn,
+  type RaftClass,
+  reportsIn,
+  type Sent,
+} from "./server-harness.ts";
 import { lastOf, SnapshotBench, snapshotOf, stateAfter } from "./snapshot-harness.ts";
 
 /** The log of n10, the leader of term 3. */
@@ -74,7 +82,7 @@ export function keepsWhatAgrees(Raft: RaftClass): void {
   const { n1, text } = installed(had, () => agreeing(Raft));
   const sent = n1.append({ ...lastOf(log), term: 3, leaderCommit: 6 });
   const [reply] = messagesIn(sent, "AppendEntriesReply");
-  claim(
+  assertThat(
     reply?.message.success === true,
     `${text}, and then an AppendEntries with prevLogIndex = 6. n1 had entry 6, and should have kept it and answer success`,
   );
@@ -171,7 +179,7 @@ export function refusesOldTerm(Raft: RaftClass): void {
     n1.install(3, snapshotOf(log, 5));
     if (messagesIn(n1.solo.advance(90), "RequestVote").length > 0) return;
   }
-  claim(
+  assertThat(
     false,
     `${text} every 100 ms. Term 4 has no leader any more: n1 should send RequestVote, but it sent none within 600 ms`,
   );

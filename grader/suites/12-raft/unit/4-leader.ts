@@ -1,7 +1,7 @@
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
-import { HonestFollower } from "./honest-follower.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
+import { HonestFollower } from "./honest-follower.ts";
 import {
   applies,
   command,
@@ -39,7 +39,10 @@ export function sendsSnapshot(Raft: RaftClass): void {
   const sent = n1.serve([n10, n2], 4 * config.heartbeatMs);
   const text = `${textOf(index, log)}. n2, whose log is empty, now begins to answer`;
   const [first] = snapshotsIn(sent);
-  claim(first !== undefined, `${text}: n1 should send it an InstallSnapshot, but it sent none within 200 ms`);
+  assertThat(
+    first !== undefined,
+    `${text}: n1 should send it an InstallSnapshot, but it sent none within 200 ms`,
+  );
   same(first.message.term, term, `${text}. The term of n1's InstallSnapshot`);
   same(
     snapshotsIn(sent, "n10").length,
@@ -112,13 +115,13 @@ export function sendsUntilAnswered(Raft: RaftClass): void {
   const refusal = { type: "AppendEntriesReply", term, success: false, matchIndex: 0, hintIndex: 0 } as const;
   const first = [...n1.hear("n2", refusal), ...n1.serve([n10], 2 * config.heartbeatMs)];
   const text = `${textOf(index, log)}. n2 has told n1 that its log is empty`;
-  claim(
+  assertThat(
     snapshotsIn(first).length > 0,
     `${text}: n1 should send it an InstallSnapshot, but it sent none within 100 ms`,
   );
   const n2 = new HonestFollower("n2");
   const again = n1.serve([n10, n2], 10 * config.heartbeatMs);
-  claim(
+  assertThat(
     snapshotsIn(again).length > 0,
     `${text}. The network lost n1's first InstallSnapshot. n2 answers all later messages: n1 should send InstallSnapshot again, but it sent none within 500 ms (invariant 10)`,
   );

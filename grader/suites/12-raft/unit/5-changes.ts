@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Entry, Exercise } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import {
   add,
   answered,
@@ -12,7 +13,6 @@ import {
   remove,
   servers,
 } from "./membership-harness.ts";
-import { same } from "./assert.ts";
 import {
   applies,
   command,
@@ -71,7 +71,7 @@ export function appendsConfiguration(Raft: RaftClass): void {
       ),
     ];
     const [first] = changesIn(sent);
-    claim(
+    assertThat(
       first !== undefined,
       `${text}: n1 should send a Configuration entry to ${to}, but it sent none within 100 ms`,
     );
@@ -94,7 +94,7 @@ export function speaksToMembers(Raft: RaftClass): void {
     const asked = all.n1.ask(request);
     const text = `n1 leads n1 n10 n2. Its application sent it ${request.type} ${request.server}, and no server has answered yet`;
     const isNew = request.type === "AddServer";
-    claim(
+    assertThat(
       !isNew || messagesIn(asked, "AppendEntries", request.server).length > 0,
       `${text}: n1 should send ${request.server} an AppendEntries within 10 ms, as it does for a command, but it sent none`,
     );

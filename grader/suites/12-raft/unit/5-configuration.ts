@@ -1,6 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { eachCrash } from "./crash-points.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import {
@@ -13,7 +14,6 @@ import {
   standsAmong,
   toldIn,
 } from "./membership-harness.ts";
-import { same } from "./assert.ts";
 import { command, config, logOf, messagesIn, type RaftClass, reportsIn, three } from "./server-harness.ts";
 import { lastOf, SnapshotBench, snapshotOf } from "./snapshot-harness.ts";
 
@@ -59,7 +59,7 @@ export function keepsWhatIsCommitted(Raft: RaftClass): void {
   answered(all, ["n10"], n1.ask({ type: "Propose", command: "y" }));
   const sent = [...n1.ask(add("n20")), ...n1.solo.advance(2 * config.heartbeatMs)];
   const least = Math.min(...messagesIn(sent, "AppendEntries").map(({ message }) => message.leaderCommit));
-  claim(
+  assertThat(
     least > log.length,
     `n1 leads n1 n10 n2. n1 and n10 have entry ${log.length + 1}, so it is committed. Then n20 is added, and n1 sends AppendEntries with leaderCommit = ${least}, although a committed entry stays committed (Figure 2, commitIndex)`,
   );

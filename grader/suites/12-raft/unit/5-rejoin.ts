@@ -1,5 +1,6 @@
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import {
   add,
@@ -14,8 +15,15 @@ import {
   servers,
 } from "./membership-harness.ts";
 import { countText, sameLog } from "./replication-harness.ts";
-import { same } from "./assert.ts";
-import { appliedIn, command, config, messagesIn, type RaftClass, type Sent, three } from "./server-harness.ts";
+import {
+  appliedIn,
+  command,
+  config,
+  messagesIn,
+  type RaftClass,
+  type Sent,
+  three,
+} from "./server-harness.ts";
 import { lastOf, SnapshotBench } from "./snapshot-harness.ts";
 
 const four = ["n1", "n10", "n20", "n21"];
@@ -33,7 +41,7 @@ function ledBefore(Raft: RaftClass): Return {
   const { n1, followers, log } = before;
   for (const text of texts) answered(before, ["n2"], n1.ask({ type: "Propose", command: text }));
   const had = followers.n2?.log.length ?? 0;
-  claim(
+  assertThat(
     had >= log.length + texts.length,
     `n1 leads five servers, y1 to y8 were proposed, and n2 answers: n2 should have ${log.length + texts.length} entries, but it has ${had}`,
   );
@@ -48,7 +56,7 @@ function ledBefore(Raft: RaftClass): Return {
   const asked = [...first, ...n1.ask({ type: "Propose", command: "z" })];
   const sent = [...asked, ...answered(all, four.slice(1), asked)];
   const text = `n1 led term ${before.term}, where n2 confirmed the entries up to ${had}. Then n10 led, replaced the entries from ${log.length + 1} on, and removed n2. Now n1 leads term ${term}, and the members are n1 n10 n20 n21`;
-  claim(
+  assertThat(
     appliedIn(sent).endsWith(" z"),
     `${text}. z is proposed, and the other members answer: n1 should apply z, but it applies ${appliedIn(sent) || "nothing"}`,
   );
@@ -67,13 +75,13 @@ export function comesBackUnknown(Raft: RaftClass): void {
     `${text}. n1 adds n2 again. Of these five, only n1 and n10 have this entry: n2 has confirmed nothing in this term. The configuration that n1 reports as committed (invariant 4)`,
   );
   const [install] = messagesIn([...asked, ...early], "InstallSnapshot", "n2");
-  claim(
+  assertThat(
     install === undefined,
     `${text}. n1 adds n2 again. n1 has ${countText(n1.log().length)} and no snapshot, but it sends n2 an InstallSnapshot with lastIncludedIndex = ${install?.message.snapshot.lastIncludedIndex}`,
   );
   const own = n1.log().length;
   for (const { message } of messagesIn([...asked, ...early], "AppendEntries", "n2")) {
-    claim(
+    assertThat(
       message.prevLogIndex <= own,
       `${text}. n1 adds n2 again. n1 has ${countText(own)}, but it sends n2 an AppendEntries with prevLogIndex = ${message.prevLogIndex}`,
     );
@@ -176,7 +184,7 @@ export function forgetsWhatWasReplaced(Raft: RaftClass): void {
   const asked = [...sent, ...n1.ask({ type: "Propose", command: "z" })];
   asked.push(...n1.serve(followers, 2 * config.heartbeatMs, asked));
   const text = `n1 led term ${before.term}, and appended a change that adds n20. Then n10 led, and replaced this entry by a command. Now n1 leads term ${term}, z is proposed, and n10 and n2 answer`;
-  claim(
+  assertThat(
     appliedIn(asked).endsWith(" z"),
     `${text}: n1 should apply z, but it applies ${appliedIn(asked) || "nothing"}`,
   );

@@ -1,5 +1,6 @@
 import type { Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { voteText } from "./election-harness.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import {
@@ -15,7 +16,6 @@ import {
   standsAmong,
   toldIn,
 } from "./membership-harness.ts";
-import { same } from "./assert.ts";
 import {
   appliedIn,
   applies,
@@ -70,7 +70,7 @@ export function removedSendsSnapshots(Raft: RaftClass): void {
   const asked = n1.ask(remove("n1"));
   const sent = [...asked, ...n1.serve([n10, new HonestFollower("n2")], 4 * config.heartbeatMs, asked)];
   const text = `n1 leads n1 n10 n2, and has a snapshot up to entry ${log.length}. n1 removes itself, and only now n2 answers, whose log is empty`;
-  claim(
+  assertThat(
     messagesIn(sent, "InstallSnapshot", "n2").length > 0,
     `${text}. n1 leads until its removal is committed, so it should send n2 an InstallSnapshot, but it sent none within 200 ms`,
   );
@@ -261,7 +261,7 @@ export function newcomerGetsTheLog(Raft: RaftClass): void {
     const sent = [...asked, ...answered(all, ["n10", "n20"], asked)];
     if (compacts) {
       const [install] = messagesIn(sent, "InstallSnapshot", "n20");
-      claim(
+      assertThat(
         install !== undefined,
         `${text}: n1 should send it an InstallSnapshot, but it sent none within 100 ms`,
       );

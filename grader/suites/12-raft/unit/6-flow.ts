@@ -1,8 +1,8 @@
 import type { RaftMessage } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
+import { same } from "./assert.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import { Leader, slow } from "./replication-harness.ts";
-import { same } from "./assert.ts";
 import { appliedIn, logOf, messagesIn, type RaftClass, type Sent, three } from "./server-harness.ts";
 import { leading } from "./snapshot-harness.ts";
 
@@ -23,7 +23,7 @@ export function keepsMessagesSmall(Raft: RaftClass): void {
     sent.push(...leader.n1.solo.advance(leader.n1.config.heartbeatMs + 10));
     sent.push(...leader.n1.serve(followers, 30 * leader.n1.config.heartbeatMs));
     const { most } = sizes(sent);
-    claim(
+    assertThat(
       most <= maxEntries,
       `maxEntries = ${maxEntries}. n10 lacks ${leader.n1.log().length} entries, and n1 sent ${most} of them in one AppendEntries`,
     );
@@ -51,11 +51,11 @@ export function catchesUpByReplies(Raft: RaftClass, missedCount: number): void {
   const all = leader.n1.log().length;
   const text = `maxEntries = ${maxEntries}. n10 lacked ${all} entries. n1 sent a heartbeat ${tookMs} ms ago, n10 has answered all messages since then, and the next heartbeat comes only after ${heartbeatMs} ms`;
   same(n10.log.length, all, `${text}. The number of entries that n10 has now`);
-  claim(
+  assertThat(
     count <= 3 * all,
     `${text}. n1 needed ${count} AppendEntries for this, and at most ${3 * all} are allowed`,
   );
-  claim(tookMs < heartbeatMs, `${text}: n1 should not wait for heartbeats`);
+  assertThat(tookMs < heartbeatMs, `${text}: n1 should not wait for heartbeats`);
 }
 
 export function sendsAnEntryOnce(Raft: RaftClass): void {
@@ -96,7 +96,7 @@ export function costsFewMessages(Raft: RaftClass): void {
     "10 commands were proposed, and both followers answered. The number of commands that n1 has applied",
   );
   const { count } = sizes(sent);
-  claim(
+  assertThat(
     count <= 60,
     `The leader of three servers got 10 commands, and no message was lost. It sent ${count} AppendEntries. At most 60 are allowed: 3 for each command and follower`,
   );
@@ -128,7 +128,7 @@ function catchesUpWithCopies(leader: Leader): void {
     }
   }
   const text = `maxEntries = 2. n10 lacks ${leader.n1.log().length} entries, and each of its answers arrives twice`;
-  claim(
+  assertThat(
     count <= 60,
     `${text}. 60 AppendEntries are more than enough for these entries, but n1 sent ${count > 200 ? "over 200" : count}. An answer that says nothing new needs no reaction`,
   );
@@ -154,7 +154,7 @@ export function ignoresOldAnswers(Raft: RaftClass): void {
       [1, 2, 3, 4, 5].flatMap(() => n1.hear("n10", reply)),
       "n10",
     );
-    claim(
+    assertThat(
       count < 5,
       `n10 has confirmed all entries up to ${index - 1}, and n1 has sent it entry ${index}. Then n10's old ${what} arrives five times. It says nothing new, so n1 should send nothing, but n1 sends ${count} AppendEntries`,
     );

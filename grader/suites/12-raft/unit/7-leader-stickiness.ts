@@ -1,4 +1,4 @@
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { askVote, giveVote, laterWords, voteText } from "./election-harness.ts";
 import {
   asksAbout,
@@ -31,7 +31,7 @@ export function hearsASnapshot(Raft: RaftClass): void {
       "n1 got an InstallSnapshot from n10, the leader of term 3, 110 ms ago, and electionMinMs = 150";
     says(n1, "n2", 4, "no in term 3", when, long);
     const reply = messagesIn(n1.hear("n2", { type: "RequestVote", term: 9, ...long }), "RequestVoteReply");
-    same(reply.length, 0, `${when}. n2 sends RequestVote of term 9. The number of n1's answers`);
+    assertEqual(reply.length, 0, `${when}. n2 sends RequestVote of term 9. The number of n1's answers`);
   }
   const asker = undisturbed(Raft);
   asker.append({ term: 3 });
@@ -72,14 +72,14 @@ export function nothingUnlessWanted(Raft: RaftClass): void {
   const asker = new ServerBench(Raft);
   const sent = asker.waitFor("RequestVote", asker.config.electionMaxMs + gatherMs);
   const types = [...new Set([...asker.solo.sent, ...sent].map(({ message }) => message.type))];
-  same(
+  assertEqual(
     types,
     ["RequestVote"],
     "preVote = false, and n1 has heard no leader for an election timeout. The types of the messages that it sends",
   );
   const voter = new ServerBench(Raft);
   voter.append({ term: 3 });
-  same(
+  assertEqual(
     votes(voter),
     "yes in term 9",
     "preVote = false. n1 heard the leader of term 3 only 10 ms ago, and n2 asks for n1's vote in term 9. n1's answer",
@@ -87,11 +87,11 @@ export function nothingUnlessWanted(Raft: RaftClass): void {
   const leader = new ServerBench(Raft);
   const { term } = leader.lead();
   leader.solo.advance(4 * leader.config.electionMaxMs);
-  claim(
+  assertThat(
     isLeading(leader, []),
     `preVote = false. n1 leads term ${term}, and no server has answered for 1,200 ms: n1 should lead on, but it sends no AppendEntries`,
   );
-  same(
+  assertEqual(
     votes(leader),
     "yes in term 9",
     `preVote = false. n1 leads term ${term}, and n2 asks for n1's vote in term 9. n1's answer`,
@@ -131,7 +131,7 @@ export function hearsWhomItRefuses(Raft: RaftClass): void {
     const when =
       "n1's log is empty. 110 ms ago, it refused an AppendEntries of n10, the leader of term 3, with prevLogIndex = 7. electionMinMs = 150";
     says(n1, "n2", 4, "no in term 3", when, long);
-    same(votes(n1), "nothing", `${when}. n2 asks for n1's vote in term 9. n1's answer`);
+    assertEqual(votes(n1), "nothing", `${when}. n2 asks for n1's vote in term 9. n1's answer`);
   }
 }
 
@@ -139,7 +139,7 @@ export function hearsWhomItRefuses(Raft: RaftClass): void {
 function ignores(n1: ServerBench, term: number, when: string): void {
   const request = { type: "RequestVote", term, lastLogIndex: 9, lastLogTerm: term - 1 } as const;
   const [reply] = messagesIn(n1.hear("n2", request), "RequestVoteReply");
-  claim(
+  assertThat(
     reply === undefined,
     `${when}. n2 sends RequestVote of term ${term}: n1 should not answer, but it answers ${reply && voteText(reply.message)}`,
   );
@@ -174,7 +174,7 @@ export function hearsNoVoteRequest(Raft: RaftClass): void {
   const first = leader(undisturbed(Raft), 3);
   ignores(first, 9, "n1 leads term 3");
   hasTerm(first, 3, "n1 leads term 3, and n2 has sent RequestVote of term 9");
-  claim(
+  assertThat(
     isLeading(first),
     "n1 leads term 3, and n2 has sent RequestVote of term 9: n1 should lead on, but it sends no AppendEntries any more",
   );
@@ -186,7 +186,7 @@ export function hearsNoVoteRequest(Raft: RaftClass): void {
     ignores(n1, 9, "n1 follows n10, the leader of term 3, and heard it 120 ms ago");
     hasTerm(n1, 3, "n1 follows n10, the leader of term 3, and n2 has sent RequestVote of term 9");
     const [reply] = messagesIn(n1.append({ term: 3 }), "AppendEntriesReply", "n10");
-    same(
+    assertEqual(
       reply?.message.success,
       true,
       "n2 has sent RequestVote of term 9. Then n10, the leader of term 3, sends a heartbeat. The success in n1's answer",
@@ -194,14 +194,14 @@ export function hearsNoVoteRequest(Raft: RaftClass): void {
   }
   n1.solo.advance(n1.config.electionMinMs);
   const text = voteText(askVote(n1, "n2", 9));
-  same(
+  assertEqual(
     text,
     "yes in term 9",
     "n1 has heard no leader for 160 ms, and electionMinMs = 150. n2 asks for n1's vote in term 9. n1's answer",
   );
   const stander = candidate(undisturbed(Raft), 4);
   const answer = voteText(askVote(stander, "n2", 6));
-  same(
+  assertEqual(
     answer,
     "yes in term 6",
     "n1 is a candidate in term 4, and n2 asks for n1's vote in term 6. n1's answer",

@@ -1,4 +1,4 @@
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { answer } from "./7-quorum.ts";
 import { askVote, doesNotLead, giveVote, leads, voteText } from "./election-harness.ts";
 import {
@@ -29,7 +29,7 @@ export function asksFirst(Raft: RaftClass): void {
     const n1 = undisturbed(Raft, { members });
     const when = `The members are ${members.join(", ")}. n1 has started and heard no leader`;
     const { lastLogIndex, lastLogTerm } = asksAbout(n1, 1, when);
-    same([lastLogIndex, lastLogTerm], [0, 0], `${when}. lastLogIndex and lastLogTerm in its PreVote`);
+    assertEqual([lastLogIndex, lastLogTerm], [0, 0], `${when}. lastLogIndex and lastLogTerm in its PreVote`);
     hasTerm(n1, 0, `${when}, and sends PreVote of term 1`);
   }
   const n1 = undisturbed(Raft);
@@ -38,7 +38,7 @@ export function asksFirst(Raft: RaftClass): void {
   let asked = asksAbout(n1, 8, when, n1.solo.nowMs - gatherMs);
   for (let times = 1; times <= 4; times++) {
     const last = [asked.lastLogIndex, asked.lastLogTerm];
-    same(
+    assertEqual(
       last,
       [3, 7],
       `${when}. The terms of its log are 2 7 7. lastLogIndex and lastLogTerm in its PreVote`,
@@ -50,7 +50,7 @@ export function asksFirst(Raft: RaftClass): void {
   const voter = undisturbed(Raft);
   asksAbout(voter, 1, "n1 has heard no leader");
   const vote = voteText(askVote(voter, "n2", 1));
-  same(
+  assertEqual(
     vote,
     "yes in term 1",
     "n1 has sent PreVote of term 1, but it hasn't voted in that term. n2 asks for n1's vote. n1's answer",
@@ -83,7 +83,7 @@ export function standsWithAQuorum(Raft: RaftClass): void {
   leads(alone.solo.sent, 1, "n1 is the only member, and started 600 ms ago");
   const waiting = undisturbed(Raft, { members: [] });
   waiting.solo.advance(2 * waiting.config.electionMaxMs);
-  same(
+  assertEqual(
     messagesIn(waiting.solo.sent, "PreVote"),
     [],
     "n1 was started with an empty list of members, so it waits to be added. The PreVote messages that it sends",
@@ -122,7 +122,7 @@ export function asksEachTime(Raft: RaftClass): void {
     const when = `n1 was a candidate in term ${term - 1} and has not won for ${n1.solo.nowMs - since} ms`;
     doesNotStand(sent, `${when}. No server has said yes to the next term yet`, term - 1);
     const asked = messagesIn(sent, "PreVote").map(({ message }) => message.term);
-    same([...new Set(asked)], [term], `${when}. The term that it asks about by PreVote`);
+    assertEqual([...new Set(asked)], [term], `${when}. The term that it asks about by PreVote`);
     stands(n1, promise(n1, "n10", term), term, `${when}. It sends PreVote, and n10 says yes`);
   }
 }
@@ -131,7 +131,11 @@ export function countsThisQuestion(Raft: RaftClass): void {
   const n1 = undisturbed(Raft);
   asksAbout(n1, 1, "n1 has heard no leader");
   const vote = voteText(askVote(n1, "n2", 5));
-  same(vote, "yes in term 5", "n1 has sent PreVote of term 1. n2 asks for n1's vote in term 5. n1's answer");
+  assertEqual(
+    vote,
+    "yes in term 5",
+    "n1 has sent PreVote of term 1. n2 asks for n1's vote in term 5. n1's answer",
+  );
   const voted = "n1 sent PreVote of term 1. Now it is in term 5, where it has voted for n2";
   doesNotStand(promise(n1, "n10", 1), `${voted}. n10's yes to term 1 arrives late`);
   asksAbout(n1, 6, voted, n1.solo.nowMs - 2 * gatherMs);
@@ -185,7 +189,7 @@ export function learnsFromANo(Raft: RaftClass): void {
   const since = n1.solo.nowMs;
   while (messagesIn(n1.solo.sent, "PreVote").every(({ message }) => message.term < 10)) {
     const when = "n1 has heard of term 9, and then nothing";
-    claim(
+    assertThat(
       n1.solo.nowMs - since <= 300,
       `${when}: n1 should send PreVote of term 10 within 300 ms, but it sends none`,
     );
@@ -194,7 +198,7 @@ export function learnsFromANo(Raft: RaftClass): void {
   for (const term of [2, 3]) {
     const n1 = leader(undisturbed(Raft), 3);
     promise(n1, "n2", term, false);
-    claim(
+    assertThat(
       isLeading(n1),
       `n1 leads term 3, and n2's no in term ${term} arrives late, which says nothing new: n1 should lead on, but it sends no AppendEntries any more`,
     );
@@ -203,7 +207,7 @@ export function learnsFromANo(Raft: RaftClass): void {
   const sent = promise(old, "n2", 8, false);
   doesNotLead(sent, "n1 led term 3, and then got a late no to its PreVote, in term 8");
   hasTerm(old, 8, "n1 led term 3, and then got a late no to its PreVote, in term 8");
-  claim(
+  assertThat(
     !isLeading(old),
     "n1 led term 3, and then got a late no to its PreVote, in term 8: n1 should step down, but it still sends AppendEntries",
   );
@@ -215,13 +219,13 @@ export function changesNothing(Raft: RaftClass): void {
   says(voter, "n2", 6, "yes to term 6", "n1, in term 0, has said yes to n10's PreVote of term 6");
   hasTerm(voter, 0, "n1, in term 0, has said yes to PreVote of term 6, to n10 and to n2");
   const vote = voteText(askVote(voter, "n20", 2));
-  same(
+  assertEqual(
     vote,
     "yes in term 2",
     "n1 has said yes to PreVote of term 6, to n10 and to n2. n20 asks for n1's vote in term 2. n1's answer",
   );
   says(voter, "n2", 3, "yes to term 3", "n1 has voted for n20 in term 2");
-  same(
+  assertEqual(
     voteText(askVote(voter, "n20", 2)),
     "yes in term 2",
     "n1 has voted for n20 in term 2, and said yes to n2's PreVote of term 3. n20 asks for its vote again. n1's answer",
@@ -239,7 +243,7 @@ export function changesNothing(Raft: RaftClass): void {
     while (!asked() && n1.solo.nowMs < n1.config.electionMaxMs) {
       says(n1, "n2", 1, "yes to term 1", "n1, in term 0, has heard no leader");
     }
-    claim(
+    assertThat(
       asked(),
       `n2 sends PreVote every 10 ms. This should not delay n1's own election: n1 should send PreVote after 300 ms at the latest, but it sent none in ${n1.solo.nowMs} ms`,
     );

@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { askVote, voteText } from "./election-harness.ts";
 import { hasTerm, leader, undisturbed } from "./pre-vote-harness.ts";
 import {
@@ -40,7 +40,7 @@ function speaksFor(n1: ServerBench, mostMs: number, say: Says): number {
 /** Fails unless n1 leads on while it gets only these messages. */
 function goesOn(n1: ServerBench, when: string, say: Says): void {
   const ms = speaksFor(n1, 1_500, say);
-  claim(
+  assertThat(
     ms >= 1_500 - 2 * n1.config.heartbeatMs,
     `${when}. n1 should lead on, but after ${ms} ms it sends no AppendEntries any more`,
   );
@@ -73,7 +73,7 @@ export function leadsWithAQuorum(Raft: RaftClass): void {
   const alone = undisturbed(Raft, { members: ["n1"] });
   alone.solo.advance(3_000);
   const [command] = reportsIn(alone.ask({ type: "Propose", command: "e1" }), "Refused");
-  same(
+  assertEqual(
     command,
     undefined,
     "n1 is the only member, and has led for 3 s. Its application proposes a command. n1's refusal",
@@ -185,17 +185,17 @@ export function stepsDownAlone(Raft: RaftClass): void {
     const when = `n1 leads term 3, and ${what}. electionMaxMs = 300`;
     const ms = speaksFor(n1, answeredMs + 1_000, say);
     const mostMs = answeredMs + 600;
-    claim(
+    assertThat(
       ms <= mostMs + n1.config.heartbeatMs,
       `${when}. After ${mostMs} ms n1 should have stepped down, but after ${ms} ms it still sends AppendEntries`,
     );
     // n1's last AppendEntries may come a heartbeat before it steps down, and the last answer a heartbeat before that.
-    claim(
+    assertThat(
       ms >= answeredMs + 300 - 2 * n1.config.heartbeatMs,
       `${when}. n1 should lead on for 300 ms after the last answer, but after ${ms} ms it sends no AppendEntries any more`,
     );
     const [refused] = reportsIn(n1.ask({ type: "Propose", command: "e1" }), "Refused");
-    same(
+    assertEqual(
       refused?.why,
       "not leader",
       `${when}. 1,000 ms after the last answer, its application proposes a command. The reason in n1's Refused`,
@@ -209,13 +209,13 @@ export function removedDoesNotCountItself(Raft: RaftClass): void {
   const n1 = leader(undisturbed(Raft), 3);
   n1.ask({ type: "Propose", command: "x" });
   n1.hear("n10", { ...answer(3), matchIndex: n1.log().length } as RaftMessage);
-  same(
+  assertEqual(
     reportsIn(n1.ask({ type: "RemoveServer", server: "n1" }), "Refused"),
     [],
     "n1 leads n1 n10 n2, and an entry of its term is committed. Its application sends RemoveServer n1. n1's refusal",
   );
   const ms = speaksFor(n1, 1_000, () => [["n10", answer(3)]]);
-  claim(
+  assertThat(
     ms <= 600 + n1.config.heartbeatMs,
     `n1 leads n1 n10 n2, and removes itself. Of the remaining members n10 and n2, only n10 answers, and n1 doesn't count itself any more. electionMaxMs = 300. After 600 ms n1 should have stepped down, but after ${ms} ms it still sends AppendEntries`,
   );
@@ -225,7 +225,7 @@ export function removedDoesNotCountItself(Raft: RaftClass): void {
 export function stepsDownEachTime(Raft: RaftClass): void {
   const n1 = leader(leader(undisturbed(Raft), 3), 6);
   const ms = speaksFor(n1, 1_000, () => []);
-  claim(
+  assertThat(
     ms <= 600 + n1.config.heartbeatMs,
     `n1 led term 3, and now it leads term 6, and no server answers. electionMaxMs = 300. After 600 ms n1 should have stepped down, but after ${ms} ms it still sends AppendEntries`,
   );
@@ -239,7 +239,7 @@ export function saysNothingMore(Raft: RaftClass): void {
     leader(n1, 3);
     n1.solo.advance(3 * n1.config.electionMaxMs);
     const sent = messagesIn(n1.hear("n10", reply), "AppendEntries");
-    same(
+    assertEqual(
       sent.length,
       0,
       "n1 led term 3 and has three entries. No server answered for 900 ms, so n1 stepped down. Now n10's answer arrives. The number of AppendEntries that n1 sends",
@@ -261,26 +261,26 @@ export function followsAfterThat(Raft: RaftClass): void {
   silent.solo.advance(silent.config.electionMaxMs);
   const questions = messagesIn(silent.solo.sent, "PreVote").slice(0);
   const when = "n1 led term 3. No server answered, so n1 stepped down";
-  claim(
+  assertThat(
     questions.length > before,
     `${when}. n1 should send PreVote after the next election timeout, but it sends none`,
   );
-  same(questions.at(-1)?.message.term, 4, `${when}. The term of its next PreVote`);
+  assertEqual(questions.at(-1)?.message.term, 4, `${when}. The term of its next PreVote`);
   const { n1 } = stepped();
   const [reply] = messagesIn(n1.append({ term: 4 }), "AppendEntriesReply", "n10");
-  same(
+  assertEqual(
     reply?.message.success,
     true,
     `${when}. n10, the leader of term 4, sends a heartbeat. The success in n1's answer`,
   );
   const voter = stepped().n1;
   voter.solo.advance(voter.config.electionMinMs);
-  same(
+  assertEqual(
     voteText(askVote(voter, "n2", 3)),
     "no in term 3",
     `${when}. n2 asks for n1's vote in term 3, in which n1 has voted for itself. n1's answer`,
   );
-  same(
+  assertEqual(
     voteText(askVote(voter, "n2", 4, { lastLogIndex: 9, lastLogTerm: 3 })),
     "yes in term 4",
     `${when}. n2 is a candidate in term 4. n1's answer`,

@@ -1,4 +1,4 @@
-import { same as equal } from "../../../testkit/index.ts";
+import { assertEqual as equal } from "../../../testkit/index.ts";
 
 /** Like the suite's `same`, but an empty text is called "nothing". */
 export function same(found: unknown, wanted: unknown, sentence: string): void {

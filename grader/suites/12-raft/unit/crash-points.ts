@@ -1,5 +1,5 @@
 import type { RaftMessage } from "#protocol/12-raft";
-import { claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, crashPoints } from "../../../testkit/index.ts";
 import { gatherMs, messagesIn, type Sent, type ServerBench } from "./server-harness.ts";
 
 type Make = () => ServerBench;
@@ -38,7 +38,7 @@ export function eachCrashSoonAfter(
     const [next] = scout.solo.timers;
     if (!next || next.atMs > untilMs) return;
     runToTimer(scout);
-    for (const { count, kept, text } of crashesAmong("n1", scout.solo.effects)) {
+    for (const { count, kept, text } of crashPoints("n1", scout.solo.effects)) {
       const n1 = heard(firedCount);
       const sent = n1.solo.fireAndCrash(next.timer, count, kept);
       n1.restart();
@@ -58,12 +58,12 @@ export function eachCrashStanding(
   // A candidate may repeat its requests in the old term, which is no new election.
   while (!messagesIn(runToTimer(scout), "RequestVote").some(({ message }) => message.term === term)) {
     fired++;
-    claim(
+    assertThat(
       fired < 100,
       `n1 hears no leader, and 100 of its timers have run out: by now it should have become a candidate in term ${term}`,
     );
   }
-  for (const { count, kept, text } of crashesAmong("n1", scout.solo.effects)) {
+  for (const { count, kept, text } of crashPoints("n1", scout.solo.effects)) {
     const n1 = make();
     for (let i = 0; i < fired; i++) runToTimer(n1);
     const [next] = n1.solo.timers;

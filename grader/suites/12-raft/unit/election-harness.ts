@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage, RequestVote, RequestVoteReply } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { gatherMs, messagesIn, reportsIn, type Sent, type ServerBench } from "./server-harness.ts";
 
 /** An election that n1 starts: how long after the moment from which it is measured, and which servers n1 asks. */
@@ -38,11 +38,11 @@ export function standsIn(n1: ServerBench, term: number, when: string, since = n1
   const standing = awaitStanding(n1, term - 1, since);
   doesNotLead(n1.solo.sent.slice(before), `${when}. No server has voted for n1 in term ${term}`);
   const { electionMaxMs } = n1.config;
-  claim(
+  assertThat(
     standing !== undefined,
     `${when}. n1 should send RequestVote of term ${term} after ${electionMaxMs} ms at the latest, but it sent none in ${n1.solo.nowMs - since} ms`,
   );
-  claim(
+  assertThat(
     standing.term === term,
     `${when}. n1 should become a candidate in the next term, which is ${term}, but it sent RequestVote of term ${standing.term}`,
   );
@@ -53,7 +53,7 @@ export function standsIn(n1: ServerBench, term: number, when: string, since = n1
 export function standsInTime(n1: ServerBench, term: number, when: string, since = n1.solo.nowMs): Standing {
   const standing = standsIn(n1, term, when, since);
   const { electionMinMs } = n1.config;
-  claim(
+  assertThat(
     standing.afterMs >= electionMinMs,
     `${when}. n1 should wait at least electionMinMs = ${electionMinMs} ms, but it became a candidate after ${standing.afterMs} ms`,
   );
@@ -69,7 +69,7 @@ export function askVote(
 ): RequestVoteReply {
   const replies = messagesIn(n1.hear(from, { type: "RequestVote", term, ...log }), "RequestVoteReply", from);
   const [reply] = replies;
-  claim(
+  assertThat(
     reply !== undefined && replies.length === 1,
     `${from} sends n1 RequestVote of term ${term}: n1 should send one RequestVoteReply, but it sent ${replies.length}`,
   );
@@ -91,7 +91,7 @@ export function answers(
   log = { lastLogIndex: 0, lastLogTerm: 0 },
 ): void {
   const got = voteText(askVote(n1, from, term, log));
-  claim(
+  assertThat(
     got === expected,
     `${when}. ${from} asks n1 for its vote in term ${term}: n1 should answer ${expected}, but it answers ${got}`,
   );
@@ -110,12 +110,12 @@ export function giveVote(n1: ServerBench, from: NodeId, term: number, voteGrante
 /** Fails if n1 has sent what only a leader sends. */
 export function doesNotLead(sent: Sent, when: string): void {
   const [told] = reportsIn(sent, "BecameLeader");
-  claim(
+  assertThat(
     told === undefined,
     `${when}: n1 should not lead, but it tells its application BecameLeader of term ${told?.term} (invariant 1)`,
   );
   const [append] = messagesIn(sent, "AppendEntries");
-  claim(
+  assertThat(
     append === undefined,
     `${when}: n1 should not lead, but it sends AppendEntries of term ${append?.message.term} to ${append?.to} (invariant 1)`,
   );
@@ -124,7 +124,7 @@ export function doesNotLead(sent: Sent, when: string): void {
 /** Fails unless n1 has just become the leader of this term. */
 export function leads(sent: Sent, term: number, when: string): void {
   const told = reportsIn(sent, "BecameLeader").map((it) => it.term);
-  claim(
+  assertThat(
     told.length === 1 && told[0] === term,
     `${when}: n1 should tell its application BecameLeader of term ${term}, once, but it tells it ${told.length === 0 ? "nothing" : `BecameLeader of term ${told.join(" and of term ")}`}`,
   );
@@ -186,7 +186,7 @@ export function standsDespite(
     say();
     n1.solo.advance(10);
   }
-  claim(
+  assertThat(
     isStanding(),
     `${when}. These messages should not delay n1's election: n1 should send RequestVote at most ${n1.config.electionMaxMs} ms after it last set its election timer, but it has sent none for ${n1.solo.nowMs - since} ms`,
   );

@@ -1,9 +1,9 @@
 import type { NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { ConfigurationEntry, Entry } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
-import { HonestFollower } from "./honest-follower.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
+import { HonestFollower } from "./honest-follower.ts";
 import { config, messagesIn, type RaftClass, reportsIn, type Sent, servers } from "./server-harness.ts";
 
 export { servers };
@@ -53,7 +53,10 @@ function standsWith(n1: SnapshotBench, text: string): { readonly term: number; r
   const sent = n1.waitFor("RequestVote");
   const requests = messagesIn(sent, "RequestVote");
   const [first] = requests;
-  claim(first !== undefined, `${text}. Then n1 hears nothing: it should send RequestVote, but it sends none`);
+  assertThat(
+    first !== undefined,
+    `${text}. Then n1 hears nothing: it should send RequestVote, but it sends none`,
+  );
   return {
     term: first.message.term,
     asked: requests
@@ -82,13 +85,13 @@ export function standsAmong(n1: SnapshotBench, members: readonly NodeId[], text:
   same(
     reportsIn(early, "BecameLeader").length,
     0,
-    `${text}. n1 becomes a candidate. ${own} gets ${counted(needed - 1, "vote")} from members, and the votes of ${strangers.join(" ")}, which aren't members. The number of BecameLeader messages to its application (invariant 1)`,
+    `${text}. n1 becomes a candidate. ${own} gets ${pluralize(needed - 1, "vote")} from members, and the votes of ${strangers.join(" ")}, which aren't members. The number of BecameLeader messages to its application (invariant 1)`,
   );
   const last = n1.hear(others[needed - 1] as NodeId, vote);
   same(
     reportsIn(last, "BecameLeader").length,
     1,
-    `${text}. n1 becomes a candidate. ${own} gets ${counted(needed, "vote")} from members, which makes a majority of ${members.join(" ")}. The number of BecameLeader messages to its application`,
+    `${text}. n1 becomes a candidate. ${own} gets ${pluralize(needed, "vote")} from members, which makes a majority of ${members.join(" ")}. The number of BecameLeader messages to its application`,
   );
 }
 
@@ -108,7 +111,7 @@ export function cluster(Raft: RaftClass, members: readonly NodeId[]): Cluster {
   const followers = Object.fromEntries(others.map((id) => [id, new HonestFollower(id)]));
   const asked = [...elected.sent, ...n1.ask({ type: "Propose", command: "x" })];
   const sent = [...asked, ...n1.serve(Object.values(followers), 2 * config.heartbeatMs, asked)];
-  claim(
+  assertThat(
     reportsIn(sent, "Apply").some(({ command }) => command === "x"),
     `n1 leads ${members.join(" ")}, and all of them answer. x was proposed: n1 should apply it, but it doesn't`,
   );
@@ -120,7 +123,7 @@ export function cluster(Raft: RaftClass, members: readonly NodeId[]): Cluster {
 function alone(n1: SnapshotBench): { term: number; sent: Sent } {
   const sent = n1.waitFor("BecameLeader");
   const [told] = reportsIn(sent, "BecameLeader");
-  claim(
+  assertThat(
     told !== undefined,
     "n1 is the only member, and hears nothing: it should tell its application BecameLeader, but it doesn't",
   );

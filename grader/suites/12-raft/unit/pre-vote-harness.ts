@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { PreVote, RaftConfig } from "#protocol/12-raft";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { giveVote, leads } from "./election-harness.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import { gatherMs, messagesIn, type RaftClass, type Sent, ServerBench } from "./server-harness.ts";
@@ -15,7 +15,7 @@ const others = ({ config }: ServerBench) => config.members.filter((id) => id !==
 /** Fails if n1 sends RequestVote in a later term than `above`. In an older term it may repeat its requests. */
 export function doesNotStand(sent: Sent, when: string, above = 0): void {
   const [request] = messagesIn(sent, "RequestVote").filter(({ message }) => message.term > above);
-  claim(
+  assertThat(
     request === undefined,
     `${when}: n1 should not start an election, but it sends ${request?.to} RequestVote of term ${request?.message.term}`,
   );
@@ -31,12 +31,12 @@ export function asksAbout(n1: ServerBench, term: number, when: string, since = n
     doesNotStand(sent, `${when}. No server has said yes to term ${term} yet`);
   }
   const [first] = asked();
-  claim(
+  assertThat(
     first !== undefined,
     `${when}. n1 should send PreVote of term ${term} after ${config.electionMaxMs} ms at the latest, but it sent none in ${solo.nowMs - since} ms`,
   );
   const afterMs = solo.nowMs - since;
-  claim(
+  assertThat(
     afterMs >= config.electionMinMs,
     `${when}. n1 should wait at least electionMinMs = ${config.electionMinMs} ms, but it sent PreVote after ${afterMs} ms`,
   );
@@ -49,7 +49,7 @@ export function asksAgainAbout(n1: ServerBench, term: number, when: string): Pre
   const { electionMaxMs } = n1.config;
   const sent = n1.solo.advance(electionMaxMs + gatherMs);
   const count = messagesIn(sent, "PreVote").length;
-  claim(
+  assertThat(
     count > 0,
     `${when}. n1 should send PreVote of term ${term} after ${electionMaxMs} ms at the latest, but it sends none`,
   );
@@ -61,8 +61,8 @@ function question(n1: ServerBench, sent: Sent, term: number, when: string): PreV
   doesNotStand(sent, `${when}. No server has said yes to term ${term} yet`);
   const asked = messagesIn(sent, "PreVote");
   const terms = [...new Set(asked.map(({ message }) => message.term))];
-  same(terms, [term], `${when}. The term of its PreVote`);
-  same(
+  assertEqual(terms, [term], `${when}. The term of its PreVote`);
+  assertEqual(
     [...new Set(asked.map(({ to }) => to))].sort(),
     others(n1),
     `${when}. The servers to which n1 sends PreVote`,
@@ -78,13 +78,13 @@ export function promise(n1: ServerBench, from: NodeId, term: number, voteGranted
 /** Fails unless n1 becomes a candidate in this term, and sends RequestVote to every other member. */
 export function stands(n1: ServerBench, sent: Sent, term: number, when: string): void {
   const requests = messagesIn(sent, "RequestVote").filter(({ message }) => message.term >= term);
-  claim(
+  assertThat(
     requests.length > 0,
     `${when}: n1 should become a candidate in term ${term}, but it sends no RequestVote`,
   );
   const terms = [...new Set(requests.map(({ message }) => message.term))];
-  same(terms, [term], `${when}, so it becomes a candidate. The term of its RequestVote`);
-  same(
+  assertEqual(terms, [term], `${when}, so it becomes a candidate. The term of its RequestVote`);
+  assertEqual(
     [...new Set(requests.map(({ to }) => to))].sort(),
     others(n1),
     `${when}, so it becomes a candidate. The servers that it asks for a vote`,
@@ -100,7 +100,7 @@ function wouldVote(
 ): string {
   const replies = messagesIn(n1.hear(from, { type: "PreVote", term, ...log }), "PreVoteReply", from);
   const [reply] = replies;
-  claim(
+  assertThat(
     reply !== undefined && replies.length === 1,
     `${from} sends n1 PreVote of term ${term}: n1 should send one PreVoteReply, but it sent ${replies.length}`,
   );
@@ -117,7 +117,7 @@ export function says(
   log?: { readonly lastLogIndex: number; readonly lastLogTerm: number },
 ): void {
   const got = wouldVote(n1, from, term, log);
-  claim(
+  assertThat(
     got === expected,
     `${when}. ${from} sends n1 PreVote of term ${term}: n1 should answer ${expected}, but it answers ${got}`,
   );

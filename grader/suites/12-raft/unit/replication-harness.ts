@@ -1,8 +1,8 @@
 import { app, canonical, type Json, type NodeId } from "#lib/sim";
 import type { AppendEntries, AppendEntriesReply, Entry, RaftConfig } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
-import type { HonestFollower } from "./honest-follower.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
+import type { HonestFollower } from "./honest-follower.ts";
 import {
   messagesIn,
   type RaftClass,
@@ -55,7 +55,7 @@ export function answer(
   from = "n10",
 ): AppendEntriesReply {
   const replies = messagesIn(n1.append(message, from), "AppendEntriesReply", from);
-  claim(
+  assertThat(
     replies.length === 1,
     `${from} sends n1 an AppendEntries of term ${message.term}: n1 should answer once, but it answers ${replies.length} times`,
   );
@@ -110,7 +110,7 @@ export class Leader {
     const sent = this.n1.ask({ type: "Propose", command: value });
     const log = this.n1.log();
     const index = log.findLastIndex((entry) => entry.type === "Command" && entry.command === value) + 1;
-    claim(
+    assertThat(
       index > before,
       `${this.text}. Its application proposed ${wordOf(value)}. The log on n1's disk should now end with this command, but it is ${log.map(entryText).join(", ") || "empty"}`,
     );
@@ -125,7 +125,7 @@ export class Leader {
   /** The last AppendEntries to a member within the next heartbeat. */
   next(to: NodeId): AppendEntries {
     const sent = messagesIn(this.n1.solo.advance(this.n1.config.heartbeatMs + 10), "AppendEntries", to);
-    claim(
+    assertThat(
       sent.length > 0,
       `${this.text}: n1 should send ${to} an AppendEntries every ${this.n1.config.heartbeatMs} ms, but it sends none`,
     );
@@ -137,9 +137,9 @@ export class Leader {
     for (const { to, message } of messagesIn(sent, "AppendEntries")) {
       const { term, prevLogIndex, prevLogTerm, entries } = message;
       const what = `n1 leads term ${this.term}, and the terms of its log are ${termsOf(log)}. It sent ${to} an AppendEntries with prevLogIndex = ${prevLogIndex}`;
-      claim(to !== "n1" && to !== app, `${what}. AppendEntries should go only to the other members`);
+      assertThat(to !== "n1" && to !== app, `${what}. AppendEntries should go only to the other members`);
       same(term, this.term, `${what}. The term of this message`);
-      claim(
+      assertThat(
         Number.isInteger(prevLogIndex) && prevLogIndex >= 0 && prevLogIndex <= log.length,
         `${what}, but its log has no such entry`,
       );
@@ -155,12 +155,12 @@ export class Leader {
     this.saysTheTruth(this.first);
     for (const to of this.others) {
       const [append] = messagesIn(this.first, "AppendEntries", to);
-      claim(
+      assertThat(
         append !== undefined,
         `${this.text}: n1 should send ${to} an AppendEntries at once, but it sent none within 10 ms`,
       );
       const { prevLogIndex } = append.message;
-      claim(
+      assertThat(
         prevLogIndex >= length,
         `${this.text}. It doesn't know ${to}'s log yet, so it should first assume that this log ends at ${length} too, but it sent prevLogIndex = ${prevLogIndex} (nextIndex in Figure 2)`,
       );
@@ -174,7 +174,7 @@ export class Leader {
     const isPart = others.length < log.length && others.every((it, i) => canonical(it) === canonical(log[i]));
     const has =
       others.length === 0 ? "has none of n1's entries" : `has n1's entries only up to ${others.length}`;
-    claim(!isPart, `${when}. But ${id} ${has}, and should have those up to ${log.length}`);
+    assertThat(!isPart, `${when}. But ${id} ${has}, and should have those up to ${log.length}`);
     sameLog(others, log, `${when}. ${id}'s log, which should be equal to n1's (invariant 3)`);
   }
 }

@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type {
   AppendEntries,
   Entry,
@@ -9,7 +9,7 @@ import type {
   Report,
   RequestVote,
 } from "#protocol/12-raft";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { config, gatherMs, servers } from "../cluster/config.ts";
 import type { HonestFollower } from "./honest-follower.ts";
 
@@ -34,7 +34,7 @@ const mostMs = 1_000;
 
 /** The server n1 alone. The test plays the other servers, and n1's application. */
 export class ServerBench {
-  readonly solo: Solo<RaftMessage, RaftTimer>;
+  readonly solo: NodeHarness<RaftMessage, RaftTimer>;
   readonly config: RaftConfig;
   readonly #make: () => InstanceType<RaftClass>;
 
@@ -42,7 +42,7 @@ export class ServerBench {
     this.config = { ...config, ...settings };
     this.#make = () => new Raft(this.config);
     const peers = servers(6, 2);
-    this.solo = new Solo(this.#make(), { self: "n1", peers, seed });
+    this.solo = new NodeHarness(this.#make(), { self: "n1", peers, seed });
   }
 
   /** The entries of its log, safe or not. */
@@ -75,7 +75,7 @@ export class ServerBench {
   /** Waits until n1 becomes a candidate, since it hears no leader. Gives its RequestVote. */
   stand(when = "n1 has heard nothing for two election timeouts"): RequestVote {
     const [request] = messagesIn(this.waitFor("RequestVote"), "RequestVote");
-    claim(request !== undefined, `${when}: n1 should send RequestVote, but it sends none`);
+    assertThat(request !== undefined, `${when}: n1 should send RequestVote, but it sends none`);
     return request.message;
   }
 
@@ -88,7 +88,7 @@ export class ServerBench {
       sent.push(...this.hear(from, { type: "RequestVoteReply", term, voteGranted: true }));
     }
     const told = reportsIn(sent, "BecameLeader");
-    claim(
+    assertThat(
       told.length === 1,
       `n1 has a majority of the votes in term ${term}: n1 should tell its application BecameLeader once, but it tells it ${told.length} times`,
     );
@@ -104,7 +104,7 @@ export class ServerBench {
   /** n1 gets this log from n10, the leader of `term` (that of the last entry, unless told). It doesn't know of any committed entry. */
   withLog(entries: readonly Entry[], term = entries.at(-1)?.term ?? 1): this {
     const [reply] = messagesIn(this.append({ term, entries }), "AppendEntriesReply");
-    claim(
+    assertThat(
       reply?.message.success === true,
       `n1's log is empty, and n10, the leader of term ${term}, sends it the first ${entries.length} entries: n1 should answer success`,
     );
@@ -161,7 +161,7 @@ export class ServerBench {
   /** Every way in which n1 can crash in the handler of this message. Use another server afterwards, because this one has handled it. */
   crashesAt(from: NodeId, message: RaftMessage): Crash[] {
     this.solo.receive(from, message);
-    return crashesAmong("n1", this.solo.effects);
+    return crashPoints("n1", this.solo.effects);
   }
 
   /** A message arrives, n1 crashes in its handler, and restarts. Gives what it sent before the crash. */
@@ -199,7 +199,7 @@ export function appliedIn(sent: Sent): string {
 /** Fails unless n1 has told its application to apply exactly these entries: "4: x, 5: y", or "" for none. */
 export function applies(sent: Sent, expected: string, when: string, invariant = ""): void {
   const found = appliedIn(sent);
-  claim(
+  assertThat(
     found === expected,
     `${when}: n1 should apply ${expected || "nothing"}, but it applies ${found || "nothing"}${invariant && ` (${invariant})`}`,
   );

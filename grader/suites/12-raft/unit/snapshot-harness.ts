@@ -1,6 +1,6 @@
 import { app, type DiskImage } from "#lib/sim";
 import type { Entry, RaftMessage, Snapshot } from "#protocol/12-raft";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import {
   config,
@@ -139,7 +139,7 @@ export function leading(Raft: RaftClass, before: readonly Entry[] = logOf(1, 1, 
   const n10 = new HonestFollower("n10", before);
   const asked = n1.ask({ type: "Propose", command: "x" });
   const sent = [...first, ...asked, ...n1.serve([n10], 2 * config.heartbeatMs, [...first, ...asked])];
-  claim(
+  assertThat(
     reportsIn(sent, "Apply").some(({ command }) => command === "x"),
     `n1 leads term ${term}. Its application proposed x, and n10 answers all messages: n1 should apply x, but it doesn't`,
   );

@@ -1,4 +1,4 @@
-import { judged, type KvInput, kv, linearizable } from "#lib/check";
+import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
 import type { Cluster, RunSetting } from "#lib/nemesis";
@@ -130,7 +130,9 @@ export function shardsCluster(
     ...cluster,
     applications: { ...cluster.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
-    invariants: [judged("clients see one store (invariant 1)", () => linearizable(history.operations, kv))],
+    invariants: [
+      historyInvariant("clients see one store (invariant 1)", () => linearizable(history.operations, kv)),
+    ],
     eventually: {
       ...cluster.eventually,
       "with a leader in peace, every request is answered (invariant 7)": () =>

@@ -1,4 +1,4 @@
-import { judged, type KvInput, kv, linearizable } from "#lib/check";
+import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, type Operation as Seen } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
 import type { Cluster, RunSetting } from "#lib/nemesis";
@@ -143,7 +143,9 @@ export function storeCluster(setting: RunSetting, plan: StorePlan): Cluster<Exer
     ),
     applications: { ...log.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
-    invariants: [judged("clients see one store (invariant 1)", () => linearizable(history.operations, kv))],
+    invariants: [
+      historyInvariant("clients see one store (invariant 1)", () => linearizable(history.operations, kv)),
+    ],
     script: (sim: Simulation, event) => log.onEvent(event, sim.now),
     eventually: {
       "with a leader in peace, every request is answered (invariant 7)": () => {
@@ -179,7 +181,9 @@ export function lostReply(setting: RunSetting, config: ServerConfig): Cluster<Ex
     applications: { ...log.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
     loses: (_from, to, message, n) => to === "c1" && (message as ServerMessage).type === "Reply" && n < 2,
-    invariants: [judged("clients see one store (invariant 1)", () => linearizable(history.operations, kv))],
+    invariants: [
+      historyInvariant("clients see one store (invariant 1)", () => linearizable(history.operations, kv)),
+    ],
     script: (sim: Simulation, event) => log.onEvent(event, sim.now),
     eventually: {
       "with a leader in peace, every request is answered (invariant 7)": () => allDone(clients),

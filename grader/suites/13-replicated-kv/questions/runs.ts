@@ -6,8 +6,8 @@ import {
   type ShardMessage,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 type Message = ServerMessage | ShardMessage;
 
@@ -15,17 +15,17 @@ const get: Operation = { op: "get", key: "x" };
 const put = (value: number): Operation => ({ op: "put", key: "x", value });
 const digits = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
-function request(play: Play<Message>, client: NodeId, server: NodeId, operation: Operation): void {
+function request(play: QuestionRun<Message>, client: NodeId, server: NodeId, operation: Operation): void {
   play.say(client, { type: "Request", client, seq: 1, operation }, server);
 }
 
-function resultOf(play: Play<Message>, client: NodeId): string | undefined {
+function resultOf(play: QuestionRun<Message>, client: NodeId): string | undefined {
   const last = play.heard(client).at(-1)?.message;
   return last?.type === "Reply" ? String(last.result ?? "nothing") : undefined;
 }
 
 /** Plays the log of each group. The function that it returns lets time pass, and commits all that the servers propose. */
-function logsOf(play: Play<Message>, groups: readonly (readonly NodeId[])[]): (ms: number) => void {
+function logsOf(play: QuestionRun<Message>, groups: readonly (readonly NodeId[])[]): (ms: number) => void {
   let seenCount = 0;
   let index = 0;
   for (const group of groups)
@@ -48,7 +48,7 @@ export const retry: Template<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const server = () => new work.Server({ reads: "log", driftPerMille: 0 }) as AnyNode;
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: { n1: server, n2: server },
       clients: ["c1", "c2", "c3", "c4"],
       show: ["op", "value", "from", "to", "result"],
@@ -103,7 +103,7 @@ export const reads: Template<Exercise> = {
   name: "13.4/reads",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: { n1: () => new work.Server({ reads: "index", driftPerMille: 50 }) as AnyNode },
       clients: ["c1", "c2", "writer"],
       show: ["index", "read", "op", "value", "leader", "result"],
@@ -166,7 +166,7 @@ export const moves: Template<Exercise> = {
     const move = { shard: shardOf("x"), version: 2, from: "A", to: "B" };
     const server = (group: string, firstShards: number[]) => () =>
       new work.ShardServer({ group, groups: { A: ["a1"], B: ["b1"] }, firstShards }) as AnyNode;
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: { a1: server("A", [move.shard]), b1: server("B", []) },
       clients: ["c1", "c2", "c3", "d"],
       show: ["operation", "result"],

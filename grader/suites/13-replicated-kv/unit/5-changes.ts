@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Change, Exercise, Operation } from "#protocol/13-replicated-kv";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 import { command, results } from "./store.ts";
 
 const put = (key: string, value: Json): Operation => ({ op: "put", key, value });
@@ -38,19 +38,19 @@ export function numbersChanges({ newStore }: Exercise): void {
     const news = change ? [{ revision: all.length + 1, ...change }] : [];
     for (const times of ["", ", and the same command a second time"]) {
       store.apply(entry);
-      same(
+      assertEqual(
         store.changesFrom(all.length + 1),
         news,
-        `The store had ${counted(all.length, "change")}. Then came ${text}${times}. The changes from revision ${all.length + 1} on (invariant 5)`,
+        `The store had ${pluralize(all.length, "change")}. Then came ${text}${times}. The changes from revision ${all.length + 1} on (invariant 5)`,
       );
     }
     all.push(...news);
   }
-  same(store.changesFrom(1), all, "The changes from revision 1 on (invariant 5)");
+  assertEqual(store.changesFrom(1), all, "The changes from revision 1 on (invariant 5)");
   const other = newStore();
   other.restore(JSON.parse(JSON.stringify(store.save())));
   results(other, [put("z", 1)], "c2");
-  same(
+  assertEqual(
     other.changesFrom(all.length),
     [all.at(-1), { revision: all.length + 1, key: "z", value: 1 }],
     `A store saved its state after ${all.length} changes. Another server restored it, and then z = 1 was put. Its changes from revision ${all.length} on (invariant 5)`,
@@ -61,14 +61,14 @@ export function endsOnlyWhatIsOver({ newStore }: Exercise): void {
   const store = newStore();
   results(store, [{ op: "put", key: "x", value: "a", ttlMs: 100 }, put("x", "b")]);
   store.apply({ type: "Expire", key: "x", revision: 1 });
-  same(
+  assertEqual(
     store.get("x"),
     "b",
     "x = a was put for 100 ms, and then x = b without a limit. The time of a is over. The value of x (invariant 6)",
   );
   store.apply({ type: "Expire", key: "x", revision: 2 });
   store.apply({ type: "Expire", key: "x", revision: 2 });
-  same(
+  assertEqual(
     [store.get("x"), store.changesFrom(1).length],
     [null, 3],
     "Then the time of b ended as well, and the log says so twice. The value of x, and the number of changes (invariants 5 and 6)",

@@ -1,7 +1,7 @@
 import { app, type Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Operation } from "#protocol/13-replicated-kv";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { hourMs, ServerBench, type ServerClass } from "./server-harness.ts";
 import { command } from "./store.ts";
 
@@ -31,7 +31,7 @@ export function tellsWatchers(Server: ServerClass): void {
   n1.apply(command(put("seat/2", "bob"), 3, "c3"));
   n1.apply(command(put("seat", "no slash"), 4, "c3"));
   for (const client of ["c1", "c2"])
-    same(
+    assertEqual(
       changesTold(n1, client),
       ["1: ann", "3: bob"],
       `c1 and c2 both watch seat/ from revision 1 on, at n1, which doesn't lead. seat/1, row/1, seat/2 and seat were put. The revisions and values that ${client} was told (invariant 5)`,
@@ -39,7 +39,7 @@ export function tellsWatchers(Server: ServerClass): void {
   n1.solo.clearSent();
   n1.solo.receive("c1", { type: "Watch", prefix: "seat/", from: 2 });
   n1.apply(command(put("seat/3", 0), 5, "c3"));
-  same(
+  assertEqual(
     changesTold(n1),
     ["3: bob", "5: 0"],
     "c1 has missed revision 3, and sends Watch again, from revision 2 on. Then seat/3 was put. What it was told since then (invariant 5)",
@@ -48,14 +48,14 @@ export function tellsWatchers(Server: ServerClass): void {
   n1.solo.receive("c1", { type: "Watch", prefix: "", from: 5 });
   n1.apply(command({ op: "delete", key: "row/1" }, 6, "c3"));
   n1.apply(command({ op: "delete", key: "seat/3" }, 7, "c3"));
-  same(
+  assertEqual(
     changesTold(n1),
     ["5: 0", "6: null", "7: null"],
     'c1 sends Watch again, with the prefix "" this time, from revision 5 on. This ends its watch of seat/. Then row/1 and seat/3 were deleted. What c1 was told since then (invariant 5)',
   );
   n1.solo.clearSent();
   n1.apply(command(put("old/seat/1", "kim"), 8, "c3"));
-  same(
+  assertEqual(
     changesTold(n1, "c2"),
     [],
     "c2 watches the keys that begin with seat/, and old/seat/1 was put. What c2 was told (invariant 5)",
@@ -64,7 +64,7 @@ export function tellsWatchers(Server: ServerClass): void {
     n1.solo.clearSent();
     n1.lead(2 + i, leader);
     n1.apply(command(put("seat/4", leader), 9 + i, "c3"));
-    same(
+    assertEqual(
       changesTold(n1, "c2"),
       [`${9 + i}: ${leader}`],
       `c2 watches seat/ at n1. Then ${leader} became the leader, which doesn't end a watch, and seat/4 = ${leader} was put. What c2 was told since then (invariant 5)`,
@@ -81,7 +81,7 @@ export function tellsNothingTwice(Server: ServerClass): void {
   n1.apply(entries[0]!);
   n1.solo.receive("c1", { type: "Watch", prefix: "", from: 3 });
   for (const entry of entries.slice(1)) n1.apply(entry);
-  same(
+  assertEqual(
     changesTold(n1),
     ["3: c"],
     "c1 has seen revision 2 at another server, and watches from revision 3 on at n1, which is behind and has only revision 1. Then n1 applied two more puts. What c1 was told (invariant 5)",
@@ -93,7 +93,7 @@ export function tellsNothingTwice(Server: ServerClass): void {
   const fresh = new ServerBench(Server);
   fresh.solo.receive("c1", { type: "Watch", prefix: "", from: 3 });
   fresh.hear({ type: "Restore", ...saved });
-  same(
+  assertEqual(
     changesTold(fresh),
     ["3: c"],
     "n1 has just started, and knows nothing yet. c1 watches from revision 3 on, and then n1 restores a state with three changes. What c1 was told (invariant 5)",
@@ -111,13 +111,13 @@ export function countsTheTime(Server: ServerClass): void {
   n1.solo.advance(250);
   n1.apply(command(put("y", "b"), 1, "c2"));
   n1.solo.advance(249);
-  same(
+  assertEqual(
     expires(n1),
     [],
     "x = a was put with ttlMs = 500 and applied 499 ms ago. Since then, n1's clock was set forward by an hour. What n1 proposes (invariant 6)",
   );
   n1.solo.advance(lateMs);
-  same(
+  assertEqual(
     expires(n1),
     [{ type: "Expire", key: "x", revision: 1 }],
     "599 ms ago, x = a was put with ttlMs = 500, and 349 ms ago, another client put y. What the leader has proposed (invariant 6)",
@@ -126,20 +126,20 @@ export function countsTheTime(Server: ServerClass): void {
   follower.lead(1, "n2");
   follower.apply(entry);
   follower.solo.advance(2_000);
-  same(
+  assertEqual(
     expires(follower),
     [],
     "n1 doesn't lead, and the time of x = a is over. What n1 proposes (invariant 6)",
   );
   follower.lead(2, "n1");
   follower.solo.advance(499);
-  same(
+  assertEqual(
     expires(follower),
     [],
     "Now n1 leads, since 499 ms. The old leader is gone, and x is still there. What n1 proposes: the new leader counts the whole time once more (invariant 6)",
   );
   follower.solo.advance(lateMs);
-  same(
+  assertEqual(
     expires(follower).length,
     1,
     "n1 has led for 599 ms, and x = a may live for 500 ms. The number of values that n1 wants to end (invariant 6)",
@@ -147,7 +147,7 @@ export function countsTheTime(Server: ServerClass): void {
   n1.solo.clearSent();
   n1.lead(3, "n1");
   n1.solo.advance(500 + lateMs);
-  claim(
+  assertThat(
     expires(n1).length > 0,
     `n1 proposed to end x in term 1, but this entry was lost. The next Leads said that n1 leads term 3. ${500 + lateMs} ms later, n1 hasn't proposed the Expire again, so x would stay forever, although its ttlMs is 500`,
   );
@@ -166,17 +166,17 @@ export function endsNoOtherValue(Server: ServerClass): void {
   const proposed = expires(n1).map((it) =>
     it.type === "Expire" ? `${it.key} at revision ${it.revision}` : "",
   );
-  claim(
+  assertThat(
     !proposed.includes("x at revision 2"),
     "c1 put x = a for 100 ms (revision 1), c2 put x = b without a limit (revision 2), and c1's put arrived once more. 200 ms later, n1 has proposed to end x at revision 2. That value has no limit (invariant 6)",
   );
-  claim(
+  assertThat(
     proposed.includes("y at revision 3"),
     "y = 0 was put with ttlMs = 0, at revision 3. 200 ms later, n1 hasn't proposed to end this value (invariant 6)",
   );
   n1.solo.clearSent();
   n1.hear({ type: "Refused", entry: { type: "Expire", key: "y", revision: 3 } });
-  same(
+  assertEqual(
     n1.solo.sent.filter(({ to }) => to !== app).length,
     0,
     "The log refused an Expire, which no client has asked for. The number of messages that n1 sent to clients",

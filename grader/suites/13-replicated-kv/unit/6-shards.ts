@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import { directory, type Operation, type ShardEntry } from "#protocol/13-replicated-kv";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { type GroupBench, Moving, type ShardClass, threeGroups } from "./group-harness.ts";
 
 /* The keys "x", "l" and "" are in shard 0, "y" is in shard 1, "z" in shard 2, and "w" in shard 11. */
@@ -11,7 +11,7 @@ const take = (key: string): Operation => ({ op: "cas", key, from: null, to: "kim
 const contains = (state: unknown, value: string) => JSON.stringify(state).includes(value);
 
 function reads(group: GroupBench, key: string, expected: Json, story: string): void {
-  same(
+  assertEqual(
     group.ask(get(key)),
     expected,
     `${story} What ${group.name} answers to a get of "${key}" (invariant 8)`,
@@ -21,7 +21,7 @@ function reads(group: GroupBench, key: string, expected: Json, story: string): v
 export function servesItsOwn(ShardServer: ShardClass): void {
   const [a] = threeGroups(ShardServer);
   const story = "Group A has the shards of x and y, but not the shard of z.";
-  same(
+  assertEqual(
     [put("x", 0), put("y", false), put("z", "c")].map((it) => a.ask(it)),
     [null, null, "WrongGroup"],
     `${story} What A answers to a put of each (invariant 8)`,
@@ -30,13 +30,13 @@ export function servesItsOwn(ShardServer: ShardClass): void {
   reads(a, "y", false, `${story} A client has put y = false.`);
   reads(a, "z", "WrongGroup", story);
   const request = { type: "Request", client: "c1", seq: 1, operation: get("x") } as const;
-  same(
+  assertEqual(
     a.hear("c1", request).refuse().told("c1"),
     [{ type: "NotLeader", seq: 1, leader: null }],
     "The log has refused c1's get. What a1 tells c1 (invariant 7)",
   );
   a.lead("a2");
-  same(
+  assertEqual(
     a.hear("c1", request).told("c1"),
     [{ type: "NotLeader", seq: 1, leader: "a2" }],
     "a2 leads, and c1 asks a1. What a1 tells c1 (invariant 7)",
@@ -47,12 +47,16 @@ export function stopsAtTheFreeze(ShardServer: ShardClass): void {
   const [a, b] = threeGroups(ShardServer);
   const moving = new Moving(a, b, 2);
   a.hear("c1", { type: "Request", client: "c1", seq: 1, operation: put("x", "red") });
-  claim(
+  assertThat(
     !a.order(moving.move).hasSent("Handover"),
     "Group A sent Handover before its Freeze was committed, so the shard can still change (invariant 8)",
   );
   const story = "The log of group A has a put of x = red, the Freeze of x's shard, and a put of x = blue.";
-  same(a.ask(put("x", "blue")), "WrongGroup", `${story} What A answers to the second put (invariant 8)`);
+  assertEqual(
+    a.ask(put("x", "blue")),
+    "WrongGroup",
+    `${story} What A answers to the second put (invariant 8)`,
+  );
   reads(a, "x", "WrongGroup", "Group A has frozen the shard of x, so B may have a newer value by now.");
   reads(a, "y", null, "Group A has frozen the shard of x, but y is in another shard.");
   moving.freeze("Group A has frozen shard 0, and the directory repeats its Move.").install();
@@ -65,15 +69,15 @@ export function movesTheValues(ShardServer: ShardClass): void {
   for (const [key, value] of Object.entries({ ...values, y: "homebody" })) a.ask(put(key, value));
   b.ask(put("z", "host"));
   const moving = new Moving(a, b, 2).freeze();
-  claim(
+  assertThat(
     !a.hasSent("Moved"),
     "Group A sent Moved before B had the shard. The directory stops asking then, so a lost Handover is never sent again (invariant 9)",
   );
-  claim(
+  assertThat(
     !contains(moving.handover, "homebody"),
     "The Handover of shard 0 contains the value of y, which is in shard 1. Send only the shard that moves",
   );
-  claim(
+  assertThat(
     !b.hear("a1", moving.handover).hasSent("HandoverOk"),
     "Group B sent HandoverOk before its Install was committed. If the Install gets lost, A deletes the only copy (invariant 8)",
   );
@@ -90,7 +94,7 @@ export function movesTheValues(ShardServer: ShardClass): void {
   reads(a, "x", "WrongGroup", `${story} x is in this shard.`);
   reads(a, "y", "homebody", `${story} y is in a shard that stays at A.`);
   reads(b, "z", "host", `${story} z is in a shard that B had before.`);
-  claim(
+  assertThat(
     !contains(a.save(), "traveler"),
     `${story} A has applied the Drop, but its saved state still contains the value of x (invariant 9)`,
   );
@@ -105,12 +109,12 @@ export function movesTheSessions(ShardServer: ShardClass): void {
   const moving = new Moving(a, b, 2).freeze();
   for (const group of [a, b]) group.ask(take(""), "c11", 1);
   moving.install().drop();
-  same(
+  assertEqual(
     b.ask(take("x"), "__proto__", 1),
     true,
     "A client's cas of x succeeded at group A. The shard moved to B, and the client sent B the same cas again. The result (invariants 2 and 8)",
   );
-  same(
+  assertEqual(
     b.ask(take("z"), "c1", 10),
     true,
     "c1's request 10, a cas, succeeded at group B. Then B installed a shard in which c1's last request is 9, and c1 sent request 10 again. The result (invariants 2 and 8)",
@@ -122,7 +126,7 @@ export function movesTheSessions(ShardServer: ShardClass): void {
     "blue",
     "At group A, c1 put l = red, and c2 put l = blue. The shard moved to B, and B applied a late copy of c1's put.",
   );
-  same(
+  assertEqual(
     [b.ask(take(""), "c11", 1), b.ask(get(""))],
     [true, "kim"],
     "During a move, c11's cas got WrongGroup from both groups. After the move, c11 sent it to B again. The result, and the value after it (invariant 8)",
@@ -248,10 +252,14 @@ function changesLeaders(ShardServer: ShardClass, how: string, appliedCount: (all
   moving.freeze(`${frozen} The directory repeats its Move.`).install();
   const installed = failOver("c1's cas wrote x = kim at group A, and B installed the shard.");
   reads(b, "x", "kim", installed);
-  same(b.ask(take("x"), "c1", 1), true, `${installed} The result of the same cas at B (invariants 2 and 8)`);
+  assertEqual(
+    b.ask(take("x"), "c1", 1),
+    true,
+    `${installed} The result of the same cas at B (invariants 2 and 8)`,
+  );
   moving.drop();
   const dropped = failOver("Group A dropped the shard of x.");
-  claim(
+  assertThat(
     !contains(a.save(), "kim"),
     `${dropped} The saved state of A still contains the value of x (invariant 9)`,
   );

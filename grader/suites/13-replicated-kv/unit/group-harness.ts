@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import {
   directory,
   type Exercise,
@@ -8,7 +8,7 @@ import {
   type ShardMessage,
   type ShardMove,
 } from "#protocol/13-replicated-kv";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 export type ShardClass = Exercise["ShardServer"];
 
@@ -24,7 +24,7 @@ export class GroupBench {
   readonly #ShardServer: ShardClass;
   /** All groups of a test count c2's requests together. */
   readonly #nextSeq: () => number;
-  #solo: Solo<ShardMessage, unknown>;
+  #solo: NodeHarness<ShardMessage, unknown>;
   #proposed: ShardEntry[] = [];
   #term = 0;
 
@@ -79,11 +79,11 @@ export class GroupBench {
   mustTell(nodes: readonly NodeId[], type: MoveMessage["type"], move: ShardMove, story: string): MoveMessage {
     const copies = nodes.map((node) => {
       const copy = this.told(node).find((it): it is MoveMessage => it.type === type);
-      claim(
+      assertThat(
         copy !== undefined,
         `${story} The leader of ${this.name} should send ${type} to ${nodes.join(", ")}, but ${node} got none (invariant 9)`,
       );
-      same(copy.move, move, `${story} The move in the ${type} of group ${this.name} (invariant 9)`);
+      assertEqual(copy.move, move, `${story} The move in the ${type} of group ${this.name} (invariant 9)`);
       return copy;
     });
     return copies[0]!;
@@ -93,7 +93,7 @@ export class GroupBench {
   ask(operation: Operation, client = "c2", seq = this.#nextSeq()): Json {
     this.hear(client, { type: "Request", client, seq, operation }).commit();
     const answer = this.told(client).findLast((it) => "seq" in it && it.seq === seq);
-    claim(
+    assertThat(
       answer !== undefined,
       `${client} sent group ${this.name} a ${operation.op} of "${operation.key}" with seq = ${seq}, and got neither Reply nor WrongGroup with this seq (invariant 7)`,
     );
@@ -105,8 +105,11 @@ export class GroupBench {
       .receive(app, { type: "Save" })
       .map(({ message }) => message)
       .find((it) => it.type === "Saved");
-    claim(saved !== undefined, `The log of group ${this.name} sent Save, and got no Saved (invariant 3)`);
-    same(saved.index, this.log.length, `The index in the Saved of group ${this.name} (invariant 3)`);
+    assertThat(
+      saved !== undefined,
+      `The log of group ${this.name} sent Save, and got no Saved (invariant 3)`,
+    );
+    assertEqual(saved.index, this.log.length, `The index in the Saved of group ${this.name} (invariant 3)`);
     return saved.state;
   }
 
@@ -123,9 +126,9 @@ export class GroupBench {
     this.lead();
   }
 
-  #nextServer(): Solo<ShardMessage, unknown> {
+  #nextServer(): NodeHarness<ShardMessage, unknown> {
     const server = new this.#ShardServer({ group: this.name, groups, firstShards: firstShards[this.name] });
-    return new Solo(server, { self: this.servers[this.#term % this.servers.length]!, peers });
+    return new NodeHarness(server, { self: this.servers[this.#term % this.servers.length]!, peers });
   }
 }
 

@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type {
   Entry,
   Exercise,
@@ -7,19 +7,23 @@ import type {
   ServerConfig,
   ServerMessage,
 } from "#protocol/13-replicated-kv";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 export type ServerClass = Exercise["Server"];
 export const hourMs = 3_600_000;
 
 /** One server of the work. The test plays its log and the clients. */
 export class ServerBench {
-  readonly solo: Solo<ServerMessage, unknown>;
+  readonly solo: NodeHarness<ServerMessage, unknown>;
   #index = 0;
 
   constructor(Server: ServerClass, reads: ServerConfig["reads"] = "log") {
     const node = new Server({ reads, driftPerMille: 50 });
-    this.solo = new Solo(node, { self: "n1", peers: ["n2", "n3", "c1", "c2", "c3"], nowMs: 2 * hourMs });
+    this.solo = new NodeHarness(node, {
+      self: "n1",
+      peers: ["n2", "n3", "c1", "c2", "c3"],
+      nowMs: 2 * hourMs,
+    });
   }
 
   hear(message: ServerMessage): void {
@@ -55,7 +59,7 @@ export class ServerBench {
   /** The last state that it has given to its log, as it travels there. */
   saved(): { readonly index: number; readonly state: Json } {
     const saved = this.told(app).findLast((it) => it.type === "Saved");
-    claim(saved?.type === "Saved", "The log sent Save, and n1 didn't answer with Saved (invariant 3)");
+    assertThat(saved?.type === "Saved", "The log sent Save, and n1 didn't answer with Saved (invariant 3)");
     return { index: saved.index, state: saved.state };
   }
 

@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Command, Exercise, Operation, Store } from "#protocol/13-replicated-kv";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 export function command(operation: Operation, seq: number, client = "c1"): Command {
   return { type: "Command", client, seq, operation };
@@ -18,7 +18,7 @@ const cas = (key: string, from: Json, to: Json): Operation => ({ op: "cas", key,
 
 export function readsWhatWasWritten({ newStore }: Exercise): void {
   const store = newStore();
-  same(
+  assertEqual(
     results(store, [get("x"), put("x", "a"), get("x")]),
     [null, null, "a"],
     "get x, put x = a, get x on an empty store. The results",
@@ -35,18 +35,18 @@ export function readsWhatWasWritten({ newStore }: Exercise): void {
     "c2",
   );
   for (const [key, value] of values)
-    same(
+    assertEqual(
       store.get(key),
       value,
       `${JSON.stringify(key)} was put to ${JSON.stringify(value)}, among others. What get gives`,
     );
   for (const [i, [key, value]] of values.entries())
-    same(
+    assertEqual(
       results(store, [{ op: "delete", key }, get(key)], "c3", 2 * i + 1),
       [null, null],
       `The value of ${JSON.stringify(key)} was ${JSON.stringify(value)}. The results of a delete and of a get after it`,
     );
-  same(
+  assertEqual(
     results(store, [{ op: "delete", key: "never there" }], "c4"),
     [null],
     "A key that was never there was deleted. The result",
@@ -74,7 +74,7 @@ export function swapsIfEqual({ newStore }: Exercise): void {
   for (const [i, [from, to, result]] of steps.entries()) {
     const before = value === null ? "x has no value" : `x is ${formatValue(value)}`;
     if (result) value = to;
-    same(
+    assertEqual(
       [store.apply(command(cas("x", from, to), i + 1)), store.get("x")],
       [result, value],
       `${before}, and a cas arrives: from = ${formatValue(from)}, to = ${formatValue(to)}. Its result, and the value of x after it`,
@@ -104,7 +104,7 @@ export function beginsAgainFromAState({ newStore }: Exercise): void {
     results(other, entries.slice(i + 1), "c1", i + 2);
     const text = `A store saved its state after ${i + 1} of ${entries.length} entries. Another one, which had entries of its own, restored it and applied the rest`;
     for (const key of ["x", "y", "z", "old"])
-      same(
+      assertEqual(
         other.get(key),
         all.get(key),
         `${text}. Its value of ${key}, compared with the first store (invariant 3)`,
@@ -115,14 +115,14 @@ export function beginsAgainFromAState({ newStore }: Exercise): void {
   const state = kept.save();
   const before = JSON.stringify(state);
   results(kept, [put("x", "b"), put("y", "c")], "c1", 2);
-  claim(
+  assertThat(
     JSON.stringify(state) === before,
     "A store gave its state with save, and then applied two more entries. That changed the state that it had given away (invariant 3)",
   );
   const third = newStore();
   third.restore(state);
   results(third, [put("x", "d"), { op: "delete", key: "x" }], "c2");
-  claim(
+  assertThat(
     JSON.stringify(state) === before,
     "A store restored a state, and then applied two more entries. That changed the state that restore was given, and other servers may restore the same one (invariant 3)",
   );
@@ -131,29 +131,29 @@ export function beginsAgainFromAState({ newStore }: Exercise): void {
 export function doesEachOnce({ newStore }: Exercise): void {
   const store = newStore();
   const first = command(cas("x", null, "a"), 1);
-  same(
+  assertEqual(
     [store.apply(first), store.apply(first)],
     [true, true],
     "c1's cas x from nothing to a arrived twice. The results (invariant 2)",
   );
   results(store, [put("x", "b")], "c2");
   store.apply(first);
-  same(
+  assertEqual(
     store.get("x"),
     "b",
     "Then c2 put x = b, and c1's cas arrived once more. The value of x (invariant 2)",
   );
   const refused = command(cas("x", "nobody wrote this", "c"), 2);
-  same(store.apply(refused), false, "c1 wants to replace a value that x doesn't have. The result");
+  assertEqual(store.apply(refused), false, "c1 wants to replace a value that x doesn't have. The result");
   results(store, [put("x", "nobody wrote this")], "c2", 2);
-  same(
+  assertEqual(
     [store.apply(refused), store.get("x")],
     [false, "nobody wrote this"],
     "A cas of c1 was refused, and then c2 put just the value that it had asked for. The cas arrived again. Its result, and the value of x (invariant 2)",
   );
   store.apply(command(get("x"), 3));
   store.apply(command(put("x", "late"), 2));
-  same(
+  assertEqual(
     store.get("x"),
     "nobody wrote this",
     "A late copy of c1's request 2 came after its request 3. The value of x (invariant 2)",
@@ -163,7 +163,7 @@ export function doesEachOnce({ newStore }: Exercise): void {
   results(store, [put("y", "second")], "c2", 3);
   store.apply(first);
   store.apply(last);
-  same(
+  assertEqual(
     store.get("y"),
     "second",
     "c1 put y = first as request 4, and c2 put y = second. Then came late copies of c1's requests 1 and 4. The value of y (invariant 2)",
@@ -172,7 +172,7 @@ export function doesEachOnce({ newStore }: Exercise): void {
   store.apply(idle);
   results(store, [put("z", "new")], "c2", 4);
   store.apply(idle);
-  same(
+  assertEqual(
     store.get("z"),
     "new",
     "c1 deleted z, which had no value. Then c2 put z = new, and c1's delete arrived again. The value of z (invariant 2)",
@@ -185,7 +185,7 @@ export function tellsClientsApart({ newStore }: Exercise): void {
   for (const client of ["c1", "c11", "constructor", "__proto__"])
     for (let seq = 1; seq <= 11; seq++) {
       store.apply(command(put("x", `${client}: ${seq}`), seq, client));
-      same(
+      assertEqual(
         store.get("x"),
         `${client}: ${seq}`,
         `Each of several clients puts x eleven times. The value of x after request ${seq} of the client ${client} (invariant 2)`,
@@ -210,7 +210,7 @@ export function remembersRequestsInAState({ newStore }: Exercise): void {
     for (const [i, client] of clients.entries()) {
       const key = keyOf(client);
       results(it, [{ op: "delete", key }], "c2", i + 1);
-      same(
+      assertEqual(
         [it.apply(first(client)), it.get(key)],
         [true, null],
         `A cas of the client ${JSON.stringify(client)} put ${key} = a. ${place}, ${key} was deleted, and then the cas arrived again. Its result, and the value of ${key} (invariant 2)`,
@@ -219,7 +219,7 @@ export function remembersRequestsInAState({ newStore }: Exercise): void {
   const next = command(cas("y", null, "a"), 2);
   store.apply(next);
   other.restore(store.save());
-  same(
+  assertEqual(
     other.apply(next),
     true,
     "A store knew c1's request 1, and restored a newer state, in which request 2, a cas, had succeeded. Then this cas arrived again. Its result (invariants 2 and 3)",
@@ -228,7 +228,7 @@ export function remembersRequestsInAState({ newStore }: Exercise): void {
   other.apply(unsaved);
   other.restore(store.save());
   other.apply(unsaved);
-  same(
+  assertEqual(
     other.get("z"),
     "a",
     "A store applied c3's put of z = a. Then it restored a state from before c3's first request, so it should have forgotten this put. The put arrived again. The value of z (invariant 3)",

@@ -1,12 +1,12 @@
-import { invariantsOf, judged, registerTransactions } from "#lib/check";
+import { historyInvariant, invariantsOf, registerTransactions } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, GatewayConfig, Rows } from "#protocol/14-distributed-sql";
+import { type BankHistory, type TellerPlan, Tellers } from "./bank-clients.ts";
 import { oneOutcome } from "./invariants.ts";
 import { accounts, opening, shards, store, times } from "./reference-nodes.ts";
-import { type BankHistory, type TellerPlan, Tellers } from "./bank-clients.ts";
 
 export interface BankPlan {
   /** The accounts. At first, there are 100 in each of them. */
@@ -43,7 +43,7 @@ export function bank(setting: RunSetting, plan: BankPlan): Cluster<Exercise> {
         onEvent: () => sides.find(([, { wrongTotal }]) => wrongTotal !== undefined)?.[1].wrongTotal,
       },
       ...invariantsOf([oneOutcome()], "messages"),
-      judged("transactions are strictly serializable (invariant 2)", () =>
+      historyInvariant("transactions are strictly serializable (invariant 2)", () =>
         registerTransactions(history.operations, "strict-serializable"),
       ),
     ],

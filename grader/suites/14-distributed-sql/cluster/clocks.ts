@@ -1,12 +1,12 @@
-import { judged, registerTransactions } from "#lib/check";
+import { historyInvariant, registerTransactions } from "#lib/check";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { AnyNode, Invariant, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import { type BankPlan, bank, listed } from "./bank.ts";
-import { accounts, Group, groups, opening, shards, times } from "./reference-nodes.ts";
 import type { BankHistory } from "./bank-clients.ts";
+import { accounts, Group, groups, opening, shards, times } from "./reference-nodes.ts";
 
 /** No clock is more wrong than this. */
 export const uncertaintyMs = 40;
@@ -96,9 +96,11 @@ function inOrder(history: BankHistory, ids: readonly string[]): Invariant[] {
       ...(it.output && { output: it.output.filter(({ key }) => key === id) }),
     }));
   return [
-    judged("transactions are serializable (invariant 2)", () =>
+    historyInvariant("transactions are serializable (invariant 2)", () =>
       registerTransactions(history.operations, "serializable"),
     ),
-    ...ids.map((id) => judged(inTime, () => registerTransactions(about(id), "strict-serializable"))),
+    ...ids.map((id) =>
+      historyInvariant(inTime, () => registerTransactions(about(id), "strict-serializable")),
+    ),
   ];
 }

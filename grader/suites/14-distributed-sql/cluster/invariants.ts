@@ -1,8 +1,8 @@
-import { agreement, type Claim } from "#lib/check";
+import { agreement, type SafetyProperty } from "#lib/check";
 import type { GatewayMessage } from "#protocol/14-distributed-sql";
 
 /** Whatever row is asked, and however often: a transaction is committed at one moment everywhere, or aborted everywhere. */
-export function oneOutcome(): Claim {
+export function oneOutcome(): SafetyProperty {
   return agreement<GatewayMessage>(
     "a transaction has the same outcome at every key (invariant 3)",
     (deed) => {
@@ -18,5 +18,5 @@ export function oneOutcome(): Claim {
         text: `${node} reported for ${key} that transaction ${startTs} ${end}`,
       };
     },
-  ) as Claim;
+  ) as SafetyProperty;
 }

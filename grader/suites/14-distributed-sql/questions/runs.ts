@@ -1,11 +1,11 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import { Play, type PlayOptions } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { accounts, opening, shards, store } from "../cluster/reference-nodes.ts";
 
-type Bank = Play<GatewayMessage>;
+type Bank = QuestionRun<GatewayMessage>;
 
 /** One account on each shard. */
 const shardOf: { readonly [account: string]: NodeId } = { A: "s1", B: "s2", D: "s3" };
@@ -18,7 +18,7 @@ function bank(work: Exercise, draw: Draw, options: Omit<PlayOptions, "nodes">): 
   const given = Object.entries(store(accounts(ids))).map(([id, make]) => [id, () => make(work)]);
   const gateway = () => new work.Gateway(config) as AnyNode;
   const gateways = options.clients ? {} : { g1: gateway, g2: gateway };
-  return new Play(draw, { nodes: { ...Object.fromEntries(given), ...gateways }, ...options });
+  return new QuestionRun(draw, { nodes: { ...Object.fromEntries(given), ...gateways }, ...options });
 }
 
 const change = (id: string, by: string) => `UPDATE accounts SET balance = balance ${by} WHERE id = '${id}';`;

@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { parse, type Row } from "#lib/sql";
 import type { Exercise, Key } from "#protocol/14-distributed-sql";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 type Functions = Pick<Exercise, "keysOf" | "execute">;
 
@@ -25,7 +25,11 @@ class OneMachine {
       }
       const before = JSON.stringify(read);
       const { result, writes } = this.#work.execute(statement, read);
-      same(read, JSON.parse(before), "execute must not mutate its input. The rows argument after the call");
+      assertEqual(
+        read,
+        JSON.parse(before),
+        "execute must not mutate its input. The rows argument after the call",
+      );
       for (const [key, row] of Object.entries(writes)) this.rows.set(key, row);
       return result;
     });
@@ -43,59 +47,63 @@ function bank(work: Functions): OneMachine {
 export function updatesARow(work: Functions): void {
   const database = bank(work);
   const sql = "UPDATE accounts SET balance = balance - 100 WHERE id = 'A'";
-  same(database.run(sql), [1], `The result of ${sql}`);
-  same(database.rows.get("accounts/A"), { id: "A", balance: 400 }, `A held 500. Row A after ${sql}`);
+  assertEqual(database.run(sql), [1], `The result of ${sql}`);
+  assertEqual(database.rows.get("accounts/A"), { id: "A", balance: 400 }, `A held 500. Row A after ${sql}`);
   const add = "UPDATE accounts SET balance = balance + 7 WHERE id = 'B'";
   database.run(add);
-  same(
+  assertEqual(
     database.rows.get("accounts/B"),
     { id: "B", balance: 57, owner: "bob" },
     `B held 50, and its owner was bob. Row B after ${add}`,
   );
   const both = "UPDATE accounts SET owner = 'ann', balance = balance - 7 WHERE id = 'B'";
   database.run(both);
-  same(
+  assertEqual(
     database.rows.get("accounts/B"),
     { id: "B", balance: 50, owner: "ann" },
     `B held 57. Row B after ${both}`,
   );
   const zero = "UPDATE accounts SET balance = 0 WHERE id = 'B'";
   database.run(zero);
-  same(
+  assertEqual(
     database.rows.get("accounts/B"),
     { id: "B", balance: 0, owner: "ann" },
     `B held 50. Row B after ${zero}`,
   );
   const none = "UPDATE accounts SET balance = 0 WHERE id = 'constructor'";
-  same(database.run(none), [0], `No row has this ID. The result of ${none}`);
-  claim(database.rows.size === 3, `No row has this ID, but ${none} created one`);
+  assertEqual(database.run(none), [0], `No row has this ID. The result of ${none}`);
+  assertThat(database.rows.size === 3, `No row has this ID, but ${none} created one`);
   const nothing = "UPDATE accounts SET balance = balance + 0 WHERE id = 'A'";
   database.run(nothing);
-  same(database.rows.get("accounts/A"), { id: "A", balance: 400 }, `A held 400. Row A after ${nothing}`);
+  assertEqual(
+    database.rows.get("accounts/A"),
+    { id: "A", balance: 400 },
+    `A held 400. Row A after ${nothing}`,
+  );
 }
 
 export function beginsATable(work: Functions): void {
   const database = new OneMachine(work);
   const insert = (id: string, balance: number) =>
     `INSERT INTO accounts (id, balance) VALUES ('${id}', ${balance})`;
-  same(database.run(insert("A", 1)), [0], "The result of an INSERT into a table that doesn't exist");
+  assertEqual(database.run(insert("A", 1)), [0], "The result of an INSERT into a table that doesn't exist");
   const table = "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL)";
-  same(
+  assertEqual(
     database.run(`${table}; SELECT * FROM accounts`),
     [1, []],
     `The list of results for ${table}; SELECT * FROM accounts`,
   );
-  same(database.rows.get("/accounts"), { ids: [] }, `The catalog row after ${table}`);
+  assertEqual(database.rows.get("/accounts"), { ids: [] }, `The catalog row after ${table}`);
   const ids = ["B", "", "A", "__proto__", "10", "9"];
   for (const [i, id] of ids.entries()) {
-    same(database.run(insert(id, i)), [1], `The result of ${insert(id, i)}`);
+    assertEqual(database.run(insert(id, i)), [1], `The result of ${insert(id, i)}`);
   }
-  same(
+  assertEqual(
     [...database.run(insert("A", 99)), ...database.run(table)],
     [0, 0],
     "The list of results for a duplicate INSERT of A and a duplicate CREATE TABLE",
   );
-  same(
+  assertEqual(
     database.run("SELECT * FROM accounts"),
     [ids.map((id, balance) => ({ id, balance }))],
     `The rows ${ids.map((id) => JSON.stringify(id)).join(", ")} were inserted in this order. The result of SELECT *`,
@@ -109,7 +117,7 @@ export function selects(work: Functions): void {
   const found = database.run(
     "SELECT * FROM accounts WHERE id = 'A'; SELECT * FROM accounts WHERE id = 'C'; SELECT SUM(balance) FROM accounts; SELECT SUM(balance) FROM accounts WHERE id = 'B'",
   );
-  same(
+  assertEqual(
     found,
     [[{ id: "A", balance: 500 }], [], 550, 50],
     "A holds 500 and B holds 50. The list of results for selecting A, the missing row C, the sum of all balances, and the sum of B's alone",
@@ -121,13 +129,13 @@ export function selects(work: Functions): void {
     "accounts/C": { id: "C" },
   };
   const [statement] = parse("SELECT * FROM accounts");
-  same(
+  assertEqual(
     work.execute(statement!, all).result,
     [{ id: "B" }, { id: "A" }],
     "The catalog row lists B, then A. The rows were fetched in a different order, along with one that isn't listed. The result of SELECT *",
   );
   const [sum] = parse("SELECT SUM(balance) FROM accounts");
-  same(
+  assertEqual(
     work.execute(sum!, Object.fromEntries(database.rows)).result,
     550,
     "The balances in accounts are 500 and 50, and the transaction has also read a row of accounts2 that holds 1000. The sum over accounts",
@@ -146,13 +154,13 @@ export function needsNoMore({ keysOf }: Functions): void {
     ["SELECT SUM(balance) FROM accounts", ["/accounts", "accounts/A", "accounts/B"]],
   ];
   for (const [sql, keys] of wanted) {
-    same(
+    assertEqual(
       [...keysOf(parse(sql)[0]!, read)].sort(),
       keys,
       `The catalog row has been fetched, and lists B and A. The sorted result of keysOf for ${sql}`,
     );
   }
-  same(
+  assertEqual(
     keysOf(parse("SELECT * FROM accounts")[0]!, {}),
     ["/accounts"],
     "Nothing has been fetched yet. The result of keysOf for SELECT * FROM accounts",

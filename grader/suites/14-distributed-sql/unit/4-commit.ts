@@ -1,6 +1,6 @@
 import type { Row } from "#lib/sql";
 import type { GetTimestamp } from "#protocol/14-distributed-sql";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/reference-nodes.ts";
 import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
 
@@ -15,8 +15,8 @@ export function movesMoney(Gateway: GatewayClass): void {
   const g1 = new GatewayBench(Gateway);
   g1.execute(move("A", "C"));
   g1.play();
-  same(g1.results(), [1, 1], `${move("A", "C")} The list of results sent to the client`);
-  same(
+  assertEqual(g1.results(), [1, 1], `${move("A", "C")} The list of results sent to the client`);
+  assertEqual(
     balances(g1),
     [40, 100, 160, 100],
     `Every account started at 100. ${move("A", "C")} The list of balances of A, B, C and D (invariant 1)`,
@@ -27,12 +27,12 @@ export function movesMoney(Gateway: GatewayClass): void {
   );
   g1.play();
   const results = g1.results("t2") ?? [];
-  same(
+  assertEqual(
     [results[2], (results[3] as unknown as Row[] | undefined)?.[0]?.balance],
     [398, 38],
     "A holds 40, out of 400 in total. A transaction subtracts 1 from A twice, and should then read its own writes. The pair [sum, balance of A] that it read (invariant 2)",
   );
-  same(
+  assertEqual(
     balances(g1),
     [38, 100, 160, 100],
     "A transaction subtracted 1 from A twice. The list of balances of A, B, C and D (invariant 1)",
@@ -45,16 +45,16 @@ export function stampsAfterTheLocks(Gateway: GatewayClass): void {
     "SELECT * FROM accounts WHERE id = 'B'; UPDATE accounts SET balance = 0 WHERE id = 'A'; UPDATE accounts SET balance = 0 WHERE id = 'C'",
   );
   const [last] = g1.play(isA("Prewrite", "accounts/C"));
-  claim(
+  assertThat(
     last?.type === "Prewrite",
     "A transaction reads B and updates A and C, but the gateway sent no Prewrite for C (invariant 2)",
   );
   const locked = new Set(g1.all("Prewrite").map(({ key }) => key));
-  claim(
+  assertThat(
     locked.has("accounts/B"),
     "A transaction reads B and updates A and C, but the gateway took no read lock on B, which allows write skew (invariant 2)",
   );
-  claim(
+  assertThat(
     g1.all("Commit").length === 0,
     "The gateway sent a Commit while the Prewrite for C was still unacknowledged (invariant 2)",
   );
@@ -62,12 +62,12 @@ export function stampsAfterTheLocks(Gateway: GatewayClass): void {
   g1.agree(last);
   g1.play();
   const [commit] = g1.all("Commit");
-  claim(
+  assertThat(
     commit !== undefined && commit.commitTs > before,
     `The oracle had reached ${before} by the time the last lock was acquired, so the commit timestamp must be greater, but it is ${commit?.commitTs} (invariant 2)`,
   );
   const commitTimestamps = new Set(g1.all("Commit").map(({ commitTs }) => commitTs));
-  same(
+  assertEqual(
     [...commitTimestamps],
     [commit.commitTs],
     "All of a transaction's keys must commit at one timestamp. The list of timestamps used (invariant 3)",
@@ -79,28 +79,28 @@ export function commitsThePrimaryFirst(Gateway: GatewayClass): void {
   g1.execute(move("A", "C"));
   const held = g1.play(isA("Commit"));
   const primaries = new Set(g1.all("Prewrite").map(({ primary }) => primary));
-  same(
+  assertEqual(
     primaries.size,
     1,
     "All of a transaction's intents must name the same primary. The number of primaries named (invariant 3)",
   );
   const [primary] = [...primaries];
-  same(
+  assertEqual(
     held.map((it) => "key" in it && it.key),
     [primary],
     "A and C are locked, and only the primary may be sent a Commit until it replies. The list of keys that were sent one (invariant 3)",
   );
-  claim(
+  assertThat(
     g1.results() === undefined,
     "The gateway acknowledged the transaction before its primary had committed (invariant 4)",
   );
   g1.agree(held[0]!);
-  claim(
+  assertThat(
     g1.results() !== undefined,
     "The primary has committed, so the gateway should acknowledge the transaction now, without waiting for the secondaries",
   );
   g1.play();
-  same(
+  assertEqual(
     balances(g1),
     [40, 100, 160, 100],
     "A transfer of 60 from A to C passed its commit point. The final list of balances of A, B, C and D (invariant 1)",
@@ -112,12 +112,12 @@ export function endsWithItsOnlyRow(Gateway: GatewayClass): void {
   const g1 = new GatewayBench(Gateway);
   g1.execute("UPDATE accounts SET balance = balance - 60 WHERE id = 'A'");
   const [commit] = g1.play(isA("Commit"));
-  claim(
+  assertThat(
     commit !== undefined,
     "A transaction updates only A and holds its lock, but the gateway sent no Commit",
   );
   g1.agree(commit);
-  same(
+  assertEqual(
     g1.results(),
     [1],
     "A transaction updates only A, and A has committed. The list of results sent to the client",
@@ -125,7 +125,7 @@ export function endsWithItsOnlyRow(Gateway: GatewayClass): void {
   g1.said.length = 0;
   g1.advance(times.retryMs);
   const [next] = g1.play(() => true);
-  claim(
+  assertThat(
     next === undefined,
     `A transaction's only key has committed, so there is nothing left to do, but the gateway went on to send ${next?.type} (invariant 9)`,
   );
@@ -136,7 +136,7 @@ export function tellsTimestampsApart(Gateway: GatewayClass): void {
   const g1 = new GatewayBench(Gateway);
   g1.execute(move("B", "D"), "t0");
   const [old] = g1.play(isA("GetTimestamp")) as GetTimestamp[];
-  claim(old !== undefined, "The gateway never asked the oracle for a start timestamp (invariant 2)");
+  assertThat(old !== undefined, "The gateway never asked the oracle for a start timestamp (invariant 2)");
   g1.crash();
   g1.said.length = 0;
   g1.execute(move("A", "C"));
@@ -150,12 +150,12 @@ export function tellsTimestampsApart(Gateway: GatewayClass): void {
     return false;
   });
   const [get] = g1.all("Get");
-  claim(
+  assertThat(
     get !== undefined && get.startTs !== 3,
     `The gateway requested a timestamp and crashed, and the reply, 3, arrived after it restarted. Its next transaction needs a fresh start timestamp, but used ${get?.startTs} (invariant 2)`,
   );
   const [commit] = g1.all("Commit");
-  claim(
+  assertThat(
     commit !== undefined && commit.commitTs > get.startTs,
     `A transaction started at ${get.startTs}, and a duplicate of that reply arrived while it was waiting for a commit timestamp. It must commit later than it started, but it used ${commit?.commitTs} (invariant 2)`,
   );
@@ -165,28 +165,31 @@ export function beginsAgain(Gateway: GatewayClass): void {
   const g1 = new GatewayBench(Gateway);
   g1.execute(move("A", "C"));
   const [first] = g1.play(isA("Prewrite", "accounts/C"));
-  claim(first?.type === "Prewrite", "A transaction updates A and C, but the gateway sent no Prewrite for C");
+  assertThat(
+    first?.type === "Prewrite",
+    "A transaction updates A and C, but the gateway sent no Prewrite for C",
+  );
   g1.rows.set("accounts/C", { id: "C", balance: 500 });
   g1.answer(first, { type: "WriteConflict", conflictTs: 90 });
   g1.ts = 90;
   const [second] = g1.play(isA("Prewrite", "accounts/C"));
-  claim(
+  assertThat(
     second?.type === "Prewrite" && second.startTs > 90,
     "After a WriteConflict on C, the transaction should retry with a new start timestamp and prewrite C again (invariant 7)",
   );
-  same(
+  assertEqual(
     second.priorityTs,
     first.priorityTs,
     "A transaction keeps its priority when it retries. The priorityTs of its second attempt (invariant 8)",
   );
   g1.agree(second);
   g1.play();
-  same(
+  assertEqual(
     balances(g1),
     [40, 100, 560, 100],
     "A transfer of 60 from A to C retried after another transaction raised C from 100 to 500. The final list of balances of A, B, C and D (invariant 1)",
   );
-  same(
+  assertEqual(
     g1.results(),
     [1, 1],
     "The transaction committed on its second attempt. The list of results sent to the client",
@@ -197,19 +200,19 @@ export function beginsAgainIfAborted(Gateway: GatewayClass): void {
   const g1 = new GatewayBench(Gateway);
   g1.execute(move("A", "C"));
   const [commit] = g1.play(isA("Commit"));
-  claim(commit?.type === "Commit", "A and C are locked, but the gateway sent no Commit to the primary");
+  assertThat(commit?.type === "Commit", "A and C are locked, but the gateway sent no Commit to the primary");
   g1.answer(commit, { type: "Aborted" });
-  claim(
+  assertThat(
     g1.results() === undefined,
     "The primary replied Aborted, but the gateway told the client that the transaction had committed (invariant 4)",
   );
   g1.play();
-  same(
+  assertEqual(
     g1.results(),
     [1, 1],
     "The primary replied Aborted to the Commit, so the transaction should have retried. The list of results sent to the client (invariant 7)",
   );
-  same(
+  assertEqual(
     balances(g1),
     [40, 100, 160, 100],
     "A transfer of 60 from A to C was aborted and retried. The final list of balances of A, B, C and D (invariant 1)",
@@ -221,25 +224,29 @@ export function asksAgain(Gateway: GatewayClass): void {
   g1.execute(move("A", "C"));
   for (const type of ["GetTimestamp", "Get", "Prewrite", "Commit"] as const) {
     const lost = g1.play(isA(type));
-    claim(lost.length > 0, `The gateway should have sent a ${type} by now`);
+    assertThat(lost.length > 0, `The gateway should have sent a ${type} by now`);
     g1.said.length = 0;
     g1.advance(times.retryMs + 1);
     const again = g1.all(type).length;
-    claim(
+    assertThat(
       again > 0,
       `A ${type} was lost, and the gateway didn't retransmit it after retryMs = ${times.retryMs} ms (invariant 7)`,
     );
     for (const message of lost) g1.agree(message);
   }
   g1.play();
-  same(
+  assertEqual(
     balances(g1),
     [40, 100, 160, 100],
     "A transfer of 60 from A to C needed retransmissions in every phase. The final list of balances of A, B, C and D (invariant 1)",
   );
   g1.said.length = 0;
   g1.advance(10 * times.retryMs);
-  same(g1.said.length, 0, "Every key has committed. The number of messages that the gateway sent afterward");
+  assertEqual(
+    g1.said.length,
+    0,
+    "Every key has committed. The number of messages that the gateway sent afterward",
+  );
 }
 
 /** A reply to an earlier phase comes once more, and says nothing about this one. */
@@ -249,25 +256,25 @@ export function ignoresLateReplies(Gateway: GatewayClass): void {
   const prewrites = g1.play(isA("Prewrite"));
   for (const get of g1.all("Get")) g1.agree(get);
   g1.play(isA("Commit"));
-  claim(
+  assertThat(
     g1.all("Commit").length === 0,
     "The gateway mistook duplicate replies to its Gets for replies to its Prewrites, and sent a Commit before A and C were locked (invariant 2)",
   );
   const [first, second] = prewrites;
-  claim(
+  assertThat(
     second !== undefined,
     "A transaction updates A and C, but the gateway didn't send a Prewrite for each",
   );
   for (let i = 0; i < 3; i++) g1.agree(second);
   g1.play(isA("Commit"));
-  claim(
+  assertThat(
     g1.all("Commit").length === 0,
     "One key's Prewritten arrived three times, and the gateway sent a Commit without hearing from the other key (invariant 2)",
   );
   g1.agree(first!);
   g1.play(isA("Commit"));
   for (const prewrite of prewrites) g1.agree(prewrite);
-  claim(
+  assertThat(
     g1.results() === undefined,
     "The gateway mistook a duplicate Prewritten for the primary's Committed, and acknowledged the transaction too early (invariant 4)",
   );
@@ -279,7 +286,7 @@ export function keepsTransactionsApart(Gateway: GatewayClass): void {
   g1.execute(move("B", "D", 20), "t11");
   g1.execute("SELECT SUM(balance) FROM accounts", "constructor");
   g1.play();
-  same(
+  assertEqual(
     [g1.results("t1"), g1.results("t11")],
     [
       [1, 1],
@@ -287,11 +294,11 @@ export function keepsTransactionsApart(Gateway: GatewayClass): void {
     ],
     "Two transfers ran concurrently at one gateway. The list of their results",
   );
-  claim(
+  assertThat(
     typeof g1.results("constructor")?.[0] === "number",
     "A SELECT ran concurrently with two transfers, and never returned a result",
   );
-  same(
+  assertEqual(
     balances(g1),
     [90, 80, 110, 120],
     "Concurrent transfers moved 10 from A to C and 20 from B to D. The final list of balances of A, B, C and D (invariant 1)",

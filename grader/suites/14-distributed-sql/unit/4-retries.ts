@@ -1,4 +1,4 @@
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
 
 export function keepsSinceInEachTry(Gateway: GatewayClass): void {
@@ -7,12 +7,12 @@ export function keepsSinceInEachTry(Gateway: GatewayClass): void {
   const attempts: number[] = [];
   for (let count = 1; count <= 3; count++) {
     const [prewrite] = g1.play(isA("Prewrite"));
-    claim(
+    assertThat(
       prewrite?.type === "Prewrite",
       `A transaction updates C, but attempt ${count} sent no Prewrite for it (invariant 7)`,
     );
     attempts.push(prewrite.startTs);
-    same(
+    assertEqual(
       prewrite.priorityTs,
       attempts[0],
       `A transaction's attempts started at ${attempts.join(", ")}. The priorityTs of attempt ${count} (invariant 8)`,
@@ -29,7 +29,7 @@ export function forgetsTheLastTry(Gateway: GatewayClass): void {
     "INSERT INTO accounts (id, balance) VALUES ('E', 1); UPDATE accounts SET balance = 0 WHERE id = 'A'",
   );
   const [first] = g1.play(isA("Prewrite"));
-  claim(
+  assertThat(
     first?.type === "Prewrite",
     "A transaction inserts E and updates A, but the gateway sent no Prewrite",
   );
@@ -41,6 +41,6 @@ export function forgetsTheLastTry(Gateway: GatewayClass): void {
   g1.play();
   const story =
     "A transaction inserts E with balance 1 and updates A, but another inserts E with 500 first. On the retry, its INSERT should have no effect.";
-  same(g1.rows.get("accounts/E"), theirs, `${story} Row E afterward (invariant 2)`);
-  same(g1.results(), [0, 1], `${story} The list of results sent to the client (invariant 2)`);
+  assertEqual(g1.rows.get("accounts/E"), theirs, `${story} Row E afterward (invariant 2)`);
+  assertEqual(g1.results(), [0, 1], `${story} The list of results sent to the client (invariant 2)`);
 }

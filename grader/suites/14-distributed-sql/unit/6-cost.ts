@@ -1,6 +1,6 @@
 import { type AnyNode, type Application, type Context, type SimEvent, Simulation } from "#lib/sim";
 import type { Cost, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { accounts, shards, store, times } from "../cluster/reference-nodes.ts";
 
 const delayMs = 10;
@@ -74,7 +74,7 @@ function rightCost(rowCount: number): Cost {
 export function predicts({ commitCost }: Exercise): void {
   for (const rowCount of [1, 2, 7]) {
     for (const field of fields) {
-      same(
+      assertEqual(
         commitCost(rowCount)?.[field],
         rightCost(rowCount)[field],
         `The number of ${words[field]} according to commitCost(${rowCount})`,
@@ -87,10 +87,10 @@ export function costsNoMore(work: Exercise): void {
   for (const rowCount of [1, 2, 5]) {
     const found = countedCost(work, rowCount);
     const what = `A fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
-    claim(Number.isFinite(found.delaysToCommit), `${what} was never acknowledged`);
+    assertThat(Number.isFinite(found.delaysToCommit), `${what} was never acknowledged`);
     for (const field of fields) {
       const right = rightCost(rowCount)[field];
-      claim(
+      assertThat(
         found[field] <= right,
         `${what} took ${found[field]} ${words[field]}, but needs only ${right} (invariant 9)`,
       );

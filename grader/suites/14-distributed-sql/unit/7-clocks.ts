@@ -1,5 +1,5 @@
 import type { Timestamp } from "#protocol/14-distributed-sql";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { uncertaintyMs } from "../cluster/clocks.ts";
 import { times } from "../cluster/reference-nodes.ts";
 import { ClockBench, limitMs, type OnClocks } from "./clock-harness.ts";
@@ -21,9 +21,12 @@ export function givesEachOnce(work: OnClocks): void {
   const given = new Map<Timestamp, string>();
   const note = (i: number, requestId: string, when: string) => {
     const ts = bench.reply(i, requestId);
-    claim(ts !== undefined, `k${i + 1} didn't answer a timestamp request within ${limitMs} ms (invariant 7)`);
+    assertThat(
+      ts !== undefined,
+      `k${i + 1} didn't answer a timestamp request within ${limitMs} ms (invariant 7)`,
+    );
     const before = given.get(ts);
-    claim(
+    assertThat(
       before === undefined,
       `${when}, k${i + 1} issued the timestamp ${ts}, which k${before} had already issued. Timestamps must be unique (invariant 2)`,
     );
@@ -49,7 +52,7 @@ function survivesAClockSetBack(work: OnClocks): void {
     bench.crash(0);
     bench.setClockBack(0, backMs);
     const twice = bench.stampMany(0).find((ts) => before.includes(ts));
-    claim(
+    assertThat(
       twice === undefined,
       `k1 issued the timestamp ${twice}, crashed, and issued it again after its clock stepped back by ${backMs} ms (invariant 2)`,
     );
@@ -65,7 +68,7 @@ export function answersSoon(work: OnClocks): void {
     bench.advance(10);
   }
   for (const requestId of requests) {
-    claim(
+    assertThat(
       bench.reply(0, requestId) !== undefined,
       `Three transactions each requested a timestamp, retransmitting every ${times.retryMs} ms. Request ${requestId} was still unanswered after ${limitMs} ms (invariant 7)`,
     );
@@ -78,7 +81,7 @@ export function findsWhatIsCommitted(work: OnClocks): void {
     for (let balance = 1; balance <= 12; balance++) {
       const writer = balance % 2;
       bench.write(writer, balance);
-      same(
+      assertEqual(
         bench.read(1 - writer).balance,
         balance,
         `${clocksText(pair)} A write of ${balance} to A was acknowledged at g${writer + 1}. The balance that a client at g${2 - writer} then read (invariant 10)`,
@@ -95,7 +98,7 @@ function findsItBehindANewerVersion(work: OnClocks): void {
   bench.advance(limitMs);
   bench.write(0, 40);
   const reply = bench.get(startTs);
-  claim(
+  assertThat(
     reply.type !== "Value" || reply.row?.balance === 100,
     `${clocksText(pairs[0])} g1 set A to 100, and then a reader at g2 started at ${startTs}. By the time its Get arrived, g1 had written A again. The reader should see 100 or restart, but did neither (invariant 10)`,
   );
@@ -110,7 +113,7 @@ export function findsWhatIsLocked(work: OnClocks): void {
       const startTs = bench.lock(writer, 40);
       const commitTs = bench.stamp(writer);
       const reply = bench.get(bench.stamp(1 - writer));
-      claim(
+      assertThat(
         reply.type !== "Value",
         `${clocksText(pair)} A transaction at g${writer + 1} has committed its primary and been acknowledged, but its intent on A is unresolved. A later reader at g${2 - writer} got the stale row, when it should have waited or restarted (invariant 10)`,
       );
@@ -128,7 +131,7 @@ export function keepsSnapshots(work: OnClocks): void {
       const before = bench.read(reader);
       bench.write(1 - reader, balance);
       const reply = bench.get(before.startTs);
-      claim(
+      assertThat(
         reply.type !== "Value" || reply.row?.balance === before.balance,
         `${clocksText(pair)} g${reader + 1} read A at ${before.startTs} and found ${before.balance ?? "no row"}. Then g${2 - reader} set A to ${balance}, and the write committed into that snapshot, so an audit could count money twice (invariant 5)`,
       );
@@ -148,7 +151,7 @@ export function keepsWhatWasRead(work: OnClocks): void {
       const readTs = bench.stamp(reader);
       bench.commit(startTs, readTs);
       const writeTs = bench.write(1 - reader, 40);
-      claim(
+      assertThat(
         writeTs > readTs,
         `${clocksText(pair)} A transaction at g${reader + 1} committed a read lock on A at ${readTs}. A transaction at g${2 - reader} then wrote A, so it must commit later, but it committed at ${writeTs} (invariant 2)`,
       );
@@ -163,7 +166,7 @@ export function findsItAfterManyQuestions(work: OnClocks): void {
   const commitTs = Math.max(...bench.stampMany(0));
   bench.commit(startTs, commitTs);
   const found = bench.read(1);
-  claim(
+  assertThat(
     found.balance === 100,
     `${clocksText(pairs[0])} k1 got twelve requests at once, and a transaction committed A at the largest of the timestamps, ${commitTs}. g2 then read A at ${found.startTs} and missed the commit. Did k1 reveal that timestamp before it was in the past? (invariant 10)`,
   );

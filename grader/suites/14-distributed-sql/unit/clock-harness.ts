@@ -1,6 +1,6 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Reply, Shard, Timestamp } from "#protocol/14-distributed-sql";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { uncertaintyMs } from "../cluster/clocks.ts";
 
 export type OnClocks = Pick<Exercise, "ClockOracle" | "newClockShard">;
@@ -15,7 +15,7 @@ const key = "accounts/A";
 
 /** Clock oracles with skewed clocks, and a shard that stores row A. The test plays the gateways. */
 export class ClockBench {
-  readonly #keepers: readonly Solo<GatewayMessage, unknown>[];
+  readonly #keepers: readonly NodeHarness<GatewayMessage, unknown>[];
   readonly #shard: Shard;
   readonly #ClockOracle: OnClocks["ClockOracle"];
   #questionCount = 0;
@@ -25,7 +25,12 @@ export class ClockBench {
     this.#shard = newClockShard(uncertaintyMs);
     this.#keepers = aheadMs.map((clockErrorMs, i) => {
       const node = this.#newKeeper(i);
-      const keeper = new Solo(node, { self: `k${i + 1}`, peers: [gateway(i)], nowMs: 1_000, isDown: true });
+      const keeper = new NodeHarness(node, {
+        self: `k${i + 1}`,
+        peers: [gateway(i)],
+        nowMs: 1_000,
+        isDown: true,
+      });
       Object.assign(keeper, { clockErrorMs, uncertaintyMs });
       keeper.restart(node);
       return keeper;
@@ -77,7 +82,7 @@ export class ClockBench {
       if (ts !== undefined) return ts;
       this.advance(1);
     }
-    claim(false, `k${i + 1} didn't answer a timestamp request within ${limitMs} ms (invariant 7)`);
+    assertThat(false, `k${i + 1} didn't answer a timestamp request within ${limitMs} ms (invariant 7)`);
   }
 
   get(startTs: Timestamp): Reply {
@@ -92,7 +97,7 @@ export class ClockBench {
       if (reply.type === "Value") return { startTs, balance: reply.row?.balance };
       this.advance(delayMs);
     }
-    claim(
+    assertThat(
       false,
       `${gateway(i)} couldn't read A in ${maxAttempts} attempts, although A is unlocked (invariant 7)`,
     );
@@ -114,7 +119,7 @@ export class ClockBench {
       if (reply.type === "Prewritten") return startTs;
       this.advance(delayMs);
     }
-    claim(
+    assertThat(
       false,
       `${gateway(i)} couldn't lock A in ${maxAttempts} attempts, although no other transaction is running (invariant 7)`,
     );
@@ -122,7 +127,7 @@ export class ClockBench {
 
   commit(startTs: Timestamp, commitTs: Timestamp): void {
     const { type } = this.#shard.apply({ type: "Commit", startTs, key, commitTs });
-    claim(
+    assertThat(
       type === "Committed",
       `Transaction ${startTs} holds the lock on A and sent a Commit. Expected Committed, got ${type}`,
     );

@@ -1,4 +1,4 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import type {
   Command,
@@ -20,7 +20,7 @@ const config: GatewayConfig = { shards, oracle: "oracle", ...times };
 
 /** A gateway alone. The test plays the oracle, and shards that agree to everything unless the test says otherwise. */
 export class GatewayBench {
-  readonly solo: Solo<GatewayMessage, unknown>;
+  readonly solo: NodeHarness<GatewayMessage, unknown>;
   /** What the shards have. */
   readonly rows = new Map<Key, Row>(Object.entries(accounts(["A", "B", "C", "D"])) as [Key, Row][]);
   /** Everything that the gateway has sent so far, in order. */
@@ -32,7 +32,7 @@ export class GatewayBench {
 
   constructor(Gateway: GatewayClass) {
     this.#Gateway = Gateway;
-    this.solo = new Solo(new Gateway(config), { self: "g1", peers: ["oracle", "s1", "s2", "s3"] });
+    this.solo = new NodeHarness(new Gateway(config), { self: "g1", peers: ["oracle", "s1", "s2", "s3"] });
   }
 
   execute(sql: string, requestId = "t1"): void {

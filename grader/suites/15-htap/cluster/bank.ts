@@ -2,8 +2,8 @@ import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
 import { transfer } from "./accounts.ts";
-import { Caller, type CallerPlan } from "./client.ts";
 import { Ledger } from "./answer-history.ts";
+import { Caller, type CallerPlan } from "./client.ts";
 import { type RowMessage, RowStore } from "./row-store.ts";
 
 const columnStores: readonly NodeId[] = ["col", "col1"];

@@ -1,8 +1,8 @@
 import type { Query } from "#lib/query";
 import type { AnyNode } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { Ledger } from "../cluster/answer-history.ts";
 import { type RowMessage, RowStore } from "../cluster/row-store.ts";
 
@@ -19,7 +19,7 @@ const changes = (id: string, balance: number) => [{ id, row: { id, balance } }];
 const columnStore = (work: Exercise) => () =>
   new work.ColumnStore({ rowStore: "db", fetchMs: 500, mergeAt: 10, rowsPerChunk: 4 }) as AnyNode;
 
-function totalOf(play: Play<Message>): string {
+function totalOf(play: QuestionRun<Message>): string {
   const told = play.heard("r1")[0]?.message;
   return told && "rows" in told ? String(told.rows[0]?.balance) : silence;
 }
@@ -29,7 +29,7 @@ export const gaps: Template<Exercise> = {
   name: "15.3/gaps",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: { col: columnStore(work) },
       clients: ["db", "r1"],
       delayMs: 40,
@@ -75,7 +75,7 @@ export const fresh: Template<Exercise> = {
   name: "15.4/fresh",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<Message>(draw, {
+    const play = new QuestionRun<Message>(draw, {
       nodes: {
         db: () => new RowStore(new Ledger(), ["col"]) as AnyNode,
         col: columnStore(work),

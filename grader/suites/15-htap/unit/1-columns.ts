@@ -2,7 +2,7 @@ import type { Cell } from "#lib/query";
 import { Stream } from "#lib/random";
 import { canonical } from "#lib/sim";
 import { bytesOf, type Column, type Exercise } from "#protocol/15-htap";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 /** A column in the form that suits it best. */
 interface Example {
@@ -55,7 +55,7 @@ const examples: readonly Example[] = [
 
 function gives(work: Exercise, column: Column, cells: readonly Cell[]): void {
   const found = work.decode(column);
-  claim(
+  assertThat(
     canonical(found) === canonical(cells),
     `The cells of ${shown(column)} are ${shown(cells)}, but decode returns ${shown(found)} (invariant 1)`,
   );
@@ -79,7 +79,7 @@ export function decodesEachForm(work: Exercise): void {
 function comesBack(work: Exercise, cells: readonly Cell[]): void {
   const column = work.encode(cells);
   const back = work.decode(column);
-  claim(
+  assertThat(
     canonical(back) === canonical(cells),
     `The cells ${shown(cells)} were encoded as ${shown(column)}. Decoded, they are ${shown(back)} (invariant 1)`,
   );
@@ -118,7 +118,7 @@ export function choosesTheSmallest(work: Exercise): void {
   for (const { cells, best } of examples) {
     const column = work.encode(cells);
     const [bytes, fewest] = [bytesOf(column), bytesOf(best)];
-    claim(
+    assertThat(
       bytes <= fewest,
       `The cells ${shown(cells)} were encoded as "${column.as}" in ${bytes} bytes. As "${best.as}", they take up ${fewest} bytes (invariant 1)`,
     );

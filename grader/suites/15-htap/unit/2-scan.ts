@@ -2,7 +2,7 @@ import { type Cell, type Condition, type Query, type Row, select, sqlOf } from "
 import { Stream } from "#lib/random";
 import { formatValue } from "#lib/trace";
 import type { Chunk, Exercise } from "#protocol/15-htap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 export function findsBounds(work: Exercise): void {
   const columns: readonly (readonly [cells: readonly Cell[], least: Cell, greatest: Cell])[] = [
@@ -15,7 +15,11 @@ export function findsBounds(work: Exercise): void {
     [[7], 7, 7],
   ];
   for (const [cells, least, greatest] of columns)
-    same(work.boundsOf(cells), { least, greatest }, `The bounds of ${formatValue(cells)} (invariant 2)`);
+    assertEqual(
+      work.boundsOf(cells),
+      { least, greatest },
+      `The bounds of ${formatValue(cells)} (invariant 2)`,
+    );
 }
 
 const from = "orders";
@@ -56,7 +60,7 @@ export function readsNeededColumns(work: Exercise): void {
     ],
   ];
   for (const [query, columns] of cases)
-    same([...work.columnsFor(query)].sort(), columns, `The columns for ${sqlOf(query)} (invariant 3)`);
+    assertEqual([...work.columnsFor(query)].sort(), columns, `The columns for ${sqlOf(query)} (invariant 3)`);
 }
 
 /** Chunks with these days, and no other column. */
@@ -96,7 +100,7 @@ function found(
       .map(({ least, greatest }) => `${least} to ${greatest}`)
       .join(" and "),
   );
-  same(
+  assertEqual(
     [...work.chunksFor(where, chunks)].sort((a, b) => a - b),
     expected,
     `The chunks have the bounds ${bounds.join(", ")}. The chunks for ${sqlOf({ from, columns: ["id"], where })} (invariants 2 and 3)`,
@@ -154,7 +158,7 @@ export function leavesNoneOut(work: Exercise): void {
     const query = { from, columns: ["id"], where };
     const wanted = work.chunksFor(where, chunks);
     rows.forEach((part, index) => {
-      claim(
+      assertThat(
         wanted.includes(index) || select(part, query).length === 0,
         `A chunk has the rows ${formatValue(part, 200)}, with the bounds ${formatValue(chunks[index]?.columns[column])}. ${sqlOf(query)} needs one of these rows, but chunksFor leaves the chunk out (invariant 2)`,
       );

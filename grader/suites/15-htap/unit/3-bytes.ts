@@ -1,7 +1,7 @@
 import { sqlOf } from "#lib/query";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { rowsPerChunk, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
 import { account, closed, StoreBench } from "./store-harness.ts";
 
@@ -56,9 +56,9 @@ function readsLittleAfter(work: Exercise, mergeCount: number): void {
     const cells = new Map([...col.read].map(([cell, value]) => [cell, bytesOf(value)]));
     const bytes = sumOf(cells.values());
     const most = Math.round(tableBytes / share);
-    claim(
+    assertThat(
       bytes <= most,
-      `${story}, and take up ${tableBytes} bytes as rows. They came in ${counted(mergeCount, "merge")}. For ${sqlOf(query)}, col needs ${why}. So 1/${share} of these bytes is enough: ${most} bytes. But col has read ${bytes} bytes, ${largest(cells)} (invariant 3)`,
+      `${story}, and take up ${tableBytes} bytes as rows. They came in ${pluralize(mergeCount, "merge")}. For ${sqlOf(query)}, col needs ${why}. So 1/${share} of these bytes is enough: ${most} bytes. But col has read ${bytes} bytes, ${largest(cells)} (invariant 3)`,
     );
   }
 }
@@ -83,9 +83,13 @@ export function writesLittleFor(
   }
   const changed = `${story}, and mergeAt is ${mergeAt}. Then ${count === 1 ? "one order changed" : `${count} orders changed, one after another`}.`;
   const bytes = sumOf(col.written.values());
-  same(col.position(changed, sumOfAll), col.ledger.end, `${changed} The position of col (invariant 4)`);
+  assertEqual(
+    col.position(changed, sumOfAll),
+    col.ledger.end,
+    `${changed} The position of col (invariant 4)`,
+  );
   const why = count < mergeAt ? "There was no reason to merge" : "Only one of 20 chunks has a changed row";
-  claim(
+  assertThat(
     bytes <= most,
     `${changed} ${why}, so 1/10 of the ${tableBytes} bytes that the orders take up as rows is more than enough: ${most} bytes. But col has written ${bytes} bytes, ${largest(col.written)} (invariant 8)`,
   );
@@ -115,7 +119,7 @@ function keepsFew(work: Exercise, together: number, config: Partial<StoreConfig>
     col.send(...news);
     const position = col.ledger.end;
     const bytes = bytesOnDisk(col);
-    claim(
+    assertThat(
       bytes <= enoughBytes,
       `12 accounts have changed ${position} times, mergeAt is 10, and the entries came ${together === 1 ? "one by one" : `${together} at a time`}. ${enoughBytes} bytes are enough for the accounts and 10 entries. But col's disk has ${bytes} bytes (invariant 8)`,
     );
@@ -130,7 +134,7 @@ function keepsFewAfterRestarts(work: Exercise, config: Partial<StoreConfig>): vo
     col.commit(account(`n${position % 12}`, "Bern", position));
     col.send(position);
     const bytes = bytesOnDisk(col);
-    claim(
+    assertThat(
       bytes <= enoughBytes,
       `mergeAt is 10, and col has restarted after every fifth entry. The entries from before a restart still wait, so they count for the next merge. ${enoughBytes} bytes are enough for the 12 accounts and 10 entries. But after ${position} entries, col's disk has ${bytes} bytes (invariant 8)`,
     );
@@ -144,7 +148,7 @@ function keepsFewWithoutRows(work: Exercise, config: Partial<StoreConfig>): void
     col.commit(account("ann", "Bern", position), closed("ann"));
     col.send(position);
     const bytes = bytesOnDisk(col);
-    claim(
+    assertThat(
       bytes <= enoughBytes,
       `mergeAt is 10, and each of ${position} entries has added ann's account and deleted it again. So a merge has no row to write, but it still has to delete the entries. ${enoughBytes} bytes are enough for 10 entries. But col's disk has ${bytes} bytes (invariant 8)`,
     );

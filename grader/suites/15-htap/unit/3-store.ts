@@ -1,7 +1,7 @@
 import type { Query } from "#lib/query";
 import { app } from "#lib/sim";
 import type { Exercise, StoreConfig } from "#protocol/15-htap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { byCity } from "../cluster/accounts.ts";
 import { account, allAccounts, closed, crashes, fetchMs, StoreBench } from "./store-harness.ts";
 
@@ -17,7 +17,7 @@ function entriesText(positions: readonly number[]): string {
 
 export function followsTheLog(work: Exercise): void {
   const col = new StoreBench(work);
-  same(col.position("col has just started."), 0, "col has no entry yet. Its position (invariant 4)");
+  assertEqual(col.position("col has just started."), 0, "col has no entry yet. Its position (invariant 4)");
   for (const [id, balance] of [
     ["ann", 5],
     ["", 0],
@@ -41,7 +41,7 @@ export function followsTheLog(work: Exercise): void {
   for (const [positions, position] of steps) {
     col.send(...positions);
     const story = `col was at position ${had}, and ${entriesText(positions)} arrived.`;
-    same(col.position(story), position, `${story} Its position (invariant 4)`);
+    assertEqual(col.position(story), position, `${story} Its position (invariant 4)`);
     had = position;
   }
 }
@@ -59,7 +59,7 @@ export function waitsForThePosition(work: Exercise): void {
   ] as const;
   for (const [from, after, seq] of asked) {
     const reply = col.select(allAccounts, after, from, seq);
-    same(
+    assertEqual(
       reply ?? null,
       null,
       `col is at position 1, and ${from} sent a Select with after = ${after}. The Rows that ${from} got at once (invariant 6)`,
@@ -74,25 +74,25 @@ export function waitsForThePosition(work: Exercise): void {
   };
   repliesTo();
   col.send(2);
-  same(
+  assertEqual(
     repliesTo(),
     ["r11: question 9, position 2"],
     "Then entry 2 arrived. What col answered (invariants 6 and 7)",
   );
   col.send(3);
-  same(
+  assertEqual(
     repliesTo(),
     ["app: question 9, position 3", "r1: question 19, position 3", "r1: question 9, position 3"],
     "Then entry 3 arrived. What col answered (invariants 6 and 7)",
   );
-  same(
+  assertEqual(
     col.select(allAccounts, 1)?.position ?? null,
     3,
     "col is at position 3, and got a Select with after = 1. The position of the Rows (invariant 4)",
   );
   repliesTo();
   col.wait(10 * fetchMs);
-  same(repliesTo(), [], "All questions have their answer. What col answered after that (invariant 7)");
+  assertEqual(repliesTo(), [], "All questions have their answer. What col answered after that (invariant 7)");
 }
 
 /** Rows that are in the chunks change, move to another city, disappear and come back. */
@@ -114,7 +114,7 @@ export function replacesOldRows(work: Exercise, config: Partial<StoreConfig> = {
     col.send(position);
     const story = `mergeAt is 3, rowsPerChunk is 2, and the entries 1 to ${position} arrived.`;
     for (const query of [allAccounts, byCity, count, rich])
-      same(col.position(story, query), position, `${story} The position of col (invariant 4)`);
+      assertEqual(col.position(story, query), position, `${story} The position of col (invariant 4)`);
   }
   keepsTheOthers(work, config);
 }
@@ -145,7 +145,7 @@ export function confirmsWhatIsSafe(work: Exercise): void {
     };
     for (const { text, confirmed } of crashes(newBench, 3, 4)) {
       const [most, last] = [Math.max(2, ...confirmed), confirmed.at(-1)];
-      claim(
+      assertThat(
         last === most,
         `The entries 3 and 4 arrived. ${text}. A Fetch had confirmed the entries up to ${most}, so the row store has forgotten them. After the restart, the Fetch of col ${last === undefined ? "is missing" : `asks for what comes after ${last}`} (invariant 5)`,
       );
@@ -165,13 +165,13 @@ export function survivesAMerge(work: Exercise): void {
   for (const { bench, text } of crashes(newBench, 8)) {
     const story = `Entry 8 arrived, and mergeAt is 4. ${text}.`;
     const position = bench.position(story);
-    claim(
+    assertThat(
       position >= 7,
       `${story} After the restart, col is at position ${position}, but it had confirmed the entries up to 7 (invariant 5)`,
     );
     bench.send(8);
     bench.send(9);
-    same(
+    assertEqual(
       bench.position(`${story} Then the entries 8 and 9 arrived.`),
       9,
       `${story} Then the entries 8 and 9 arrived. The position of col (invariant 5)`,
@@ -183,24 +183,28 @@ export function asksForMore(work: Exercise): void {
   const col = new StoreBench(work);
   for (const balance of [1, 2, 3]) col.commit(account("ann", "Bern", balance));
   const started = col.solo.sent.map(({ message }) => message);
-  same(
+  assertEqual(
     started,
     [{ type: "Fetch", after: 0 }],
     "col has started for the first time. What it sent (invariant 7)",
   );
-  same(
+  assertEqual(
     col.wait(fetchMs),
     [0],
     `fetchMs is ${fetchMs}, and nothing has arrived for ${fetchMs} ms. What col has confirmed (invariant 7)`,
   );
-  same(col.send(1, 2), [2], "The entries 1 and 2 arrived. What col has confirmed at once (invariant 7)");
-  same(
+  assertEqual(
+    col.send(1, 2),
+    [2],
+    "The entries 1 and 2 arrived. What col has confirmed at once (invariant 7)",
+  );
+  assertEqual(
     [...new Set(col.wait(3 * fetchMs))],
     [2],
     `Nothing has arrived for ${3 * fetchMs} ms. What col has confirmed in this time (invariant 7)`,
   );
   col.solo.clockErrorMs = -3_600_000;
-  same(
+  assertEqual(
     [...new Set(col.wait(3 * fetchMs))],
     [2],
     `The clock of col was set back by an hour, and then nothing arrived for ${3 * fetchMs} ms. What col has confirmed in this time (invariant 7)`,

@@ -1,7 +1,7 @@
-import { app, type NodeId, Solo } from "#lib/sim";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Engine, Exercise, ReaderMessage } from "#protocol/15-htap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { byCity } from "../cluster/accounts.ts";
 
 const retryMs = 50;
@@ -9,12 +9,12 @@ const columnStores: readonly NodeId[] = ["col", "col1", "col11"];
 
 /** One reader of the work. The test plays the application, the row store and the column stores. */
 class Bench {
-  readonly #solo: Solo<ReaderMessage, unknown>;
+  readonly #solo: NodeHarness<ReaderMessage, unknown>;
   #seenCount = 0;
 
   constructor({ Reader }: Exercise) {
     const reader = new Reader({ rowStore: "db", columnStores, retryMs });
-    this.#solo = new Solo(reader, { self: "r1", peers: ["db", ...columnStores] });
+    this.#solo = new NodeHarness(reader, { self: "r1", peers: ["db", ...columnStores] });
   }
 
   ask(seq: number, engine: Engine = "columns"): string[] {
@@ -47,7 +47,7 @@ class Bench {
     return news.map(({ to, message }) => {
       if (message.type === "Answer") {
         const { seq, position, rows } = message;
-        same(
+        assertEqual(
           rows,
           [{ city: "Bern", total: position }],
           `The rows of Answer ${seq}, whose position is ${position} (invariant 4)`,
@@ -55,7 +55,7 @@ class Bench {
         return `${to}: Answer ${seq} of position ${position}`;
       }
       if (message.type === "Select") {
-        same(message.query, byCity, `r1 has sent ${formatMessage(message)}. Its query`);
+        assertEqual(message.query, byCity, `r1 has sent ${formatMessage(message)}. Its query`);
         const place = columnStores.includes(to) ? "a column store" : to;
         return `${place}: Select ${message.seq} after ${message.after}`;
       }
@@ -73,40 +73,48 @@ class Bench {
     const last = this.#solo.sent.findLast(
       ({ message }) => message.type === "Select" && (seq === undefined || message.seq === seq),
     );
-    claim(last !== undefined, "r1 has sent no Select (invariant 7)");
+    assertThat(last !== undefined, "r1 has sent no Select (invariant 7)");
     return last.to;
   }
 }
 
 export function readsRows(work: Exercise): void {
   const r1 = new Bench(work);
-  same(
+  assertEqual(
     r1.ask(1, "rows"),
     ["db: Select 1 after 0"],
     'An Ask wants the engine "rows". What r1 sent (invariant 7)',
   );
-  same(r1.rows("db", 1, 7), ["app: Answer 1 of position 7"], "The Rows arrived. What r1 sent (invariant 7)");
+  assertEqual(
+    r1.rows("db", 1, 7),
+    ["app: Answer 1 of position 7"],
+    "The Rows arrived. What r1 sent (invariant 7)",
+  );
 }
 
 export function asksForThePosition(work: Exercise): void {
   const r1 = new Bench(work);
-  same(r1.ask(1), ["db: ReadIndex 1"], 'An Ask wants the engine "columns". What r1 sent (invariant 6)');
-  same(
+  assertEqual(
+    r1.ask(1),
+    ["db: ReadIndex 1"],
+    'An Ask wants the engine "columns". What r1 sent (invariant 6)',
+  );
+  assertEqual(
     r1.state(1, 10),
     ["a column store: Select 1 after 10"],
     "The row store is at position 10. What r1 sent (invariant 6)",
   );
-  same(
+  assertEqual(
     r1.rows(r1.lastStore(), 1, 11),
     ["app: Answer 1 of position 11"],
     "The Rows of position 11 arrived. What r1 sent (invariant 7)",
   );
-  same(
+  assertEqual(
     r1.ask(2),
     ["db: ReadIndex 2"],
     "Question 1 has its answer. Then question 2 arrived. By now, the row store may have confirmed a newer entry to a client. What r1 sent (invariant 6)",
   );
-  same(
+  assertEqual(
     r1.state(2, 0),
     ["a column store: Select 2 after 0"],
     "The row store is at position 0. What r1 sent (invariant 6)",
@@ -116,39 +124,39 @@ export function asksForThePosition(work: Exercise): void {
 export function asksForEachQuestion(work: Exercise): void {
   const r1 = new Bench(work);
   r1.ask(9);
-  same(
+  assertEqual(
     r1.ask(10),
     ["db: ReadIndex 10"],
     "Question 9 is open, and question 10 arrived. What r1 sent (invariant 6)",
   );
-  same(
+  assertEqual(
     r1.state(9, 5),
     ["a column store: Select 9 after 5"],
     "The ReadState for question 9 says 5. Question 10 came later, so a client may have been told of entry 6 before it. What r1 sent (invariant 6)",
   );
-  same(
+  assertEqual(
     r1.state(10, 6),
     ["a column store: Select 10 after 6"],
     "The ReadState for question 10 says 6. What r1 sent (invariant 6)",
   );
-  same(
+  assertEqual(
     r1.rows("col", 10, 6),
     ["app: Answer 10 of position 6"],
     "The Rows for question 10 arrived. What r1 sent",
   );
-  same(
+  assertEqual(
     r1.rows("col", 9, 6),
     ["app: Answer 9 of position 6"],
     "The Rows for question 9 arrived. What r1 sent",
   );
-  same(
+  assertEqual(
     r1.ask(11),
     ["db: ReadIndex 11"],
     "The last ReadState said 6. Then question 11 arrived, and a client may have been told of entry 7. What r1 sent (invariant 6)",
   );
   // A seq is never used twice, but it needn't grow.
   r1.ask(3);
-  same(
+  assertEqual(
     r1.state(11, 7),
     ["a column store: Select 11 after 7"],
     "The ReadState for question 11 says 7. Question 3 has a smaller seq, but it came later, so a client may have been told of entry 8 before it. What r1 sent (invariant 6)",
@@ -158,13 +166,13 @@ export function asksForEachQuestion(work: Exercise): void {
 export function asksAgain(work: Exercise): void {
   const r1 = new Bench(work);
   r1.ask(1);
-  same(
+  assertEqual(
     r1.wait(retryMs - 1),
     [],
     `retryMs is ${retryMs}. What r1 sent within ${retryMs - 1} ms (invariant 7)`,
   );
   for (const time of ["first", "second"])
-    same(
+    assertEqual(
       r1.wait(retryMs),
       ["db: ReadIndex 1"],
       `ReadIndex or its reply got lost for the ${time} time. What r1 sent after retryMs (invariant 7)`,
@@ -172,20 +180,20 @@ export function asksAgain(work: Exercise): void {
   r1.state(1, 4);
   const asked = [r1.lastStore()];
   for (let i = 0; i < 3; i++) {
-    same(
+    assertEqual(
       r1.wait(retryMs),
       ["a column store: Select 1 after 4"],
       `${asked.at(-1)} is silent. What r1 sent after retryMs (invariant 7)`,
     );
     asked.push(r1.lastStore());
   }
-  claim(
+  assertThat(
     takesTurns(asked),
     `${columnStores.join(", ")} are the column stores, and all are silent. Each Select should go to the next one. r1 has asked ${asked.join(", ")} (invariant 7)`,
   );
   r1.rows("col", 1, 4);
   r1.ask(2, "rows");
-  same(
+  assertEqual(
     r1.wait(retryMs),
     ["db: Select 2 after 0"],
     "The row store hasn't answered question 2. What r1 sent after retryMs (invariant 7)",
@@ -199,7 +207,7 @@ function asksAgainWithAWrongClock(work: Exercise): void {
   const r1 = new Bench(work);
   r1.ask(1);
   r1.setClock(-3_600_000);
-  same(
+  assertEqual(
     r1.wait(retryMs),
     ["db: ReadIndex 1"],
     "r1 sent a ReadIndex, and then its clock was set back by an hour. No reply came. What r1 sent after retryMs (invariant 7)",
@@ -226,7 +234,7 @@ function asksAllStoresForEachQuestion(work: Exercise): void {
     r1.wait(retryMs);
   }
   for (const [seq, stores] of asked)
-    claim(
+    assertThat(
       takesTurns(stores),
       `The questions 1 to 3 are open at the same time, and ${columnStores.join(", ")} are silent. Each new try of a question should go to the next store. For question ${seq}, r1 has asked ${stores.join(", ")}. If ${stores[0]} is down, question ${seq} may never get an answer (invariant 7)`,
     );
@@ -244,7 +252,7 @@ function asksAllStoresInSpiteOfRepeats(work: Exercise): void {
     asked.push(r1.lastStore());
   }
   const missed = columnStores.filter((store) => !asked.includes(store));
-  claim(
+  assertThat(
     missed.length === 0,
     `The ReadState for question 1 arrived four times, once every retryMs, and no column store answered. Each new try of a Select should go to the next store, also after a repeated ReadState. But r1 has never asked ${missed.join(" or ")} (invariant 7)`,
   );
@@ -258,12 +266,12 @@ export function answersOnce(work: Exercise): void {
   // The reply to the second ReadIndex. It may start another Select, which is not needed.
   r1.state(1, 5);
   r1.rows("col", 1, 5);
-  same(
+  assertEqual(
     [...r1.rows("col1", 1, 5), ...r1.state(1, 6), ...r1.wait(10 * retryMs)],
     [],
     "Question 1 has its answer. Then more Rows and another ReadState arrived, and some time passed. What r1 sent (invariant 7)",
   );
-  same(
+  assertEqual(
     r1.rows("col", 7, 5),
     [],
     "Rows arrived for question 7, which r1's application has never asked. What r1 sent",

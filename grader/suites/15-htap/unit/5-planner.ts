@@ -1,6 +1,6 @@
 import { type Query, sqlOf } from "#lib/query";
 import type { Choice, Chunk, Exercise, Statistics } from "#protocol/15-htap";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 
 /** 1,000 orders of ten columns in ten chunks, each with the orders of ten days. */
 const chunks = Array.from(
@@ -33,7 +33,7 @@ function choices(
 ): void {
   for (const [rest, choice, waitingCount = 0] of cases) {
     const query = { from, ...rest };
-    same(
+    assertEqual(
       work.chooseEngine(query, { ...shop, waitingCount }),
       choice,
       `A table has 1,000 rows, 10 columns and 10 chunks. A value of id, customer or city has 1, 20 or 250 rows, and no other column has an index. waitingCount is ${waitingCount}. The engine for ${sqlOf(query)} (invariant 9)`,

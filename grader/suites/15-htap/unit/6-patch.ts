@@ -1,7 +1,7 @@
 import type { Cell, Query, Row } from "#lib/query";
 import { formatValue } from "#lib/trace";
 import { bytesOf, type Columns, type Exercise } from "#protocol/15-htap";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { rowsPerChunk, shopOrders, sumOfAll } from "../cluster/shop.ts";
 import { forgetsOldEntries, largest, shopBench, sumOf, writesLittleFor } from "./3-bytes.ts";
 import { replacesOldRows } from "./3-store.ts";
@@ -41,14 +41,18 @@ export function patchesColumns(work: Exercise): void {
     const different = names.filter((name) => now.some((row, i) => row[name] !== accounts[i]![name]));
     const patched = work.patch(columnsOf(work, accounts), changed);
     const story = `A chunk has the accounts ${formatValue(accounts, 300)}, and these rows have changed: ${formatValue(changed, 200)}.`;
-    same(
+    assertEqual(
       Object.keys(patched).sort(),
       different.sort(),
       `${story} The columns that patch returns (invariant 10)`,
     );
     for (const name of different) {
       const cells = now.map((row) => row[name] as Cell);
-      same(work.decode(patched[name]!), cells, `${story} The cells of ${name} after that (invariant 4)`);
+      assertEqual(
+        work.decode(patched[name]!),
+        cells,
+        `${story} The cells of ${name} after that (invariant 4)`,
+      );
     }
   }
   keepsThemSmall(work);
@@ -61,7 +65,7 @@ function keepsThemSmall(work: Exercise): void {
   const plain: Columns = { ...columnsOf(work, rows), city: { as: "plain", cells } };
   const { city } = work.patch(plain, [{ id: "n0", city: "Bern" }]);
   const most = bytesOf(work.encode(Array.from({ length: 50 }, () => "Bern")));
-  claim(
+  assertThat(
     city !== undefined && bytesOf(city) <= most,
     `Of 50 cities, the first was Oslo, and all others were Bern. Now the first is Bern, too. The smallest form of this column has ${most} bytes, but patch returned ${formatValue(city, 120)} (invariant 1)`,
   );
@@ -88,8 +92,8 @@ export function writesChangedColumns(work: Exercise): void {
   const tableBytes = bytesOf(shopOrders);
   const most = Math.round(tableBytes / 10);
   const bytes = sumOf(col.written.values());
-  same(col.position(story, sumOfAll), col.ledger.end, `${story} The position of col (invariant 4)`);
-  claim(
+  assertEqual(col.position(story, sumOfAll), col.ledger.end, `${story} The position of col (invariant 4)`);
+  assertThat(
     bytes <= most,
     `${story} In nearly all chunks, only the column amount has changed. So 1/10 of the ${tableBytes} bytes that the orders take up as rows is enough: ${most} bytes. But col has written ${bytes} bytes, ${largest(col.written)} (invariant 10)`,
   );
@@ -110,7 +114,7 @@ export function leavesOtherColumns(work: Exercise): void {
   col.written.clear();
   col.send(2);
   const bytes = sumOf(col.written.values());
-  claim(
+  assertThat(
     bytes < letters,
     `byColumn is true, and mergeAt is 1. ann, bob and kim are in a chunk, and the name of ann's city has ${letters} letters. Then only bob's balance changed. But col has written ${bytes} bytes, ${largest(col.written)} (invariant 10)`,
   );
@@ -144,7 +148,7 @@ function narrowsTheBounds(work: Exercise): void {
   const story =
     "byColumn is true, and mergeAt is 1. bob had 60, and since the last merge no account has more than 1.";
   col.position(story, { ...rich, columns: ["id", "city"] });
-  claim(
+  assertThat(
     bytesOf([...col.read.values()]) < letters,
     `${story} A query for balance >= 50 can skip the chunk, but col has read its cities. Are the bounds still the old ones? (invariant 3)`,
   );
@@ -171,7 +175,7 @@ export function survivesPatches(work: Exercise): void {
       bench.send(position);
       const story = `${crashed} After the restart, the entries up to ${position} arrived.`;
       for (const query of [allAccounts, rich])
-        same(bench.position(story, query), position, `${story} The position of col (invariant 5)`);
+        assertEqual(bench.position(story, query), position, `${story} The position of col (invariant 5)`);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { type Query, type Row, sqlOf } from "#lib/query";
-import { type Effect, type Node, type NodeId, Solo } from "#lib/sim";
+import { type Effect, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import {
   bytesOf,
   type Change,
@@ -9,7 +9,7 @@ import {
   type StoreConfig,
   type StoreMessage,
 } from "#protocol/15-htap";
-import { type Crash, claim, crashesAmong } from "../../../testkit/index.ts";
+import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
 import { Ledger } from "../cluster/answer-history.ts";
 
 type StoreNode = Node<StoreMessage, unknown>;
@@ -24,7 +24,7 @@ export const allAccounts: Query = {
 /** One column store of the work. The test plays the row store, whose log is the ledger, and the readers. */
 export class StoreBench {
   readonly ledger = new Ledger();
-  readonly solo: Solo<StoreMessage, unknown>;
+  readonly solo: NodeHarness<StoreMessage, unknown>;
   /** The cells of its disk that it has read. A cell that is read twice is in memory the second time, so it counts once. */
   readonly read = new Map<string, unknown>();
   /** How many bytes it has written to each cell. */
@@ -35,7 +35,7 @@ export class StoreBench {
   constructor({ ColumnStore }: Exercise, config: Partial<StoreConfig> = {}) {
     this.#make = () =>
       this.#watched(new ColumnStore({ rowStore: "db", fetchMs, mergeAt: 1_000, rowsPerChunk: 4, ...config }));
-    this.solo = new Solo(this.#make(), { self: "col", peers: ["db", "r1", "r11"] });
+    this.solo = new NodeHarness(this.#make(), { self: "col", peers: ["db", "r1", "r11"] });
   }
 
   /** Commits a transaction in the row store. The column store doesn't know of it yet. */
@@ -68,12 +68,12 @@ export class StoreBench {
   /** Asks for all rows. Fails if they are not those of the row store at the position that the answer names. */
   position(story: string, query = allAccounts): number {
     const reply = this.select(query);
-    claim(
+    assertThat(
       reply !== undefined,
       `${story} Then col was asked ${sqlOf(query)} with after = 0, but gave no Rows at once (invariant 7)`,
     );
     const objection = this.ledger.objection("col", query, reply);
-    claim(objection === undefined, `${story} Then ${objection} (invariant 4)`);
+    assertThat(objection === undefined, `${story} Then ${objection} (invariant 4)`);
     return reply.position;
   }
 
@@ -129,7 +129,7 @@ export function* crashes(
 ): Generator<{ readonly bench: StoreBench; readonly text: string; readonly confirmed: readonly number[] }> {
   const calm = newBench();
   calm.send(...positions);
-  for (const crash of crashesAmong("col", calm.solo.effects)) {
+  for (const crash of crashPoints("col", calm.solo.effects)) {
     const bench = newBench();
     yield { bench, text: crash.text, confirmed: bench.sendAndCrash(positions, crash) };
   }

@@ -1,4 +1,4 @@
-import { app, type Effect, Solo } from "#lib/sim";
+import { app, type Effect, NodeHarness } from "#lib/sim";
 import type { Exercise, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
 import { Metered } from "./metered.ts";
 
@@ -6,7 +6,7 @@ export type StoreClass = Exercise["Store"];
 
 /** One store of the work. The test plays its application, and counts what it writes and reads. */
 export class StoreBench {
-  readonly solo: Solo<StoreMessage, unknown>;
+  readonly solo: NodeHarness<StoreMessage, unknown>;
   /** Everything that was written to the disk, as text. Each write is one of them. */
   readonly written: string[] = [];
   readonly #Store: StoreClass;
@@ -17,7 +17,7 @@ export class StoreBench {
   constructor(Store: StoreClass, config: StoreConfig) {
     this.#Store = Store;
     this.#config = config;
-    this.solo = new Solo(this.newLife(), { self: "n1", peers: [] });
+    this.solo = new NodeHarness(this.newLife(), { self: "n1", peers: [] });
     this.#note(this.solo.effects);
   }
 

@@ -1,4 +1,4 @@
-import { judged, type KvInput, kv, linearizable } from "#lib/check";
+import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Json, Node } from "#lib/sim";
@@ -43,7 +43,9 @@ export function storeCluster(
     applications: { n1: client as never },
     history: history as never,
     invariants: [
-      judged("a Get returns what was stored last (invariant 9)", () => linearizable(history.operations, kv)),
+      historyInvariant("a Get returns what was stored last (invariant 9)", () =>
+        linearizable(history.operations, kv),
+      ),
     ],
     eventually: {
       "every request is answered (invariant 9)": () => {

@@ -1,8 +1,8 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision } from "#protocol/16-nosql-models";
-import { choices, listed } from "../../../practice/quiz/choices.ts";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { choices, listed } from "../../../practice/quiz/choices.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const devices = ["n1", "n2", "n3"];
 const syncMs = 100;
@@ -12,7 +12,7 @@ const phoneOf = ({ body }: Revision) => String((body as { phone: number }).phone
 
 /** Bob's card on three devices, which reach each other only when they are told to. */
 class Card {
-  readonly play: Play<ReplicaMessage>;
+  readonly play: QuestionRun<ReplicaMessage>;
   /** For each edit, the new number, and the number that it has replaced. */
   readonly edits = new Map<string, string | undefined>();
   #seq = 0;
@@ -20,7 +20,7 @@ class Card {
   constructor(work: Exercise, draw: Draw) {
     const replica = (id: NodeId) => () =>
       new work.Replica({ peers: devices.filter((it) => it !== id), syncMs }) as AnyNode;
-    this.play = new Play(draw, {
+    this.play = new QuestionRun(draw, {
       nodes: Object.fromEntries(devices.map((id) => [id, replica(id)])),
       show: ["phone"],
       hide: /timer|Changes|RevsDiff|Checkpoint|Open|Edited/,

@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Condition, Document, Exercise, Scalar } from "#protocol/16-nosql-models";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 
 type Rows = readonly (readonly [document: Document, where: readonly Condition[], expected: boolean])[];
 
@@ -25,7 +25,7 @@ const order: Document = {
 
 function expectEach({ matches }: Exercise, rows: Rows, invariant = ""): void {
   for (const [document, where, expected] of rows)
-    same(
+    assertEqual(
       matches(document, where),
       expected,
       `The document is ${formatValue(document, 170)}, and the conditions are ${formatValue(where, 170)}. What matches returns${invariant}`,
@@ -154,13 +154,13 @@ export function indexAgrees({ indexKeys, matches }: Exercise): void {
       // As JSON, because 5 and "5" are two keys.
       const sorted = (values: readonly Scalar[]) =>
         values.toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1));
-      same(
+      assertEqual(
         sorted(found),
         sorted(expected),
         `${text}. The keys of the index of ${path}, compared with the values for which matches finds the document (invariant 1)`,
       );
     }
-  same(
+  assertEqual(
     indexKeys({ items: [{ price: 5 }, { price: 12 }, { price: 5 }] }, "items.price").sort(),
     [12, 5],
     "Three items have the prices 5, 12 and 5. The keys of the index of items.price (invariant 1)",
@@ -182,7 +182,7 @@ export function asksFewShards({ asksOneShard }: Exercise): void {
     [[some("items", [is("user", "ann")])], "user", false],
   ];
   for (const [where, shardKey, expected] of rows)
-    same(
+    assertEqual(
       asksOneShard(where, shardKey),
       expected,
       `The conditions are ${formatValue(where, 170)}, and the shard key is ${shardKey}. Whether one shard is enough (invariant 2)`,

@@ -1,5 +1,5 @@
 import type { Exercise, Revision, RevisionId } from "#protocol/16-nosql-models";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 /** "3-c 2-b 1-a" is a revision with its line, and "† 2-b 1-a" is a deletion. */
 export function revision(text: string): Revision {
@@ -14,7 +14,7 @@ export function idsOf(leaves: readonly Revision[]): RevisionId[] {
 }
 
 export function longestWins({ winner }: Exercise): void {
-  same(winner([]), null, "A document has no leaves. The winner");
+  assertEqual(winner([]), null, "A document has no leaves. The winner");
   for (const [leaves, best] of [
     [["1-a"], "1-a"],
     [["2-b 1-a", "3-a 2-c 1-a"], "3-a"],
@@ -42,7 +42,7 @@ function expectWinner(winner: Exercise["winner"], leaves: readonly string[], bes
   for (const [i] of leaves.entries()) {
     const turned = [...leaves.slice(i), ...leaves.slice(0, i)];
     for (const order of [turned, turned.toReversed()])
-      same(
+      assertEqual(
         winner(order.map(revision))?.line[0] ?? null,
         best,
         `The leaves are ${order.map((it) => it.split(" ", it.startsWith("†") ? 2 : 1).join(" ")).join(", ")}, where † is a deletion. The winner (invariant 3)`,
@@ -91,13 +91,13 @@ function expectMerged(
     const before = JSON.stringify(leaves);
     const merged = merge(leaves, revision(news));
     const text = `The leaves have the lines ${texts.join(" and ") || "of no revision"}. Then ${news} arrives`;
-    same(idsOf(merged), expected, `${text}. The ids of the leaves (invariant 4)`);
+    assertEqual(idsOf(merged), expected, `${text}. The ids of the leaves (invariant 4)`);
     for (const leaf of merged)
-      claim(
+      assertThat(
         [...texts, news].some((it) => JSON.stringify(revision(it)) === JSON.stringify(leaf)),
         `${text}, and merge has changed the revision ${leaf.line[0]}: but revisions never change`,
       );
-    claim(
+    assertThat(
       JSON.stringify(leaves) === before,
       `${text}. merge has changed the list that it was given, but it should return a new list`,
     );

@@ -1,13 +1,13 @@
 import { app } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import { type Named, type ReplicaMessage, revisionId } from "#protocol/16-nosql-models";
-import { claim, crashesAmong, same } from "../../../testkit/index.ts";
-import { ReplicaBench, type ReplicaClass, sorted } from "./replica-harness.ts";
+import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
 import { idsOf, revision } from "./2-revisions.ts";
+import { ReplicaBench, type ReplicaClass, sorted } from "./replica-harness.ts";
 
 export function editsFollow(Replica: ReplicaClass): void {
   const n1 = new ReplicaBench(Replica);
-  same(n1.open("bob"), [], "The document bob isn't there yet. Its leaves");
+  assertEqual(n1.open("bob"), [], "The document bob isn't there yet. Its leaves");
   for (const id of ["bob", "", "__proto__", "bo"]) {
     let parent: string | null = null;
     for (const body of ["a", 0, false, "a", null]) {
@@ -15,20 +15,20 @@ export function editsFollow(Replica: ReplicaClass): void {
       const expected: string = revisionId(parent, { isDeleted, body });
       const before = parent;
       parent = n1.edited(id, parent, body, isDeleted);
-      same(
+      assertEqual(
         parent,
         expected,
         `An edit of ${JSON.stringify(id)} had the parent ${before}. The id of the new revision`,
       );
       const leaves = n1.open(id);
-      same(
+      assertEqual(
         leaves.map(({ line, ...rest }) => ({ ...rest, line: line.slice(0, 2) })),
         [{ isDeleted, body, line: before ? [expected, before] : [expected] }],
         `Then the document was opened. Its leaves, with the first two ids of each line (invariant 6)`,
       );
     }
     n1.edited(id, parent, "back again");
-    same(
+    assertEqual(
       n1.open(id).length,
       1,
       "The document was deleted, and the parent of the next edit was the deletion. The number of leaves (invariant 6)",
@@ -46,24 +46,24 @@ export function oldEditsAreRefused(Replica: ReplicaClass): void {
     ["2-never", "a revision that n1 doesn't know"],
   ] as const) {
     const answer = n1.edit("bob", parent, "c");
-    same(
+    assertEqual(
       [answer?.type, idsOf(n1.open("bob"))],
       ["Outdated", [second]],
       `An edit arrived whose parent is ${text}. The answer, and the leaves after it (invariant 6)`,
     );
   }
-  same(
+  assertEqual(
     [n1.edit("new", first, "c")?.type, n1.open("new")],
     ["Outdated", []],
     "An edit of a document arrived that n1 doesn't have, and its parent is a revision. The answer, and the leaves after it (invariant 6)",
   );
   const third = n1.edited("bob", second, null, true);
-  same(
+  assertEqual(
     [n1.edit("bob", null, "c")?.type, idsOf(n1.open("bob"))],
     ["Outdated", [third]],
     "bob was deleted, and an edit arrived whose parent isn't the deletion. The answer, and the leaves after it (invariant 6)",
   );
-  same(
+  assertEqual(
     [n1.edit("bob", first, "b")?.type, idsOf(n1.open("bob"))],
     ["Outdated", [third]],
     `bob was changed from "a" to "b", and then deleted. A new edit changes "a" to "b" once more, but its parent ${first} is no longer a leaf. The answer, and the leaves after it (invariant 6)`,
@@ -77,7 +77,7 @@ function conflict(Replica: ReplicaClass, peer = "n2") {
   const own = n1.edited("bob", first, "b");
   const other = revision(`3-f 2-f ${first}`);
   const docs: ReplicaMessage = { type: "BulkDocs", upTo: 4, documents: [{ id: "bob", revision: other }] };
-  same(
+  assertEqual(
     n1.hear(peer, docs, "Checkpoint")?.upTo,
     4,
     `${peer} sent BulkDocs with upTo = 4. The upTo of the Checkpoint`,
@@ -87,7 +87,7 @@ function conflict(Replica: ReplicaClass, peer = "n2") {
 
 export function conflictsAreShown(Replica: ReplicaClass): void {
   const { n1, own, other } = conflict(Replica);
-  same(
+  assertEqual(
     n1.open("bob").map(({ line }) => line[0]),
     ["3-f", own],
     "n1's device and n2's device have both changed bob. The leaves, with the winner first (invariants 3 and 4)",
@@ -95,7 +95,7 @@ export function conflictsAreShown(Replica: ReplicaClass): void {
   n1.edited("bob", "3-f", "both", false);
   n1.edited("bob", own, null, true);
   const leaves = n1.open("bob");
-  same(
+  assertEqual(
     leaves.map(({ isDeleted, body }) => [isDeleted, body]),
     [
       [false, "both"],
@@ -103,7 +103,7 @@ export function conflictsAreShown(Replica: ReplicaClass): void {
     ],
     "Then a person wrote both changes into the winner, and deleted the other leaf. Whether each leaf is deleted, and its body (invariant 6)",
   );
-  same(leaves[0]?.line.slice(1), other.line, "The line of the winner, without its own id");
+  assertEqual(leaves[0]?.line.slice(1), other.line, "The line of the winner, without its own id");
 }
 
 export function offersChanges(Replica: ReplicaClass): void {
@@ -114,34 +114,34 @@ export function offersChanges(Replica: ReplicaClass): void {
     { id: "tea", revisions: [tea] },
   ];
   const offer = n1.offered("n22");
-  same(
+  assertEqual(
     sorted(offer?.changed),
     all,
     "bob has two leaves, and tea has one. What n1 offers to n22 (invariants 4 and 5)",
   );
-  same(
+  assertEqual(
     sorted(n1.offered("n2")?.changed),
     all,
     "n2 has sent no Checkpoint yet. What n1 offers to n2, each time that the timer runs out (invariants 4 and 5)",
   );
   n1.solo.receive("n22", { type: "Checkpoint", upTo: offer!.upTo });
-  claim(
+  assertThat(
     n1.offered("n22") === undefined,
     "n22 has confirmed everything, and nothing has changed since then. n1 shouldn't send Changes to n22",
   );
-  claim(
+  assertThat(
     n1.offered("n2") !== undefined,
     "n22 has confirmed everything, but n2 hasn't. n1 should send Changes to n2 (invariant 5)",
   );
   n1.solo.receive("n2", { type: "Checkpoint", upTo: offer!.upTo });
-  claim(
+  assertThat(
     n1.offered("n2") === undefined,
     "Now n2 has confirmed everything, too. n1 shouldn't send Changes to n2",
   );
   n1.solo.clockErrorMs = -10_000;
   const jam = n1.edited("jam", null, 6);
   n1.solo.receive("n22", { type: "Checkpoint", upTo: 0 });
-  same(
+  assertEqual(
     sorted(n1.offered("n22")?.changed),
     [{ id: "jam", revisions: [jam] }],
     "Then the clock of n1 was set back by 10 s, jam was written, and an old Checkpoint of n22 arrived late. What n1 offers to n22 (invariant 7)",
@@ -160,7 +160,7 @@ export function asksForWhatIsMissing(Replica: ReplicaClass): void {
     ],
   });
   const diff = n1.hear("n2", offer(["3-f", "2-d", parent, own]), "RevsDiff");
-  same(
+  assertEqual(
     [diff?.upTo, sorted(diff?.missing)],
     [
       9,
@@ -172,12 +172,12 @@ export function asksForWhatIsMissing(Replica: ReplicaClass): void {
     `n1 has bob with the leaves 3-f and ${own}, and ${parent} is in the line of a leaf. n2 offers these three revisions, 2-d, and tea with 1-c. The upTo of the RevsDiff, and what n1 lacks (invariant 7)`,
   );
   const known: ReplicaMessage = { type: "Changes", upTo: 10, changed: [{ id: "bob", revisions: [own] }] };
-  same(
+  assertEqual(
     n1.hear("n2", known, "Checkpoint")?.upTo,
     10,
     "n2 offers only revisions that n1 has. The upTo of the Checkpoint (invariant 7)",
   );
-  claim(
+  assertThat(
     n1.last(n1.solo.sent, "n2", "RevsDiff")?.upTo !== 10,
     "n2 offered only revisions that n1 has, but n1 sent RevsDiff (invariant 7)",
   );
@@ -192,7 +192,7 @@ export function givesWhatIsMissing(Replica: ReplicaClass): void {
     missing: [{ id: "bob", revisions: ["3-f", "2-gone"] }],
   };
   const docs = n1.hear("n22", ask, "BulkDocs");
-  same(
+  assertEqual(
     [docs?.upTo, docs?.documents],
     [2, [{ id: "bob", revision: other }]],
     `bob has the leaves 3-f and ${own}. n22 lacks 3-f, and also 2-gone, which is no leaf here. The upTo of the RevsDiff is 2. The upTo of the BulkDocs, and its documents (invariant 7)`,
@@ -212,10 +212,10 @@ function expectCopied(Replica: ReplicaClass, n1: ReplicaBench, ids: readonly str
     sorted(all).flatMap((it) => (it.id === id ? it.revisions : []));
   for (const id of ids) {
     const leaves = idsOf(n1.open(id));
-    const text = `n1 has ${ids.length} documents, and n2 has none. The document ${JSON.stringify(id)} has ${counted(leaves.length, "leaf", "leaves")}`;
-    same(named(offer?.changed, id), leaves, `${text}. What n1 offers of it in Changes (invariant 5)`);
-    same(named(diff?.missing, id), leaves, `${text}. What n2 asks for in RevsDiff (invariant 5)`);
-    same(idsOf(n2.open(id)), leaves, `${text}. What n2 has after a single BulkDocs (invariant 5)`);
+    const text = `n1 has ${ids.length} documents, and n2 has none. The document ${JSON.stringify(id)} has ${pluralize(leaves.length, "leaf", "leaves")}`;
+    assertEqual(named(offer?.changed, id), leaves, `${text}. What n1 offers of it in Changes (invariant 5)`);
+    assertEqual(named(diff?.missing, id), leaves, `${text}. What n2 asks for in RevsDiff (invariant 5)`);
+    assertEqual(idsOf(n2.open(id)), leaves, `${text}. What n2 has after a single BulkDocs (invariant 5)`);
   }
 }
 
@@ -229,7 +229,7 @@ export function survivesCrashes(Replica: ReplicaClass): void {
   ] as const) {
     const calm = new ReplicaBench(Replica);
     calm.solo.receive(from, message);
-    for (const { count, kept, text } of crashesAmong("n1", calm.solo.effects)) {
+    for (const { count, kept, text } of crashPoints("n1", calm.solo.effects)) {
       const n1 = new ReplicaBench(Replica);
       const tea = n1.edited("tea", null, 5);
       n1.solo.receive("n22", { type: "Checkpoint", upTo: n1.offered("n22")?.upTo ?? 0 });
@@ -241,18 +241,18 @@ export function survivesCrashes(Replica: ReplicaClass): void {
       const leaves = idsOf(n1.open(id));
       const told = `n1 handled ${message.type}. ${text}`;
       if (sent.some((it) => it.message.type === kind))
-        claim(
+        assertThat(
           leaves.length === 1,
           `${told}. n1 had answered ${kind}, but after the restart bob has no leaves (invariant 4)`,
         );
       const offer = n1.offered("n22");
       const changed = sorted(offer?.changed).filter((it) => it.id === id);
-      same(
+      assertEqual(
         changed,
         leaves.length > 0 ? [{ id, revisions: leaves }] : [],
-        `${told}. After the restart, bob has ${counted(leaves.length, "leaf", "leaves")}. What n1 tells n22 about bob (invariant 5)`,
+        `${told}. After the restart, bob has ${pluralize(leaves.length, "leaf", "leaves")}. What n1 tells n22 about bob (invariant 5)`,
       );
-      same(idsOf(n1.open("tea")), [tea], `${told}. The leaves of another document`);
+      assertEqual(idsOf(n1.open("tea")), [tea], `${told}. The leaves of another document`);
     }
   }
 }

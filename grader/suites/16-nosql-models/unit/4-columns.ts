@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Cell, Exercise, Slice } from "#protocol/16-nosql-models";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { userRow } from "../cluster/user-row.ts";
 
 const whole: Slice = { row: "r", from: "", to: null, limit: 100, versions: 1, isDescending: false };
@@ -25,13 +25,13 @@ function expectSlice(
   const before = JSON.stringify(cells);
   for (const order of [cells, cells.toReversed()]) {
     const found = slice(order, { ...whole, ...asked });
-    same(
+    assertEqual(
       found.map(textOf),
       expected,
       `The cells are ${cells.map(textOf).join(", ")}, and † is a tombstone. The slice with ${formatValue(asked, 150)} (invariant 8)`,
     );
   }
-  claim(JSON.stringify(cells) === before, "slice has changed the list of cells that it got");
+  assertThat(JSON.stringify(cells) === before, "slice has changed the list of cells that it got");
 }
 
 export function slicesARow(work: Exercise): void {
@@ -43,7 +43,7 @@ export function slicesARow(work: Exercise): void {
   const cells = [...others, ...userRow, { ...cell("login2:x@1=no"), row }, { ...cell("logi:x@1=no"), row }];
   const logins = (from: string, to: string | null, more: Partial<Slice> = {}) =>
     work.slice(cells, { ...whole, row, from, to, ...more }).map(({ column, value }) => [column, value]);
-  same(
+  assertEqual(
     logins("login:", "login;"),
     [
       ["login:2024-02-29", "23:59:58"],
@@ -52,7 +52,7 @@ export function slicesARow(work: Exercise): void {
     ],
     "All logins of user:12345, from login: to login; (invariant 8)",
   );
-  same(
+  assertEqual(
     logins("login:2024-03", "login:2024-04"),
     [
       ["login:2024-03-14", "09:15:00"],
@@ -60,23 +60,23 @@ export function slicesARow(work: Exercise): void {
     ],
     "The logins of user:12345 in March, from login:2024-03 to login:2024-04 (invariant 8)",
   );
-  same(
+  assertEqual(
     logins("login:2024-03-14", "login:2024-03-15").length,
     1,
     "The number of columns from login:2024-03-14 to login:2024-03-15, which isn't included (invariant 8)",
   );
-  same(
+  assertEqual(
     logins("login:", "login;", { limit: 1, isDescending: true }),
     [["login:2024-03-15", "10:30:00"]],
     "The last login of user:12345: limit = 1 and isDescending (invariant 8)",
   );
-  same(
+  assertEqual(
     logins("profile:", null).map(([column]) => column),
     ["profile:city", "profile:name", "settings:theme"],
     "The columns of user:12345 from profile: on, without an end (invariant 8)",
   );
-  same(work.slice(cells, { ...whole, row: "user:1" }), [], "The slice of a row without any cells");
-  same(
+  assertEqual(work.slice(cells, { ...whole, row: "user:1" }), [], "The slice of a row without any cells");
+  assertEqual(
     logins("", ""),
     [],
     'The columns of user:12345 up to the column "", which isn\'t included. Only null means that there is no end (invariant 8)',

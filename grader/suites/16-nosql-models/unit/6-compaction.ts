@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 import type { Exercise, Segment } from "#protocol/16-nosql-models";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { mark, StoreBench, type StoreClass, timesIn, valuePattern } from "../cluster/store-harness.ts";
 
 export function mergesSegments({ mergeSegments }: Exercise): void {
@@ -33,21 +33,21 @@ export function mergesSegments({ mergeSegments }: Exercise): void {
     ["k9", "new"],
   ];
   const text = `Three segments are merged, with the newest first: ${formatValue(segments, 300)}`;
-  same(
+  assertEqual(
     mergeSegments(segments, true),
     all,
     `${text}. There are older segments. The new segment (invariant 9)`,
   );
-  same(
+  assertEqual(
     mergeSegments(segments, false),
     all.filter(([, value]) => value !== null),
     `${text}. There is no older segment. The new segment (invariant 10)`,
   );
-  claim(
+  assertThat(
     JSON.stringify(segments) === before,
     `${text}. mergeSegments has changed a segment, but a segment never changes`,
   );
-  same(
+  assertEqual(
     mergeSegments([[["note", ""]]], false),
     [["note", ""]],
     'The value of note is "", which is no tombstone. There is no older segment. The new segment (invariant 9)',
@@ -79,12 +79,16 @@ function expectForgotten(n1: StoreBench, text: string): void {
     ["d", "x"],
   ];
   for (const [key, value] of puts) n1.put(key, value);
-  claim(
+  assertThat(
     !n1.disk.includes("«1»") && !n1.disk.includes("ghost"),
     `${text}. ghost was put and deleted, and since then four other keys were put. The disk still has ${n1.disk.includes("«1»") ? "the old value" : "the tombstone"} (invariant 10)`,
   );
   for (const key of ["a", "b", "c", "d"])
-    same(n1.get(key).value, "x", `${text}. Four other keys were put. The value of ${key} (invariant 9)`);
+    assertEqual(
+      n1.get(key).value,
+      "x",
+      `${text}. Four other keys were put. The value of ${key} (invariant 9)`,
+    );
 }
 
 /** Each segment has one value of every key, so the values tell how many segments there are. */
@@ -95,13 +99,13 @@ export function keepsFewOldValues(Store: StoreClass): void {
     n1.put(`k${i % 10}`, mark(i));
     const most = 10 * config.mostSegments + config.memtableSize;
     const kept = timesIn([n1.disk], valuePattern).size;
-    claim(
+    assertThat(
       kept <= most,
       `Ten keys were put again and again, ${i + 1} times in all. The disk now has ${kept} values of these keys. Three segments and the log can have at most ${most} (invariant 10)`,
     );
   }
   for (let i = 390; i < 400; i++)
-    same(
+    assertEqual(
       n1.get(`k${i % 10}`).value,
       mark(i),
       `Ten keys were put 40 times each. The value of k${i % 10} (invariant 9)`,
@@ -131,7 +135,7 @@ export function writesFewTimes(Store: StoreClass): void {
 function expectFewWrites(n1: StoreBench, text: string): void {
   const times = timesIn(n1.written, valuePattern);
   const average = [...times.values()].reduce((a, b) => a + b, 0) / putCount;
-  claim(
+  assertThat(
     average <= 10,
     `1,000 keys were put, with memtableSize = 4 and mostSegments = 8${text}. The store wrote each value ${average.toFixed(1)} times on average. At most 10 times are allowed (invariant 10)`,
   );
@@ -143,7 +147,7 @@ export function readsFewSegments(Store: StoreClass): void {
     let [foundCount, lostCount] = [0, 0];
     for (let i = 0; i < 200; i++) {
       const { value, readCount } = n1.get(`k${i * 5}`);
-      claim(
+      assertThat(
         value?.startsWith("«") ?? false,
         `1,000 keys were put${text}. k${i * 5} was not found (invariant 9)`,
       );
@@ -151,11 +155,11 @@ export function readsFewSegments(Store: StoreClass): void {
       lostCount += n1.get(`x${i}`).readCount;
     }
     const told = `1,000 keys were put, with mostSegments = 8${text}`;
-    claim(
+    assertThat(
       lostCount <= 48,
       `${told}. For 200 keys that aren't there, the store read its disk ${lostCount} times. At most 48 times are allowed (invariant 11)`,
     );
-    claim(
+    assertThat(
       foundCount <= 248,
       `${told}. For 200 keys that are there, the store read its disk ${foundCount} times. At most 248 times are allowed (invariant 11)`,
     );

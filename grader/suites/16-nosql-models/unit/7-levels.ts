@@ -1,5 +1,5 @@
 import type { Exercise } from "#protocol/16-nosql-models";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { filled, keyAt, leveled } from "../cluster/levels.ts";
 import { mark, StoreBench, timesIn } from "../cluster/store-harness.ts";
 
@@ -15,12 +15,12 @@ export function readsOneOfEachLevel(work: Exercise): void {
     for (let i = 0; i < 500; i += 5) {
       const key = keyAt(i, 500);
       const { value, readCount } = n1.get(key);
-      same(value, mark(i), `${told}. The value of ${key} (invariant 9)`);
+      assertEqual(value, mark(i), `${told}. The value of ${key} (invariant 9)`);
       for (const [name, count] of [
         [key, readCount],
         [`${key}x`, n1.get(`${key}x`).readCount],
       ] as const)
-        claim(
+        assertThat(
           count <= mostLevels,
           `${told}. There are at most ${mostLevels} levels, but a Get of ${name} read ${count} segments. It may read one of each level (invariant 12)`,
         );
@@ -34,7 +34,7 @@ export function readsOneOfEachLevel(work: Exercise): void {
 function growsAsConfigured(work: Exercise): void {
   const { n1 } = filled(leveled(work, 16), config, 200, 200);
   const most = Math.max(...Array.from({ length: 200 }, (_, i) => n1.get(`k${i}x`).readCount));
-  claim(
+  assertThat(
     most <= 2,
     `200 keys were put, with memtableSize = 4 and growth = 16. They fit into two levels, but a Get read ${most} segments (invariant 12)`,
   );
@@ -42,13 +42,13 @@ function growsAsConfigured(work: Exercise): void {
 
 export function writesLittleAtOnce(work: Exercise): void {
   const { counts } = filled(leveled(work, growth), config, 500, 500);
-  same(
+  assertEqual(
     counts.slice(0, 3),
     [1, 1, 1],
     `The store is new, ${text}. Three keys were put. How many pairs the store wrote for each, to its log and elsewhere (invariant 10)`,
   );
   const most = Math.max(...counts);
-  claim(
+  assertThat(
     most <= 100,
     `500 keys were put, ${text}. For put number ${counts.indexOf(most) + 1}, the store wrote ${most} pairs. At most 100 pairs are allowed (invariant 12)`,
   );
@@ -57,7 +57,7 @@ export function writesLittleAtOnce(work: Exercise): void {
 export function writesFewTimes(work: Exercise): void {
   const { counts } = filled(leveled(work, growth), config, 100, 1_000);
   const average = counts.reduce((a, b) => a + b, 0) / counts.length;
-  claim(
+  assertThat(
     average <= 15,
     `100 keys were put, ten times each, ${text}. For each put, the store wrote ${average.toFixed(1)} pairs on average. At most 15 pairs are allowed (invariant 10)`,
   );
@@ -72,7 +72,7 @@ export function deletedStaysDeleted(work: Exercise): void {
     n1.put("phone", null);
     for (let i = 1; i <= 60; i++) {
       n1.put(`${i % 2 === 0 ? "b" : "y"}${i}`, "x");
-      same(
+      assertEqual(
         n1.get("phone").value,
         null,
         `phone = 555 was put, then ${others} other keys, and then phone was deleted. ${i} other keys followed. The value of phone (invariant 9)`,
@@ -86,7 +86,7 @@ export function forgetsTheDeleted(work: Exercise): void {
   for (let i = 0; i < 500; i += 10)
     for (const value of [mark(i), null]) for (let j = i; j < i + 10; j++) n1.put(`ghost ${j}.`, value);
   const left = timesIn([n1.disk], /ghost \d+\./g).size;
-  claim(
+  assertThat(
     left <= 100,
     `500 keys were put and deleted, ${text}. The disk still names ${left} of these keys. At most 100 are allowed (invariant 10)`,
   );

@@ -1,6 +1,6 @@
-import { app, type Json, type NodeId, Solo } from "#lib/sim";
+import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, Named, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 export type ReplicaClass = Exercise["Replica"];
 const syncMs = 50;
@@ -10,7 +10,7 @@ type Of<K extends Kind> = Extract<ReplicaMessage, { type: K }>;
 
 /** One replica of the work, n1. The test plays its application and the other replicas. */
 export class ReplicaBench {
-  readonly solo: Solo<ReplicaMessage, unknown>;
+  readonly solo: NodeHarness<ReplicaMessage, unknown>;
   readonly #Replica: ReplicaClass;
   readonly #others: readonly NodeId[];
   #seq = 0;
@@ -18,7 +18,7 @@ export class ReplicaBench {
   constructor(Replica: ReplicaClass, peers: readonly NodeId[] = ["n2", "n22"]) {
     this.#Replica = Replica;
     this.#others = peers;
-    this.solo = new Solo(this.newLife(), { self: "n1", peers });
+    this.solo = new NodeHarness(this.newLife(), { self: "n1", peers });
   }
 
   newLife(): InstanceType<ReplicaClass> {
@@ -33,7 +33,7 @@ export class ReplicaBench {
   /** An edit that must succeed. Gives its revision. */
   edited(id: string, parent: RevisionId | null, body: Json, isDeleted = false): RevisionId {
     const answer = this.edit(id, parent, body, isDeleted);
-    claim(
+    assertThat(
       answer?.type === "Edited",
       `An edit of the document ${JSON.stringify(id)} had the parent ${parent ?? "null, because the document is new"}. n1 should answer Edited, but it answered ${answer?.type ?? "nothing"} (invariant 6)`,
     );
@@ -43,7 +43,7 @@ export class ReplicaBench {
   open(id: string): readonly Revision[] {
     const seq = ++this.#seq;
     const answer = this.#answer(seq, { type: "Open", seq, id });
-    claim(answer?.type === "Opened", `n1 was asked to Open ${JSON.stringify(id)}, but gave no answer`);
+    assertThat(answer?.type === "Opened", `n1 was asked to Open ${JSON.stringify(id)}, but gave no answer`);
     return answer.leaves;
   }
 

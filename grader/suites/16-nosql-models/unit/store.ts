@@ -1,7 +1,7 @@
 import { app } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { StoreMessage } from "#protocol/16-nosql-models";
-import { claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
 import { mark, StoreBench, type StoreClass, timesIn, valuePattern } from "../cluster/store-harness.ts";
 
 /** Nothing is merged. */
@@ -9,7 +9,7 @@ const manySegments = { memtableSize: 4, mostSegments: 1_000 };
 
 function expectValue(n1: StoreBench, key: string, expected: string | null, text: string): void {
   const { value } = n1.get(key);
-  same(value ?? null, expected, `${text}. The value of ${JSON.stringify(key)} (invariant 9)`);
+  assertEqual(value ?? null, expected, `${text}. The value of ${JSON.stringify(key)} (invariant 9)`);
 }
 
 export function findsWhatIsStored(Store: StoreClass): void {
@@ -19,7 +19,7 @@ export function findsWhatIsStored(Store: StoreClass): void {
   for (let round = 1; round <= 3; round++)
     for (const [i, key] of keys.entries()) {
       const value = round === 2 && i % 2 === 0 ? "" : `${key} ${round}`;
-      claim(n1.put(key, value), `${JSON.stringify(key)} was put, but the store didn't answer Stored`);
+      assertThat(n1.put(key, value), `${JSON.stringify(key)} was put, but the store didn't answer Stored`);
       expectValue(n1, key, value, `${JSON.stringify(key)} was put to ${JSON.stringify(value)}`);
     }
   for (const key of keys)
@@ -42,7 +42,7 @@ export function deletedStaysDeleted(Store: StoreClass, mostSegments = manySegmen
     n1.put("phone", "555");
     for (let i = 0; i < others; i++) n1.put(`a${i}`, "x");
     n1.put("phone", null);
-    const text = `phone = "555" was put, then ${counted(others, "other key")}, and then phone was deleted`;
+    const text = `phone = "555" was put, then ${pluralize(others, "other key")}, and then phone was deleted`;
     expectValue(n1, "phone", null, text);
     for (let i = 1; i <= 12; i++) {
       n1.put(`b${i}`, "x");
@@ -59,12 +59,12 @@ export function writesTwice(Store: StoreClass): void {
   const times = timesIn(n1.written, valuePattern);
   const most = [...times].reduce((a, b) => (b[1] > a[1] ? b : a), ["", 0]);
   const text = "80 keys were put, with memtableSize = 4, and nothing had to be merged";
-  claim(
+  assertThat(
     most[1] <= 2,
     `${text}. The store wrote the value ${most[0]} ${most[1]} times, but it should write each value twice, to the log and to one segment (invariant 10)`,
   );
   const writeCount = n1.written.filter((it) => it.includes("«")).length;
-  claim(
+  assertThat(
     writeCount <= 100,
     `${text}. The store wrote values ${writeCount} times. It should append 80 times to the log, and write 20 segments (invariant 10)`,
   );
@@ -85,7 +85,7 @@ export function startsWithoutSegments(Store: StoreClass): void {
     ["often", 42],
   ] as const)
     expectValue(n1, key, mark(last), `${text}. After the restart`);
-  claim(
+  assertThat(
     read.size <= manySegments.memtableSize,
     `${text}. At its start, the store read ${read.size} values from the cells of its disk, but it should read no segment (invariant 11)`,
   );
@@ -105,7 +105,7 @@ export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: P
   const message: StoreMessage = { type: "Put", seq: 1_000, key, value };
   const calm = begin();
   calm.solo.receive(app, message);
-  for (const { count, kept, text } of crashesAmong("n1", calm.solo.effects)) {
+  for (const { count, kept, text } of crashPoints("n1", calm.solo.effects)) {
     const n1 = begin();
     const sent = n1.solo.receiveAndCrash(app, message, count, kept);
     n1.restart();
@@ -117,12 +117,13 @@ export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: P
       for (const name of after.keys()) {
         const found = n1.get(name).value;
         const isOld = !isStored && found === (before.get(name) ?? null);
-        if (!isOld) same(found, after.get(name), `${told}${again}, the value of ${name} (invariant 9)`);
+        if (!isOld)
+          assertEqual(found, after.get(name), `${told}${again}, the value of ${name} (invariant 9)`);
       }
       for (let i = 0; i < 3; i++) n1.put(`later${i}`, "x");
     }
     const logLength = n1.solo.written.entries.length;
-    claim(
+    assertThat(
       logLength <= config.memtableSize,
       `${told}, six more pairs were put, and the log has ${logLength} pairs. With ${config.memtableSize} keys or more in the memtable, the store should write a segment and empty the log (invariant 10)`,
     );

@@ -1,7 +1,7 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage, News } from "#protocol/17-failures-and-rebalancing";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const members = ["n1", "n2", "n3", "n4"];
 const config = {
@@ -19,7 +19,7 @@ export const around: Template<Exercise> = {
   name: "17.3/around",
   make(work, draw) {
     const { random } = draw;
-    const play = new Play<MemberMessage>(draw, {
+    const play = new QuestionRun<MemberMessage>(draw, {
       nodes: Object.fromEntries(members.map((id) => [id, () => new work.Member(config) as AnyNode])),
       show: ["target", "node", "asker"],
       hide: /timer|asker = n[234]|^n[234].*(PingReq|Silent)/,
@@ -80,7 +80,7 @@ export const rumors: Template<Exercise> = {
     const { random } = draw;
     // With so long a period, n1 asks no questions of its own.
     const listens = { ...config, members: [...members, "n5"], periodMs: 1e9, newsLimit: 1 };
-    const play = new Play<MemberMessage>(draw, {
+    const play = new QuestionRun<MemberMessage>(draw, {
       nodes: { n1: () => new work.Member(listens) as AnyNode },
       clients: listens.members.slice(1),
       show: ["status", "incarnation"],

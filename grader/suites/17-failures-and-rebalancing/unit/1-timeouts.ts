@@ -1,5 +1,5 @@
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 import { gapsOf } from "../cluster/heartbeats.ts";
 
 type Functions = Pick<Exercise, "falseAlarms" | "shortestTimeout">;
@@ -15,13 +15,13 @@ export function countsAlarms({ falseAlarms }: Functions): void {
     [1_000, 0],
     [0, 7],
   ] as const) {
-    same(
+    assertEqual(
       falseAlarms(gaps, timeoutMs),
       alarms,
       `The gaps were ${gaps.join(", ")} ms. The false alarms with a timeout of ${timeoutMs} ms`,
     );
   }
-  same(falseAlarms([], 100), 0, "There were no gaps yet. The false alarms with a timeout of 100 ms");
+  assertEqual(falseAlarms([], 100), 0, "There were no gaps yet. The false alarms with a timeout of 100 ms");
 }
 
 export function findsTheTimeout({ shortestTimeout }: Functions): void {
@@ -36,14 +36,18 @@ export function findsTheTimeout({ shortestTimeout }: Functions): void {
     [8, 0],
     [99, 0],
   ] as const) {
-    same(
+    assertEqual(
       shortestTimeout(gaps, mostAlarms),
       timeoutMs,
       `The gaps were ${gaps.join(", ")} ms. The shortest timeout with ${mostAlarms} false alarms or fewer`,
     );
   }
-  same(shortestTimeout([], 0), 0, "There were no gaps yet. The shortest timeout without a false alarm");
-  same(gaps, before, "shortestTimeout was given some gaps. The same gaps afterwards");
+  assertEqual(
+    shortestTimeout([], 0),
+    0,
+    "There were no gaps yet. The shortest timeout without a false alarm",
+  );
+  assertEqual(gaps, before, "shortestTimeout was given some gaps. The same gaps afterwards");
 }
 
 /** On links with thousands of gaps, both functions have to agree. */
@@ -54,13 +58,17 @@ export function agree({ falseAlarms, shortestTimeout }: Functions): void {
       const timeoutMs = shortestTimeout(many, mostAlarms);
       const at = (ms: number) => many.filter((gap) => gap > ms).length;
       const about = `A ${link} link has had 2,000 heartbeats. For ${mostAlarms} false alarms or fewer, shortestTimeout gave ${timeoutMs} ms.`;
-      same(at(timeoutMs) <= mostAlarms, true, `${about} Whether that timeout causes so few`);
-      same(
+      assertEqual(at(timeoutMs) <= mostAlarms, true, `${about} Whether that timeout causes so few`);
+      assertEqual(
         at(timeoutMs - 1) > mostAlarms,
         true,
         `${about} Whether a timeout that is 1 ms shorter causes more`,
       );
-      same(falseAlarms(many, timeoutMs), at(timeoutMs), `${about} The false alarms that falseAlarms counts`);
+      assertEqual(
+        falseAlarms(many, timeoutMs),
+        at(timeoutMs),
+        `${about} The false alarms that falseAlarms counts`,
+      );
     }
   }
 }

@@ -4,7 +4,7 @@ import {
   type Exercise,
   unlikelihood,
 } from "#protocol/17-failures-and-rebalancing";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { gapsOf } from "../cluster/heartbeats.ts";
 
 type Functions = Pick<Exercise, "createDetector">;
@@ -24,7 +24,7 @@ function hear(detector: Detector, gaps: readonly number[], fromMs = 0): number {
 
 /** The same number, up to the rounding of another order of the same sums. */
 function near(actual: number, expected: number, sentence: string): void {
-  claim(
+  assertThat(
     Math.abs(actual - expected) < 0.001,
     `${sentence}: it should be ${expected.toFixed(3)}, but it is ${Number.isFinite(actual) ? actual.toFixed(3) : actual}`,
   );
@@ -32,7 +32,7 @@ function near(actual: number, expected: number, sentence: string): void {
 
 export function startsWithAGuess({ createDetector }: Functions): void {
   const detector = createDetector(config);
-  same(detector.phi(5_000), 0, "No heartbeat has arrived yet. phi at 5,000 ms");
+  assertEqual(detector.phi(5_000), 0, "No heartbeat has arrived yet. phi at 5,000 ms");
   detector.heard(5_000);
   const after = "The first heartbeat arrived at 5,000 ms, and firstGapMs is 100.";
   near(detector.phi(5_100), unlikelihood(0), `${after} phi at 5,100 ms, which is as long as expected`);
@@ -118,13 +118,13 @@ export function suitsBothLinks({ createDetector }: Functions): void {
       if (detector.phi(atMs) > 8) alarms++;
       detector.heard(atMs);
     }
-    claim(
+    assertThat(
       alarms <= mostAlarms,
       `On a ${link} link, 2,000 heartbeats arrived, and phi was above 8 before ${alarms} of them. At most ${mostAlarms} would be right`,
     );
     let silentMs = 0;
     while (detector.phi(atMs + silentMs) <= 8 && silentMs < 5_000) silentMs++;
-    claim(
+    assertThat(
       silentMs <= mostMs,
       `Then no more heartbeats arrived. phi was above 8 only after ${silentMs} ms, but on this ${link} link, ${mostMs} ms should be enough`,
     );

@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Ping } from "#protocol/17-failures-and-rebalancing";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { MemberBench, type MemberClass, named, only, told } from "./member-harness.ts";
 
 const six = ["n1", "n2", "n11", "n3", "constructor", "__proto__"];
@@ -10,12 +10,16 @@ export function asksOneAPeriod(Member: MemberClass): void {
   const asked: NodeId[] = [];
   for (let period = 1; period <= 60; period++) {
     const { to, ping, sent } = n1.nextQuestion();
-    same(only(sent, "Ping").length, 1, "A period begins. The number of members that n1 asks (invariant 2)");
+    assertEqual(
+      only(sent, "Ping").length,
+      1,
+      "A period begins. The number of members that n1 asks (invariant 2)",
+    );
     asked.push(to);
     n1.answer(to, ping);
     // Not to the end of the period, because the next question comes then.
     const others = n1.solo.advance(n1.config.periodMs - 20);
-    same(
+    assertEqual(
       others.map(({ to: other, message }) => `${message.type} to ${other}`),
       [],
       `n1 has asked ${named(to)}, and got an answer at once. What else n1 sent in this period (invariant 2)`,
@@ -25,12 +29,12 @@ export function asksOneAPeriod(Member: MemberClass): void {
   for (const id of six.slice(1)) {
     const places = [-1, ...asked.flatMap((it, i) => (it === id ? [i] : [])), asked.length];
     const longest = Math.max(...places.slice(1).map((place, i) => place - places[i]!));
-    claim(
+    assertThat(
       longest <= most,
       `n1 knows 5 other members, and asked ${longest - 1} times in a row without asking ${named(id)}. If n1 asked each member once in a round, this could happen at most ${most - 1} times in a row (invariant 3)`,
     );
   }
-  same(asked.includes("n1"), false, "Whether n1 asks itself");
+  assertEqual(asked.includes("n1"), false, "Whether n1 asks itself");
 }
 
 export function asksHelpers(Member: MemberClass): void {
@@ -39,23 +43,23 @@ export function asksHelpers(Member: MemberClass): void {
   for (let period = 1; period <= 40; period++) {
     const { to: target, ping } = n1.nextQuestion();
     const early = n1.solo.advance(n1.config.ackMs - 1);
-    same(
+    assertEqual(
       only(early, "PingReq").length,
       0,
       `ackMs is ${n1.config.ackMs}. The helpers that n1 asked 1 ms before this time was over`,
     );
     const late = only(n1.solo.advance(2), "PingReq");
-    same(
+    assertEqual(
       new Set(late.map(({ to }) => to)).size,
       2,
       `n1 has asked ${named(target)}, and got no answer for ${n1.config.ackMs} ms. helperCount is 2. The number of helpers that n1 asked (invariant 1)`,
     );
     for (const { to, message } of late) {
-      claim(
+      assertThat(
         to !== target && to !== "n1",
         `n1 has got no answer from ${named(target)}. The helpers should be other members, and n1 asked ${named(to)}`,
       );
-      same(
+      assertEqual(
         [message.target, message.seq],
         [target, ping.seq],
         `n1 has got no answer from ${named(target)} to question ${ping.seq}. The target and the seq of the PingReq`,
@@ -63,7 +67,7 @@ export function asksHelpers(Member: MemberClass): void {
       helpers.add(to);
     }
   }
-  same(
+  assertEqual(
     [...helpers].sort(),
     six.slice(1).sort(),
     "n1 has asked two helpers in each of 40 periods. All members that have helped, since n1 should choose its helpers anew each time",
@@ -78,7 +82,7 @@ export function copesWithFew(Member: MemberClass): void {
   ] as const) {
     const n1 = new MemberBench(Member, members);
     const { to } = n1.nextQuestion();
-    same(
+    assertEqual(
       only(n1.solo.advance(n1.config.ackMs + 1), "PingReq").length,
       helperCount,
       `The members are ${members.join(", ")}, and ${to} doesn't answer n1. The number of helpers that n1 asked`,
@@ -86,25 +90,25 @@ export function copesWithFew(Member: MemberClass): void {
   }
   const without = new MemberBench(Member, six, { helperCount: 0 });
   const { to: silent } = without.nextQuestion();
-  same(
+  assertEqual(
     only(without.solo.advance(without.config.ackMs + 1), "PingReq").length,
     0,
     `helperCount is 0, and n1 gets no answer from ${named(silent)}. The number of helpers that n1 asked`,
   );
   const alone = new MemberBench(Member, ["n1"]);
-  same(alone.solo.advance(1_000), [], "n1 is the only member. What it sent in five periods");
+  assertEqual(alone.solo.advance(1_000), [], "n1 is the only member. What it sent in five periods");
 }
 
 export function callsSilent(Member: MemberClass): void {
   const n1 = new MemberBench(Member, six);
   const { to } = n1.nextQuestion();
   const early = n1.solo.advance(n1.config.periodMs - 1);
-  same(
+  assertEqual(
     told(early),
     [],
     `n1 has got no answer from ${named(to)}, and the period isn't over. What n1 has told its application`,
   );
-  same(
+  assertEqual(
     told(n1.solo.advance(1)),
     [`${to} silent`],
     `n1 has got no answer from ${named(to)} for a whole period, and no helper has passed an answer on. What n1 told its application then`,
@@ -116,7 +120,7 @@ export function countsHelpersAnswers(Member: MemberClass): void {
   const { to, ping } = n1.nextQuestion();
   const [request] = only(n1.solo.advance(n1.config.ackMs + 1), "PingReq");
   n1.answer(request?.to ?? "n2", ping);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     [],
     `n1 has got no answer from ${named(to)} itself, but a helper has passed an answer on. What n1 told its application at the end of the period (invariant 1)`,
@@ -128,7 +132,7 @@ export function helps(Member: MemberClass): void {
   const ask = (from: NodeId, target: NodeId, seq: number) =>
     n1.solo.receive(from, { type: "PingReq", seq, target, news: [] });
   const pings = [...ask("n2", "n3", 7), ...ask("n11", "n3", 7), ...ask("n2", "constructor", 8)];
-  same(
+  assertEqual(
     pings.map(({ to, message }) => `${message.type} to ${to}`),
     ["Ping to n3", "Ping to n3", "Ping to constructor"],
     'n2 and n11 have asked n1 to ask n3, and n2 has asked n1 to ask the member "constructor". What n1 sent',
@@ -136,7 +140,7 @@ export function helps(Member: MemberClass): void {
   const acks = only(pings, "Ping")
     .reverse()
     .flatMap(({ to, message }) => n1.answer(to, message));
-  same(
+  assertEqual(
     acks.map(({ to, message }) => `${message.type} ${"seq" in message ? message.seq : ""} to ${to}`),
     ["Ack 8 to n2", "Ack 7 to n11", "Ack 7 to n2"],
     'Then the member "constructor" answered, and after it n3 answered twice: for n11, and for n2. What n1 sent (invariant 1)',
@@ -153,7 +157,7 @@ export function keepsOwnQuestionApart(Member: MemberClass): void {
     "Ping",
   );
   if (forwarded) n1.answer(target, forwarded.message);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     [`${to} silent`],
     `n1 has asked ${named(to)}, and gets no answer. Meanwhile, n1 was a helper, and ${named(target)} has answered a question of n2 with the same seq. What n1 told its application at the end of the period (invariant 1)`,
@@ -166,7 +170,7 @@ export function numbersItsQuestions(Member: MemberClass): void {
   const seen = new Set<number>();
   for (let life = 1; life <= 5; life++) {
     for (const { message } of only(n1.solo.advance(100 * n1.config.periodMs), "Ping")) {
-      claim(
+      assertThat(
         !seen.has(message.seq),
         `n1 has asked ${seen.size} questions in ${life === 1 ? "its first life" : `${life} lives`}, and gives the next one the seq ${message.seq}. An earlier question had the same seq, so a late answer to it would count for the new one (invariant 1)`,
       );
@@ -176,7 +180,7 @@ export function numbersItsQuestions(Member: MemberClass): void {
   }
   const before = n1.nextQuestion().ping.seq;
   n1.solo.clockErrorMs = -n1.config.periodMs;
-  claim(
+  assertThat(
     n1.nextQuestion().ping.seq !== before,
     `n1 has asked a question with the seq ${before}. Then n1's clock jumped back by ${n1.config.periodMs} ms, and n1 gave its next question the same seq. So a late answer to the first question would count for the second one (invariant 1)`,
   );
@@ -189,7 +193,7 @@ export function ignoresLateAnswers(Member: MemberClass): void {
   n1.crash();
   n1.nextQuestion();
   for (const ping of old) n1.answer("n2", ping);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     ["n2 silent"],
     "n1 has asked n2 five times, crashed, started again, and asked n2 once more. Then the answers to the first five questions arrived. What n1 told its application at the end of the period (invariant 1)",
@@ -197,7 +201,7 @@ export function ignoresLateAnswers(Member: MemberClass): void {
   const { ping } = n1.nextQuestion();
   n1.nextQuestion();
   n1.answer("n2", ping);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     ["n2 silent"],
     "n2's answer arrived when n1 had asked the next question, which n2 didn't answer. What n1 told its application at the end of that period (invariant 1)",

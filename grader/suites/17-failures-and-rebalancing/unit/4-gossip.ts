@@ -1,6 +1,6 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise, MemberConfig, News, Rumors } from "#protocol/17-failures-and-rebalancing";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/members.ts";
 
 type Functions = Pick<Exercise, "createRumors" | "overrides">;
@@ -39,7 +39,7 @@ export function comparesNews({ overrides }: Functions): void {
     ["dead 2", "dead 2", false],
   ];
   for (const [later, known, wins] of table) {
-    same(
+    assertEqual(
       overrides(news("n3", later), news("n3", known)),
       wins,
       `n1 believes "n3 ${known}", and hears "n3 ${later}". Whether the news overrides the belief (invariant 5)`,
@@ -49,7 +49,11 @@ export function comparesNews({ overrides }: Functions): void {
 
 export function believesTheNewest(work: Functions): void {
   const rumors = begin(work);
-  same(shown(rumors.of("constructor")), "constructor alive 0", "n1 has heard nothing. What n1 believes");
+  assertEqual(
+    shown(rumors.of("constructor")),
+    "constructor alive 0",
+    "n1 has heard nothing. What n1 believes",
+  );
   for (const [word, believed] of [
     ["suspect 0", "suspect 0"],
     ["suspect 0", null],
@@ -62,22 +66,26 @@ export function believesTheNewest(work: Functions): void {
     ["suspect 9", null],
   ] as const) {
     const before = shown(rumors.of("n11"));
-    same(
+    assertEqual(
       shown(rumors.hear(news("n11", word))),
       believed && `n11 ${believed}`,
       `n1 believes "${before}", and hears "n11 ${word}". What \`hear\` returns (invariant 5)`,
     );
-    same(
+    assertEqual(
       shown(rumors.of("n11")),
       believed ? `n11 ${believed}` : before,
       `n1 believed "${before}", and heard "n11 ${word}". What n1 believes now (invariant 5)`,
     );
   }
-  same(shown(rumors.of("n1")), "n1 alive 0", "n1 has only heard news about n11. What n1 says about itself");
+  assertEqual(
+    shown(rumors.of("n1")),
+    "n1 alive 0",
+    "n1 has only heard news about n11. What n1 says about itself",
+  );
   for (let i = 0; i < 10; i++) rumors.tell("n2");
   for (const old of [news("n11", "suspect 9"), news("n1", "alive 0")]) {
     rumors.hear(old);
-    same(
+    assertEqual(
       rumors.tell("n2"),
       [],
       `n1 has told all of its news, and hears "${shown(old)}", which changes nothing. What n1 tells next (invariant 6)`,
@@ -93,17 +101,17 @@ export function contradicts(work: Functions): void {
     if (heard < incarnation) continue;
     const answer = rumors.hear(news("n1", word));
     const source = word.startsWith("alive") ? ", which n1 itself said before a crash" : "";
-    claim(
+    assertThat(
       answer?.node === "n1" && answer.status === "alive" && answer.incarnation > heard,
       `n1 hears "n1 ${word}"${source}. n1 should answer that it's alive, with an incarnation above ${heard}, but \`hear\` returned ${JSON.stringify(shown(answer))} (invariants 3 and 5)`,
     );
     incarnation = answer.incarnation;
-    same(
+    assertEqual(
       shown(rumors.of("n1")),
       shown(answer),
       `n1 has heard "n1 ${word}", and contradicted. What n1 says about itself`,
     );
-    same(
+    assertEqual(
       rumors.tell("n2").map(shown),
       [shown(answer)],
       `n1 has heard "n1 ${word}", and contradicted. What n1 tells n2 (invariant 3)`,
@@ -117,30 +125,30 @@ export function repeatsItself(work: Functions): void {
   rumors.hear(news("n1", "suspect 4"));
   const mine = shown(rumors.of("n1"));
   for (let i = 0; i < 20; i++) rumors.tell("n2");
-  same(
+  assertEqual(
     rumors.tell("n2"),
     [],
     "n1 has contradicted a suspicion, and has sent 20 messages since then. What n1 tells next",
   );
-  same(
+  assertEqual(
     rumors.hear(news("n1", "dead 4")),
     null,
     `n1 has said "${mine}", and hears old news: "n1 dead 4". What \`hear\` returns`,
   );
-  same(
+  assertEqual(
     rumors.tell("n2").map(shown),
     [mine],
     `n1 has said "${mine}", and another member still believes "n1 dead 4". What n1 tells next (invariant 3)`,
   );
   for (let i = 0; i < 20; i++) rumors.tell("n2");
   rumors.hear(rumors.of("n1"));
-  same(
+  assertEqual(
     rumors.tell("n2").map(shown),
     [],
     `n1 has told "${mine}" often enough, and now hears the same news from another member. What n1 tells next (invariant 6)`,
   );
   rumors.hear(news("n1", "alive 4"));
-  same(
+  assertEqual(
     rumors.tell("n2").map(shown),
     [mine],
     `n1 has told "${mine}" often enough, but another member has missed it and still says "n1 alive 4". What n1 tells next (invariant 3)`,
@@ -153,16 +161,16 @@ export function warnsTheReceiver(work: Functions): void {
   for (let i = 0; i < 30; i++) {
     const told = rumors.tell("n11");
     const [first] = told;
-    claim(
+    assertThat(
       told.length <= 2,
       `newsLimit is 2. n1 sent ${told.length} pieces of news in one message to n11, which n1 believes to be dead (invariant 6)`,
     );
-    same(
+    assertEqual(
       first && shown(first),
       "n11 dead 0",
       `n1 believes that n11 and three others are dead, and sends message ${i + 1} to n11. The first piece of news in it, since n11 can contradict it (invariant 3)`,
     );
-    same(
+    assertEqual(
       told.filter(({ node }) => node === "n11").length,
       1,
       `n1 believes that n11 and three others are dead, and sends message ${i + 1} to n11. How often n11 is in the news of this message`,
@@ -170,7 +178,11 @@ export function warnsTheReceiver(work: Functions): void {
   }
   rumors.hear(news("n11", "alive 1"));
   for (let i = 0; i < 30; i++) rumors.tell("n2");
-  same(rumors.tell("n11"), [], "n11 is alive, and all other news is old. What n1 tells n11 (invariant 6)");
+  assertEqual(
+    rumors.tell("n11"),
+    [],
+    "n11 is alive, and all other news is old. What n1 tells n11 (invariant 6)",
+  );
 }
 
 /** If a dead member is told again and again that it's dead, the others still have to hear it. */
@@ -178,7 +190,7 @@ export function tellsTheOthers(work: Functions): void {
   const rumors = begin(work);
   rumors.hear(news("n11", "dead 0"));
   for (let i = 0; i < 10; i++) rumors.tell("n11");
-  same(
+  assertEqual(
     Array.from({ length: 10 }, () => rumors.tell("n2")).flat().length,
     4,
     "tellCount is 4. n1 believes that n11 is dead, and has told n11 so 10 times, which doesn't count. How often n1 told n2 in the next 10 messages (invariant 3)",
@@ -187,14 +199,14 @@ export function tellsTheOthers(work: Functions): void {
 
 export function tellsLittle(work: Functions): void {
   const rumors = begin(work);
-  same(rumors.tell("n2"), [], "n1 has heard nothing. What n1 tells n2");
+  assertEqual(rumors.tell("n2"), [], "n1 has heard nothing. What n1 tells n2");
   const dead = ["n3", "n11", "constructor", "__proto__", "n4"];
   for (const node of dead) rumors.hear(news(node, "dead 0"));
   const counts = new Map(dead.map((node) => [node, 0]));
   const count = (times: number) => {
     for (let i = 0; i < times; i++) {
       const told = rumors.tell(i % 2 === 0 ? "n2" : "n5");
-      claim(
+      assertThat(
         told.length <= 3,
         `newsLimit is 3. n1 has heard that five members are dead, and sent ${told.length} pieces of news in one message (invariant 6)`,
       );
@@ -202,13 +214,13 @@ export function tellsLittle(work: Functions): void {
     }
   };
   count(2);
-  same(
+  assertEqual(
     [...counts.values()].every((it) => it > 0),
     true,
     `newsLimit is 3. n1 has heard that five members are dead, and sent two messages. Whether all five were in them, because news that was told least goes first`,
   );
   count(40);
-  same(
+  assertEqual(
     Object.fromEntries(counts),
     Object.fromEntries(dead.map((node) => [node, 4])),
     "tellCount is 4. How often n1 told each piece of news in 42 messages (invariant 6)",
@@ -217,7 +229,7 @@ export function tellsLittle(work: Functions): void {
   rumors.hear(news("n3", "dead 0"));
   counts.clear();
   count(40);
-  same(
+  assertEqual(
     Object.fromEntries(counts),
     { n4: 4 },
     "Then n1 heard that n4 is alive after all, which is news, and once more that n3 is dead, which isn't. What n1 told in the next 40 messages, and how often (invariant 6)",

@@ -1,8 +1,8 @@
 import { Stream } from "#lib/random";
 import type { NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Exercise, Placement } from "#protocol/17-failures-and-rebalancing";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
 type Functions = Pick<Exercise, "spread">;
 
@@ -28,13 +28,13 @@ export function checkEven(
   const count = Math.min(copyCount, nodes.length);
   for (const [shard, holders] of placement.entries()) {
     const good = new Set(holders.filter((it) => nodes.includes(it)));
-    claim(
+    assertThat(
       good.size === count && holders.length === count,
       `${when} Shard ${shard} should be on ${count} different nodes of ${nodes.join(", ")}, but it's on ${holders.join(", ") || "none"} (invariant 9)`,
     );
   }
   const loads = loadsOf(placement, nodes);
-  claim(
+  assertThat(
     Math.max(...loads) - Math.min(...loads) <= 1,
     `${when} ${nodes.join(", ")} have ${loads.join(", ")} shards. No node should have two shards more than another node (invariant 9)`,
   );
@@ -54,7 +54,7 @@ function* clusters(count: number): Generator<{ nodes: NodeId[]; placement: Place
 export function placesEvenly({ spread }: Functions): void {
   for (const { nodes, copyCount, placement } of clusters(60)) {
     const wanted = spread(placement, nodes, copyCount);
-    same(
+    assertEqual(
       wanted.length,
       placement.length,
       `There are ${placement.length} shards. The shards that spread has placed`,
@@ -63,7 +63,7 @@ export function placesEvenly({ spread }: Functions): void {
       wanted,
       nodes,
       copyCount,
-      `${placement.length} new shards, with ${counted(copyCount, "copy", "copies")} each.`,
+      `${placement.length} new shards, with ${pluralize(copyCount, "copy", "copies")} each.`,
     );
   }
   const alone = spread([[], []], ["n1", "n2"], 3);
@@ -88,7 +88,11 @@ export function repairs({ spread }: Functions): void {
       2,
       `n9 is dead, and copyCount is 2. The placement was ${before}.`,
     );
-    same(JSON.stringify(placement), before, "spread was given this placement. The same placement afterwards");
+    assertEqual(
+      JSON.stringify(placement),
+      before,
+      "spread was given this placement. The same placement afterwards",
+    );
   }
 }
 
@@ -98,7 +102,7 @@ export function usesWhatIsThere({ spread }: Functions): void {
   const everywhere = Array.from({ length: 6 }, () => nodes);
   const wanted = spread(everywhere, nodes, 2);
   checkEven(wanted, nodes, 2, "Six shards are on all four nodes, and copyCount is 2.");
-  same(
+  assertEqual(
     copiesMade(everywhere, wanted),
     0,
     "Six shards are on all four nodes, and copyCount is 2. The copies that have to be made (invariant 10)",
@@ -112,7 +116,7 @@ export function welcomesBack({ spread }: Functions): void {
   const wanted = spread(placement, nodes, 2);
   const when = "n1 and n2 have six shards. n3 comes back, and still has four of them. copyCount is 2.";
   checkEven(wanted, nodes, 2, when);
-  same(
+  assertEqual(
     copiesMade(placement, wanted),
     0,
     `${when} The copies that have to be made, since each node can keep four shards that it has (invariant 10)`,
@@ -123,15 +127,15 @@ export function movesLittle({ spread }: Functions): void {
   let [lost, made] = [0, 0];
   for (const { nodes, copyCount, placement } of clusters(60)) {
     const even = spread(placement, nodes, copyCount);
-    const about = `${nodes.length} nodes have ${even.length} shards, with ${counted(copyCount, "copy", "copies")} each, evenly spread.`;
-    same(
+    const about = `${nodes.length} nodes have ${even.length} shards, with ${pluralize(copyCount, "copy", "copies")} each, evenly spread.`;
+    assertEqual(
       copiesMade(even, spread(even, nodes, copyCount)),
       0,
       `${about} The copies that a second spread wants to make (invariant 10)`,
     );
     const joined = spread(even, [...nodes, "new"], copyCount);
     checkEven(joined, [...nodes, "new"], copyCount, `${about} A node has joined.`);
-    same(
+    assertEqual(
       copiesMade(even, joined),
       Math.floor((even.length * copyCount) / (nodes.length + 1)),
       `${about} A node joins. The copies that have to be made (invariant 10)`,
@@ -141,7 +145,7 @@ export function movesLittle({ spread }: Functions): void {
     lost += even.filter((holders) => holders.includes(dead)).length;
     made += copiesMade(even, spread(even, living, copyCount));
   }
-  claim(
+  assertThat(
     made <= 1.1 * lost,
     `In many clusters, a node died, and ${lost} copies were lost in all. ${made} new copies would be made, but ${Math.floor(1.1 * lost)} should be enough (invariant 10)`,
   );

@@ -1,8 +1,8 @@
 import { Stream } from "#lib/random";
 import type { NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Copy, Drop, Exercise, Placement } from "#protocol/17-failures-and-rebalancing";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { checkEven } from "./5-placement.ts";
 
 type Functions = Pick<Exercise, "nextDeeds" | "spread">;
@@ -50,7 +50,7 @@ class Shifting {
         this.#happen();
       else this.#finish();
     }
-    claim(
+    assertThat(
       false,
       `Nodes have joined and died. nextDeeds was called ${mostAsked} times, and still finds something to do (invariant 9)`,
     );
@@ -107,14 +107,14 @@ class Shifting {
     const { shard, from, to } = copy;
     const holders = this.#living(this.#placement[shard]!);
     const about = `The nodes ${this.#nodes.join(", ")} are alive, and shard ${shard} is on ${holders.join(", ") || "none of them"}. nextDeeds copies this shard from ${from} to ${to}`;
-    claim(holders.includes(from), `${about}, but ${from} doesn't have the shard (invariant 7)`);
-    claim(this.#nodes.includes(to) && !holders.includes(to), `${about}, where it isn't needed`);
+    assertThat(holders.includes(from), `${about}, but ${from} doesn't have the shard (invariant 7)`);
+    assertThat(this.#nodes.includes(to) && !holders.includes(to), `${about}, where it isn't needed`);
     const isTwice = this.#copying.some((it) => it.shard === shard && it.to === to);
-    claim(!isTwice, `${about}, but another copy of this shard to ${to} is already under way`);
+    assertThat(!isTwice, `${about}, but another copy of this shard to ${to} is already under way`);
     this.#copying.push(copy);
     for (const node of [from, to]) {
       const count = this.#copying.filter((it) => it.from === node || it.to === node).length;
-      claim(
+      assertThat(
         count <= this.#streams,
         `${about}. Now ${node} takes part in ${count} copies at once, and streams is ${this.#streams} (invariant 8)`,
       );
@@ -125,21 +125,21 @@ class Shifting {
     const holders = this.#placement[shard]!;
     const others = this.#living(holders).filter((it) => it !== node);
     const enough = Math.min(this.#copyCount, this.#nodes.length);
-    claim(
+    assertThat(
       holders.includes(node),
       `nextDeeds drops shard ${shard} at ${node}, but ${node} doesn't have this shard`,
     );
-    claim(
+    assertThat(
       this.#nodes.includes(node),
       `nextDeeds drops shard ${shard} at ${node}, which is dead. If ${node} comes back, its copy may still be needed (invariant 7)`,
     );
     const left = others.length === 0 ? "no living node" : `only ${others.join(", ")}`;
-    claim(
+    assertThat(
       others.length >= enough,
-      `Shard ${shard} should have ${counted(enough, "living copy", "living copies")}. nextDeeds drops the copy on ${node}, and then ${left} would have the shard (invariant 7)`,
+      `Shard ${shard} should have ${pluralize(enough, "living copy", "living copies")}. nextDeeds drops the copy on ${node}, and then ${left} would have the shard (invariant 7)`,
     );
     const missing = this.#wanted[shard]!.filter((it) => !holders.includes(it));
-    claim(
+    assertThat(
       missing.length === 0,
       `\`wanted\` has shard ${shard} on ${this.#wanted[shard]!.join(", ")}. There is no copy on ${missing.join(" and ")} yet, but nextDeeds already drops the copy on ${node} (invariant 7)`,
     );
@@ -172,7 +172,7 @@ export function repairsTheRarestFirst({ nextDeeds }: Functions): void {
     streams: 1,
   };
   const [first] = nextDeeds(moment).filter(({ deed, shard }) => deed === "copy" && shard === 2);
-  same(
+  assertEqual(
     first !== undefined,
     true,
     "Shard 2 has one living copy, and all other shards have two. n1 can take part in only one copy at a time. Whether shard 2 is copied first (invariant 7)",
@@ -191,7 +191,7 @@ export function repairsTheRarestFirst({ nextDeeds }: Functions): void {
     ],
     streams: 2,
   });
-  same(
+  assertEqual(
     next?.shard,
     1,
     "Shard 0 has two copies. Shard 1 has one copy, and a second copy is under way, which may still fail. Both shards should also be on n3, which can take part in only one more copy now. The shard that is copied to n3 (invariant 7)",
@@ -207,12 +207,12 @@ export function usesAllStreams({ nextDeeds }: Functions): void {
     ["n2", "n5"],
     ["n3", "n6"],
   ];
-  same(
+  assertEqual(
     nextDeeds({ nodes, placement, wanted, copying: [], streams: 1 }).length,
     3,
     "Three shards have one copy each, on n1, n2 and n3. Each of them needs a second copy, on n4, n5 and n6. The copies that begin at once, with one stream for each node",
   );
-  same(
+  assertEqual(
     nextDeeds({
       nodes: [...nodes, "n7", "n8"],
       placement: [["n1"], ["n1", "n2"], ["n3"], ["n4", "n3"]],
@@ -228,7 +228,7 @@ export function usesAllStreams({ nextDeeds }: Functions): void {
     4,
     "n1 has shards 0 and 1, and shard 1 is also on n2. n3 has shards 2 and 3, and shard 3 is also on n4. Each of the four shards needs one more copy. The copies that begin at once, with one stream for each node",
   );
-  same(
+  assertEqual(
     nextDeeds({
       nodes,
       placement: [["n1"], ["n1"]],

@@ -1,5 +1,5 @@
 import type { Centers, Exercise, Level } from "#protocol/17-failures-and-rebalancing";
-import { same } from "../../../testkit/index.ts";
+import { assertEqual } from "../../../testkit/index.ts";
 
 type Functions = Pick<Exercise, "isEnough" | "survives" | "alwaysFinds">;
 
@@ -24,7 +24,7 @@ export function countsAnswers({ isEnough }: Functions): void {
     [{ east: 2, west: 2, constructor: 2 }, ["ONE", "LOCAL_QUORUM", "QUORUM", "EACH_QUORUM"]],
     [{ east: 3, west: 3, constructor: 2 }, levels],
   ] as const) {
-    same(
+    assertEqual(
       levels.filter((level) => isEnough({ level, at: "east" }, answers, copies)),
       enough,
       `The copies are ${shown(copies)}, and the client is in east. These have answered: ${shown(answers)}. The levels for which that's enough`,
@@ -43,12 +43,12 @@ export function survivesALoss({ survives }: Functions): void {
     [{ east: 2, west: 3 }, "east", ["ONE", "QUORUM"]],
   ] as const) {
     const before = shown(copies);
-    same(
+    assertEqual(
       levels.filter((level) => survives({ level, at: "east" }, lost, copies)),
       able,
       `The copies are ${before}. ${lost} is lost, and a client is in east. The levels at which it can go on`,
     );
-    same(shown(copies), before, "survives was given these copies. The same copies afterwards");
+    assertEqual(shown(copies), before, "survives was given these copies. The same copies afterwards");
   }
 }
 
@@ -78,7 +78,7 @@ export function findsWrites({ alwaysFinds }: Functions): void {
       ["west", sureFar],
     ] as const) {
       const read = at === "east" ? near : far;
-      same(
+      assertEqual(
         levels.filter((level) => alwaysFinds(read(level), near(write), copies)),
         found,
         `The copies are ${shown(copies)}. A client in east has written with ${write}. The levels at which a client in ${at} always finds this write`,

@@ -1,8 +1,8 @@
 import type { NodeId } from "#lib/sim";
-import { counted } from "#lib/trace";
-import { claim, same } from "../../../testkit/index.ts";
-import { MemberBench, type MemberClass, named, only, told } from "./member-harness.ts";
+import { pluralize } from "#lib/trace";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { gossipsInEachMessage } from "./4-suspicion.ts";
+import { MemberBench, type MemberClass, named, only, told } from "./member-harness.ts";
 
 const six = ["n1", "n2", "n11", "n3", "constructor", "__proto__"];
 const careful = { checksItself: true };
@@ -22,19 +22,23 @@ export function testsItself(Member: MemberClass): void {
   for (let period = 1; period <= 25; period++) {
     const { to, ping, tests, requests } = silence(n1);
     const story = `checksItself is true, and ${named(to)} hasn't answered n1 for ${n1.config.ackMs} ms.`;
-    same(
+    assertEqual(
       new Set(tests.map((test) => test.to)).size,
       2,
       `${story} helperCount is 2. The number of other members to which n1 then sent a Ping of its own (invariant 11)`,
     );
-    same(requests.length, 2, `${story} helperCount is 2. The number of helpers that n1 asked (invariant 1)`);
+    assertEqual(
+      requests.length,
+      2,
+      `${story} helperCount is 2. The number of helpers that n1 asked (invariant 1)`,
+    );
     seen.add(ping.seq);
     for (const test of tests) {
-      claim(
+      assertThat(
         test.to !== to && test.to !== "n1",
         `${story} The test should go to other members, but n1 sent a Ping to ${named(test.to)} (invariant 11)`,
       );
-      claim(
+      assertThat(
         !seen.has(test.message.seq),
         `${story} n1 tests itself with a Ping, whose seq ${test.message.seq} an earlier question had. So n1 can't know which of them is answered (invariant 11)`,
       );
@@ -42,14 +46,14 @@ export function testsItself(Member: MemberClass): void {
     }
     for (const test of tests) seen.add(test.message.seq);
   }
-  same(
+  assertEqual(
     [...tested].sort(),
     six.slice(1).sort(),
     "n1 has tested itself in each of 25 periods. It should choose at random, because the same few members may all be dead. All members that n1 has asked for that (invariant 11)",
   );
   n1.crash();
   for (const { message } of silence(n1).tests) {
-    claim(
+    assertThat(
       !seen.has(message.seq),
       `n1 has crashed, and now tests itself with the seq ${message.seq}, which it has used before. A slow answer from before the crash would count for this test (invariant 11)`,
     );
@@ -63,7 +67,7 @@ function savesMessages(Member: MemberClass): void {
   const n1 = new MemberBench(Member, six, careful);
   const { to, ping } = n1.nextQuestion();
   n1.answer(to, ping);
-  same(
+  assertEqual(
     n1.solo.advance(n1.config.periodMs - 20).length,
     0,
     `checksItself is true, and ${named(to)} has answered n1 at once. How many messages n1 then sent in this period (invariant 2)`,
@@ -75,10 +79,10 @@ export function doubtsItself(Member: MemberClass): void {
   const n1 = new MemberBench(Member, six, { ...careful, newsLimit: 4 });
   for (let period = 1; period <= 12; period++) {
     const { sent } = silence(n1);
-    same(
+    assertEqual(
       told(sent),
       [],
-      `checksItself is true. For ${counted(period - 1, "period")}, n1 has heard only questions of n2, and no answer. What n1 has told its application (invariant 11)`,
+      `checksItself is true. For ${pluralize(period - 1, "period")}, n1 has heard only questions of n2, and no answer. What n1 has told its application (invariant 11)`,
     );
     // It hears others, but that doesn't show that others hear it.
     n1.solo.receive("n2", { type: "Ping", seq: period, asker: "n2", news: [] });
@@ -91,7 +95,7 @@ export function doubtsItself(Member: MemberClass): void {
 function inThrees(Member: MemberClass): void {
   const n1 = new MemberBench(Member, ["n1", "n2", "n3"], { ...careful, newsLimit: 4 });
   n1.hear({ node: "n3", status: "dead", incarnation: 0 });
-  same(
+  assertEqual(
     [1, 2, 3].flatMap(() => told(silence(n1).sent)),
     [],
     "checksItself is true. There are three members, and n1 believes that n3 is dead. For two periods, no member has answered n1. What n1 has told its application (invariant 11)",
@@ -104,7 +108,7 @@ function countsOnlyItsTest(Member: MemberClass): void {
   n1.nextQuestion();
   for (const { to, message } of tests) n1.answer(to, message);
   n1.solo.advance(n1.config.ackMs + 1);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     [],
     "checksItself is true. The answers to the last period's test came just after a new period had begun, and no answer came after that. What n1 told its application (invariant 11)",
@@ -116,21 +120,21 @@ export function blamesTheSilent(Member: MemberClass): void {
   const first = silence(n1);
   n1.answer(first.tests[0]!.to, first.tests[0]!.message);
   const second = silence(n1);
-  same(
+  assertEqual(
     told(second.sent),
     [`${first.to} silent`],
     `checksItself is true. ${named(first.to)} hasn't answered n1 for a whole period, but ${named(first.tests[0]!.to)} has. What n1 told its application at the end of the period (invariants 3 and 11)`,
   );
   n1.answer(first.tests[1]!.to, first.tests[1]!.message);
   const third = silence(n1);
-  same(
+  assertEqual(
     told(third.sent),
     [],
     "checksItself is true. In this period, only the answer to a test of the last period arrived. What n1 told its application at the end of the period (invariant 11)",
   );
   for (const test of third.tests) n1.answer(test.to, test.message);
   n1.answer(third.to, third.ping);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     [],
     `checksItself is true. ${named(third.to)} answered late, but before the period was over. What n1 told its application at the end of the period (invariant 1)`,
@@ -145,7 +149,7 @@ function staysHeard(Member: MemberClass): void {
   const old = silence(n1);
   const { to, tests } = silence(n1);
   for (const test of [...tests, ...old.tests]) n1.answer(test.to, test.message);
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     [`${to} silent`],
     `checksItself is true, and ${named(to)} hasn't answered n1 for a whole period. The answers to this period's test arrived, and after them the late answers to the last period's test. What n1 told its application at the end of the period (invariants 3 and 11)`,
@@ -155,7 +159,7 @@ function staysHeard(Member: MemberClass): void {
 function inPairs(Member: MemberClass): void {
   const n1 = new MemberBench(Member, ["n1", "n2"], careful);
   n1.nextQuestion();
-  same(
+  assertEqual(
     told(n1.nextQuestion().sent),
     ["n2 silent"],
     "checksItself is true, and n1 and n2 are the only members. n2 hasn't answered for a whole period. What n1 told its application (invariant 3)",

@@ -1,4 +1,4 @@
-import { type NodeId, Solo } from "#lib/sim";
+import { NodeHarness, type NodeId } from "#lib/sim";
 import type {
   Exercise,
   MemberConfig,
@@ -6,7 +6,7 @@ import type {
   News,
   Ping,
 } from "#protocol/17-failures-and-rebalancing";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/members.ts";
 
 export type MemberClass = Exercise["Member"];
@@ -15,14 +15,14 @@ type Sent = { readonly to: NodeId; readonly message: MemberMessage };
 
 /** n1 alone. The test plays all the others. */
 export class MemberBench {
-  readonly solo: Solo<MemberMessage, unknown>;
+  readonly solo: NodeHarness<MemberMessage, unknown>;
   readonly config: MemberConfig;
   readonly #Member: MemberClass;
 
   constructor(Member: MemberClass, members: readonly NodeId[], more: Partial<MemberConfig> = {}) {
     this.config = { ...times, newsLimit: 0, members, ...more };
     this.#Member = Member;
-    this.solo = new Solo(new Member(this.config), { self: "n1", peers: members });
+    this.solo = new NodeHarness(new Member(this.config), { self: "n1", peers: members });
   }
 
   /** Time passes until n1 asks a member by itself. */
@@ -33,7 +33,7 @@ export class MemberBench {
       const [question] = only(sent, "Ping").filter(({ message }) => message.asker === "n1");
       if (question) return { to: question.to, ping: question.message, sent };
     }
-    claim(false, `n1 should ask one member in each period of ${this.config.periodMs} ms. It asked none`);
+    assertThat(false, `n1 should ask one member in each period of ${this.config.periodMs} ms. It asked none`);
   }
 
   /** A member answers this question, or a helper passes its answer on. */

@@ -1,4 +1,4 @@
-import { judged, kv, linearizable } from "#lib/check";
+import { historyInvariant, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
@@ -57,7 +57,7 @@ export function move(setting: RunSetting, plan: MovePlan): Cluster<Exercise> {
     },
     invariants: [
       new OneNumbering(),
-      judged(
+      historyInvariant(
         "for the clients, there is only one store, no matter in which phases the gateways are (invariant 5)",
         () => linearizable(history.operations, kv),
       ),

@@ -1,7 +1,7 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Phase } from "#protocol/18-from-one-node-to-many";
-import { Play } from "../../../practice/quiz/question-run.ts";
 import type { Draw, Template } from "../../../course/question.ts";
+import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { Store } from "../cluster/stores.ts";
 
 /** The gateways repeat so seldom that no repetition comes before the question. */
@@ -9,7 +9,7 @@ const config = { old: "old", new: "new", operator: "operator", retryMs: 500 };
 const gateways = ["g1", "g2", "g3"];
 
 /** Three gateways and two stores. The only key is y, and its first value is a. */
-class Shop extends Play<GatewayMessage> {
+class Shop extends QuestionRun<GatewayMessage> {
   constructor(work: Exercise, draw: Draw, hide: RegExp, isFilled = false) {
     const rows = [{ key: "y", value: "a", version: 1 }];
     super(draw, {

@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 import { formatValue } from "#lib/trace";
 import type { Cost, Exercise, Row, Seen } from "#protocol/18-from-one-node-to-many";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 type Outcome = Seen["outcome"];
 
@@ -20,7 +20,7 @@ function demandOutage(
   why: string,
 ): void {
   const found = longestOutage(log);
-  claim(
+  assertThat(
     found === expected,
     `longestOutage gave ${formatValue(found)} ms, but it should be ${expected} ms: ${why} (invariant 1). ${told(log)}`,
   );
@@ -135,7 +135,7 @@ function demandCost({ costOf }: Exercise, failure: Failure, expected: Partial<Co
   for (const [name, value] of Object.entries(expected)) {
     const given = found[name as keyof Cost];
     const now = left.map(({ key, value: it }) => `${named(key)} = ${named(it)}`).join(" and ") || "nothing";
-    claim(
+    assertThat(
       given === value,
       `costOf gave ${name} = ${formatValue(given)}, but it should be ${value}: ${why} (invariant 2). The database failed at ${failedMs}, and then it had ${now}. ${told(log)}`,
     );

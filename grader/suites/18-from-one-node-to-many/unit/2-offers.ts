@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Offer } from "#protocol/18-from-one-node-to-many";
-import { claim } from "../../../testkit/index.ts";
+import { assertThat } from "../../../testkit/index.ts";
 
 /** Dollars that differ by less are the same money, added up in another order. */
 const rounding = 1e-6;
@@ -35,7 +35,7 @@ function priceOf(offer: Offer, ops: number, perHour: number): number {
 
 function demandPrice({ monthly }: Exercise, offer: Offer, ops: number, why: string): void {
   const [found, right] = [monthly(offer, ops, 80), priceOf(offer, ops, 80)];
-  claim(
+  assertThat(
     Math.abs(found - right) < rounding,
     `monthly gave ${formatValue(found)} dollars for ${ops} requests a second, at 80 dollars an hour, but it should be ${right}: ${why} (invariant 3). The offer: ${formatValue(offer, 200)}`,
   );
@@ -81,23 +81,23 @@ function demandRanges({ cheapest }: Exercise, { offers, perHour, mostOps }: Mark
   const ranges = cheapest(offers, perHour, mostOps);
   const asked = `There are ${formatValue(offers, 400)}, at ${perHour} dollars an hour`;
   const gave = `cheapest gave ${formatValue(ranges, 200)}`;
-  claim(ranges[0]?.fromOps === 0, `${gave}. The first range should begin at 0 (invariant 4). ${asked}`);
+  assertThat(ranges[0]?.fromOps === 0, `${gave}. The first range should begin at 0 (invariant 4). ${asked}`);
   const named = (name: string) => offers.find((it) => it.name === name);
   for (const [i, { fromOps, name }] of ranges.entries()) {
     const [offer, before] = [named(name), named(ranges[i - 1]?.name ?? "")];
-    claim(offer !== undefined, `${gave}, and no offer is called ${formatValue(name)}. ${asked}`);
+    assertThat(offer !== undefined, `${gave}, and no offer is called ${formatValue(name)}. ${asked}`);
     const endOps = ranges[i + 1]?.fromOps ?? mostOps + 1;
-    claim(
+    assertThat(
       Number.isInteger(fromOps) && fromOps < endOps,
       `${gave}. Each range should begin at a whole number, after the range before it and up to ${mostOps}. ${asked}`,
     );
-    claim(
+    assertThat(
       offer !== before,
       `${gave}. Two ranges in a row have the same offer, so they are one range. ${asked}`,
     );
     for (let ops = fromOps; ops < endOps; ops++) {
       const better = offers.find((it) => priceOf(it, ops, perHour) < priceOf(offer, ops, perHour) - rounding);
-      claim(
+      assertThat(
         !better,
         `${gave}. At ${ops} requests a second, ${better?.name} is cheaper than ${name} (invariant 4). ${asked}`,
       );

@@ -1,6 +1,6 @@
-import { isSame } from "#lib/check";
-import { counted } from "#lib/trace";
-import { claim, same } from "../../../testkit/index.ts";
+import { jsonEquals } from "#lib/check";
+import { pluralize } from "#lib/trace";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   type Asked,
   config,
@@ -21,7 +21,7 @@ export function servesFromTheOldStore(Gateway: GatewayClass): void {
       [{ to: "old", type: "Read", key }],
       `The application sent Get for the key ${JSON.stringify(key)}. What g1 asked (invariant 10)`,
     );
-    same(
+    assertEqual(
       bench.done(first),
       null,
       `No client has written ${JSON.stringify(key)}. The value in Done (invariant 5)`,
@@ -29,14 +29,14 @@ export function servesFromTheOldStore(Gateway: GatewayClass): void {
     for (const value of [`of ${key}`, "", "0", null]) {
       const put = bench.put(key, value);
       const asked = bench.settle();
-      claim(
+      assertThat(
         asked.length === 1 && asked[0]?.question.type === "Write" && asked[0].store === "old",
         `The application sent Put. g1 should ask one question, a Write to the old store, but it asked ${asked.length} (invariant 10)`,
       );
-      same(bench.done(put), null, "The Write is done. The value in the Done for a Put");
+      assertEqual(bench.done(put), null, "The Write is done. The value in the Done for a Put");
       const get = bench.get(key);
       bench.settle();
-      same(
+      assertEqual(
         bench.done(get),
         value,
         `The application put ${JSON.stringify(value)}. The value that a Get found afterwards (invariant 5)`,
@@ -48,12 +48,12 @@ export function servesFromTheOldStore(Gateway: GatewayClass): void {
 export function waitsForTheStore(Gateway: GatewayClass): void {
   const bench = new GatewayBench(Gateway);
   const seq = bench.put("x", "a");
-  claim(
+  assertThat(
     bench.done(seq) === undefined,
     "g1 sent Done before the store had replied to the Write (invariant 5)",
   );
   bench.settle();
-  claim(
+  assertThat(
     bench.done(seq) !== undefined,
     "The store has replied to the Write, but g1 didn't send Done (invariant 8)",
   );
@@ -63,7 +63,7 @@ export function asksUntilItHasAReply(Gateway: GatewayClass): void {
   const bench = new GatewayBench(Gateway);
   const seq = bench.put("x", "a");
   const [first] = bench.asked();
-  claim(first !== undefined, "The application sent Put, but g1 asked the old store nothing");
+  assertThat(first !== undefined, "The application sent Put, but g1 asked the old store nothing");
   let clock = "";
   for (let tries = 2; tries <= 12; tries++) {
     if (tries === 8) {
@@ -73,12 +73,12 @@ export function asksUntilItHasAReply(Gateway: GatewayClass): void {
     }
     bench.solo.advance(2 * retryMs);
     const again = bench.asked();
-    claim(
+    assertThat(
       again.length > 0,
-      `g1 has sent a Write ${counted(tries - 1, "time")}, and got no reply. Then ${2 * retryMs} ms passed, but g1 didn't send the Write again (invariant 8)${clock}`,
+      `g1 has sent a Write ${pluralize(tries - 1, "time")}, and got no reply. Then ${2 * retryMs} ms passed, but g1 didn't send the Write again (invariant 8)${clock}`,
     );
     for (const it of again) {
-      same(
+      assertEqual(
         it,
         first,
         "A Write got no reply, so g1 sent it again. This should be the same message (invariant 6)",
@@ -87,12 +87,12 @@ export function asksUntilItHasAReply(Gateway: GatewayClass): void {
   }
   const reply = bench.replyTo(first);
   for (let copy = 1; copy <= 3; copy++) bench.solo.receive(config.old, reply);
-  claim(
+  assertThat(
     bench.done(seq) !== undefined,
     "The reply to a repeated Write came, but g1 didn't send Done (invariant 8)",
   );
   bench.solo.advance(20 * retryMs);
-  same(bench.asked(), [], "The Write has its reply. What g1 still sent afterwards (invariant 10)");
+  assertEqual(bench.asked(), [], "The Write has its reply. What g1 still sent afterwards (invariant 10)");
 }
 
 /** Other requests come and go all the time, each sooner than `retryMs` after the one before. */
@@ -108,7 +108,7 @@ export function asksAgainAmongOthers(Gateway: GatewayClass): void {
     copies += asked.filter(({ question }) => question.type === "Write").length;
     bench.answer(asked.filter(({ question }) => question.type === "Read"));
   }
-  claim(
+  assertThat(
     copies > 0,
     `g1 has sent a Write, and got no reply. For ${4 * retryMs} ms the application sent a Get every ${retryMs / 3} ms, but g1 didn't send the Write again (invariant 8). If you set a timer that is set already, its time begins anew`,
   );
@@ -119,20 +119,20 @@ export function tellsRepliesApart(Gateway: GatewayClass): void {
   const bench = new GatewayBench(Gateway, rows);
   const late = bench.get("k0");
   const [old] = bench.asked();
-  claim(old !== undefined, "The application sent Get, but g1 asked the old store nothing");
+  assertThat(old !== undefined, "The application sent Get, but g1 asked the old store nothing");
   bench.answer([old]);
   bench.done(late);
   const open = rows.map(({ key }) => bench.get(key));
   const replies = bench.asked().map((it) => bench.replyTo(it));
   bench.solo.receive(config.old, bench.replyTo(old));
   bench.solo.receive(config.old, { type: "Reply", id: "", rows });
-  same(
+  assertEqual(
     open.map((seq) => bench.done(seq) === undefined),
     open.map(() => true),
     "Twelve requests are open. Then came a copy of an old reply, and a reply to a question that g1 never asked. Which requests are still open (invariant 5)",
   );
   for (const reply of replies.reverse()) bench.solo.receive(config.old, reply);
-  same(
+  assertEqual(
     open.map((seq) => bench.done(seq)),
     rows.map(({ value }) => value),
     "Twelve requests were open, and the replies came in reverse order. What each request was told (invariant 5)",
@@ -150,8 +150,8 @@ export function namesEachQuestionOnce(Gateway: GatewayClass): void {
         const { id } = asked.question;
         const before = askedBy.get(id);
         // A gateway may save its open questions, and send them again after a crash.
-        const isRepeated = before?.self === self && before.life < life && isSame(before.asked, asked);
-        claim(
+        const isRepeated = before?.self === self && before.life < life && jsonEquals(before.asked, asked);
+        assertThat(
           before === undefined || isRepeated,
           `Two questions have the id ${JSON.stringify(id)}: a question of ${before?.self} in its life ${before?.life}, and a question of ${self} in its life ${life}. The store takes the second question for a copy, and doesn't write (invariant 6)`,
         );

@@ -1,5 +1,5 @@
 import type { Phase, Row } from "#protocol/18-from-one-node-to-many";
-import { claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
 import {
   config,
   type Expected,
@@ -20,14 +20,14 @@ function oneByOne(bench: GatewayBench, seq: number, expected: readonly Expected[
   for (const [i, question] of expected.entries()) {
     const asked = bench.asked();
     sameQuestions(asked, [question], `${when}. Question ${i + 1} of ${expected.length} of g1 (invariant 5)`);
-    claim(
+    assertThat(
       bench.done(seq) === undefined,
       `${when}. g1 sent Done before this question had a reply: ${question.type} to the ${question.to} store (invariant 5)`,
     );
     bench.answer(asked);
   }
   sameQuestions(bench.asked(), [], `${when}. What g1 asked although it didn't have to (invariant 10)`);
-  claim(
+  assertThat(
     bench.done(seq) !== undefined,
     `${when}. All questions have a reply, but g1 didn't send Done (invariant 8)`,
   );
@@ -49,7 +49,7 @@ export function writesToBoth(Gateway: GatewayClass): void {
       const when = `In the phase ${name}, the application sent Put with x = ${JSON.stringify(value)}`;
       const seq = bench.put("x", value);
       oneByOne(bench, seq, [{ to: "old", type: "Write", key: "x", value }, install(row)], when);
-      same(bench.done(seq), null, `${when}. The value in the Done for a Put (invariant 5)`);
+      assertEqual(bench.done(seq), null, `${when}. The value in the Done for a Put (invariant 5)`);
     }
   }
 }
@@ -60,19 +60,19 @@ export function readsWhatBothHave(Gateway: GatewayClass): void {
   const when = (key: string) => `In the bridge, the application sent Get for ${key}`;
   const first = bench.get("x");
   oneByOne(bench, first, [read("x"), install(x)], when("x"));
-  same(bench.done(first), "a", "The value that a Get found in the bridge (invariant 5)");
+  assertEqual(bench.done(first), "a", "The value that a Get found in the bridge (invariant 5)");
   const deleted = bench.get("gone");
   oneByOne(bench, deleted, [read("gone"), install(gone)], when("a deleted key"));
-  same(bench.done(deleted), null, "The value of a deleted key");
+  assertEqual(bench.done(deleted), null, "The value of a deleted key");
   oneByOne(bench, bench.get("y"), [read("y")], when("a key that was never written"));
   const seqs = [bench.put("x", "b"), bench.get("x"), bench.get("x")];
   bench.answer(bench.asked());
-  claim(
+  assertThat(
     seqs.every((seq) => bench.done(seq) === undefined),
     "In the bridge, a Put and two Gets for x were open. The old store has replied, but the new store hasn't got the row yet: each Install is still on its way. But g1 sent Done (invariant 5)",
   );
   bench.settle();
-  claim(
+  assertThat(
     seqs.every((seq) => bench.done(seq) !== undefined),
     "In the bridge, a Put and two Gets for x were open. Both stores have replied, but g1 didn't send Done for each of them (invariant 8)",
   );
@@ -84,7 +84,7 @@ export function readsFromTheNew(Gateway: GatewayClass): void {
   bench.stores.new.install({ ...x, version: 10, value: "b" });
   const seq = bench.get("x");
   oneByOne(bench, seq, [read("x", "new")], "In the phase new, the application sent Get (invariant 10)");
-  same(
+  assertEqual(
     bench.done(seq),
     "b",
     "The new store has x = b. The value that a Get found in the phase new (invariant 5)",
@@ -112,7 +112,7 @@ function confirmsWhileNewRequestsAreOpen(Gateway: GatewayClass): void {
   bench.asked();
   bench.answer(earlier);
   bench.enter(1, "bridge");
-  claim(
+  assertThat(
     bench.confirmed().includes(1),
     "g1 entered the bridge, and all requests of the phase old are done. The operator sent Enter again, but g1 didn't confirm. Only a request that began after the first Enter is still open, and in a busy shop there is always one (invariant 8)",
   );
@@ -128,7 +128,7 @@ function waitsForTheLastOne(Gateway: GatewayClass): void {
     bench.answer(asked.filter((it) => !held.includes(it)));
     for (const next of ["", ", and a new one has begun"]) {
       bench.enter(1, "bridge");
-      claim(
+      assertThat(
         !bench.confirmed().includes(1) || seqs.every((seq) => bench.done(seq) !== undefined),
         `Three requests for x began in the phase old. Two of them are done${next}. g1 confirmed the bridge, although the third request is still under way (invariant 7)`,
       );
@@ -137,7 +137,7 @@ function waitsForTheLastOne(Gateway: GatewayClass): void {
     bench.answer(held);
     bench.settle();
     bench.enter(1, "bridge");
-    claim(
+    assertThat(
       bench.confirmed().includes(1),
       "Three requests for x began in the phase old, and all are done. The operator sent Enter again, but g1 didn't confirm (invariant 8)",
     );
@@ -159,13 +159,13 @@ function finishes(
   for (let i = 0; i < 3; i++) {
     bench.enter(step, next);
     bench.solo.advance(2 * retryMs);
-    claim(
+    assertThat(
       !bench.confirmed().includes(step),
       `A ${kinds[0]} of the phase ${before} is under way, but g1 confirmed the phase ${next} (invariant 7)`,
     );
   }
   bench.enter(1, "bridge");
-  claim(
+  assertThat(
     before === "old" || !bench.confirmed().includes(step),
     `A ${kinds[0]} of the phase bridge is under way, and g1 hasn't confirmed the phase new. Then a late Enter with step 1 came, and g1 confirmed step 2 (invariant 7)`,
   );
@@ -174,19 +174,19 @@ function finishes(
   const later = bench.get("x");
   const isEarly = () => seqs.some((seq) => bench.done(seq) !== undefined);
   bench.answer(asked);
-  claim(
+  assertThat(
     before === "old" || !isEarly(),
     "A request began in the bridge, and then came Enter for the phase new. Before Done, the new store has to have the row, as in the bridge (invariant 5)",
   );
   bench.settle();
   bench.enter(step, next);
   bench.settle();
-  claim(
+  assertThat(
     bench.confirmed().includes(step),
     `No request of the phase ${before} is under way any more. The operator sent Enter again, but g1 didn't confirm (invariant 8)`,
   );
   for (const seq of [...seqs, later]) {
-    claim(
+    assertThat(
       bench.done(seq) !== undefined,
       `The application sent a request while g1 went from the phase ${before} to the phase ${next}, and the request never got Done (invariant 8)`,
     );
@@ -214,12 +214,12 @@ export function remembersItsPhase(Gateway: GatewayClass): void {
     };
     const calm = start();
     calm.enter(step, phase);
-    for (const { count, kept, text } of crashesAmong("g1", calm.solo.effects)) {
+    for (const { count, kept, text } of crashPoints("g1", calm.solo.effects)) {
       const bench = start();
       bench.solo.receiveAndCrash(config.operator, { type: "Enter", step, phase }, count, kept);
       bench.restart();
       if (!bench.confirmed().includes(step)) continue;
-      same(
+      assertEqual(
         phaseOf(bench),
         phase,
         `g1 confirmed the phase ${phase}. Then ${text}. The phase after the restart (invariant 7)`,
@@ -251,7 +251,7 @@ export function ignoresLateEnters(Gateway: GatewayClass): void {
       for (const late of [count - 1, 1, 9].filter((it) => it < count)) {
         bench.enter(late, phases[late - 1]!);
         const after = crashes ? ", and after a crash" : "";
-        same(
+        assertEqual(
           phaseOf(bench),
           phase,
           `g1 is at step ${count}${after}. Then came a late Enter with step ${late}. The phase of g1 (invariant 7)`,

@@ -1,6 +1,6 @@
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Row } from "#protocol/18-from-one-node-to-many";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { GatewayBench, type GatewayClass, retryMs } from "./gateway-harness.ts";
 
 const oddKeys = ["", "constructor", "__proto__", "k1", "k11", "K1"];
@@ -20,19 +20,19 @@ export function copiesEveryRow(Gateway: GatewayClass): void {
     const asked = bench.settle();
     const { new: next } = bench.stores;
     const missing = byKey(rows).find(({ key }) => !next.rows.some((it) => it.key === key));
-    claim(
+    assertThat(
       !missing,
-      `The old store has ${counted(count, "row")}. g1 has copied ${next.rows.length}, but the row with the key ${JSON.stringify(missing?.key)} is missing (invariant 9)`,
+      `The old store has ${pluralize(count, "row")}. g1 has copied ${next.rows.length}, but the row with the key ${JSON.stringify(missing?.key)} is missing (invariant 9)`,
     );
-    same(byKey(next.rows), byKey(rows), "The rows in the new store after the Fill (invariant 9)");
-    claim(
+    assertEqual(byKey(next.rows), byKey(rows), "The rows in the new store after the Fill (invariant 9)");
+    assertThat(
       bench.confirmed("Filled").includes(2),
       `The new store has all rows, ${count} in number, but g1 didn't send Filled (invariant 8)`,
     );
     const most = count + Math.ceil(count / 10) + 1;
-    claim(
+    assertThat(
       asked.length <= most,
-      `g1 asked ${counted(asked.length, "question")} to copy ${counted(count, "row")}. At most ${most} are allowed: one Install for each row, one Scan for each ten rows, and one more Scan (invariant 10)`,
+      `g1 asked ${pluralize(asked.length, "question")} to copy ${pluralize(count, "row")}. At most ${most} are allowed: one Install for each row, one Scan for each ten rows, and one more Scan (invariant 10)`,
     );
   }
 }
@@ -53,13 +53,13 @@ export function waitsForTheNewStore(Gateway: GatewayClass): void {
         }),
       );
     }
-    claim(
+    assertThat(
       held && !bench.confirmed("Filled").includes(2),
       `The new store hasn't got row ${lost + 1} of 25 yet, because the Install was lost. But g1 sent Filled (invariant 9)`,
     );
     bench.solo.advance(2 * retryMs);
     bench.settle();
-    claim(
+    assertThat(
       bench.confirmed("Filled").includes(2),
       "An Install was lost. When it was sent again and had a reply, g1 didn't send Filled (invariant 8)",
     );
@@ -73,12 +73,12 @@ export function copiesAgainAfterACrash(Gateway: GatewayClass): void {
   bench.crash();
   bench.asked();
   bench.fill(2);
-  claim(
+  assertThat(
     !bench.confirmed("Filled").includes(2),
     "g1 crashed while it was copying. Then the same Fill came again, and g1 sent Filled at once. The new store hasn't got all rows (invariant 9)",
   );
   bench.settle();
-  claim(
+  assertThat(
     bench.confirmed("Filled").includes(2),
     "g1 crashed while it was copying. Then the same Fill came again, but g1 never sent Filled (invariant 8)",
   );
@@ -93,19 +93,19 @@ export function confirmsAgain(Gateway: GatewayClass): void {
     bench.answer(asked);
     if (bench.confirmed("Filled").includes(2)) continue;
     bench.fill(2);
-    claim(
+    assertThat(
       !bench.confirmed("Filled").includes(2) || bench.stores.new.rows.length === 25,
-      `The operator repeated its Fill while g1 was copying, and g1 sent Filled. The new store had ${counted(bench.stores.new.rows.length, "row")} of 25 (invariant 9)`,
+      `The operator repeated its Fill while g1 was copying, and g1 sent Filled. The new store had ${pluralize(bench.stores.new.rows.length, "row")} of 25 (invariant 9)`,
     );
   }
-  claim(
+  assertThat(
     questions <= 29,
     `The operator repeated its Fill while g1 was copying 25 rows. g1 should ask 29 questions at most, but it asked ${questions} (invariant 10)`,
   );
   bench.solo.clearSent();
   bench.fill(2);
   bench.settle();
-  same(
+  assertEqual(
     bench.confirmed("Filled"),
     [2],
     "The operator didn't get Filled, and sent Fill again. What g1 confirmed then (invariant 8)",
@@ -121,11 +121,11 @@ export function copiesAgainInALaterStep(Gateway: GatewayClass): void {
     bench.stores.old.install(row);
     bench.fill(step);
     bench.settle();
-    claim(
+    assertThat(
       bench.confirmed("Filled").includes(step),
       `g1 didn't confirm the Fill of step ${step} (invariant 8)`,
     );
-    same(
+    assertEqual(
       bench.stores.new.rows.find(({ key }) => key === row.key),
       row,
       `The old store got a new version of a row, and then came the Fill of step ${step}. The row in the new store (invariant 9)`,
@@ -153,14 +153,14 @@ export function tellsFillsApart(Gateway: GatewayClass): void {
   bench.settle();
   bench.fill(7);
   const has = () => bench.stores.new.rows.some(({ version }) => version === row.version);
-  claim(
+  assertThat(
     has() || !bench.confirmed("Filled").includes(7),
     "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. g1 finished the first Fill, and then also sent Filled for step 7. But the new store hasn't got the changed row (invariant 9)",
   );
   bench.answer(begun);
   bench.settle();
   bench.fill(7);
-  claim(
+  assertThat(
     has() && bench.confirmed("Filled").includes(7),
     "The Fill of step 7 came while g1 worked on the Fill of step 2. g1 never finished the second Fill (invariant 8)",
   );
@@ -178,7 +178,7 @@ export function goesOnAfterALateFill(Gateway: GatewayClass): void {
   bench.fill(7);
   const next = bench.asked();
   const fresh = next.filter(({ question }) => !open.some((it) => it.question.id === question.id));
-  claim(
+  assertThat(
     !fresh.some(({ question }) => question.type === "Scan" && question.after === null),
     "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Then the operator repeated the Fill of step 7, and g1 began again with the first row (invariant 10)",
   );
@@ -186,7 +186,7 @@ export function goesOnAfterALateFill(Gateway: GatewayClass): void {
   bench.settle();
   bench.fill(7);
   bench.settle();
-  claim(
+  assertThat(
     bench.confirmed("Filled").includes(7),
     "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Each question has a reply, and the operator has repeated its Fill, but g1 didn't send Filled for step 7 (invariant 8)",
   );
@@ -210,14 +210,14 @@ export function countsRepliesApart(Gateway: GatewayClass): void {
     bench.answer(asked.filter((_, i) => !isNew[i]));
   }
   bench.fill(7);
-  claim(
+  assertThat(
     held.length > 0 && !bench.confirmed("Filled").includes(7),
     "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. The new store has replied to each Install except the one with the changed row, and g1 sent Filled for step 7 (invariant 9)",
   );
   bench.answer(held);
   bench.settle();
   bench.fill(7);
-  claim(
+  assertThat(
     bench.confirmed("Filled").includes(7),
     "The Fill of step 7 came while g1 worked on the Fill of step 2. The new store has replied to each Install, but g1 didn't send Filled for step 7 (invariant 8)",
   );
@@ -229,14 +229,14 @@ export function servesMeanwhile(Gateway: GatewayClass): void {
   const copying = bench.asked();
   const seq = bench.get("row 3");
   bench.answer(bench.asked());
-  same(
+  assertEqual(
     bench.done(seq),
     "v9",
     "While g1 copies the rows, the application sent Get. The value in Done (invariant 8)",
   );
   bench.answer(copying);
   bench.settle();
-  claim(
+  assertThat(
     bench.confirmed("Filled").includes(2),
     "g1 served a Get while it was copying, but then g1 never sent Filled (invariant 8)",
   );

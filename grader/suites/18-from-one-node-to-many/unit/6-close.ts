@@ -1,5 +1,5 @@
 import type { Close } from "#protocol/18-from-one-node-to-many";
-import { claim, crashesAmong, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
 import { config, GatewayBench, type GatewayClass, retryMs, sameQuestions } from "./gateway-harness.ts";
 
 const x = { key: "x", version: 9, value: "a" };
@@ -20,7 +20,10 @@ function pause(bench: GatewayBench): void {
 }
 
 function confirms(bench: GatewayBench, step: number, when: string): void {
-  claim(bench.confirmed().includes(step), `${when}. g1 didn't send Entered for step ${step} (invariant 8)`);
+  assertThat(
+    bench.confirmed().includes(step),
+    `${when}. g1 didn't send Entered for step ${step} (invariant 8)`,
+  );
 }
 
 export function writesNothingInThePause(Gateway: GatewayClass): void {
@@ -33,7 +36,7 @@ export function writesNothingInThePause(Gateway: GatewayClass): void {
     [],
     "In the pause, the application sent two Puts. The questions of g1 (invariant 11)",
   );
-  claim(
+  assertThat(
     puts.every((seq) => bench.done(seq) === undefined),
     "In the pause, the application sent two Puts, and g1 sent Done although no store has the value (invariant 5)",
   );
@@ -46,7 +49,11 @@ export function writesNothingInThePause(Gateway: GatewayClass): void {
     "In the pause, the application sent Get. The questions of g1, which should be those of the phase new (invariant 11)",
   );
   bench.answer(asked);
-  same(bench.done(seq), "a", "In the pause, the application sent Get. The value in Done (invariant 5)");
+  assertEqual(
+    bench.done(seq),
+    "a",
+    "In the pause, the application sent Get. The value in Done (invariant 5)",
+  );
 }
 
 export function finishesEarlierWrites(Gateway: GatewayClass): void {
@@ -60,23 +67,23 @@ export function finishesEarlierWrites(Gateway: GatewayClass): void {
     bench.answer(answered);
     bench.answer(bench.asked().filter(({ question }) => question.type === "Install"));
     bench.close(3, "pause");
-    claim(!bench.confirmed().includes(3), `${text}, but g1 confirmed the pause (invariant 11)`);
+    assertThat(!bench.confirmed().includes(3), `${text}, but g1 confirmed the pause (invariant 11)`);
   }
   bench.answer([second!]);
   bench.close(3, "pause");
-  claim(
+  assertThat(
     !bench.confirmed().includes(3) || bench.stores.new.rows.some(({ value }) => value === "c"),
     "A Put of the phase new has a version of the old store, and the new store hasn't got the row yet. But g1 confirmed the pause (invariant 11)",
   );
   bench.settle();
   bench.close(3, "pause");
   confirms(bench, 3, "Two Puts began before the pause, and both are done. The operator sent Close again");
-  same(
+  assertEqual(
     seqs.map((seq) => bench.done(seq)),
     [null, null],
     "Two Puts began before the pause. The values in their Done (invariant 8)",
   );
-  same(
+  assertEqual(
     bench.stores.new.rows.map(({ value }) => value).sort(),
     ["b", "c"],
     "Two Puts began before the pause. The values in the new store (invariant 5)",
@@ -134,7 +141,7 @@ export function usesOnlyTheNewStore(Gateway: GatewayClass): void {
     ],
     "The new store is alone, and the application sent a Put and two Gets. The questions of g1 (invariant 11)",
   );
-  same(
+  assertEqual(
     [...waiting, ...later].map((seq) => bench.done(seq)),
     [null, null, null, null, "d", null],
     "Three Puts have waited. Then came a Put and two Gets. The values in their Done (invariant 8)",
@@ -159,7 +166,7 @@ export function remembersItsStage(Gateway: GatewayClass): void {
     };
     const calm = start();
     calm.close(step, stage);
-    for (const { count, kept, text } of crashesAmong("g1", calm.solo.effects)) {
+    for (const { count, kept, text } of crashPoints("g1", calm.solo.effects)) {
       const bench = start();
       bench.solo.receiveAndCrash(config.operator, { type: "Close", step, stage }, count, kept);
       bench.restart();
@@ -170,7 +177,7 @@ export function remembersItsStage(Gateway: GatewayClass): void {
         step,
         `The operator sent Close with the stage ${stage}. Then ${text}, and the Close came again`,
       );
-      same(
+      assertEqual(
         stageOf(bench),
         stage,
         `g1 confirmed the stage ${stage}, and before or after that, ${text}. The stage of g1, as its next Put shows it (invariant 11)`,
@@ -185,7 +192,7 @@ export function ignoresLateOrders(Gateway: GatewayClass): void {
     pause(bench);
     bench.enter(2, "new");
     bench.enter(1, "bridge");
-    same(
+    assertEqual(
       stageOf(bench),
       "pause",
       "In the pause came late Enters with the steps 1 and 2. The stage of g1 (invariant 11)",
@@ -195,7 +202,7 @@ export function ignoresLateOrders(Gateway: GatewayClass): void {
     if (crashes) bench.crash();
     bench.close(3, "pause");
     bench.enter(1, "bridge");
-    same(
+    assertEqual(
       stageOf(bench),
       "alone",
       `The new store is alone${crashes ? ", and g1 has crashed since" : ""}. Then came a late Close with step 3, and a late Enter with step 1. The stage of g1 (invariant 11)`,

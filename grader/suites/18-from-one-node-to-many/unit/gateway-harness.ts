@@ -1,4 +1,4 @@
-import { app, Solo } from "#lib/sim";
+import { app, NodeHarness } from "#lib/sim";
 import type {
   Close,
   Exercise,
@@ -8,7 +8,7 @@ import type {
   Reply,
   Row,
 } from "#protocol/18-from-one-node-to-many";
-import { claim, same } from "../../../testkit/index.ts";
+import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import * as cluster from "../cluster/move.ts";
 import { Store } from "../cluster/stores.ts";
 
@@ -24,7 +24,7 @@ export interface Asked {
 
 /** One gateway of the work. The test plays its application, the operator and the network, and has two stores. */
 export class GatewayBench {
-  readonly solo: Solo<GatewayMessage, unknown>;
+  readonly solo: NodeHarness<GatewayMessage, unknown>;
   readonly stores: { readonly old: Store; readonly new: Store };
   readonly #Gateway: GatewayClass;
   #seq = 0;
@@ -32,7 +32,7 @@ export class GatewayBench {
   constructor(Gateway: GatewayClass, rows: readonly Row[] = [], self = "g1") {
     this.#Gateway = Gateway;
     this.stores = { old: new Store(rows), new: new Store() };
-    this.solo = new Solo(new Gateway(config), {
+    this.solo = new NodeHarness(new Gateway(config), {
       self,
       peers: [config.old, config.new, config.operator],
       nowMs: 3_600_000,
@@ -73,7 +73,7 @@ export class GatewayBench {
   settle(): Asked[] {
     const all: Asked[] = [];
     for (let asked = this.asked(); asked.length > 0; asked = this.asked()) {
-      claim(all.length < 2_000, "g1 doesn't stop asking, although each question has a reply");
+      assertThat(all.length < 2_000, "g1 doesn't stop asking, although each question has a reply");
       all.push(...asked);
       this.answer(asked);
     }
@@ -85,7 +85,7 @@ export class GatewayBench {
     const told = this.solo.sent.flatMap(({ to, message }) =>
       to === app && message.type === "Done" && message.seq === seq ? [message.value] : [],
     );
-    claim(told.length <= 1, `g1 sent Done ${told.length} times for one request (invariant 6)`);
+    assertThat(told.length <= 1, `g1 sent Done ${told.length} times for one request (invariant 6)`);
     return told[0];
   }
 
@@ -114,7 +114,7 @@ export class GatewayBench {
       this.enter(i + 1, phase);
       this.settle();
       this.enter(i + 1, phase);
-      claim(
+      assertThat(
         this.confirmed().includes(i + 1),
         `No request was under way, and the operator sent Enter with step ${i + 1} and phase ${phase} twice. g1 didn't confirm (invariant 8)`,
       );
@@ -145,5 +145,5 @@ export function sameQuestions(
   sentence: string,
 ): void {
   const found = asked.map(({ store, question: { id: _, ...question } }) => ({ to: store, ...question }));
-  same(found, expected, sentence);
+  assertEqual(found, expected, sentence);
 }

@@ -1,13 +1,13 @@
-import { askFigure } from "../computed-figure.tsx";
 import { Dots } from "../charts/dots.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import type { Calls } from "./01-first-node-compute.ts";
 
-const face: LanesFace = {
+const face: LanesStyle = {
   lanes: ["c1", "s1"],
   message({ message: { type, amount, value } }) {
     if (type === "Add") return { text: Number(amount) < 0 ? `take ${-Number(amount)}` : `add ${amount}` };
@@ -16,7 +16,7 @@ const face: LanesFace = {
 };
 
 /** What c1 was told, and how often s1 was asked. */
-function seatsLeft({ run }: Film): string {
+function seatsLeft({ run }: Timeline): string {
   const told = run.flights.findLast(({ to, isLost }) => to === "c1" && !isLost)?.message.value;
   const asked = run.flights.filter(
     ({ message }) => message.type === "Add" && Number(message.amount) < 0,
@@ -24,13 +24,13 @@ function seatsLeft({ run }: Film): string {
   return `c1 asked ${asked === 1 ? "once" : `${asked} times`} for two seats, and hears that ${told} are left.`;
 }
 
-const chain: LanesFace = {
+const chain: LanesStyle = {
   lanes: ["c1", "f1", "b1"],
   message: ({ message: { type, outcome } }) => ({ text: type === "Ask" ? "two seats?" : String(outcome) }),
 };
 
 /** What c1 knows, and what b1 did. */
-function bookingOf({ run }: Film): string {
+function bookingOf({ run }: Timeline): string {
   const told = run.flights.findLast(({ to, isLost }) => to === "c1" && !isLost)?.message.outcome;
   const isDone = run.flights.some(({ from }) => from === "b1");
   const heard = told === undefined ? "c1 hears nothing" : `c1 is told "${told}"`;

@@ -1,10 +1,10 @@
-import { counted } from "#lib/trace";
+import { pluralize } from "#lib/trace";
 import type { Demand, Recommendation, Scaling } from "#protocol/02-why-distribute";
-import { askFigure } from "../computed-figure.tsx";
 import { Curve } from "../charts/curve.tsx";
 import { Dots } from "../charts/dots.tsx";
-import { Choices, type Figure, Slider } from "../frame.tsx";
 import { Plot } from "../charts/plot.tsx";
+import { askFigure } from "../computed-figure.tsx";
+import { Choices, type Figure, Slider } from "../frame.tsx";
 import {
   type Clusters,
   type Latencies,
@@ -152,7 +152,7 @@ const stages = askFigure<Demand, Recommendation | null>({
   says(found) {
     if (!found) return "No plan of these machines meets this demand.";
     const { stage, shards, copies, machine } = found.plan;
-    return `You need ${counted(shards * copies, `${machine} machine`)}: ${counted(shards, "shard")} × ${counted(copies, "copy", "copies")}. That is stage ${stage}.`;
+    return `You need ${pluralize(shards * copies, `${machine} machine`)}: ${pluralize(shards, "shard")} × ${pluralize(copies, "copy", "copies")}. That is stage ${stage}.`;
   },
 });
 

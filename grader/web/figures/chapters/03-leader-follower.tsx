@@ -1,14 +1,14 @@
 import type { Rule } from "#protocol/03-leader-follower";
-import { askFigure } from "../computed-figure.tsx";
 import { Bars } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
-import { type LogsFace, logOf } from "../logs.tsx";
+import type { LanesStyle } from "../lanes.tsx";
+import { type LogsStyle, logOf } from "../logs.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { asLogs, onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 
-const write: LanesFace = {
+const write: LanesStyle = {
   lanes: ["c", "n1", "n2", "n3"],
   message({ message: { type, entries, flushed } }) {
     if (type === "Write") return { text: "a = 1" };
@@ -19,7 +19,7 @@ const write: LanesFace = {
 };
 
 /** Where the write is when its client is told that it is done. */
-function copies({ run }: Film): string {
+function copies({ run }: Timeline): string {
   const done = run.flights.find(({ message, isLost }) => message.type === "Written" && !isLost);
   const has = ["n2", "n3"].filter((id) =>
     run.flights.some(({ to, message, isLost, endMs }) => {
@@ -39,12 +39,12 @@ const servers = ["n1", "n2", "n3"];
 const orderOf = (entry: string) => /order: (\d+)/.exec(entry)?.[1] ?? "–";
 
 /** The orders that a server has accepted by then. */
-const acceptedBy = ({ run }: Film, node: string, ms: number) =>
+const acceptedBy = ({ run }: Timeline, node: string, ms: number) =>
   run.flights
     .filter(({ from, message, sentMs }) => from === node && message.type === "Accepted" && sentMs <= ms)
     .map(({ message }) => String(message.id));
 
-const orders: LogsFace = {
+const orders: LogsStyle = {
   nodes: () => servers,
   entry: (text) => ({ term: epochOf(text), text: orderOf(text) }),
   leads(film, id, ms) {
@@ -58,12 +58,12 @@ const orders: LogsFace = {
     return logOf(film, id, ms).filter((entry) => accepted.includes(orderOf(entry))).length;
   },
 };
-const colorOf = (film: Film, id: string, ms: number) => {
+const colorOf = (film: Timeline, id: string, ms: number) => {
   const epoch = orders.leads(film, id, ms);
   return epoch === undefined || !servers.includes(id) ? "" : `t${epoch}`;
 };
 
-function whereOrdersAre(film: Film, ms: number): string {
+function whereOrdersAre(film: Timeline, ms: number): string {
   const accepted = acceptedBy(film, "n1", ms);
   const has = (id: string, order: string) => logOf(film, id, ms).some((entry) => orderOf(entry) === order);
   const alone = accepted.filter((order) => !has("n2", order) && !has("n3", order));

@@ -1,15 +1,15 @@
 import type { Sizes } from "#protocol/04-quorum-store";
-import { askFigure } from "../computed-figure.tsx";
 import { Curve } from "../charts/curve.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
-import type { RingFace } from "../ring.tsx";
+import type { RingStyle } from "../ring.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onRing } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import type { Staleness } from "./04-quorum-store-compute.ts";
 
 /** What a replica has of x: `a`, "deleted" or "nothing". */
-function rowOf(film: Film, node: string, ms: number): string {
+function rowOf(film: Timeline, node: string, ms: number): string {
   const row = film.field(node, "row/x", ms);
   if (row === undefined) return "nothing";
   const value = /value: ("?)(.*?)\1 ?[,}]/.exec(row)?.[2] ?? "";
@@ -21,9 +21,9 @@ const colors = new Map([
   ["x = b", "t2"],
   ["deleted", "t0"],
 ]);
-const colorOf = (film: Film, node: string, ms: number) => colors.get(rowOf(film, node, ms)) ?? "";
+const colorOf = (film: Timeline, node: string, ms: number) => colors.get(rowOf(film, node, ms)) ?? "";
 
-const face: RingFace = {
+const face: RingStyle = {
   node: (film, id, ms) => ({ look: `held ${colorOf(film, id, ms)}`, text: rowOf(film, id, ms) }),
   message({ message: { type = "" } }) {
     const kind = type.startsWith("Store") ? "append" : "vote";
@@ -34,7 +34,7 @@ const face: RingFace = {
 const ring = onRing(face, "stop", colorOf);
 
 /** Which replicas agree, and what the last read gave. */
-function copies(film: Film, ms: number): string {
+function copies(film: Timeline, ms: number): string {
   const { nodes, flights } = film.run;
   const values = new Map<string, string[]>();
   for (const id of nodes) values.set(rowOf(film, id, ms), [...(values.get(rowOf(film, id, ms)) ?? []), id]);

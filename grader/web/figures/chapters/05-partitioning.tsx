@@ -1,5 +1,5 @@
-import { askFigure } from "../computed-figure.tsx";
 import { Bars } from "../charts/bars.tsx";
+import { askFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
 import type { RingView, Shards, Way } from "./05-partitioning-compute.ts";
 

@@ -1,7 +1,7 @@
 import { type Query, type Row, select } from "#lib/query";
 import type { Exercise, JoinPlan } from "#protocol/06-cross-shard-queries";
-import { orders, shards, spread } from "../../../suites/06-cross-shard-queries/cluster/orders.ts";
 import { bestSellers, saleRows } from "../../../suites/06-cross-shard-queries/cluster/figure-scenarios.ts";
+import { orders, shards, spread } from "../../../suites/06-cross-shard-queries/cluster/orders.ts";
 
 const rows: readonly Row[] = Array.from({ length: 400 }, (_, id) => ({
   id,

@@ -1,13 +1,13 @@
 import type { Row } from "#lib/query";
 import type { JoinPlan } from "#protocol/06-cross-shard-queries";
-import type { Flight } from "../worker-protocol.ts";
-import { askFigure } from "../computed-figure.tsx";
 import { Bars, Lengths } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
+import type { Flight } from "../worker-protocol.ts";
 import type { Page, Seller } from "./06-cross-shard-queries-compute.ts";
 
 const pages = range(1, 16);
@@ -100,7 +100,7 @@ function orderText(rows: unknown): string {
   return (rows as readonly Row[]).map(({ item, pieces }) => `${item} ${pieces}`).join(", ");
 }
 
-const scattered: LanesFace = {
+const scattered: LanesStyle = {
   lanes: ["r1", "s0", "s1", "s2", "s3"],
   message({ message: { type, rows } }) {
     if (type === "Select") return { text: "the first 2?", look: "plain" };
@@ -109,7 +109,7 @@ const scattered: LanesFace = {
 };
 
 /** What the application was told. */
-function answer({ run }: Film): string {
+function answer({ run }: Timeline): string {
   const told = run.flights.find(({ to }) => to === "r1's app")?.message;
   if (told?.type === "Failed")
     return `The application hears: no answer, because ${(told.missing as string[]).join(", ")} is silent.`;
@@ -128,7 +128,7 @@ function indexMessage({ message: { type, email, users } }: Flight) {
 }
 
 /** Whom n2 has found. */
-function finds({ run }: Film): string {
+function finds({ run }: Timeline): string {
   const found = run.flights.filter(({ message }) => message.type === "Found");
   const said = found.map(({ message }, i) => {
     const isFound = (message.users as string[]).length > 0;
@@ -137,7 +137,7 @@ function finds({ run }: Film): string {
   return said.length > 0 ? `n2 looks twice: ${said.join(", and ")}.` : "n2 has found no user.";
 }
 
-const changing: LanesFace = { lanes: ["n1", "s1", "s3", "s0", "n2"], message: indexMessage };
+const changing: LanesStyle = { lanes: ["n1", "s1", "s3", "s0", "n2"], message: indexMessage };
 
 export const figures: { readonly [name: string]: Figure } = {
   page,

@@ -1,15 +1,15 @@
 import type { Price, Setting, Sibling } from "#protocol/07-cap";
 import type { Got } from "../../../suites/07-cap/cluster/deadline.ts";
-import { askFigure } from "../computed-figure.tsx";
 import { Bars } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
-import type { RingFace } from "../ring.tsx";
+import type { RingStyle } from "../ring.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onRing } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 
 /** What the client beside a node was told last: `ok`, `refused`, or how many values there are. */
-function toldAt({ run }: Film, node: string, ms: number): string {
+function toldAt({ run }: Timeline, node: string, ms: number): string {
   const reply = run.flights.findLast(
     ({ from, to, endMs }) => from === node && to === `${node}'s app` && endMs <= ms,
   );
@@ -25,9 +25,9 @@ const looks = new Map([
   ["ok", "t3"],
   ["refused", "t8"],
 ]);
-const lookAt = (film: Film, node: string, ms: number) => looks.get(toldAt(film, node, ms)) ?? "t2";
+const lookAt = (film: Timeline, node: string, ms: number) => looks.get(toldAt(film, node, ms)) ?? "t2";
 
-const face: RingFace = {
+const face: RingStyle = {
   node: (film, id, ms) => ({ look: `held ${lookAt(film, id, ms)}`, text: toldAt(film, id, ms) }),
   message({ message: { type = "" } }) {
     const kind = type.startsWith("Fetch") ? "vote" : "append";
@@ -37,7 +37,7 @@ const face: RingFace = {
 
 const ring = onRing(face, "cut", lookAt);
 
-function clients(film: Film, ms: number): string {
+function clients(film: Timeline, ms: number): string {
   const told = film.run.nodes.map((id) => [id, toldAt(film, id, ms)] as const);
   const refused = told.filter(([, it]) => it === "refused").map(([id]) => id);
   if (refused.length > 0) return `The client of ${refused.join(" and ")} is refused.`;

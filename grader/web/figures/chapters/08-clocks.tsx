@@ -1,25 +1,25 @@
-import type { Film } from "../timeline.ts";
 import type { Figure } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
-import { withSkew } from "../skew.tsx";
 import { onLanes } from "../run-views.tsx";
+import { withSkew } from "../skew.tsx";
+import type { Timeline } from "../timeline.ts";
 
 /** A number, or the numbers of a vector in the order of the nodes. */
-function stampOf(film: Film, node: string, ms: number): string {
+function stampOf(film: Timeline, node: string, ms: number): string {
   const text = film.field(node, "stamp", ms) ?? "";
   // Before its first event, a node has none.
   if (!text.startsWith("{")) return /^\d+$/.test(text) ? text : "";
   return film.run.nodes.map((id) => new RegExp(`${id}: (\\d+)`).exec(text)?.[1] ?? "0").join(" ");
 }
 
-const letters: LanesFace = {
+const letters: LanesStyle = {
   lanes: ["n1", "n2", "n3"],
   message: () => ({ text: "" }),
   event: (film, { node, ms }) => stampOf(film, node, ms),
 };
 
-function lastStamp(film: Film): string {
+function lastStamp(film: Timeline): string {
   const { nodes, endMs } = film.run;
   const stamp = stampOf(film, "n1", endMs);
   const counts = stamp.split(" ");
@@ -28,7 +28,7 @@ function lastStamp(film: Film): string {
   return `n1 ends at ${stamp}: it knows of the first ${known.join(", ")}.`;
 }
 
-const writes: LanesFace = {
+const writes: LanesStyle = {
   lanes: ["c1", "n1", "n2", "c2"],
   message({ message: { type = "", value } }) {
     if (type === "Call") return { text: "call" };
@@ -37,12 +37,12 @@ const writes: LanesFace = {
   },
 };
 
-function whatIsRead({ run }: Film): string {
+function whatIsRead({ run }: Timeline): string {
   const read = run.flights.findLast(({ message, to }) => message.type === "Value" && to === "c2");
   return `c2 wrote "final" last, and then reads "${read?.message.value}".`;
 }
 
-const call: LanesFace = {
+const call: LanesStyle = {
   lanes: ["c1", "n1", "n2", "c2"],
   // While a server waits for its clock.
   bands: ({ run: { flights } }) =>
@@ -56,7 +56,7 @@ const call: LanesFace = {
   },
 };
 
-function timestamps({ run }: Film): string {
+function timestamps({ run }: Timeline): string {
   const [first, second] = ["T1", "T2"].map(
     (txn) =>
       run.flights.find(({ message }) => message.type === "Committed" && message.txn === txn)?.message

@@ -1,11 +1,7 @@
 import { sessions } from "#lib/check";
 import { run, scenario } from "#lib/nemesis";
 import type { Call, Exercise, Guarantee } from "#protocol/09-consistency-models";
-import {
-  checked,
-  gatewayCluster,
-  guarantees,
-} from "../../../suites/09-consistency-models/cluster/users.ts";
+import { checked, gatewayCluster, guarantees } from "../../../suites/09-consistency-models/cluster/users.ts";
 
 /** In how many of some runs a user could complain that a guarantee was broken, in the order of the guarantees; and how long a request took. */
 export interface Complaints {

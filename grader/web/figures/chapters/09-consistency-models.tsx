@@ -1,16 +1,16 @@
 import type { Call, Guarantee } from "#protocol/09-consistency-models";
-import { askFigure } from "../computed-figure.tsx";
 import { Bars } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import type { Figure } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import type { Complaints } from "./09-consistency-models-compute.ts";
 
 const replicas = ["n1", "n2", "n3"];
 
-const reload: LanesFace = {
+const reload: LanesStyle = {
   lanes: ["g1", ...replicas, "g2"],
   // A replica has the comment as soon as its log has it.
   bands: (film) =>
@@ -25,7 +25,7 @@ const reload: LanesFace = {
   },
 };
 
-function whatAnnSees({ run }: Film): string {
+function whatAnnSees({ run }: Timeline): string {
   const found = run.flights.find(({ message }) => message.type === "Found");
   if (!found) return "Ann waits for the page.";
   return found.message.value === null

@@ -1,4 +1,4 @@
-import { type Deviation, run, type Scenario } from "#lib/nemesis";
+import { type InjectedFault, run, type Scenario } from "#lib/nemesis";
 import type { SimEvent } from "#lib/sim";
 import type { Exercise, ParticipantMessage } from "#protocol/10-two-phase-commit";
 import { playgrounds } from "../../../suites/10-two-phase-commit/cluster/figure-scenarios.ts";
@@ -55,7 +55,7 @@ function waits(work: Exercise, { asksOthers }: { readonly asksOthers: boolean })
 function watched(
   scenario: Scenario<Exercise>,
   work: Exercise,
-  deviations: readonly Deviation[],
+  deviations: readonly InjectedFault[],
   see: (event: SimEvent) => void,
 ): number {
   const witness = { name: "", onEvent: (event: SimEvent): undefined => see(event) as undefined };

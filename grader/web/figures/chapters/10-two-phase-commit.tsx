@@ -1,14 +1,14 @@
-import { askFigure } from "../computed-figure.tsx";
 import { Bars } from "../charts/bars.tsx";
-import type { Band, Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { Choices, type Figure } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Band, Timeline } from "../timeline.ts";
 import { awayMs, type Wait } from "./10-two-phase-commit-compute.ts";
 
 /** From its yes on, until it hears the outcome, a participant is in doubt. */
-function doubts({ run }: Film): (Band & { readonly outcome: string | undefined })[] {
+function doubts({ run }: Timeline): (Band & { readonly outcome: string | undefined })[] {
   return run.flights
     .filter(({ message }) => message.type === "Vote" && message.yes === true)
     .map(({ from: node, sentMs, message: { id } }) => {
@@ -21,7 +21,7 @@ function doubts({ run }: Film): (Band & { readonly outcome: string | undefined }
     });
 }
 
-const face: LanesFace = {
+const face: LanesStyle = {
   legend: { "in-doubt": "in doubt", commit: "committed", abort: "aborted" },
   lanes: ["c", "p1", "p2"],
   bands: (film) =>
@@ -35,7 +35,7 @@ const face: LanesFace = {
   },
 };
 
-function outcomes(film: Film): string {
+function outcomes(film: Timeline): string {
   const all = doubts(film);
   if (all.length === 0) return "No participant has voted yes, so none has to wait.";
   const longest = all.reduce((a, b) => (b.toMs - b.fromMs > a.toMs - a.fromMs ? b : a));

@@ -1,4 +1,4 @@
-import { type Application, app, type Json, type NodeId, Simulation, Solo } from "#lib/sim";
+import { type Application, app, type Json, NodeHarness, type NodeId, Simulation } from "#lib/sim";
 import type { Acceptance, AcceptorMessage, Exercise, LeaderMessage, Promised } from "#protocol/11-paxos";
 import { names, quorums, retryMs } from "../../../suites/11-paxos/cluster/synod.ts";
 
@@ -16,7 +16,7 @@ function ballots(
   parts: readonly (readonly Part[])[],
 ): Ballots {
   const nodes = acceptors.map(
-    (self) => new Solo<AcceptorMessage, unknown>(new Acceptor(), { self, peers: ["p1", "p2"] }),
+    (self) => new NodeHarness<AcceptorMessage, unknown>(new Acceptor(), { self, peers: ["p1", "p2"] }),
   );
   const acceptances: Acceptance[] = [];
   return parts.map((row, i) => {

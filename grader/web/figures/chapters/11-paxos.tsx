@@ -1,17 +1,17 @@
-import { askFigure } from "../computed-figure.tsx";
 import { Lengths } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import { acceptors, type Ballots, type Cost, type Part } from "./11-paxos-compute.ts";
 
 /** Values are called "p1's 1". */
 const ownerOf = (value: unknown) => String(value).split("'")[0] ?? "";
 const lookOf = (value: unknown) => (ownerOf(value) === "p1" ? "first" : "second");
 
-const rivals: LanesFace = {
+const rivals: LanesStyle = {
   lanes: ["p1", "p2", ...acceptors],
   // An acceptor has the color of the value that it accepted last.
   bands: (film) =>
@@ -35,7 +35,7 @@ const rivals: LanesFace = {
 };
 
 /** What each application was told. */
-function told({ run }: Film): string {
+function told({ run }: Timeline): string {
   const chosen = run.flights.filter(({ message }) => message.type === "Chosen");
   if (chosen.length === 0) return "No value is chosen yet.";
   return `${chosen.map(({ from, message }) => `${from} tells its customer that ${ownerOf(message.value)}'s value is chosen`).join(", and ")}.`;

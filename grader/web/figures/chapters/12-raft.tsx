@@ -1,20 +1,20 @@
-import { askFigure } from "../computed-figure.tsx";
 import { Dots } from "../charts/dots.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
-import type { LogsFace } from "../logs.tsx";
-import type { RingFace } from "../ring.tsx";
+import type { LogsStyle } from "../logs.tsx";
+import type { RingStyle } from "../ring.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { asLogs, onRing } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import type { Elections } from "./12-raft-compute.ts";
 
-const roleOf = (film: Film, id: string, ms: number) => film.field(id, "role", ms) ?? "follower";
-const termOf = (film: Film, id: string, ms: number) => Number(film.field(id, "term", ms) ?? 0);
-const colorOf = (film: Film, id: string, ms: number) => `t${termOf(film, id, ms) % 10}`;
-const reign = (film: Film, id: string, ms: number) =>
+const roleOf = (film: Timeline, id: string, ms: number) => film.field(id, "role", ms) ?? "follower";
+const termOf = (film: Timeline, id: string, ms: number) => Number(film.field(id, "term", ms) ?? 0);
+const colorOf = (film: Timeline, id: string, ms: number) => `t${termOf(film, id, ms) % 10}`;
+const reign = (film: Timeline, id: string, ms: number) =>
   roleOf(film, id, ms) === "leader" ? colorOf(film, id, ms) : "";
 
-const face: RingFace = {
+const face: RingStyle = {
   node: (film, id, ms) => ({
     look: `${roleOf(film, id, ms)} ${colorOf(film, id, ms)}`,
     text: `term ${termOf(film, id, ms)}`,
@@ -27,7 +27,7 @@ const face: RingFace = {
   },
 };
 
-const logs: LogsFace = {
+const logs: LogsStyle = {
   nodes: ({ run }) => run.nodes,
   entry(written) {
     const text = /term: (\d+)/.exec(written)?.[1] ?? "";
@@ -38,7 +38,7 @@ const logs: LogsFace = {
 };
 
 /** Who believes what, in one sentence. */
-function leadersAt(film: Film, ms: number): string {
+function leadersAt(film: Timeline, ms: number): string {
   const up = film.run.nodes.filter((id) => film.isUp(id, ms));
   const leaders = up
     .filter((id) => roleOf(film, id, ms) === "leader")
@@ -54,7 +54,7 @@ function leadersAt(film: Film, ms: number): string {
 }
 
 /** Where n1's second entry is, and whether a server calls it committed. */
-function secondEntry(film: Film, ms: number): string {
+function secondEntry(film: Timeline, ms: number): string {
   const has = film.run.nodes.filter((id) => film.field(id, "log[2]", ms)?.includes("term: 1,"));
   const [sure] = has.filter((id) => Number(film.field(id, "commitIndex", ms) ?? 0) >= 2);
   if (has.length === 0)

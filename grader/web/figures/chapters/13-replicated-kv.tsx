@@ -1,10 +1,10 @@
 import type { Change, Operation } from "#protocol/13-replicated-kv";
-import type { Flight } from "../worker-protocol.ts";
-import type { Band, Film } from "../timeline.ts";
 import type { Figure } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Band, Timeline } from "../timeline.ts";
+import type { Flight } from "../worker-protocol.ts";
 
 const lookOf = (value: unknown) => (value === "a" ? "first" : value === "b" ? "second" : "plain");
 
@@ -27,7 +27,7 @@ function message({ message: { type, operation, result, changes } }: Flight) {
 }
 
 /** What the last read gave. */
-function lastRead({ run }: Film): string {
+function lastRead({ run }: Timeline): string {
   const read = run.flights.findLast(
     ({ message, isLost }) => message.type === "Reply" && message.result !== null && !isLost,
   );
@@ -35,7 +35,7 @@ function lastRead({ run }: Film): string {
 }
 
 /** The time in which a server believes that it leads. */
-function reigns({ run }: Film): Band[] {
+function reigns({ run }: Timeline): Band[] {
   const heard = run.flights.filter(({ message }) => message.type === "Leads");
   return heard.flatMap(({ to: node, endMs: fromMs, message: { leader } }) => {
     if (leader !== node) return [];
@@ -45,7 +45,7 @@ function reigns({ run }: Film): Band[] {
 }
 
 /** The time in which the server has each value, as it tells its client. */
-function values({ run }: Film): Band[] {
+function values({ run }: Timeline): Band[] {
   const news = run.flights.filter(({ message }) => message.type === "Changes");
   return news.flatMap(({ from: node, sentMs: fromMs, message: { changes } }, i) => {
     const value = (changes as readonly Change[]).at(-1)?.value;
@@ -54,9 +54,9 @@ function values({ run }: Film): Band[] {
   });
 }
 
-const clients: LanesFace = { lanes: ["c1", "n1", "c2"], message };
-const leaders: LanesFace = { lanes: ["c1", "n1", "n2", "c2"], message, bands: reigns };
-const watcher: LanesFace = {
+const clients: LanesStyle = { lanes: ["c1", "n1", "c2"], message };
+const leaders: LanesStyle = { lanes: ["c1", "n1", "n2", "c2"], message, bands: reigns };
+const watcher: LanesStyle = {
   lanes: ["c1", "n1"],
   // The news say it already.
   message: (flight) => (flight.message.type === "Reply" ? undefined : message(flight)),
@@ -64,7 +64,7 @@ const watcher: LanesFace = {
 };
 
 /** The time from a group's Freeze to its Drop. */
-function frozen({ run }: Film): Band[] {
+function frozen({ run }: Timeline): Band[] {
   const sentMs = (type: string) => run.flights.find(({ message }) => message.type === type)?.sentMs;
   const fromMs = sentMs("Handover");
   return fromMs === undefined
@@ -77,7 +77,7 @@ const ofMoves: { readonly [type: string]: string } = {
   HandoverOk: "ok",
   WrongGroup: "not here",
 };
-const groups: LanesFace = {
+const groups: LanesStyle = {
   lanes: ["c1", "a1", "b1"],
   message(flight) {
     const text = ofMoves[flight.message.type ?? ""];

@@ -1,11 +1,11 @@
 import type { Row } from "#lib/sql";
-import type { Flight } from "../worker-protocol.ts";
-import type { Band, Film } from "../timeline.ts";
 import type { Figure } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
-import { withSkew } from "../skew.tsx";
 import { onLanes } from "../run-views.tsx";
+import { withSkew } from "../skew.tsx";
+import type { Band, Timeline } from "../timeline.ts";
+import type { Flight } from "../worker-protocol.ts";
 
 const idOf = (key: unknown) => String(key).split("/")[1];
 const balanceOf = (row: unknown) => (row as Row | null)?.balance;
@@ -37,7 +37,7 @@ function message({ message: { type, key, row } }: Flight) {
 }
 
 /** The time in which a shard has a row locked. */
-function locks({ run }: Film): Band[] {
+function locks({ run }: Timeline): Band[] {
   return run.flights
     .filter(({ message: { type }, from }) => type === "Prewritten" && from.startsWith("s"))
     .map(({ from: node, sentMs: fromMs, message: { startTs } }) => {
@@ -53,10 +53,10 @@ function locks({ run }: Film): Band[] {
 
 const legend = { "in-doubt": "a row is locked" };
 
-const deposits: LanesFace = { lanes: ["g1", "s1", "g2"], message, bands: locks, legend };
+const deposits: LanesStyle = { lanes: ["g1", "s1", "g2"], message, bands: locks, legend };
 
 /** Who locks what, and how it ends. What the gateways read before would only hide that. */
-const transfers: LanesFace = {
+const transfers: LanesStyle = {
   lanes: ["g1", "s1", "s2", "g2"],
   message(flight) {
     const { type, key } = flight.message;
@@ -68,13 +68,13 @@ const transfers: LanesFace = {
 };
 
 /** The beginning shows how the two rules differ. The whole run would be twice as wide as the page. */
-const circle: LanesFace = {
+const circle: LanesStyle = {
   ...transfers,
   message: (flight) => (flight.sentMs < 210 ? transfers.message(flight) : undefined),
 };
 
 /** The timestamps that the clock oracles issue, and what Bob's gateway finds. */
-const call: LanesFace = {
+const call: LanesStyle = {
   lanes: ["k1", "g1", "s2", "g2", "k2"],
   message(flight) {
     const { type, ts, commitTs } = flight.message;
@@ -85,10 +85,10 @@ const call: LanesFace = {
   },
 };
 
-const told = ({ run }: Film) => run.flights.filter(({ message }) => message.type === "Executed");
+const told = ({ run }: Timeline) => run.flights.filter(({ message }) => message.type === "Executed");
 
 /** What A has, as its last commit left it. */
-function lastBalance({ run }: Film): string {
+function lastBalance({ run }: Timeline): string {
   const commit = run.flights.findLast(({ message, isLost }) => message.type === "Committed" && !isLost);
   const written = run.flights.find(
     ({ message: { type, startTs } }) => type === "Prewrite" && startTs === commit?.message.startTs,
@@ -97,7 +97,7 @@ function lastBalance({ run }: Film): string {
 }
 
 /** What g2 has found in the two accounts. */
-function foundByG2(film: Film): string {
+function foundByG2(film: Timeline): string {
   const answer = told(film).find(({ from }) => from === "g2")?.message.results as
     | readonly unknown[]
     | undefined;
@@ -113,14 +113,14 @@ function foundByG2(film: Film): string {
   return `g2 finds A = ${a} and B = ${b}. ${end}.`;
 }
 
-function bothDone(film: Film): string {
+function bothDone(film: Timeline): string {
   const ends = told(film);
   if (ends.length < 2) return "The two transfers are still deadlocked.";
   return `Both transfers have committed after ${Math.max(...ends.map(({ sentMs }) => sentMs))} ms.`;
 }
 
 /** What Bob finds, after Ann has told him that the money is there. */
-function foundByBob(film: Film): string {
+function foundByBob(film: Timeline): string {
   const answer = told(film).find(({ from }) => from === "g2")?.message.results as
     | readonly (readonly Row[])[]
     | undefined;

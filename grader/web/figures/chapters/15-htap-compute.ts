@@ -1,6 +1,6 @@
 import type { Cell, Condition, Row } from "#lib/query";
 import { Stream } from "#lib/random";
-import { Solo } from "#lib/sim";
+import { NodeHarness } from "#lib/sim";
 import { bytesOf, type Choice, type Column, type Engine, type Exercise } from "#protocol/15-htap";
 import { shopOrders, shopStatistics, sumWhere } from "../../../suites/15-htap/cluster/shop.ts";
 
@@ -58,7 +58,7 @@ const changeCount = 64;
 
 function merge(work: Exercise, { mergeAt }: { readonly mergeAt: number }): Merged {
   const config = { rowStore: "db", fetchMs: 1_000, mergeAt, rowsPerChunk: 50 };
-  const store = new Solo(new work.ColumnStore(config), { self: "col", peers: ["db"] });
+  const store = new NodeHarness(new work.ColumnStore(config), { self: "col", peers: ["db"] });
   let position = 0;
   let writtenBytes = 0;
   const commit = (rows: readonly Row[]) => {

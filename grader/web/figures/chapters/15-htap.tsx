@@ -1,13 +1,13 @@
 import type { Row } from "#lib/query";
-import { counted } from "#lib/trace";
-import type { Flight } from "../worker-protocol.ts";
-import { askFigure } from "../computed-figure.tsx";
+import { pluralize } from "#lib/trace";
 import { Lengths } from "../charts/bars.tsx";
-import type { Band, Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Band, Timeline } from "../timeline.ts";
+import type { Flight } from "../worker-protocol.ts";
 import type { CityOrder, Encoded, Merged, Planned } from "./15-htap-compute.ts";
 
 const cityCounts = [1, 2, 5, 10, 20, 50, 100];
@@ -43,7 +43,7 @@ const column = askFigure<CityOrder, Encoded>({
     />
   ),
   says: ({ as, bytes, plainBytes }) =>
-    `As plain text, the cities of 200 orders take up ${counted(plainBytes, "byte")}. As "${as}", the same cities take up ${counted(bytes, "byte")}.`,
+    `As plain text, the cities of 200 orders take up ${pluralize(plainBytes, "byte")}. As "${as}", the same cities take up ${pluralize(bytes, "byte")}.`,
 });
 
 const customerCounts = [1, 5, 10, 20, 39, 40, 41, 60, 100, 200];
@@ -72,7 +72,7 @@ const engine = askFigure<{ readonly customers: number }, Planned>({
     />
   ),
   says: ({ choice }, { customers }) =>
-    `To add up the amounts of ${customers} of 200 customers, your planner chooses the ${choice.engine} and reads ${counted(choice.cells, "cell")}.`,
+    `To add up the amounts of ${customers} of 200 customers, your planner chooses the ${choice.engine} and reads ${pluralize(choice.cells, "cell")}.`,
 });
 
 const mergeAts = [1, 2, 4, 8, 16, 32, 64];
@@ -95,10 +95,10 @@ const merge = askFigure<{ readonly mergeAt: number }, Merged>({
     />
   ),
   says: ({ writtenBytes }, { mergeAt }) =>
-    `When 64 orders change, the store writes ${counted(writtenBytes, "byte")} into chunks. ${
+    `When 64 orders change, the store writes ${pluralize(writtenBytes, "byte")} into chunks. ${
       mergeAt === 1
         ? "No change waits for a merge."
-        : `Up to ${counted(mergeAt - 1, "change")} can wait for the next merge, and each query also reads what waits.`
+        : `Up to ${pluralize(mergeAt - 1, "change")} can wait for the next merge, and each query also reads what waits.`
     }`,
 });
 
@@ -126,7 +126,7 @@ function message({ message: it }: Flight) {
 }
 
 /** The time in which the column store has the transfer. */
-function positions({ run }: Film): Band[] {
+function positions({ run }: Timeline): Band[] {
   const entry = run.flights.find(
     ({ message: { type, entries }, to, isLost }) =>
       type === "Entries" &&
@@ -137,14 +137,14 @@ function positions({ run }: Film): Band[] {
   return entry ? [{ node: "col", fromMs: entry.endMs, toMs: run.endMs, look: "commit" }] : [];
 }
 
-function answer({ run }: Film): string {
+function answer({ run }: Timeline): string {
   const told = run.flights.find(({ message: { type } }) => type === "Answer");
   if (!told) return "The office still waits for an answer.";
   const { position, rows } = told.message;
   return `After ${told.sentMs - 101} ms, the office hears: ${sums(rows)}. The answer shows the accounts ${position === 2 ? "after" : "before"} the transfer.`;
 }
 
-const face: LanesFace = { lanes: ["db", "col", "r1"], message, bands: positions };
+const face: LanesStyle = { lanes: ["db", "col", "r1"], message, bands: positions };
 
 export const figures: { readonly [name: string]: Figure } = {
   column,

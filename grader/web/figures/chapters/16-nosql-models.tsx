@@ -2,14 +2,14 @@ import type { Json } from "#lib/sim";
 import type { Revision, Segment } from "#protocol/16-nosql-models";
 import type { Costs } from "../../../suites/16-nosql-models/cluster/costs.ts";
 import type { Burden } from "../../../suites/16-nosql-models/cluster/levels.ts";
-import type { Flight } from "../worker-protocol.ts";
-import { askFigure } from "../computed-figure.tsx";
 import { Lengths } from "../charts/bars.tsx";
-import type { Film } from "../timeline.ts";
+import { askFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
+import type { Flight } from "../worker-protocol.ts";
 import type { Merge } from "./16-nosql-models-compute.ts";
 
 /** "bob@new, 555" */
@@ -26,7 +26,7 @@ function cardMessage({ message: { type, documents } }: Flight) {
 }
 
 /** What each device shows of Bob's card at the end, and which other versions the device keeps. */
-function cards({ run }: Film): string {
+function cards({ run }: Timeline): string {
   const shown = Object.entries({ n1: "desktop", n2: "laptop" }).map(([node, name]) => {
     const last = run.flights.findLast(({ from, message }) => from === node && message.type === "Opened");
     const [winner, ...others] = (last?.message.leaves ?? []) as readonly Revision[];
@@ -38,7 +38,7 @@ function cards({ run }: Film): string {
   return text.includes("777") ? text : `${text} Neither has the new number, 777.`;
 }
 
-const devices: LanesFace = { lanes: ["n1", "n2"], message: cardMessage };
+const devices: LanesStyle = { lanes: ["n1", "n2"], message: cardMessage };
 
 const names = ["newest segment", "older segment", "oldest segment"];
 

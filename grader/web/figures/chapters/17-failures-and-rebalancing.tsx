@@ -1,13 +1,13 @@
-import { counted } from "#lib/trace";
-import { askFigure } from "../computed-figure.tsx";
+import { pluralize } from "#lib/trace";
 import { Bars } from "../charts/bars.tsx";
 import { Curve } from "../charts/curve.tsx";
-import type { Film } from "../timeline.ts";
-import { Choices, type Figure, range, Slider } from "../frame.tsx";
 import { Plot } from "../charts/plot.tsx";
-import type { RingFace } from "../ring.tsx";
+import { askFigure } from "../computed-figure.tsx";
+import { Choices, type Figure, range, Slider } from "../frame.tsx";
+import type { RingStyle } from "../ring.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onRing } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import {
   type Heartbeats,
   heartbeatCount,
@@ -60,7 +60,7 @@ const timeout = askFigure<
     );
   },
   says: ({ alarms }, { timeoutMs }) =>
-    `This timeout gives ${counted(alarms, "false alarm")}. When the node really dies, you find out after ${timeoutMs} ms.`,
+    `This timeout gives ${pluralize(alarms, "false alarm")}. When the node really dies, you find out after ${timeoutMs} ms.`,
 });
 
 const sizes = [5, 10, 20, 40, 80];
@@ -117,7 +117,7 @@ const listed = (ids: readonly string[]) =>
   ids.length === 1 ? `${ids[0]}` : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
 
 /** The members that believe that a member is down. */
-function believers({ run }: Film, id: string, ms: number): string[] {
+function believers({ run }: Timeline, id: string, ms: number): string[] {
   return run.nodes.filter((other) => {
     const last = run.flights.findLast(
       ({ from, sentMs, message: { type, node } }) =>
@@ -127,7 +127,7 @@ function believers({ run }: Film, id: string, ms: number): string[] {
   });
 }
 
-const face: RingFace = {
+const face: RingStyle = {
   node(film, id, ms) {
     const count = believers(film, id, ms).length;
     return { look: count > 0 ? "candidate t2" : "held t1", text: count > 0 ? `dead (${count})` : "alive" };

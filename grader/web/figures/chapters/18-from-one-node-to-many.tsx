@@ -1,11 +1,11 @@
-import { counted } from "#lib/trace";
-import { askFigure } from "../computed-figure.tsx";
-import type { Film } from "../timeline.ts";
-import { Choices, type Figure, Slider } from "../frame.tsx";
-import type { LanesFace } from "../lanes.tsx";
+import { pluralize } from "#lib/trace";
 import { Plot } from "../charts/plot.tsx";
+import { askFigure } from "../computed-figure.tsx";
+import { Choices, type Figure, Slider } from "../frame.tsx";
+import type { LanesStyle } from "../lanes.tsx";
 import { runFigure } from "../run-figure.tsx";
 import { onLanes } from "../run-views.tsx";
+import type { Timeline } from "../timeline.ts";
 import { mostOps, type Outage, offers, type Prices } from "./18-from-one-node-to-many-compute.ts";
 
 const number = (value: number) => value.toLocaleString("en-US");
@@ -55,7 +55,7 @@ const failure = askFigure<{ readonly stage: number; readonly copyMs: number }, O
     />
   ),
   says: ({ lostWrites, outageMs, noAnswer }) =>
-    `The failure loses ${counted(lostWrites, "acknowledged write")}. The longest outage takes ${number(outageMs)} ms, and ${counted(noAnswer, "write")} get no answer.`,
+    `The failure loses ${pluralize(lostWrites, "acknowledged write")}. The longest outage takes ${number(outageMs)} ms, and ${pluralize(noAnswer, "write")} get no answer.`,
 });
 
 const wages = [0, 20, 40, 60, 80, 120, 160];
@@ -106,7 +106,7 @@ function cut(points: readonly (readonly [number, number])[]) {
 const valueLook = (value: unknown) => (value === "23" ? "second" : "first");
 
 /** What is said of y. What the operator says isn't drawn. */
-const store: Pick<LanesFace, "message"> = {
+const store: Pick<LanesStyle, "message"> = {
   message({ message: { type, value, rows, row } }) {
     const it = (row ?? (rows as readonly unknown[] | undefined)?.[0]) as { value: string } | undefined;
     if (type === "Write") return { text: `write ${value}`, look: valueLook(value) };
@@ -118,7 +118,7 @@ const store: Pick<LanesFace, "message"> = {
 };
 
 /** What clients have read, one after another. */
-function reads({ run }: Film): string {
+function reads({ run }: Timeline): string {
   const found = run.flights.filter(({ message }) => message.type === "Done" && message.value !== null);
   const texts = found.map(({ from, message }) => `${from} answers that y is ${message.value}.`);
   if (texts.length === 0) return "No client has got an answer about y.";

@@ -1,6 +1,6 @@
-import { Legend } from "./legend.tsx";
 import { press, roving } from "../roving-focus.ts";
 import { useWidth } from "../width.ts";
+import { Legend } from "./legend.tsx";
 
 interface Bar {
   readonly name: string;

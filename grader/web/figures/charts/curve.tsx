@@ -1,5 +1,5 @@
-import { Axis, type Tick } from "./axis.tsx";
 import { useWidth } from "../width.ts";
+import { Axis, type Tick } from "./axis.tsx";
 
 interface CurveProps {
   /** From left to right; `share` is from 0 to 1. */

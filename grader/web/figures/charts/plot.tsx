@@ -1,6 +1,6 @@
+import { useWidth } from "../width.ts";
 import { Axis, type Tick } from "./axis.tsx";
 import { Legend } from "./legend.tsx";
-import { useWidth } from "../width.ts";
 
 /** Some values, joined by a line or as single dots. */
 interface Series {
