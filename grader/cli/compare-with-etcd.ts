@@ -1,7 +1,6 @@
-import { join } from "node:path";
 import type { IsolationLevel } from "#lib/check";
 import { displayPath } from "../compiler/overlay.ts";
-import { chaptersRoot } from "../course/chapters.ts";
+import { chaptersRoot, statePath } from "../course/paths.ts";
 import { Etcd, etcdVersion, howToGetEtcd } from "../real/cluster/compare/etcd.ts";
 import { Late, type Trial, tried } from "../real/cluster/compare/failover-trial.ts";
 import { LearnerStore } from "../real/cluster/compare/learner-store.ts";
@@ -68,7 +67,7 @@ export async function compareWithEtcd(against: string | undefined): Promise<numb
 
 /** Keeps the answers in a file, and has `npm run check` judge it, so that a person can do the same. */
 export function judgeRows(rows: readonly Row[], level?: IsolationLevel): number {
-  const path = join(chaptersRoot, ".workbook", "cluster.jsonl");
+  const path = statePath(chaptersRoot, "cluster.jsonl");
   writeFileAtomic(path, logOf(rows));
   return judge(displayPath(path), level);
 }

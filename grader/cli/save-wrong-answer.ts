@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { loadRubric, partOf, type Target, UsageError } from "../course/chapters.ts";
+import { solutionPath } from "../course/paths.ts";
 import { firstFailure, type Loss } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
@@ -80,7 +81,7 @@ async function findLoss(
 ): Promise<{ part: string; title: string; loss?: Loss }> {
   const rubric = await loadRubric(grader.root, slug);
   const parts = asked === undefined ? rubric.parts : [partOf(rubric, asked)];
-  const layers = [join(grader.root, "solutions", slug)];
+  const layers = [solutionPath(grader.root, slug)];
   for (const { part, title } of parts) {
     const verdict = await grader.grade({
       chapter: slug,

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { type CompiledFile, type CompiledSubmission, compileFiles, type Written } from "./compile-files.ts";
 import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
 

@@ -1,14 +1,15 @@
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { UsageError } from "../course/chapters.ts";
+import { exercisePath, solutionPath } from "../course/paths.ts";
 import { filesOf, isFolder, type Overlay } from "./overlay.ts";
 
 /** Whose work is graded: the learner's own unless told, `solutions`, or a folder that is laid out like exercises/. */
 export function resolveOverlay(root: string, slug: string, against: string | undefined): Overlay {
-  const stubs = join(root, "exercises", slug);
+  const stubs = exercisePath(root, slug);
   if (against === undefined || against === "exercises") return [stubs];
   if (against === "solutions") {
-    if (isFolder(join(root, "solutions"))) return [join(root, "solutions", slug)];
+    if (isFolder(solutionPath(root))) return [solutionPath(root, slug)];
     throw new UsageError(
       "--against solutions: this handout has no solutions. Name a folder that is laid out like exercises/.",
     );

@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
-import { projectRoot } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
 
 export interface TypeDiagnostic {

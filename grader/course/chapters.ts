@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { builtRubric, builtSuites } from "../build/bundle-cache.mjs";
+import { projectRoot, suitePath } from "./paths.ts";
 import type { PartRubric, Rubric } from "./rubric.ts";
 import { sealedEnding, unseal } from "./sealed-suites.ts";
 
@@ -9,18 +10,12 @@ export class UsageError extends Error {
   override readonly name = "Usage";
 }
 
-/** The folder that the grader itself belongs to. */
-export const projectRoot = join(import.meta.dirname, "..", "..");
-
-/** Where the chapters are: in the project, unless a test has laid out some of its own. */
-export const chaptersRoot = process.env.WORKBOOK_ROOT ?? projectRoot;
-
 /** Where a handout says what it is. */
 export const recordPath = "handout.json";
 
 /** The chapters that there are today: "05-partitioning". */
 export function chaptersIn(root: string): string[] {
-  const folder = join(root, "grader", "suites");
+  const folder = suitePath(root);
   return readdirSync(folder)
     .filter((name) => /^\d\d-/.test(name))
     .filter((name) => suitesOf(root, name) !== "none" || existsSync(join(folder, name, "stubs.json")))
@@ -31,14 +26,14 @@ export function chaptersIn(root: string): string[] {
 export type Suites = "open" | "sealed" | "none";
 
 export function suitesOf(root: string, slug: string): Suites {
-  const folder = join(root, "grader", "suites", slug);
+  const folder = suitePath(root, slug);
   if (existsSync(join(folder, "rubric.ts"))) return "open";
   return existsSync(join(folder, `rubric${sealedEnding}`)) ? "sealed" : "none";
 }
 
 /** The script with a chapter's suites and scenarios, sealed or not. */
 export async function suitesScript(root: string, slug: string): Promise<string> {
-  if (suitesOf(root, slug) === "sealed") return join(root, "grader", "suites", slug, `suites${sealedEnding}`);
+  if (suitesOf(root, slug) === "sealed") return suitePath(root, slug, `suites${sealedEnding}`);
   return await builtSuites(root, slug);
 }
 
@@ -69,7 +64,7 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
     case "open":
       return JSON.parse(readFileSync(await builtRubric(root, slug), "utf8")) as Rubric;
     case "sealed":
-      return JSON.parse(unseal(join(root, "grader", "suites", slug, `rubric${sealedEnding}`))) as Rubric;
+      return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedEnding}`))) as Rubric;
     case "none":
       throw new UsageError(
         `The suites, runs and hints of ${slug} are not in this handout: \`npm run grade ${slug.slice(0, 2)}\` tries your work, and your instructor grades it.`,
@@ -87,7 +82,7 @@ export function partOf(rubric: Rubric, name: string): PartRubric {
 
 /** The test file of a part, where the suites are open: 05.2 is `2-….test.ts`. */
 export function testFileOf(root: string, slug: string, part: string): string | undefined {
-  const folder = join(root, "grader", "suites", slug);
+  const folder = suitePath(root, slug);
   const name = readdirSync(folder).find(
     (file) => file.startsWith(`${part.slice(3)}-`) && file.endsWith(".test.ts"),
   );
@@ -96,7 +91,7 @@ export function testFileOf(root: string, slug: string, part: string): string | u
 
 /** The pristine stubs of a chapter, by file name. */
 export function pristineStubs(root: string, slug: string): { [file: string]: string } {
-  const path = join(root, "grader", "suites", slug, "stubs.json");
+  const path = suitePath(root, slug, "stubs.json");
   if (!existsSync(path))
     throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
   return JSON.parse(readFileSync(path, "utf8"));

@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
 import { Stream } from "#lib/random";
-import { projectRoot } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 
 /** A class whose marks are known, and its graders, which the rehearsal kills. */
 class Rehearsal {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../course/chapters.ts";
 import { type DocExample, examplesIn } from "../course/doc-example.ts";
+import { projectRoot } from "../course/paths.ts";
 
 /** The comment that opens a module, as Markdown; a line of it has the number that it has in the file. */
 export function moduleComment(text: string): string | undefined {

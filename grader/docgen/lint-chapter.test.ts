@@ -1,7 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chaptersIn, loadRubric, pristineStubs, projectRoot } from "../course/chapters.ts";
+import { chaptersIn, loadRubric, pristineStubs } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import type { Rubric } from "../course/rubric.ts";
 import { aboutPage, brokenLinks, complaintsAbout } from "./lint-chapter.ts";
 import { aboutEnglish, aboutPhrase } from "./lint-prose.ts";

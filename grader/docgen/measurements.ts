@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { projectRoot, UsageError } from "../course/chapters.ts";
+import { UsageError } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { layersOf, loadWork } from "../runner/load-in-process.ts";
 
 /**

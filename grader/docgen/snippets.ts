@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { projectRoot, sourceOf, UsageError } from "../course/chapters.ts";
+import { sourceOf, UsageError } from "../course/chapters.ts";
+import { chapterPath, projectRoot } from "../course/paths.ts";
 import { Grader } from "../runner/grader.ts";
 import { quoteCode } from "./extract-code.ts";
 import { type Fence, readMarkdown } from "./markdown.ts";
@@ -21,7 +22,7 @@ export interface Requoted {
 
 /** The documents that may quote: the chapters, and what stands at the top. */
 export function documents(): string[] {
-  const chapters = readdirSync(join(projectRoot, "chapters"))
+  const chapters = readdirSync(chapterPath(projectRoot))
     .filter((name) => name.endsWith(".md"))
     .sort()
     .map((name) => `chapters/${name}`);

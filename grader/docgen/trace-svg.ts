@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { readRun } from "../replay/trace-text.ts";
 import { look } from "../replay/viewer/assets.ts";
 import {

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { ToldLine } from "#lib/trace";
-import { projectRoot } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { readRun, runText } from "../replay/trace-text.ts";
 import { readMarkdown } from "./markdown.ts";
 import { documents } from "./snippets.ts";

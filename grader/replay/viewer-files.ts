@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
+import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { TestVerdict } from "../runner/score.ts";
 import type { FailedRun } from "./failed-runs.ts";
@@ -38,7 +39,7 @@ export function removePictures(root: string, parts: readonly string[]): void {
 }
 
 function picturesOf(root: string): string {
-  const folder = join(root, ".workbook", "pictures");
+  const folder = statePath(root, "pictures");
   mkdirSync(folder, { recursive: true });
   return folder;
 }

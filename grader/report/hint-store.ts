@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "./json.ts";
 
 /** Remembers which hints a learner has seen. */
@@ -8,7 +8,7 @@ export class HintStore {
   readonly #seen: { [part: string]: number };
 
   constructor(root: string) {
-    this.#path = join(root, ".workbook", "hints.json");
+    this.#path = statePath(root, "hints.json");
     this.#seen = existsSync(this.#path) ? readSeen(this.#path) : {};
   }
 

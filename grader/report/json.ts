@@ -1,5 +1,6 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
+import { statePath } from "../course/paths.ts";
 import { type ChapterVerdict, type PartVerdict, sum, type TestVerdict } from "../runner/score.ts";
 
 /** What other programs read; report.schema.json describes it. */
@@ -102,7 +103,7 @@ export function writeFileAtomic(path: string, text: string | Buffer): void {
 /** The last report, if there is one that can be read. */
 export function readReport(root: string): Report | undefined {
   try {
-    return JSON.parse(readFileSync(join(root, ".workbook", "report.json"), "utf8")) as Report;
+    return JSON.parse(readFileSync(statePath(root, "report.json"), "utf8")) as Report;
   } catch {
     return undefined;
   }

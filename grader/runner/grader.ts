@@ -4,7 +4,8 @@ import { type CompiledFile, compile } from "../compiler/compile-folder.ts";
 import { compileInSubprocess } from "../compiler/compile-in-subprocess.ts";
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
-import { chaptersRoot, loadRubric, partOf, pristineStubs, UsageError } from "../course/chapters.ts";
+import { loadRubric, partOf, pristineStubs, UsageError } from "../course/chapters.ts";
+import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
 import { filesOf, type Rubric } from "../course/rubric.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { type Limits, limitsFor } from "./limits.ts";
@@ -75,7 +76,7 @@ export class Grader {
   }
 
   static async open({ root = chaptersRoot, host }: GraderOptions = {}): Promise<Grader> {
-    removeLeftovers(join(root, ".workbook", "runs"));
+    removeLeftovers(statePath(root, "runs"));
     return new Grader(root, host ?? (await WorkerPool.open(root)));
   }
 
@@ -89,7 +90,7 @@ export class Grader {
   }
 
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
-    const { chapter, layers = [join(this.root, "exercises", chapter)] } = options;
+    const { chapter, layers = [exercisePath(this.root, chapter)] } = options;
     const { seed = defaultSeed, seeds = defaultSeeds, stopAtFirstLoss = false } = options;
     const rubric = await loadRubric(this.root, chapter);
     const asked = options.parts?.map((name) => partOf(rubric, name)) ?? rubric.parts;
@@ -159,7 +160,7 @@ export class Grader {
   }
 
   async #inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
-    const runs = join(this.root, ".workbook", "runs");
+    const runs = statePath(this.root, "runs");
     let folder: string;
     try {
       mkdirSync(runs, { recursive: true });

@@ -5,7 +5,8 @@ import type { NamedExploration } from "#lib/explore";
 import type { Scenario } from "#lib/nemesis";
 import { compile } from "../compiler/compile-folder.ts";
 import type { Overlay } from "../compiler/overlay.ts";
-import { projectRoot, UsageError } from "../course/chapters.ts";
+import { UsageError } from "../course/chapters.ts";
+import { projectRoot, solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { answerLayers, listVariants } from "../variants/variants.ts";
 import { loadSubmission } from "./worker/module-loader.ts";
 
@@ -14,16 +15,14 @@ export type Explorations = { readonly [name: string]: NamedExploration<object> }
 
 /** The chapter with this number. */
 export function slugOf(number: string): string {
-  const slug = readdirSync(join(projectRoot, "grader", "suites")).find((name) =>
-    name.startsWith(`${number}-`),
-  );
+  const slug = readdirSync(suitePath(projectRoot)).find((name) => name.startsWith(`${number}-`));
   if (!slug) throw new UsageError(`there is no chapter ${number}`);
   return slug;
 }
 
 /** What `work=` names: `solutions`, or a wrong or right answer, which lies over the solution. */
 export function layersOf(slug: string, named = "solutions"): Overlay {
-  if (named === "solutions") return [join(projectRoot, "solutions", slug)];
+  if (named === "solutions") return [solutionPath(projectRoot, slug)];
   const [, chapter, kind, name = ""] =
     /^grader\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
   const found = listVariants(projectRoot, slug).find(
@@ -53,13 +52,13 @@ export async function loadExplorations(slug: string): Promise<Explorations> {
 }
 
 async function loadRuns(slug: string): Promise<{ scenarios: Scenarios; explorations?: Explorations }> {
-  const path = join(projectRoot, "grader", "suites", slug, "scenarios.ts");
+  const path = suitePath(projectRoot, slug, "scenarios.ts");
   return await import(/* @vite-ignore */ pathToFileURL(path).href);
 }
 
 /** Does something with a new folder inside the project, and removes it. */
 export async function inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
-  const parent = join(projectRoot, ".workbook", "course");
+  const parent = statePath(projectRoot, "course");
   mkdirSync(parent, { recursive: true });
   const folder = mkdtempSync(join(parent, "work-"));
   try {

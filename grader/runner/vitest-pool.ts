@@ -4,7 +4,8 @@ import { Writable } from "node:stream";
 import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
-import { projectRoot, testFileOf } from "../course/chapters.ts";
+import { testFileOf } from "../course/chapters.ts";
+import { exercisePath, projectRoot } from "../course/paths.ts";
 import { forkFlags, type HostResult, type Job, type Pool, type SuiteResult } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 
@@ -151,7 +152,7 @@ class WorkPlugin implements Plugin {
     const path =
       kind === "lib"
         ? join(projectRoot, "lib", name, "index.ts")
-        : join(this.#root, "exercises", name, "protocol.ts");
+        : exercisePath(this.#root, name, "protocol.ts");
     return kind !== undefined && existsSync(path) ? path : undefined;
   };
 

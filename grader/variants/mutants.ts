@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath, filesOf } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
+import { solutionPath, suitePath } from "../course/paths.ts";
 import { fault, together } from "./authoring-error.ts";
 
 /** One small change of a solution, such as `<` to `<=`. */
@@ -34,7 +35,7 @@ interface Instrumenter {
 /** Every small change of a chapter's solution that Stryker knows, in the order of the files and lines. */
 export async function mutationsOf(root: string, slug: string): Promise<Mutation[]> {
   const instrumenter = await loadInstrumenter();
-  const folder = join(root, "solutions", slug);
+  const folder = solutionPath(root, slug);
   const mutations: Mutation[] = [];
   for (const file of filesOf([folder]).filter((name) => name !== "index.ts")) {
     const content = readFileSync(join(folder, file), "utf8");
@@ -105,7 +106,7 @@ export function readEquivalentMutants(
   slug: string,
   mutations: readonly Mutation[],
 ): ReadonlySet<string> {
-  const path = join(root, "grader", "suites", slug, "equivalent-mutants.md");
+  const path = suitePath(root, slug, "equivalent-mutants.md");
   if (!existsSync(path)) return new Set();
   const made = new Set(mutations.map(nameOf));
   let hasReason = false;

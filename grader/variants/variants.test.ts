@@ -2,7 +2,8 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, test } from "vitest";
-import { chaptersIn, projectRoot } from "../course/chapters.ts";
+import { chaptersIn } from "../course/chapters.ts";
+import { projectRoot } from "../course/paths.ts";
 import { together } from "./authoring-error.ts";
 import { answerLayers, listVariants } from "./variants.ts";
 

@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { list, parse } from "../compiler/ast.ts";
 import { displayPath, filesOf, findFile, isFolder, type Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
+import { solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { fault, together } from "./authoring-error.ts";
 import { applyPatch, readChanges, type VariantPatch } from "./patch.ts";
 
@@ -22,7 +23,7 @@ export function listVariants(root: string, slug: string): Variant[] {
       ? { kind: "right", slug, name }
       : { kind: "wrong", slug, name, expect: { part, message } };
   });
-  const folder = join(root, "grader", "suites", slug, "right");
+  const folder = suitePath(root, slug, "right");
   const names = isFolder(folder) ? readdirSync(folder).filter((name) => isFolder(join(folder, name))) : [];
   return [...changed, ...names.map((name) => readRight(root, slug, name))].sort(
     (a, b) => Number(a.kind === "right") - Number(b.kind === "right") || (a.name < b.name ? -1 : 1),
@@ -33,7 +34,7 @@ export function listVariants(root: string, slug: string): Variant[] {
 type PlacedChange = VariantPatch & { readonly part?: string };
 
 function changesOf(root: string, slug: string): PlacedChange[] {
-  const folder = join(root, "grader", "suites", slug);
+  const folder = suitePath(root, slug);
   const wrong = isFolder(join(folder, "wrong")) ? readdirSync(join(folder, "wrong")) : [];
   const paths = wrong.filter((name) => name.endsWith(".md")).map((name) => join(folder, "wrong", name));
   const suites = paths.length > 0 ? suiteNames(root, slug) : [];
@@ -94,7 +95,7 @@ function partOfFile(suites: readonly string[], slug: string, path: string): stri
 }
 
 function suiteNames(root: string, slug: string): string[] {
-  return readdirSync(join(root, "grader", "suites", slug)).flatMap(
+  return readdirSync(suitePath(root, slug)).flatMap(
     (file) => /^(\d+-.*)\.test\.(?:ts|sealed)$/.exec(file)?.[1] ?? [],
   );
 }
@@ -106,12 +107,12 @@ export function wrongFile(root: string, slug: string, part: string): string {
     throw new UsageError(
       `Part ${part} has no suite: write grader/suites/${slug}/${part.slice(3)}-name.test.ts.`,
     );
-  return join(root, "grader", "suites", slug, "wrong", `${name}.md`);
+  return suitePath(root, slug, "wrong", `${name}.md`);
 }
 
 function readRight(root: string, slug: string, name: string): Variant {
-  const folder = join(root, "grader", "suites", slug, "right", name);
-  const known = filesOf([join(root, "solutions", slug)]);
+  const folder = suitePath(root, slug, "right", name);
+  const known = filesOf([solutionPath(root, slug)]);
   const own = filesOf([folder]);
   const text = own.map((file) => readFileSync(join(folder, file), "utf8")).join("");
   // Another design may need another file; one that nothing asks for is a slip of the pen.
@@ -134,8 +135,8 @@ function onlyExports(text: string): boolean {
 
 /** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/answers`. */
 export function answerLayers(root: string, slug: string, name: string): Overlay {
-  const design = join(root, "grader", "suites", slug, "right", name);
-  if (isFolder(design)) return [design, join(root, "solutions", slug)];
+  const design = suitePath(root, slug, "right", name);
+  if (isFolder(design)) return [design, solutionPath(root, slug)];
   const change = changesOf(root, slug).find((one) => one.name === name);
   if (!change) throw new UsageError(`${slug} has no answer ${name}.`);
   return changedLayers(root, slug, change);
@@ -143,11 +144,10 @@ export function answerLayers(root: string, slug: string, name: string): Overlay 
 
 function changedLayers(root: string, slug: string, change: VariantPatch): Overlay {
   const { name } = change;
-  const solution = join(root, "solutions", slug);
-  const base =
-    change.base === undefined ? [solution] : [join(root, "grader", "suites", slug, change.base), solution];
+  const solution = solutionPath(root, slug);
+  const base = change.base === undefined ? [solution] : [suitePath(root, slug, change.base), solution];
   if (!base.every(isFolder)) throw fault(change.at, `${slug} has no right answer ${change.base}.`);
-  const folder = join(root, ".workbook", "answers", slug, name);
+  const folder = statePath(root, "answers", slug, name);
   mkdirSync(folder, { recursive: true });
   const files = change.edits.map(({ file }) => file);
   for (const file of readdirSync(folder))

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Plugin } from "vite";
 import { chaptersIn } from "../course/chapters.ts";
+import { chapterPath } from "../course/paths.ts";
 import { claims } from "../practice/properties/endpoint.ts";
 import { questionsForWeb } from "../practice/quiz/for-web.ts";
 import { Pages } from "./pages/pages.ts";
@@ -10,7 +11,7 @@ import { served } from "./server/pages.ts";
 
 /** Serves and builds the book: a page for each chapter, and what the pages ask for. */
 export function book(root: string): Plugin {
-  const chapters = join(root, "chapters");
+  const chapters = chapterPath(root);
   const site = join(chapters, "site");
   const pages = new Pages(root);
   const isPage = (id: string) => id.startsWith(site) && id.endsWith(".html");

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../course/chapters.ts";
+import { exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { type GradingConfig, gradeSubmission, makeRoom, type Result } from "./grade-submission.ts";
 import { readSubmission, type Submission, submissionsIn } from "./intake.ts";
@@ -75,8 +75,8 @@ export function versionOf(root: string, exam: GradingConfig): string {
     sourcesIn(join(projectRoot, top), (path) => !/^\d\d-/.test(path)),
   );
   const own = exam.chapters.flatMap((slug) => [
-    sourcesIn(join(root, "grader", "suites", slug)),
-    readFileSync(join(root, "exercises", slug, "protocol.ts"), "utf8"),
+    sourcesIn(suitePath(root, slug)),
+    readFileSync(exercisePath(root, slug, "protocol.ts"), "utf8"),
   ]);
   return hashOf(JSON.stringify([machinery, own, exam.chapters, exam.seed, exam.seeds]));
 }

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
 import { pristineStubs } from "../../course/chapters.ts";
+import { exercisePath, statePath } from "../../course/paths.ts";
 import { reportOf } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 import { removeLeftovers } from "../../runner/pool.ts";
@@ -21,7 +22,7 @@ export interface GradingConfig {
 export type Result = Pick<SubmissionRecord, "report" | "why">;
 
 /** Where submissions lie while they are graded: in folders with the number of the grader's process, so that leftovers are known. */
-const workFolder = (root: string) => join(root, ".workbook", "class");
+const workFolder = (root: string) => statePath(root, "class");
 
 /** Makes room for submissions, and removes what graders that were killed have left there. */
 export function makeRoom(root: string): void {
@@ -101,7 +102,7 @@ async function verdictsOn(
   try {
     const verdicts: ChapterVerdict[] = [];
     for (const chapter of chapters) {
-      const folder = join(work, "exercises", chapter);
+      const folder = exercisePath(work, chapter);
       layOut(folder, files, pristineStubs(root, chapter), chapter);
       verdicts.push(await grader.grade({ chapter, layers: [folder], seed, seeds }));
     }

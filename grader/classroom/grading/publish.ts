@@ -1,5 +1,6 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { solutionPath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { listVariants } from "../../variants/variants.ts";
 import { gradescope, junit, prairielearn } from "./export-formats.ts";
@@ -39,7 +40,7 @@ export function publish(
 }
 
 function solutionOf(root: string, chapter: string): Solutions[string] {
-  const folder = join(root, "solutions", chapter);
+  const folder = solutionPath(root, chapter);
   const files = existsSync(folder) ? readdirSync(folder).filter((file) => file !== "index.ts") : [];
   return Object.fromEntries(files.map((file) => [file, readFileSync(join(folder, file), "utf8")]));
 }

@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { packedBook, unpack } from "../../course/book-archive.ts";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import type { Question } from "../../course/question.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 

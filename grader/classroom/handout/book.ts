@@ -11,7 +11,8 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { pack } from "../../course/book-archive.ts";
-import { chaptersIn, pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
+import { projectRoot, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { HandoutOptions } from "./build.ts";
 import { filesUnder } from "./leak-scan.ts";
@@ -30,10 +31,10 @@ export async function bookOf(
   const sources = sourcesOf(root, chapters);
   const hash = createHash("sha256");
   for (const [path, content] of sources) hash.update(path).update("\0").update(content).update("\0");
-  const kept = join(projectRoot, ".workbook/packed", hash.digest("hex").slice(0, 16));
+  const kept = statePath(projectRoot, "packed", hash.digest("hex").slice(0, 16));
   if (existsSync(kept)) return readFileSync(kept);
   mkdirSync(dirname(kept), { recursive: true });
-  const course = mkdtempSync(join(projectRoot, ".workbook/course-"));
+  const course = mkdtempSync(statePath(projectRoot, "course-"));
   try {
     for (const [path, content] of sources) {
       mkdirSync(dirname(join(course, path)), { recursive: true });
@@ -46,7 +47,7 @@ export async function bookOf(
       configLoader: "native",
       logLevel: "warn",
     });
-    const packed = pack(join(course, ".workbook/book"));
+    const packed = pack(statePath(course, "book"));
     for (const old of readdirSync(dirname(kept))) rmSync(join(dirname(kept), old), { force: true });
     writeFileAtomic(kept, packed);
     return packed;

@@ -3,7 +3,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import * as branches from "./branches.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-branches-"));

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
+import { statePath } from "../../course/paths.ts";
 import { bookOf } from "./book.ts";
 import { chosenChapters, handoutTree } from "./build.ts";
 import { type Entries, type Entry, Repository } from "./git.ts";
@@ -22,7 +23,7 @@ export async function makeBranches(root: string, chapters?: string, makeBook = b
   const repository = new Repository(root);
   const source = repository.run(["rev-parse", "HEAD"]);
   for (const name of ["handout", "solutions"] as const) refuseBranch(repository, name);
-  const parent = join(root, ".workbook");
+  const parent = statePath(root);
   mkdirSync(parent, { recursive: true });
   const folder = mkdtempSync(join(parent, "branches-"));
   try {

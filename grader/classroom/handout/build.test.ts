@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { chaptersIn, loadRubric, projectRoot, type Suites } from "../../course/chapters.ts";
+import { chaptersIn, loadRubric, type Suites } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { chosenChapters, handoutTree, type Tree } from "./build.ts";
 import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, Secrets, secretsOf, textsOf } from "./leak-scan.ts";

@@ -4,6 +4,7 @@ import { isFolder } from "../../compiler/overlay.ts";
 import { packedBook } from "../../course/book-archive.ts";
 import { chaptersIn, pristineStubs, recordPath, type Suites, UsageError } from "../../course/chapters.ts";
 import { learnersCommands } from "../../course/commands.ts";
+import { solutionPath } from "../../course/paths.ts";
 import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, filesUnder, isAnswer, secretsOf } from "./leak-scan.ts";
 import { recordText } from "./manifest.ts";
@@ -26,7 +27,7 @@ export interface HandoutOptions {
  * of a solution, an answer or a closed suite all the same. `book` is what `bookOf` packs.
  */
 export async function handoutTree(root: string, options: HandoutOptions, book?: Buffer): Promise<Tree> {
-  if (!isFolder(join(root, "solutions")))
+  if (!isFolder(solutionPath(root)))
     throw new UsageError("A handout is made in a clone of the whole workbook, and this is a handout itself.");
   const secrets = secretsOf(root, options.suites);
   const files = new Map<string, string | Buffer>([

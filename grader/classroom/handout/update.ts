@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { recordPath, UsageError } from "../../course/chapters.ts";
+import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { type HandoutRecord, markOf, recordIn } from "./manifest.ts";
 
@@ -61,7 +62,7 @@ export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: 
     beside: [] as string[],
     aside: [] as string[],
   };
-  const keptIn = join(folder, ".workbook", "kept", now.toISOString().replace(/[:.]/g, "-"));
+  const keptIn = statePath(folder, "kept", now.toISOString().replace(/[:.]/g, "-"));
   const paths = new Set([...Object.keys(old.files), ...tree.keys()]);
   paths.delete(recordPath);
   for (const path of paths) {
@@ -70,7 +71,7 @@ export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: 
     const step = stepFor(path, markAt(place), old.files[path], next && markOf(next));
     if (step === "keep" || step === "beside") updated.kept.push(path);
     if (step === "beside") {
-      const at = join(folder, ".workbook", "update", path);
+      const at = statePath(folder, "update", path);
       writeFileAtomic(at, next as Buffer);
       updated.beside.push(at);
     }

@@ -1,6 +1,7 @@
 import { createInterface } from "node:readline";
 import { pluralize } from "#lib/trace";
-import { chaptersIn, chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersIn, findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import type { Question } from "../../course/question.ts";
 import { onOwnCode, passedParts } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";

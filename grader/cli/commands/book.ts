@@ -1,7 +1,7 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 
 const folder = ".workbook/book";

@@ -1,7 +1,7 @@
 import { pluralize } from "#lib/trace";
 import { type Branch, makeBranches } from "../../classroom/handout/branches.ts";
 import { Repository } from "../../classroom/handout/git.ts";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 import { chaptersKind } from "./handout.ts";
 

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { basename } from "node:path";
 import {
   counter,
   type IsolationLevel,
@@ -16,7 +16,8 @@ import type { Operation } from "#lib/history";
 import { MisuseError } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import { displayPath } from "../../compiler/overlay.ts";
-import { chaptersRoot, UsageError } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
+import { chaptersRoot, statePath } from "../../course/paths.ts";
 import { historyHtml } from "../../replay/viewer/history-html.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
@@ -57,7 +58,7 @@ export function judge(path: string, asked?: string | boolean): number {
     return 2;
   }
   const { text, operations } = verdict.witness;
-  const picture = join(chaptersRoot, ".workbook/pictures", `${basename(path)}.html`);
+  const picture = statePath(chaptersRoot, "pictures", `${basename(path)}.html`);
   const claim = `No ${promise} ${level ? "database" : log.kind} gives these answers.`;
   writeFileAtomic(
     picture,

@@ -1,7 +1,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
-import { chaptersRoot, findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { beginClaims, ownClaims, triedClaims } from "../../practice/properties/learner-file.ts";
 import { trialLines } from "../../practice/properties/terminal.ts";
 import { Grader } from "../../runner/grader.ts";

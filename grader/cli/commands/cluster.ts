@@ -1,5 +1,6 @@
 import { createInterface } from "node:readline";
-import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
+import { findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { tableOf } from "../../real/cluster/compare/table.ts";
 import { Session } from "../../real/cluster/console.ts";
 import { Dashboard } from "../../real/cluster/dashboard.ts";

@@ -2,7 +2,8 @@ import { resolve } from "node:path";
 import { readPolicy } from "../../classroom/grading/policy.ts";
 import { Records } from "../../classroom/grading/result-store.ts";
 import { isFolder } from "../../compiler/overlay.ts";
-import { chaptersRoot, UsageError } from "../../course/chapters.ts";
+import { UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 import { conclude } from "./grade-class.ts";
 

@@ -3,7 +3,6 @@ import { dirname, resolve } from "node:path";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import {
   chaptersIn,
-  chaptersRoot,
   findTarget,
   loadRubric,
   partOf,
@@ -11,6 +10,7 @@ import {
   type Target,
   UsageError,
 } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
 import { readArguments, wholeNumber } from "../args.ts";

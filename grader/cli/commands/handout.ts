@@ -5,8 +5,9 @@ import { chosenChapters, handoutTree } from "../../classroom/handout/build.ts";
 import { recordIn } from "../../classroom/handout/manifest.ts";
 import { updateLines, updateTree, writeTree } from "../../classroom/handout/update.ts";
 import { displayPath } from "../../compiler/overlay.ts";
-import { projectRoot, type Suites, UsageError } from "../../course/chapters.ts";
+import { type Suites, UsageError } from "../../course/chapters.ts";
 import type { OptionSpecs } from "../../course/commands.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 
 export const chaptersKind = {

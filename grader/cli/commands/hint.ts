@@ -1,4 +1,5 @@
-import { chaptersRoot, findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { wrap } from "../../report/wrap.ts";
 import { readArguments } from "../args.ts";

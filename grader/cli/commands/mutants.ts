@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
-import { chaptersIn, chaptersRoot, findTarget, loadRubric, type Target } from "../../course/chapters.ts";
+import { chaptersIn, findTarget, loadRubric, type Target } from "../../course/chapters.ts";
+import { chaptersRoot, solutionPath, statePath } from "../../course/paths.ts";
 import { filesOf, type PartRubric } from "../../course/rubric.ts";
 import { firstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -80,12 +81,12 @@ async function fateOf(
 
 /** The changed file over the solution. */
 function layersOf(root: string, slug: string, { file, text }: Mutation): Overlay {
-  const folder = join(root, ".workbook", "mutant");
+  const folder = statePath(root, "mutant");
   // Of the change before, nothing may be left.
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, file), text);
-  return [folder, join(root, "solutions", slug)];
+  return [folder, solutionPath(root, slug)];
 }
 
 /** Whether any of these parts is lost. */

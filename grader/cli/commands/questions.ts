@@ -1,5 +1,6 @@
 import { pluralize } from "#lib/trace";
-import { chaptersIn, chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersIn, findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
 import { pick, pickedPath } from "../../practice/quiz/question-bank.ts";
 import { writeFileAtomic } from "../../report/json.ts";

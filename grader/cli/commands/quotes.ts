@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { requoteAll } from "../../docgen/snippets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";

@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { compile } from "../../compiler/compile-folder.ts";
 import { displayPath, findFile, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
+import { findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot, statePath } from "../../course/paths.ts";
 import { sessionStore } from "../../real/cluster/stores/session-store.ts";
 import { NoServer } from "../../real/postgres/binaries.ts";
 import { type Play, plays } from "../../real/suite/registry.ts";
@@ -98,5 +99,5 @@ function writeReport(
   scenes: readonly SceneResult[],
 ): void {
   const report = { schema: 1, chapter: slug, servers, files, scenes };
-  writeFileAtomic(join(chaptersRoot, ".workbook", "real.json"), `${JSON.stringify(report, null, 2)}\n`);
+  writeFileAtomic(statePath(chaptersRoot, "real.json"), `${JSON.stringify(report, null, 2)}\n`);
 }

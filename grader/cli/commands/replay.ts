@@ -1,7 +1,8 @@
 import { explorationIn } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { chaptersRoot, findTarget, UsageError } from "../../course/chapters.ts";
+import { findTarget, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { replay } from "../../replay/replay.ts";
 import { Grader } from "../../runner/grader.ts";
 import { readArguments } from "../args.ts";

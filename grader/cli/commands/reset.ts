@@ -2,7 +2,8 @@ import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { displayPath } from "../../compiler/overlay.ts";
-import { chaptersRoot, findTarget, pristineStubs, UsageError } from "../../course/chapters.ts";
+import { findTarget, pristineStubs, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
@@ -20,8 +21,8 @@ export async function command(args: string[]): Promise<number> {
 
 export function resetChapter(root: string, slug: string, now: Date): string[] {
   const stubs = pristineStubs(root, slug);
-  const folder = join(root, "exercises", slug);
-  const aside = join(root, ".workbook", "kept", now.toISOString().replace(/[:.]/g, "-"), slug);
+  const folder = exercisePath(root, slug);
+  const aside = statePath(root, "kept", now.toISOString().replace(/[:.]/g, "-"), slug);
   const kept: string[] = [];
   let restored = 0;
   for (const [file, text] of Object.entries(stubs)) {

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
-import { chaptersIn, chaptersRoot, loadRubric, UsageError } from "../../course/chapters.ts";
+import { chaptersIn, loadRubric, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot, exercisePath, suitePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
@@ -19,7 +20,7 @@ export async function command(args: string[]): Promise<number> {
         );
       }
     }
-    const path = join(chaptersRoot, "grader", "suites", slug, "stubs.json");
+    const path = suitePath(chaptersRoot, slug, "stubs.json");
     const text = stubsText(stubs);
     const isSame = existsSync(path) && readFileSync(path, "utf8") === text;
     if (!isSame) writeFileAtomic(path, text);
@@ -34,7 +35,7 @@ function stubsText(stubs: { readonly [file: string]: string }): string {
 }
 
 export function stubsOf(root: string, slug: string): { [file: string]: string } {
-  const folder = join(root, "exercises", slug);
+  const folder = exercisePath(root, slug);
   const names = readdirSync(folder)
     .filter((name) => name.endsWith(".ts"))
     .sort();

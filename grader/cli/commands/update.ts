@@ -2,7 +2,8 @@ import { resolve } from "node:path";
 import { recordIn } from "../../classroom/handout/manifest.ts";
 import { readTree, updateLines, updateTree } from "../../classroom/handout/update.ts";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
-import { projectRoot, recordPath, UsageError } from "../../course/chapters.ts";
+import { recordPath, UsageError } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 
 /** Takes over what is new in a newer handout, for learners who have theirs as a folder. */

@@ -3,13 +3,13 @@ import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
 import {
   chaptersIn,
-  chaptersRoot,
   findTarget,
   loadRubric,
   partOf,
   type Target,
   UsageError,
 } from "../../course/chapters.ts";
+import { chaptersRoot } from "../../course/paths.ts";
 import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";

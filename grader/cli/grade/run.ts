@@ -1,8 +1,9 @@
-import { join, resolve } from "node:path";
+import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { chaptersIn, type Target } from "../../course/chapters.ts";
+import { statePath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
@@ -55,7 +56,7 @@ export function finishGrading(request: GradeRequest, verdicts: readonly ChapterV
   const around = terminalContextFor(request);
   const report = reportOf(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
-  writeFileAtomic(join(root, ".workbook", "report.json"), text);
+  writeFileAtomic(statePath(root, "report.json"), text);
   if (json !== undefined) writeFileAtomic(resolve(json), text);
   const last = ["", progress(verdicts), `base seed ${seed}, ${pluralize(seeds, "run")} a campaign`];
   print([...last, nextStep(verdicts, around), ...annotateGitHub(report, process.env)]);

@@ -3,12 +3,12 @@ import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, rmSync, sy
 import { extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Browser } from "playwright-core";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot, statePath } from "../../course/paths.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
-const book = join(projectRoot, ".workbook/book");
+const book = statePath(projectRoot, "book");
 const base = "http://book.test/";
 const types: { readonly [ending: string]: string } = {
   ".css": "text/css",
@@ -101,7 +101,7 @@ async function frameMs({ page, busyMs }: Loaded): Promise<number> {
  * nothing was built yet.
  */
 async function firstPageMs(clone: string): Promise<number> {
-  rmSync(join(clone, ".workbook"), { recursive: true, force: true });
+  rmSync(statePath(clone), { recursive: true, force: true });
   const tellUse = `process.on("exit", () => console.log(JSON.stringify(process.cpuUsage())))`;
   const args = ["--import", `data:text/javascript,${encodeURIComponent(tellUse)}`, "grader/cli.mjs", "start"];
   const server = spawn(process.execPath, args, { cwd: clone, stdio: ["ignore", "pipe", "inherit"] });

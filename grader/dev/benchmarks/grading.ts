@@ -2,7 +2,8 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 

@@ -1,6 +1,6 @@
 import { type Replay, replayString, run, type Scenario, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import type { Bar, ViewerData } from "../../replay/viewer/data.ts";
 import { runPicture } from "../../replay/viewer/from-run.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";

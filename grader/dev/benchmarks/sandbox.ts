@@ -1,5 +1,4 @@
-import { join } from "node:path";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { launchOf, missing } from "../../runner/sandbox/launch.ts";
 import { type SandboxCommand, SandboxProcess } from "../../runner/worker/sandbox-pool.ts";
@@ -44,9 +43,7 @@ async function verdictSeconds(options: WarmHostOptions): Promise<number> {
   const begun = performance.now();
   const grader = await Grader.open({ host: await WorkerPool.open(projectRoot, options) });
   try {
-    const lost = firstFailure(
-      await grader.grade({ chapter, layers: [join(projectRoot, "solutions", chapter)] }),
-    );
+    const lost = firstFailure(await grader.grade({ chapter, layers: [solutionPath(projectRoot, chapter)] }));
     if (lost) throw new Error(`The solution lost "${lost.lostTest}": ${lost.message}`);
     return (performance.now() - begun) / 1_000;
   } finally {

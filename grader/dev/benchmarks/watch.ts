@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { appendFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
@@ -20,7 +20,7 @@ export async function* watchRows(): AsyncGenerator<Row> {
 }
 
 async function timesAfterSaves(folder: string): Promise<number[]> {
-  cpSync(join(projectRoot, "solutions", slug), join(folder, slug), { recursive: true });
+  cpSync(solutionPath(projectRoot, slug), join(folder, slug), { recursive: true });
   const args = ["grader/cli.mjs", "grade", part, "--against", folder, "--watch"];
   const grader = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["ignore", "pipe", "inherit"] });
   const times: number[] = [];

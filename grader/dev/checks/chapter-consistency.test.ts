@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stubsOf } from "../../cli/commands/stubs.ts";
-import { pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { pristineStubs } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { drift, missingPlaces, slugs, type Trees, treesOf } from "./chapter-consistency.ts";
 
 test.each(slugs())("%s is a text, an exercise, a solution and suites", (slug) => {

@@ -1,7 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { child, list, parse } from "../../compiler/ast.ts";
-import { loadRubric, pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { loadRubric, pristineStubs } from "../../course/chapters.ts";
+import { projectRoot, solutionPath, suitePath } from "../../course/paths.ts";
 import type { Rubric } from "../../course/rubric.ts";
 
 export interface Files {
@@ -37,10 +38,8 @@ export async function treesOf(slug: string): Promise<Trees> {
   return {
     rubric: await loadRubric(projectRoot, slug),
     stubs: pristineStubs(projectRoot, slug),
-    solution: filesIn(join(projectRoot, "solutions", slug)),
-    suites: readdirSync(join(projectRoot, "grader", "suites", slug)).filter((name) =>
-      name.endsWith(".test.ts"),
-    ),
+    solution: filesIn(solutionPath(projectRoot, slug)),
+    suites: readdirSync(suitePath(projectRoot, slug)).filter((name) => name.endsWith(".test.ts")),
   };
 }
 

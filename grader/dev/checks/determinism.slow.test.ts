@@ -1,7 +1,8 @@
 import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
 import { type RunResult, run, type Scenario } from "#lib/nemesis";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 import { seedsOf } from "../../testkit/campaign.ts";
 

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Overlay } from "../../compiler/overlay.ts";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { replay as replayLine } from "../../replay/replay.ts";
 import { Grader } from "../../runner/grader.ts";

@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { explore } from "#lib/explore";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { layersOf, loadExplorations, loadWork } from "../../runner/load-in-process.ts";
 import { listVariants } from "../../variants/variants.ts";
 

@@ -4,7 +4,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { replayString, run } from "#lib/nemesis";
 import { Trace } from "#lib/trace";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 
 /** The hash that another process gives for a replay string: what it prints when the run has broken no claim. */

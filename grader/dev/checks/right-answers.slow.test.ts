@@ -2,9 +2,11 @@
  * Each right answer that is designed differently from the solution keeps every part: a suite that refuses one is too narrow. After a
  * change to a suite, `npm run wrong NN` tries the answers of its chapter at once.
  */
+
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
-import { chaptersIn, loadRubric, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn, loadRubric } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { answerLayers, listVariants } from "../../variants/variants.ts";

@@ -2,7 +2,8 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
-import { chaptersIn, loadRubric, projectRoot, testFileOf } from "../../course/chapters.ts";
+import { chaptersIn, loadRubric, testFileOf } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { readMarkdown } from "../../docgen/markdown.ts";
 
 let vitest: Vitest;

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers";
 import { beforeAll, expect, inject, test } from "vitest";
 import { isSkip, type RunResult, replayString, run, type Shrunk, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { layersOf, loadScenarios, loadWork } from "../../runner/load-in-process.ts";
 import type { Rerun, Rerunning } from "./rerun.ts";
 

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { projectRoot, sourceOf } from "../../course/chapters.ts";
+import { sourceOf } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { moduleComment, modulesOfLib } from "../../docgen/doc-examples.ts";
 import { documents } from "../../docgen/snippets.ts";
 import { mayImport } from "./import-rules.ts";

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type AstNode, child, isSyntax, lineAt, parse } from "../../compiler/ast.ts";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { mayImport } from "./import-rules.ts";
 
 /** "lib/sim/node.ts:12 …": something that the house does not have, as a sentence. */

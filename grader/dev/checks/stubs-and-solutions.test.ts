@@ -2,10 +2,12 @@
  * What makes a grader worth trusting, the one half: the stubs get nothing, and the solutions get everything. The other half is
  * wrong-answers.ts.
  */
+
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { chaptersIn, pristineStubs, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
 import { defaultSeeds } from "../../runner/worker/settings.ts";

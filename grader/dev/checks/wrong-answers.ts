@@ -2,8 +2,10 @@
  * What makes a grader worth trusting, the other half: each wrong answer loses the part it is named for, with the words that it
  * should get. One warm grader, one base seed, only the named part, and that only up to its first loss.
  */
+
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed } from "../../runner/worker/settings.ts";
 import { listVariants } from "../../variants/variants.ts";

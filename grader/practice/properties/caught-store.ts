@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 
 type Names = { readonly [part: string]: readonly string[] };
@@ -9,7 +9,7 @@ export class CaughtMemory {
   readonly #path: string;
 
   constructor(root: string) {
-    this.#path = join(root, ".workbook", "caught.json");
+    this.#path = statePath(root, "caught.json");
   }
 
   of(part: string): readonly string[] {

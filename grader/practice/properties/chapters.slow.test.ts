@@ -1,7 +1,8 @@
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findTarget, loadRubric, projectRoot } from "../../course/chapters.ts";
+import { findTarget, loadRubric } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { checkProperties } from "./check.ts";
 

@@ -3,7 +3,8 @@ import { join } from "node:path";
 import { type CompiledSubmission, compileFiles } from "../../compiler/compile-files.ts";
 import { compile } from "../../compiler/compile-folder.ts";
 import { displayPath, type Overlay } from "../../compiler/overlay.ts";
-import { projectRoot, testFileOf, UsageError } from "../../course/chapters.ts";
+import { testFileOf, UsageError } from "../../course/chapters.ts";
+import { projectRoot, solutionPath } from "../../course/paths.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { limitsFor } from "../../runner/limits.ts";
 import { type ChosenRuns, type ClaimSettings, defaultSeeds } from "../../runner/worker/settings.ts";
@@ -53,7 +54,7 @@ export async function* checkProperties(
     new Map(some.map(({ name }) => [name, answerLayers(root, slug, name)]));
   const file = readClaims(slug, path);
   const right = layersOf(answers.filter(({ kind }) => kind === "right"));
-  const designs = new Map([["solution", [join(root, "solutions", slug)]], ...right]);
+  const designs = new Map([["solution", [solutionPath(root, slug)]], ...right]);
   // A claim meets no run with a wrong answer that it hasn't met with right ones.
   const runs = runsFor(root, slug, parts);
   const first = await findings(grader, slug, designs, { file, runs, areRight: true });
@@ -112,7 +113,7 @@ async function findings(
   const designs = Object.fromEntries([...layers].map(([name, its]) => [name, compile(slug, its)]));
   const task = {
     chapter: slug,
-    layers: [join(grader.root, "solutions", slug)],
+    layers: [solutionPath(grader.root, slug)],
     name: "claims",
     tests: [...layers.keys()],
     // There may be many designs. One that hangs is ended by the limit for a test.

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import type { Connect } from "vite";
 import { UsageError } from "../../course/chapters.ts";
+import { suitePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 import { ownClaims, triedClaims } from "./learner-file.ts";
@@ -27,7 +27,7 @@ export type PropertyResponse = ToldTrial | string;
 export function claims(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
     const [, slug = ""] = /^\/claims\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
-    if (!existsSync(join(root, "grader", "suites", slug, "properties.ts"))) return next();
+    if (!existsSync(suitePath(root, slug, "properties.ts"))) return next();
     response.setHeader("content-type", "application/json");
     if (request.method !== "POST") return response.end(JSON.stringify(firstClaims(root, slug)));
     // Every browser names the page that asks, and another page's requests have been refused before.

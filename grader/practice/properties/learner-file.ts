@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { typeCheck } from "../../compiler/type-check.ts";
+import { exercisePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { inFolder } from "../../runner/load-in-process.ts";
@@ -10,7 +11,7 @@ import { firstClaims } from "./starter.ts";
 import { summarizeCheck, type ToldTrial } from "./summary.ts";
 
 /** Where a learner's claims about a chapter are, for `npm run claim` and for the book. */
-export const ownClaims = (root: string, slug: string) => join(root, "exercises", slug, "claims.ts");
+export const ownClaims = (root: string, slug: string) => exercisePath(root, slug, "claims.ts");
 
 /** Writes the file that a learner begins with, if there is none. Gives back whether there was none. */
 export function beginClaims(root: string, slug: string): boolean {

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { suitePath } from "../../course/paths.ts";
 
 const head = `/*
  * Your claims about chapter NN: what must hold for every right design. \`npm run claim NN.1\` first
@@ -12,7 +12,7 @@ const head = `/*
 
 /** What a learner begins with: the head of the course's own claims, and the first of them. */
 export function firstClaims(root: string, slug: string): string {
-  const text = readFileSync(join(root, "grader", "suites", slug, "properties.ts"), "utf8");
+  const text = readFileSync(suitePath(root, slug, "properties.ts"), "utf8");
   const list = text.indexOf("Claims => [");
   const end = text.indexOf("\n\n", list);
   return `${head.replaceAll("NN", slug.slice(0, 2))}${text.slice(0, end)}\n];\n`;

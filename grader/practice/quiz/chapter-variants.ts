@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { pathToFileURL } from "node:url";
+import { solutionPath, suitePath } from "../../course/paths.ts";
 import type { Template } from "../../course/question.ts";
 import { loadWork } from "../../runner/load-in-process.ts";
 import { answerLayers, listVariants } from "../../variants/variants.ts";
 import type { Works } from "./generate.ts";
 
-const templatesPath = (root: string, slug: string) => join(root, "grader", "suites", slug, "questions.ts");
+const templatesPath = (root: string, slug: string) => suitePath(root, slug, "questions.ts");
 
 export const hasTemplates = (root: string, slug: string) => existsSync(templatesPath(root, slug));
 
@@ -43,7 +43,7 @@ export class ChapterWorks {
     const known = this.#loaded.get(name);
     if (known) return known;
     const layers =
-      name === "" ? [join(this.#root, "solutions", this.#slug)] : answerLayers(this.#root, this.#slug, name);
+      name === "" ? [solutionPath(this.#root, this.#slug)] : answerLayers(this.#root, this.#slug, name);
     const loading = loadWork(layers);
     this.#loaded.set(name, loading);
     return loading;

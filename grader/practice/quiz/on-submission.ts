@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { suitesOf } from "../../course/chapters.ts";
+import { exercisePath } from "../../course/paths.ts";
 import type { Question } from "../../course/question.ts";
 import { readReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -25,7 +26,7 @@ export async function onOwnCode(
   const picked = questions.map(({ id, missed, choices }) => ({ id, missed, wrong: choices }));
   const task = {
     chapter: slug,
-    layers: [join(root, "exercises", slug)],
+    layers: [exercisePath(root, slug)],
     name: "ask" as const,
     tests: picked.map(({ id }) => id),
     settings: (folder: string) => ({ ask: { slug, folder, picked } }),

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, renameSync } from "node:fs";
-import { join } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
+import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { isKnown, nextReview, type ReviewState } from "./spaced-repetition.ts";
 
@@ -12,7 +12,7 @@ export class QuizProgress {
   readonly trouble: string | undefined;
 
   constructor(root: string) {
-    this.#path = join(root, ".workbook", "foreseen.json");
+    this.#path = statePath(root, "foreseen.json");
     const found = existsSync(this.#path) ? read(this.#path) : {};
     this.#known = found ?? {};
     if (found) return;

@@ -1,11 +1,10 @@
 import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { suitePath } from "../../course/paths.ts";
 import type { Question, QuestionBankEntry } from "../../course/question.ts";
 import { ChapterWorks, templatesOf } from "./chapter-variants.ts";
 import { generateQuestion } from "./generate.ts";
 
-export const pickedPath = (root: string, slug: string) =>
-  join(root, "grader", "suites", slug, "questions.json");
+export const pickedPath = (root: string, slug: string) => suitePath(root, slug, "questions.json");
 
 /** The questions of a chapter that were picked, the easiest first; none if it has none. */
 export function readQuestionBank(root: string, slug: string): readonly QuestionBankEntry[] {

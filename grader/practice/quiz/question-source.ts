@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
 import { packedBook, unpacked } from "../../course/book-archive.ts";
+import { solutionPath } from "../../course/paths.ts";
 import type { Question, QuestionBankEntry, Template } from "../../course/question.ts";
 import { ChapterWorks, templatesOf } from "./chapter-variants.ts";
 import { regenerateQuestion } from "./generate.ts";
@@ -19,7 +20,7 @@ export interface QuestionSource {
 
 /** In a clone, each question is made of a run when it is asked. A handout has no solutions, but its book has questions. */
 export function supplyOf(root: string, slug: string): QuestionSource {
-  return isFolder(join(root, "solutions")) ? fromRuns(root, slug) : fromBook(root, slug);
+  return isFolder(solutionPath(root)) ? fromRuns(root, slug) : fromBook(root, slug);
 }
 
 function fromRuns(root: string, slug: string): QuestionSource {

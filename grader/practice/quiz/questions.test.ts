@@ -1,5 +1,6 @@
 import { expect, inject, test } from "vitest";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import type { QuestionBankEntry } from "../../course/question.ts";
 import { ChapterWorks, hasTemplates, templatesOf } from "./chapter-variants.ts";
 import { generateQuestion } from "./generate.ts";

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
 import { afterAll, expect, test } from "vitest";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { isAlive } from "../../runner/is-alive.ts";
 import { etcdVersion } from "./compare/etcd.ts";
 import { wholeMove } from "./operator.ts";

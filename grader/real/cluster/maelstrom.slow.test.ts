@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import type { Json } from "#lib/sim";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 
 /* What Maelstrom does, as far as its protocol goes: it starts the nodes, is their network, and asks as its workload lin-kv does. */
 

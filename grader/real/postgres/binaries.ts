@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 
 /** No server can be had; the message says why, and what to do. */
 export class NoServer extends Error {

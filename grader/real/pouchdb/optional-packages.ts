@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { NoServer } from "../postgres/binaries.ts";
 import type { Servers } from "../postgres/servers.ts";
 import { newFolder, removeFolder } from "../suite/temp-folders.ts";

@@ -2,7 +2,7 @@ import { execFileSync, type SpawnSyncReturns, spawnSync } from "node:child_proce
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { builtForSandbox } from "../../build/bundle-cache.mjs";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot, statePath } from "../../course/paths.ts";
 import type { SandboxCommand } from "../worker/sandbox-pool.ts";
 import { filterFor } from "./seccomp.ts";
 
@@ -46,7 +46,7 @@ export function missing(): string | undefined {
  */
 export async function launchOf(name: "sandbox" | "probes" = "sandbox"): Promise<SandboxCommand> {
   const program = await builtForSandbox(name);
-  const folder = join(projectRoot, ".workbook", "sandbox");
+  const folder = statePath(projectRoot, "sandbox");
   mkdirSync(folder, { recursive: true });
   const filter = join(folder, "filter");
   // All of it at once, because another grader may be starting a sandbox with it.

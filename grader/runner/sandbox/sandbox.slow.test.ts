@@ -1,6 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
-import { chaptersIn, projectRoot } from "../../course/chapters.ts";
+import { chaptersIn } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { answerLayers } from "../../variants/variants.ts";
 import { type GradeOptions, Grader } from "../grader.ts";
 import { WorkerPool } from "../worker-pool.ts";

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
-import { projectRoot } from "../../course/chapters.ts";
+import { projectRoot } from "../../course/paths.ts";
 import { layersOf } from "../server/local-api.ts";
 import { answerWith, instantiate } from "./compute.ts";
 import { narrate } from "./narration.ts";

@@ -32,7 +32,7 @@ class Desk {
       ...question,
       id,
       book: document.baseURI,
-      isLocalServer,
+      isHome: isLocalServer,
       written,
     } satisfies Asked);
     return new Promise((resolve) => this.#waiting.set(id, resolve));

@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { chaptersIn, loadRubric } from "../../course/chapters.ts";
+import { chapterPath } from "../../course/paths.ts";
 
 /** A part as the page shows it. */
 export interface CoursePart {
@@ -26,7 +27,7 @@ export async function courseOf(root: string, names: readonly string[]): Promise<
   const graded = new Set(chaptersIn(root));
   return await Promise.all(
     names.map(async (name) => {
-      const text = readFileSync(join(root, "chapters", `${name}.md`), "utf8");
+      const text = readFileSync(chapterPath(root, `${name}.md`), "utf8");
       const [, title = name] = /^# (?:\d\d )?(.*)$/m.exec(text) ?? [];
       const row = readme.split("\n").find((line) => line.includes(`(chapters/${name}.md) |`)) ?? "";
       const builds = row.split("|").at(-2)?.trim() ?? "";

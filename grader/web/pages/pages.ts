@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { chapterPath } from "../../course/paths.ts";
 import { type CourseChapter, courseOf, openingOf } from "./course.ts";
 import { coverHtml } from "./cover.ts";
 import { termsIn } from "./glossary.ts";
@@ -58,7 +58,7 @@ export class Pages {
   }
 
   #chapters(): string[] {
-    return readdirSync(join(this.#root, "chapters"))
+    return readdirSync(chapterPath(this.#root))
       .filter((name) => chapterFile.test(name))
       .map((name) => name.slice(0, -".md".length))
       .sort((a, b) => Number(a === "glossary") - Number(b === "glossary") || (a < b ? -1 : 1));
@@ -91,7 +91,7 @@ export class Pages {
   }
 
   #path(name: string): string {
-    return join(this.#root, "chapters", `${name}.md`);
+    return chapterPath(this.#root, `${name}.md`);
   }
 }
 

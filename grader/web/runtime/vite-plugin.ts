@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { Plugin } from "vite";
+import { exercisePath, suitePath } from "../../course/paths.ts";
 
 /** What Node has and a browser has not, and what stands for it there. */
 const standIns: { readonly [id: string]: string } = {
@@ -34,7 +35,7 @@ export function browserRuntimePlugin(root: string): Plugin {
       }
       if (!id.startsWith("\0tab:")) return undefined;
       // The names that a chapter's work has are those of its index.
-      const index = readFileSync(join(root, "exercises", id.slice(5), "index.ts"), "utf8");
+      const index = readFileSync(exercisePath(root, id.slice(5), "index.ts"), "utf8");
       const names = [...index.matchAll(/^export \{([^}]*)\} from/gm)]
         .flatMap(([, list = ""]) => list.split(","))
         .map((name) => name.trim())
@@ -51,5 +52,5 @@ export function browserRuntimePlugin(root: string): Plugin {
 
 /** The chapters that have suites: "05-partitioning". */
 export function chaptersOf(root: string): string[] {
-  return readdirSync(join(root, "grader", "suites")).filter((name) => /^\d\d-/.test(name));
+  return readdirSync(suitePath(root)).filter((name) => /^\d\d-/.test(name));
 }

@@ -5,6 +5,7 @@ import type { Connect, HtmlTagDescriptor, Plugin } from "vite";
 import { compile } from "../../compiler/compile-folder.ts";
 import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { chaptersIn } from "../../course/chapters.ts";
+import { exercisePath, statePath } from "../../course/paths.ts";
 import type { Question } from "../../course/question.ts";
 import { onOwnCode } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
@@ -39,8 +40,8 @@ export function localApiPlugin(root: string): Plugin {
       handler: (html) => ({ html: html.replace("<html ", "<html data-home "), tags: [bridge] }),
     },
     configureServer(server) {
-      const report = join(root, ".workbook/report.json");
-      server.watcher.add([join(root, "exercises"), report]);
+      const report = statePath(root, "report.json");
+      server.watcher.add([exercisePath(root), report]);
       const onReport = (file: string) => file === report && server.ws.send("workbook:report", {});
       server.watcher.on("add", onReport).on("change", onReport);
       server.middlewares.use(refuseForeign);
@@ -114,7 +115,7 @@ function files(root: string): Connect.NextHandleFunction {
         return answer(layers ? compile(worked, layers) : null);
       }
       const [, slug = "", file] = /^\/exercises\/(\d\d-[\w-]+)(?:\.json|\/([\w-]+\.ts))$/.exec(url) ?? [];
-      const folder = join(root, "exercises", slug);
+      const folder = exercisePath(root, slug);
       if (slug === "" || !existsSync(folder)) return next();
       if (file === undefined) {
         const names = readdirSync(folder).filter((name) => /^[\w-]+\.ts$/.test(name));
@@ -155,7 +156,7 @@ export function layersOf(root: string, slug: string, whose: string): Overlay | u
   return name ? answerLayers(root, slug, name) : [join(root, kind, slug)];
 }
 
-const readingPath = (root: string) => join(root, ".workbook", "reading.json");
+const readingPath = (root: string) => statePath(root, "reading.json");
 
 /** What was read. A file that can't be read tells nothing, and is written anew. */
 function readingIn(root: string): Reading {

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Connect, ViteDevServer } from "vite";
+import { chapterPath } from "../../course/paths.ts";
 import type { Question } from "../../course/question.ts";
 import type { Pages } from "../pages/pages.ts";
 
@@ -26,9 +27,9 @@ export function served(server: ViteDevServer, pages: Pages, root: string): Conne
       } else if (answer) {
         response.setHeader("content-type", "application/json");
         response.end(await answer());
-      } else if (/^images\/\w[\w-]*\.\w+$/.test(path) && existsSync(join(root, "chapters", path))) {
+      } else if (/^images\/\w[\w-]*\.\w+$/.test(path) && existsSync(chapterPath(root, path))) {
         if (path.endsWith(".svg")) response.setHeader("content-type", "image/svg+xml");
-        response.end(readFileSync(join(root, "chapters", path)));
+        response.end(readFileSync(chapterPath(root, path)));
       } else next();
     } catch (error) {
       next(error);
@@ -41,6 +42,6 @@ async function questionsOf(root: string, slug: string): Promise<Question[]> {
   const { register } = await import("tsx/esm/api");
   register();
   const path = pathToFileURL(join(root, "grader/practice/quiz/for-web.ts")).href;
-  const { wholeQuestions } = (await import(path)) as typeof import("../../practice/quiz/for-web.ts");
-  return await wholeQuestions(root, slug);
+  const { questionsForWeb } = (await import(path)) as typeof import("../../practice/quiz/for-web.ts");
+  return await questionsForWeb(root, slug);
 }

@@ -6,7 +6,7 @@ import type { Exercise } from "#protocol/03-leader-follower";
 import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
-import { projectRoot } from "../../../course/chapters.ts";
+import { projectRoot } from "../../../course/paths.ts";
 import { readMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { answerLayers } from "../../../variants/variants.ts";
