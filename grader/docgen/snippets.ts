@@ -26,7 +26,7 @@ export function documents(): string[] {
     .filter((name) => name.endsWith(".md"))
     .sort()
     .map((name) => `chapters/${name}`);
-  const top = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "INSTRUCTORS.md"];
+  const top = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/instructors.md"];
   return [...top, ...chapters].filter((path) => existsSync(join(projectRoot, path)));
 }
 

@@ -26,7 +26,7 @@ const kinds = {
   class: {
     type: "string",
     means: "class.json",
-    says: "the class's chapters, due dates, points and seed; INSTRUCTORS.md shows one",
+    says: "the class's chapters, due dates, points and seed; docs/instructors.md shows one",
   },
   chapters: { type: "string", means: "01,05", says: "only these chapters" },
   seed: { type: "string", means: "S", says: "the class's base seed, which learners must not know" },

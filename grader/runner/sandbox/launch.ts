@@ -37,7 +37,7 @@ export function missing(): string | undefined {
   if (tried.error)
     return "Sandboxes need bubblewrap: install it, on Debian and Ubuntu with `sudo apt-get install bubblewrap`.";
   if (tried.status === 0) return undefined;
-  return `bubblewrap can't make a sandbox here (${tried.stderr.trim()}). On Ubuntu, allow it with \`sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\`. For a container, see "macOS and Windows" in INSTRUCTORS.md.`;
+  return `bubblewrap can't make a sandbox here (${tried.stderr.trim()}). On Ubuntu, allow it with \`sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\`. For a container, see "macOS and Windows" in docs/instructors.md.`;
 }
 
 /**
