@@ -7,12 +7,12 @@ import { expect, test, vi } from "vitest";
 import { examplesIn } from "../course/doc-example.ts";
 import { projectRoot } from "../course/paths.ts";
 import { inFolder } from "../runner/load-in-process.ts";
-import { allExamples, moduleComment, modulesOfLib } from "./doc-examples.ts";
-import { documents } from "./snippets.ts";
+import { collectExamples, extractModuleComment, listLibModules } from "./doc-examples.ts";
+import { listDocuments } from "./snippets.ts";
 
-const examples = allExamples(documents());
+const examples = collectExamples(listDocuments());
 
-test.each(modulesOfLib())("the comment of lib/%s has one example", (name) => {
+test.each(listLibModules())("the comment of lib/%s has one example", (name) => {
   expect(examples.filter(({ place }) => place.startsWith(`lib/${name}/`))).toHaveLength(1);
 });
 
@@ -58,8 +58,8 @@ test("examples have no type errors", async () => {
 
 test("an example is found where it stands, with what it prints", () => {
   const text = "/**\n * One.\n *\n * ```ts example\n * f(); // → a\n * // →   b\n * ```\n */\nexport {};\n";
-  expect(examplesIn("x.ts", moduleComment(text) ?? "")).toEqual([
+  expect(examplesIn("x.ts", extractModuleComment(text) ?? "")).toEqual([
     { place: "x.ts:4", code: "f(); // → a\n// →   b\n", prints: ["a", "  b"] },
   ]);
-  expect(moduleComment("export {};\n")).toBeUndefined();
+  expect(extractModuleComment("export {};\n")).toBeUndefined();
 });

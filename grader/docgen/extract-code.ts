@@ -5,7 +5,7 @@ import { UsageError } from "../course/chapters.ts";
  * The text that `#name` stands for in a source file: an exported declaration with its doc comment, several of them
  * ("Done,WrongShard"), or what lies between `// #region name` and `// #endregion`.
  */
-export function quoteCode(text: string, names: string): string {
+export function extractCode(text: string, names: string): string {
   return names
     .split(",")
     .map((name) => regionOf(text, name) ?? declarationOf(text, name))
@@ -25,7 +25,7 @@ function regionOf(text: string, name: string): string | undefined {
 
 function declarationOf(text: string, name: string): string {
   const found = list(parse(text), "body").find(
-    (statement) => statement.type === "ExportNamedDeclaration" && namesOf(statement).includes(name),
+    (statement) => statement.type === "ExportNamedDeclaration" && listDeclaredNames(statement).includes(name),
   );
   if (!found) throw new UsageError(`there is no exported ${name} and no region of that name`);
   const before = text.slice(0, found.start).trimEnd();
@@ -34,7 +34,7 @@ function declarationOf(text: string, name: string): string {
 }
 
 /** The names that an export statement declares. */
-export function namesOf(statement: AstNode): string[] {
+export function listDeclaredNames(statement: AstNode): string[] {
   const declaration = child(statement, "declaration");
   if (!declaration) return [];
   const declared = [declaration, ...list(declaration, "declarations")];

@@ -4,16 +4,16 @@ import { expect, test } from "vitest";
 import { chaptersIn, loadRubric, pristineStubs } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
 import type { Rubric } from "../course/rubric.ts";
-import { aboutPage, brokenLinks, complaintsAbout } from "./lint-chapter.ts";
-import { aboutEnglish, aboutPhrase } from "./lint-prose.ts";
-import { documents } from "./snippets.ts";
+import { findBrokenLinks, lintChapterLayout, lintChapterStructure } from "./lint-chapter.ts";
+import { lintPhrase, lintProse } from "./lint-prose.ts";
+import { listDocuments } from "./snippets.ts";
 
 test.each(chaptersIn(projectRoot))(
   "the text of %s has what a chapter has, in the order of its rubric",
   async (slug) => {
     const path = `chapters/${slug}.md`;
     const text = readFileSync(join(projectRoot, path), "utf8");
-    expect(complaintsAbout(path, text, await loadRubric(projectRoot, slug))).toEqual([]);
+    expect(lintChapterStructure(path, text, await loadRubric(projectRoot, slug))).toEqual([]);
   },
 );
 
@@ -23,25 +23,25 @@ test.each(chaptersIn(projectRoot))("README's map of the chapters has %s under it
   expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) |`);
 });
 
-test.each(documents())("every link of %s that stays in the project leads somewhere", (path) => {
-  expect(brokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+test.each(listDocuments())("every link of %s that stays in the project leads somewhere", (path) => {
+  expect(findBrokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(documents())("%s names who acts, and writes each word in one way", (path) => {
-  expect(aboutEnglish(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+test.each(listDocuments())("%s names who acts, and writes each word in one way", (path) => {
+  expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
 test.each(chaptersIn(projectRoot))("the titles, hints and stubs of %s name who acts", async (slug) => {
   const { parts } = await loadRubric(projectRoot, slug);
   const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
   const lines = Object.values(pristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
-  expect([...phrases, ...lines].flatMap(aboutPhrase)).toEqual([]);
+  expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
 });
 
-test.each(documents().filter((path) => path.startsWith("chapters/")))(
+test.each(listDocuments().filter((path) => path.startsWith("chapters/")))(
   "%s fits a page, and links its terms to the glossary",
   (path) => {
-    expect(aboutPage(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
+    expect(lintChapterLayout(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
   },
 );
 
@@ -66,7 +66,7 @@ const good = [
 ].join("\n\n");
 
 test("a text that has everything gets no complaint", () => {
-  expect(complaintsAbout("x.md", good, rubric)).toEqual([]);
+  expect(lintChapterStructure("x.md", good, rubric)).toEqual([]);
 });
 
 test.each([
@@ -81,13 +81,13 @@ test.each([
   ["\n2. Two.", "", "lists 1 invariants, and the rubric speaks of invariant 2"],
   ["word ".repeat(700), "", "words, and a chapter has 1,500 at least"],
 ])("a fault of a text is told (%#)", (from, to, complaint) => {
-  expect(complaintsAbout("x.md", good.replace(from, to), rubric).join("\n")).toContain(complaint);
+  expect(lintChapterStructure("x.md", good.replace(from, to), rubric).join("\n")).toContain(complaint);
 });
 
 test("a link that leads nowhere is a complaint", () => {
   const text =
     "# A b\n\n[1](#a-b) [2](#c) [3](lib/sim/node.ts) [4](lib/sim/nod.ts) [5](https://example.org)\n";
-  expect(brokenLinks(projectRoot, "x.md", text)).toEqual([
+  expect(findBrokenLinks(projectRoot, "x.md", text)).toEqual([
     "x.md:3 links to #c, and x.md has no such heading",
     "x.md:3 links to lib/sim/nod.ts, and there is no lib/sim/nod.ts",
   ]);
@@ -102,7 +102,7 @@ test("a line that runs off the page is a complaint, and so is a term without its
     "─".repeat(97),
     "```",
   ].join("\n");
-  expect(aboutPage("x.md", text)).toEqual([
+  expect(lintChapterLayout("x.md", text)).toEqual([
     "x.md:5 is wider than 96 columns",
     'x.md:1 has "quorum" in bold: link the term to its entry in the glossary, as in [**quorum**](glossary.md#quorum)',
     'x.md:1 has "term" in bold: link the term to its entry in the glossary, as in [**quorum**](glossary.md#quorum)',
@@ -111,15 +111,15 @@ test("a line that runs off the page is a complaint, and so is a term without its
 
 test("a statement that begins with Who is a complaint, and so are two spellings and too many hidden actors", () => {
   const text = "Who waits, gains. Who waits?\n\nA time-out is `for ever`: `nobody` answers.\n";
-  expect(aboutEnglish("x.md", text)).toEqual([
+  expect(lintProse("x.md", text)).toEqual([
     'x.md:1 begins a statement with "Who": name the actor in "Who waits, gains."',
     'x.md:3 says "for ever": write forever',
     'x.md:3 says "time-out": write timeout',
   ]);
-  expect(aboutPhrase("whoever waits is asked")).toEqual([
+  expect(lintPhrase("whoever waits is asked")).toEqual([
     '"whoever waits is asked" says "whoever": name the server, the client or the reader',
   ]);
-  expect(aboutEnglish("x.md", "Nobody knows whoever it was.\n")).toEqual([
+  expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([
     'x.md:1 says "Nobody": name the server, the client or the reader',
     'x.md:1 says "whoever": name the server, the client or the reader',
   ]);

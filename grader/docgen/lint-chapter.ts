@@ -2,11 +2,11 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Rubric } from "../course/rubric.ts";
 import { widest } from "../replay/trace-text.ts";
-import { anchorOf, type Document, readMarkdown } from "./markdown.ts";
+import { type MarkdownDocument, parseMarkdown, slugifyHeading } from "./markdown.ts";
 
 /** What is wrong with a chapter's text, seen from its rubric: "a.md:12 …", one sentence for each. */
-export function complaintsAbout(path: string, text: string, rubric: Rubric): string[] {
-  const document = readMarkdown(text);
+export function lintChapterStructure(path: string, text: string, rubric: Rubric): string[] {
+  const document = parseMarkdown(text);
   return [
     ...aboutTitle(document, rubric),
     ...aboutSections(document, rubric),
@@ -15,7 +15,7 @@ export function complaintsAbout(path: string, text: string, rubric: Rubric): str
   ].map((sentence) => `${path}${sentence}`);
 }
 
-function aboutTitle({ headings }: Document, { chapter, title }: Rubric): string[] {
+function aboutTitle({ headings }: MarkdownDocument, { chapter, title }: Rubric): string[] {
   const titles = headings.filter(({ level }) => level === 1);
   const wanted = `${chapter.slice(0, 2)} ${title}`;
   if (titles.length !== 1) return [`: a chapter has one title, and this one has ${titles.length}`];
@@ -26,7 +26,7 @@ function aboutTitle({ headings }: Document, { chapter, title }: Rubric): string[
 }
 
 /** One section a part, in order, that begins with what a learner must know before the first line. */
-function aboutSections({ headings }: Document, { chapter, parts }: Rubric): string[] {
+function aboutSections({ headings }: MarkdownDocument, { chapter, parts }: Rubric): string[] {
   const sections = headings.filter(({ level, text }) => level === 2 && /^\d\d\.\d/.test(text));
   const wanted = parts.map(({ part, title }) => `${part} ${title}`);
   const found = sections.map(({ text }) => text);
@@ -47,7 +47,7 @@ function aboutSections({ headings }: Document, { chapter, parts }: Rubric): stri
 }
 
 /** The invariants are a numbered list under a heading of that name, and the suites name no others. */
-function aboutInvariants({ headings }: Document, { parts }: Rubric): string[] {
+function aboutInvariants({ headings }: MarkdownDocument, { parts }: Rubric): string[] {
   const heading = headings.find(({ text }) => /invariants$/i.test(text));
   if (!heading) return [': has no heading "Invariants"'];
   const numbers = (text: string) =>
@@ -61,17 +61,17 @@ function aboutInvariants({ headings }: Document, { parts }: Rubric): string[] {
       ];
 }
 
-function aboutLength({ wordCount }: Document): string[] {
+function aboutLength({ wordCount }: MarkdownDocument): string[] {
   if (wordCount < 1500) return [`: has ${wordCount} words, and a chapter has 1,500 at least`];
   return wordCount > 7000 ? [`: has ${wordCount} words, and a chapter has 7,000 at most`] : [];
 }
 
 /** What keeps a chapter's page from being read: lines that run off it, and terms that lead to no entry of the glossary. */
-export function aboutPage(path: string, text: string): string[] {
-  const { fences, paragraphs } = readMarkdown(text);
+export function lintChapterLayout(path: string, text: string): string[] {
+  const { fences, paragraphs } = parseMarkdown(text);
   // What a terminal shows in a verdict may be as wide as the terminal.
   const wide = fences
-    .filter(({ words }) => !words.has("verdict"))
+    .filter(({ attributes: words }) => !words.has("verdict"))
     .flatMap((fence) =>
       fence.text
         .split("\n")
@@ -92,12 +92,12 @@ export function aboutPage(path: string, text: string): string[] {
 }
 
 /** Links to files that are not there, or to headings that they do not have. */
-export function brokenLinks(root: string, path: string, text: string): string[] {
+export function findBrokenLinks(root: string, path: string, text: string): string[] {
   const anchorsOf = (file: string) => {
     const target = file === path ? text : readFileSync(join(root, file), "utf8");
-    return readMarkdown(target).headings.map((heading) => anchorOf(heading.text));
+    return parseMarkdown(target).headings.map((heading) => slugifyHeading(heading.text));
   };
-  return readMarkdown(text).links.flatMap(({ href, line }) => {
+  return parseMarkdown(text).links.flatMap(({ href, line }) => {
     if (/^[a-z]+:/.test(href)) return [];
     const [target = "", anchor] = decodeURI(href).split("#");
     const file = target === "" ? path : join(dirname(path), target);

@@ -1,4 +1,4 @@
-import { readMarkdown } from "./markdown.ts";
+import { parseMarkdown } from "./markdown.ts";
 
 /** Words that are written in two ways, and the way that the course has chosen. */
 const spellings: readonly (readonly [RegExp, string])[] = [
@@ -13,8 +13,8 @@ const spellings: readonly (readonly [RegExp, string])[] = [
 const hidden = /\b(nobody|somebody|everybody|whoever|whomever)\b/gi;
 
 /** What a program can tell about the English of a text: "a.md:12 …", one sentence for each complaint. */
-export function aboutEnglish(path: string, text: string): string[] {
-  const { paragraphs, wordCount } = readMarkdown(text);
+export function lintProse(path: string, text: string): string[] {
+  const { paragraphs, wordCount } = parseMarkdown(text);
   const found = paragraphs.flatMap(({ text, line }) =>
     (text.match(hidden) ?? []).map(
       (word) => `${line} says "${word}": name the server, the client or the reader`,
@@ -27,7 +27,7 @@ export function aboutEnglish(path: string, text: string): string[] {
 }
 
 /** What is wrong with a title, a hint or a line of a stub. It is short, so it has no room for a word that hides who acts. */
-export function aboutPhrase(text: string): string[] {
+export function lintPhrase(text: string): string[] {
   return [...aboutWords(text), ...aboutActors(text)].map((sentence) => `"${text.trim()}" ${sentence}`);
 }
 

@@ -1,11 +1,11 @@
 import MarkdownIt, { type Token } from "markdown-it";
 
 /** A fence of a document: what it says after the backticks, and the text between them. */
-export interface Fence {
+export interface MarkdownFence {
   /** The language: the first word after the backticks. */
   readonly lang: string;
   /** What follows the language: `quote=lib/sim/node.ts#Context` has the value "lib/sim/node.ts#Context", and a bare word "". */
-  readonly words: ReadonlyMap<string, string>;
+  readonly attributes: ReadonlyMap<string, string>;
   /** The line of the opening backticks, counted from 1. */
   readonly line: number;
   readonly text: string;
@@ -13,10 +13,10 @@ export interface Fence {
   readonly from: number;
   readonly to: number;
   /** What stands before the backticks in a list or a quotation. */
-  readonly margin: string;
+  readonly indent: string;
 }
 
-export interface Heading {
+export interface MarkdownHeading {
   readonly level: number;
   readonly text: string;
   readonly line: number;
@@ -26,13 +26,13 @@ export interface Heading {
   readonly numberedCount: number;
 }
 
-export interface Link {
+export interface MarkdownLink {
   readonly href: string;
   readonly line: number;
 }
 
 /** A paragraph, an item of a list or a cell of a table, as text without marks. */
-export interface Paragraph {
+export interface MarkdownParagraph {
   readonly text: string;
   readonly line: number;
   /** The words in bold that something stands before. Bold words at the beginning are a heading of their own kind. */
@@ -40,23 +40,23 @@ export interface Paragraph {
 }
 
 /** What a document is made of, as the reader's own Markdown sees it. */
-export interface Document {
-  readonly fences: readonly Fence[];
-  readonly headings: readonly Heading[];
-  readonly links: readonly Link[];
-  readonly paragraphs: readonly Paragraph[];
+export interface MarkdownDocument {
+  readonly fences: readonly MarkdownFence[];
+  readonly headings: readonly MarkdownHeading[];
+  readonly links: readonly MarkdownLink[];
+  readonly paragraphs: readonly MarkdownParagraph[];
   /** Words outside of fences. */
   readonly wordCount: number;
 }
 
 const markdown = new MarkdownIt({ html: true });
 
-export function readMarkdown(text: string): Document {
+export function parseMarkdown(text: string): MarkdownDocument {
   const lines = text.split("\n");
-  const fences: Fence[] = [];
-  const headings: (Heading & { blocks: string[]; numberedCount: number })[] = [];
-  const links: Link[] = [];
-  const paragraphs: Paragraph[] = [];
+  const fences: MarkdownFence[] = [];
+  const headings: (MarkdownHeading & { blocks: string[]; numberedCount: number })[] = [];
+  const links: MarkdownLink[] = [];
+  const paragraphs: MarkdownParagraph[] = [];
   let wordCount = 0;
   let heading = "";
   let line = 1;
@@ -90,7 +90,7 @@ export function readMarkdown(text: string): Document {
   return { fences, headings, links, paragraphs, wordCount };
 }
 
-function termsIn(children: readonly Token[]): Paragraph["terms"] {
+function termsIn(children: readonly Token[]): MarkdownParagraph["terms"] {
   const terms: { text: string; href: string | undefined }[] = [];
   let href: string | undefined;
   let before = "";
@@ -110,7 +110,12 @@ function termsIn(children: readonly Token[]): Paragraph["terms"] {
   return terms;
 }
 
-function fenceOf(info: string, text: string, [first, after]: [number, number], lines: string[]): Fence {
+function fenceOf(
+  info: string,
+  text: string,
+  [first, after]: [number, number],
+  lines: string[],
+): MarkdownFence {
   const [lang = "", ...rest] = info.trim().split(/\s+/);
   const words = rest.map((word): [string, string] => {
     const at = word.indexOf("=");
@@ -118,11 +123,19 @@ function fenceOf(info: string, text: string, [first, after]: [number, number], l
   });
   const opening = lines[first] ?? "";
   const margin = opening.slice(0, opening.search(/[`~]/));
-  return { lang, words: new Map(words), line: first + 1, text, from: first + 1, to: after - 1, margin };
+  return {
+    lang,
+    attributes: new Map(words),
+    line: first + 1,
+    text,
+    from: first + 1,
+    to: after - 1,
+    indent: margin,
+  };
 }
 
 /** The anchor that readers of Markdown give a heading: "05.2 Ring" is `#052-ring`. */
-export function anchorOf(heading: string): string {
+export function slugifyHeading(heading: string): string {
   return heading
     .toLowerCase()
     .replace(/[^\p{L}\p{N}\s_-]/gu, "")

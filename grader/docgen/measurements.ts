@@ -8,7 +8,7 @@ import { layersOf, loadWork } from "../runner/load-in-process.ts";
  * The numbers of a chapter, which come from runs: `text figure=NAME` is what `figures` in the `figures.ts` of its folder in grader/ gives for
  * the solutions, and for wrong answers by their names. They are made when the first one is needed.
  */
-export class Figures {
+export class ChapterMeasurements {
   readonly #slug: string;
   readonly #source: string;
   readonly #quoted = new Set<string>();

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { quoteCode } from "./extract-code.ts";
-import { readMarkdown } from "./markdown.ts";
-import { requoteAll, updateSnippets } from "./snippets.ts";
-import { runDrawing } from "./trace-svg.ts";
+import { extractCode } from "./extract-code.ts";
+import { parseMarkdown } from "./markdown.ts";
+import { regenerateSnippets, updateSnippets } from "./snippets.ts";
+import { renderTraceSvg } from "./trace-svg.ts";
 
 test("every quotation in the documents is what it quotes (npm run quotes makes them anew)", async () => {
-  const requoted = await requoteAll();
-  expect(requoted.flatMap(({ differences, faults }) => [...faults, ...differences])).toEqual([]);
+  const requoted = await regenerateSnippets();
+  expect(requoted.flatMap(({ differences, errors: faults }) => [...faults, ...differences])).toEqual([]);
 });
 
 const source = `import { a } from "./a.ts";
@@ -24,11 +24,11 @@ export function pong(): void {
 `;
 
 test("a name stands for the exported declaration with its comment", () => {
-  expect(quoteCode(source, "Ping")).toBe(
+  expect(extractCode(source, "Ping")).toBe(
     '/** What it is. */\nexport interface Ping {\n  readonly type: "Ping";\n}',
   );
-  expect(quoteCode(source, "half,Ping").startsWith("const x = 1;\n\n/** What")).toBe(true);
-  expect(() => quoteCode(source, "a")).toThrow("there is no exported a");
+  expect(extractCode(source, "half,Ping").startsWith("const x = 1;\n\n/** What")).toBe(true);
+  expect(() => extractCode(source, "a")).toThrow("there is no exported a");
 });
 
 const noGrader = () => Promise.reject(new Error("nothing to grade here"));
@@ -53,13 +53,13 @@ test.each([
   ["text figure=nowhere", "grader/x/figures.ts makes no figure nowhere"],
   ["text trace=01/retry seed=1 work=grader/suites/01-first-node/wrong/nobody", "write solutions, or"],
 ])("%s is refused with a sentence", async (info, sentence) => {
-  const { faults, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
+  const { errors: faults, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
   expect(faults.join()).toContain(sentence);
   expect(text).toContain("old");
 });
 
 test("a run is drawn with a lane for each machine, and a lost message has a cross", () => {
-  const drawing = runDrawing(
+  const drawing = renderTraceSvg(
     "  1  0 ms  c1 ⇢ s1  Add by = <2>  ✗ lost by the network\n     …\n  7  9 ms  ✗ the count is wrong\n",
   );
   expect(drawing.match(/class="head"[^>]*>[^<]*/g)?.map((head) => head.split(">")[1])).toEqual(["c1", "s1"]);
@@ -71,13 +71,13 @@ test("a run is drawn with a lane for each machine, and a lost message has a cros
 test("Markdown is read as its readers see it", () => {
   const text =
     "# One\n\nsee [it](a.md#b) and\nmore\n\n```text trace=05/move seed=4 past\nnot words\n```\n\n## Two\n";
-  const { fences, headings, links, wordCount } = readMarkdown(text);
+  const { fences, headings, links, wordCount } = parseMarkdown(text);
   expect(headings.map(({ level, text, line, blocks }) => [level, text, line, ...blocks])).toEqual([
     [1, "One", 1, "see it and more"],
     [2, "Two", 10],
   ]);
   expect(links).toEqual([{ href: "a.md#b", line: 3 }]);
-  expect(fences[0]?.words).toEqual(
+  expect(fences[0]?.attributes).toEqual(
     new Map([
       ["trace", "05/move"],
       ["seed", "4"],

@@ -3,25 +3,25 @@ import { dirname, join } from "node:path";
 import { sourceOf, UsageError } from "../course/chapters.ts";
 import { chapterPath, projectRoot } from "../course/paths.ts";
 import { Grader } from "../runner/grader.ts";
-import { quoteCode } from "./extract-code.ts";
-import { type Fence, readMarkdown } from "./markdown.ts";
-import { Figures } from "./measurements.ts";
-import { quoteTrace, quoteVerdict } from "./trace-snippets.ts";
-import { runDrawing } from "./trace-svg.ts";
+import { extractCode } from "./extract-code.ts";
+import { type MarkdownFence, parseMarkdown } from "./markdown.ts";
+import { ChapterMeasurements } from "./measurements.ts";
+import { renderTraceSnippet, renderVerdictSnippet } from "./trace-snippets.ts";
+import { renderTraceSvg } from "./trace-svg.ts";
 
 /** A document whose quotations are made anew: what it should say, and where it says something else. */
-export interface Requoted {
+export interface RegeneratedFile {
   /** "chapters/05-partitioning.md" */
   readonly path: string;
   readonly text: string;
   /** "chapters/05-partitioning.md:31 is not what lib/sim/node.ts#Node says": one sentence for each. */
   readonly differences: readonly string[];
   /** Quotations that cannot be made. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
 /** The documents that may quote: the chapters, and what stands at the top. */
-export function documents(): string[] {
+export function listDocuments(): string[] {
   const chapters = readdirSync(chapterPath(projectRoot))
     .filter((name) => name.endsWith(".md"))
     .sort()
@@ -31,14 +31,16 @@ export function documents(): string[] {
 }
 
 /** Makes the quotations of some documents anew. One grader serves all of their verdicts. */
-export async function requoteAll(paths: readonly string[] = documents()): Promise<Requoted[]> {
+export async function regenerateSnippets(
+  paths: readonly string[] = listDocuments(),
+): Promise<RegeneratedFile[]> {
   let grader: Promise<Grader> | undefined;
   const open = () => {
     grader ??= Grader.open({ root: projectRoot });
     return grader;
   };
   try {
-    const requoted: Requoted[] = [];
+    const requoted: RegeneratedFile[] = [];
     for (const path of paths) {
       const document = await updateSnippets(path, readFileSync(join(projectRoot, path), "utf8"), open);
       requoted.push(document, ...drawingsOf(document));
@@ -53,19 +55,19 @@ export async function updateSnippets(
   path: string,
   text: string,
   open: () => Promise<Grader>,
-): Promise<Requoted> {
+): Promise<RegeneratedFile> {
   const lines: (string | undefined)[] = text.split("\n");
   const differences: string[] = [];
   const faults: string[] = [];
-  const figures = new Figures(path);
-  for (const fence of readMarkdown(text).fences) {
+  const figures = new ChapterMeasurements(path);
+  for (const fence of parseMarkdown(text).fences) {
     const origin = originOf(fence, figures);
     if (origin === undefined) continue;
     try {
       const quoted = (await origin.make(open)).trimEnd();
       if (quoted === fence.text.trimEnd()) continue;
       differences.push(`${path}:${fence.line} is not what ${origin.name} says now`);
-      const block = quoted.split("\n").map((line) => (fence.margin + line).trimEnd());
+      const block = quoted.split("\n").map((line) => (fence.indent + line).trimEnd());
       lines.fill(undefined, fence.from, fence.to);
       lines[fence.from - 1] += `\n${block.join("\n")}`;
     } catch (error) {
@@ -73,17 +75,17 @@ export async function updateSnippets(
     }
   }
   faults.push(...(await figures.unused()));
-  return { path, text: lines.filter((line) => line !== undefined).join("\n"), differences, faults };
+  return { path, text: lines.filter((line) => line !== undefined).join("\n"), differences, errors: faults };
 }
 
 /** A picture that stands right above a run is a drawing of that run. */
-function drawingsOf({ path, text }: Requoted): Requoted[] {
+function drawingsOf({ path, text }: RegeneratedFile): RegeneratedFile[] {
   const lines = text.split("\n");
-  return readMarkdown(text).fences.flatMap((fence) => {
+  return parseMarkdown(text).fences.flatMap((fence) => {
     const [, image] = /^!\[.+\]\((images\/[\w-]+\.svg)\)$/.exec(lines[fence.line - 3] ?? "") ?? [];
-    if (!fence.words.has("trace") || !image) return [];
+    if (!fence.attributes.has("trace") || !image) return [];
     const place = join(dirname(path), image);
-    const drawing = runDrawing(fence.text);
+    const drawing = renderTraceSvg(fence.text);
     const isSame =
       existsSync(join(projectRoot, place)) && readFileSync(join(projectRoot, place), "utf8") === drawing;
     const differences = isSame ? [] : [`${place} is not a drawing of the run at ${path}:${fence.line}`];
@@ -96,14 +98,17 @@ interface Origin {
   make(open: () => Promise<Grader>): Promise<string>;
 }
 
-function originOf(fence: Fence, figures: Figures): Origin | undefined {
-  const { words } = fence;
+function originOf(fence: MarkdownFence, figures: ChapterMeasurements): Origin | undefined {
+  const { attributes: words } = fence;
   const [quote, trace, verdict] = [words.get("quote"), words.get("trace"), words.get("verdict")];
   const figure = words.get("figure");
   if (quote !== undefined) return { name: quote, make: async () => readQuote(quote) };
-  if (trace !== undefined) return { name: `trace ${trace}`, make: () => quoteTrace(fence) };
+  if (trace !== undefined) return { name: `trace ${trace}`, make: () => renderTraceSnippet(fence) };
   if (verdict !== undefined) {
-    return { name: `verdict ${words.get("part") ?? verdict}`, make: (open) => quoteVerdict(fence, open) };
+    return {
+      name: `verdict ${words.get("part") ?? verdict}`,
+      make: (open) => renderVerdictSnippet(fence, open),
+    };
   }
   if (figure !== undefined) return { name: `figure ${figure}`, make: () => figures.quote(figure) };
   return undefined;
@@ -117,5 +122,5 @@ function readQuote(origin: string): string {
   }
   if (!existsSync(join(projectRoot, path))) throw new UsageError(`there is no ${path}`);
   if (name === undefined) throw new UsageError(`say what of ${path}: quote=${path}#NAME`);
-  return quoteCode(sourceOf(path), name);
+  return extractCode(sourceOf(path), name);
 }

@@ -1,5 +1,5 @@
 /** Rows of cells as a table for a text fence: the first column to the left, the others to the right. The first row is the head. */
-export function table(rows: readonly (readonly (string | number)[])[]): string {
+export function formatTextTable(rows: readonly (readonly (string | number)[])[]): string {
   const widths = (rows[0] ?? []).map((_, i) => Math.max(...rows.map((row) => String(row[i] ?? "").length)));
   const lineOf = (row: readonly (string | number)[]) =>
     row.map((cell, i) =>

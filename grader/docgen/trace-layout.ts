@@ -2,14 +2,14 @@ import type { ToldLine } from "#lib/trace";
 import { crossPath, diamondPath, lostAt, trianglePath } from "../replay/viewer/client/shapes.ts";
 
 /** A machine's lane in the drawing of a run. */
-export interface Lane {
+export interface TraceLane {
   readonly name: string;
   /** Where it stands, in % of the drawing's width. */
   readonly at: number;
 }
 
 /** A line of a run, and which machines are down before and after it. */
-export interface Row {
+export interface TraceLayoutRow {
   /** Missing where lines are left out. */
   readonly line: ToldLine | undefined;
   readonly downBefore: ReadonlySet<string>;
@@ -24,8 +24,8 @@ const appGap = 0.7;
 export const isApp = (name: string) => name.endsWith("'s app");
 
 /** Those who take part, in an order in which messages run to the right first: clients, what they ask, and what that asks. */
-export function lanesOf(lines: readonly (ToldLine | undefined)[]): Lane[] {
-  const ends = lines.map((line) => endsOf(line?.who ?? ""));
+export function layOutLanes(lines: readonly (ToldLine | undefined)[]): TraceLane[] {
+  const ends = lines.map((line) => parseEndpoints(line?.who ?? ""));
   // Nodes that send messages come before those that only get some.
   const names = new Set([...ends.filter(({ length }) => length === 2), ...ends].flat());
   const kindOf = (name: string) => name.replace(/\d.*|'s app/g, "");
@@ -51,25 +51,25 @@ export function lanesOf(lines: readonly (ToldLine | undefined)[]): Lane[] {
 }
 
 /** The width of all lanes together, counted in lanes. */
-export function widthOf(lanes: readonly Lane[]): number {
+export function measureLanes(lanes: readonly TraceLane[]): number {
   const closeCount = lanes.filter(({ name }, i) => `${name}'s app` === lanes[i - 1]?.name).length;
   return Math.round(10 * (lanes.length - closeCount * (1 - appGap))) / 10;
 }
 
-export function endsOf(who: string): string[] {
+export function parseEndpoints(who: string): string[] {
   return who.split(/ [→⇢] /).filter((name) => name !== "");
 }
 
-export function rowsOf(lines: readonly (ToldLine | undefined)[]): Row[] {
+export function layOutRows(lines: readonly (ToldLine | undefined)[]): TraceLayoutRow[] {
   // One that restarts before it crashes has been down from the start.
   const turns = new Map<string, boolean>();
   for (const line of lines)
-    if (line && turnOf(line) !== undefined && !turns.has(line.who))
-      turns.set(line.who, turnOf(line) === false);
+    if (line && parseDownState(line) !== undefined && !turns.has(line.who))
+      turns.set(line.who, parseDownState(line) === false);
   let down: ReadonlySet<string> = new Set([...turns].filter(([, isDown]) => isDown).map(([name]) => name));
   return lines.map((line) => {
     const downBefore = down;
-    const turn = line && turnOf(line);
+    const turn = line && parseDownState(line);
     if (line && turn !== undefined) {
       const next = new Set(down);
       if (turn) next.add(line.who);
@@ -81,71 +81,74 @@ export function rowsOf(lines: readonly (ToldLine | undefined)[]): Row[] {
 }
 
 /** Whether this is the end of a machine's life, or the beginning of the next; undefined for all else. */
-function turnOf({ what }: ToldLine): boolean | undefined {
+function parseDownState({ what }: ToldLine): boolean | undefined {
   return what.startsWith("✗ crashes") ? true : what === "restarts" ? false : undefined;
 }
 
 /** The lanes of one row, and what happened there: SVG in which `x` is in % and `y` in px, so that it fits any width. */
-export function marksOf({ line, downBefore, downAfter }: Row, lanes: readonly Lane[]): string {
+export function renderRowMarks(
+  { line, downBefore, downAfter }: TraceLayoutRow,
+  lanes: readonly TraceLane[],
+): string {
   const rails = lanes.map(({ name, at }) => {
     const rail = (isDown: boolean, y1: number | string, y2: number | string) =>
       `<line class="lane${isDown ? " down" : isApp(name) ? " app" : ""}" x1="${at}%" x2="${at}%" y1="${y1}" y2="${y2}"/>`;
     const [before, after] = [downBefore.has(name), downAfter.has(name)];
     return before === after ? rail(after, 0, "100%") : rail(before, 0, arrowY) + rail(after, arrowY, "100%");
   });
-  return rails.join("") + (line ? signsOf(line, lanes) : "");
+  return rails.join("") + (line ? renderEvent(line, lanes) : "");
 }
 
-function signsOf({ who, what, note }: ToldLine, lanes: readonly Lane[]): string {
+function renderEvent({ who, what, note }: ToldLine, lanes: readonly TraceLane[]): string {
   const xOf = (name: string | undefined) => lanes.find((lane) => lane.name === name)?.at;
-  const [from, to] = endsOf(who).map(xOf);
+  const [from, to] = parseEndpoints(who).map(xOf);
   if (from === undefined) return "";
   // A write is an open box, and once it is safe, a full one. It stands where no arrow comes from.
   const aside = to !== undefined && to < from ? -13 : 7;
   const isSafe = /\bsyncs\b/.test(note) ? " safe" : "";
   const disk = /\b(writes|appends|deletes|truncates|drops)\b/.test(note)
-    ? sign(to ?? from, `<rect class="disk${isSafe}" x="${aside}" y="-3" width="6" height="6" rx="1"/>`)
+    ? placeShape(to ?? from, `<rect class="disk${isSafe}" x="${aside}" y="-3" width="6" height="6" rx="1"/>`)
     : "";
-  if (to === undefined) return sign(from, eventSign(what)) + disk;
+  if (to === undefined) return placeShape(from, renderNodeEvent(what)) + disk;
   if (to === from)
-    return sign(from, `<path class="arrow" fill="none" d="M0-6c16-6 16 12 5 8"/>${dot}`) + disk;
+    return placeShape(from, `<path class="arrow" fill="none" d="M0-6c16-6 16 12 5 8"/>${dot}`) + disk;
   const isLost = who.includes("⇢");
   const end = isLost ? from + (to - from) * lostAt : to;
   const way = to > from ? 1 : -1;
   const tip = (at: number) => `<path class="tip" d="M${at * way} 0l${-8 * way}-4v8z"/>`;
   const isUnderway = note.includes("on its way at the end");
   const head = isUnderway ? tip(0) : isLost ? cross : tip(-5) + dot;
-  return `<line class="arrow${isLost ? " lost" : ""}" x1="${from}%" x2="${end}%" y1="${arrowY}" y2="${arrowY}"/>${sign(end, head)}${disk}`;
+  return `<line class="arrow${isLost ? " lost" : ""}" x1="${from}%" x2="${end}%" y1="${arrowY}" y2="${arrowY}"/>${placeShape(end, head)}${disk}`;
 }
 
 const dot = '<circle r="3.5"/>';
 const cross = `<path class="cross" d="${crossPath(4)}"/>`;
 
 /** What befell one machine: a diamond is a timer, a cross a crash, a triangle a new life. */
-function eventSign(what: string): string {
+function renderNodeEvent(what: string): string {
   if (what.startsWith("timer")) return `<path class="open" d="${diamondPath}"/>`;
   if (what === "restarts") return `<path class="open" d="${trianglePath}"/>`;
   return what.startsWith("✗") ? cross : dot;
 }
 
 /** A sign of a fixed size at a place that moves with the width. */
-function sign(at: number, shape: string): string {
+function placeShape(at: number, shape: string): string {
   return `<svg x="${Math.round(10 * at) / 10}%" y="${arrowY}" overflow="visible">${shape}</svg>`;
 }
 
 /** A word or more of what a line says, and what it is there: values are what the eye looks for. */
-export interface Piece {
+export interface TextSpan {
   readonly text: string;
   readonly kind: "name" | "label" | "value";
 }
 
 /** `Put key = x, value = 7`: the name stands out, and values more than the names of their fields. */
-export function piecesOf(what: string): Piece[] {
+export function splitIntoSpans(what: string): TextSpan[] {
   if (what.startsWith("✗")) return [{ text: what, kind: "name" }];
   const [name = "", ...fields] = what.split(/ (?=[\w/.-]+ = )/);
   return [
     { text: name, kind: "name" },
-    ...fields.flatMap((field): Piece[] => {
+    ...fields.flatMap((field): TextSpan[] => {
       const [label = "", value = ""] = field.split(/ = (.*)/s);
       return [
         { text: `${label} =`, kind: "label" },

@@ -6,13 +6,13 @@ import { runText } from "../replay/trace-text.ts";
 import { chapterLines, nextStep } from "../report/terminal.ts";
 import type { Grader } from "../runner/grader.ts";
 import { layersOf, loadScenarios, loadWork, slugOf } from "../runner/load-in-process.ts";
-import type { Fence } from "./markdown.ts";
+import type { MarkdownFence } from "./markdown.ts";
 
 /**
  * The text of one run, made now. `trace=05/move seed=41`, or a replay string alone; `work=` says whose, `most=`, `about=` and
  * `past` say how much of it, `lines=3-9` which of its numbered lines, and `show=value,term` which fields.
  */
-export async function quoteTrace({ words }: Fence): Promise<string> {
+export async function renderTraceSnippet({ attributes: words }: MarkdownFence): Promise<string> {
   const named = words.get("trace") ?? "";
   const seed = words.get("seed");
   const { scenario: name, ...replay } = parseReplay(seed === undefined ? named : `${named}:${seed}`);
@@ -32,7 +32,7 @@ export async function quoteTrace({ words }: Fence): Promise<string> {
   return runText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
 }
 
-function tellOptions(words: Fence["words"]): TellOptions {
+function tellOptions(words: MarkdownFence["attributes"]): TellOptions {
   const [most, about, show] = [words.get("most"), words.get("about"), words.get("show")];
   return {
     ...(most === undefined ? {} : { most: Number(most) }),
@@ -59,7 +59,10 @@ function linesFrom(told: readonly ToldLine[], range: string): ToldLine[] {
 }
 
 /** What a learner with this work is told about one part, as `npm run grade 05.2` prints it. */
-export async function quoteVerdict({ words }: Fence, open: () => Promise<Grader>): Promise<string> {
+export async function renderVerdictSnippet(
+  { attributes: words }: MarkdownFence,
+  open: () => Promise<Grader>,
+): Promise<string> {
   const slug = slugOf(words.get("verdict") ?? "");
   const part = words.get("part");
   const layers = layersOf(slug, words.get("work"));

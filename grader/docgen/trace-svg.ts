@@ -4,14 +4,14 @@ import { projectRoot } from "../course/paths.ts";
 import { readRun } from "../replay/trace-text.ts";
 import { look } from "../replay/viewer/assets.ts";
 import {
-  type Lane,
-  lanesOf,
-  marksOf,
-  type Piece,
-  piecesOf,
-  type Row,
-  rowsOf,
-  widthOf,
+  layOutLanes,
+  layOutRows,
+  measureLanes,
+  renderRowMarks,
+  splitIntoSpans,
+  type TextSpan,
+  type TraceLane,
+  type TraceLayoutRow,
 } from "./trace-layout.ts";
 
 /** As wide as GitHub shows a picture. Lengths are in px. */
@@ -25,10 +25,10 @@ const lineHeight = 18;
 const letterWidth = 7.1;
 
 /** A run as a picture, for pages that only show text and pictures: the same lanes and signs as in the book. */
-export function runDrawing(text: string): string {
+export function renderTraceSvg(text: string): string {
   const lines = readRun(text);
-  const lanes = lanesOf(lines);
-  const drawn = Math.min(42 * widthOf(lanes), 330);
+  const lanes = layOutLanes(lines);
+  const drawn = Math.min(42 * measureLanes(lanes), 330);
   const textFrom = lanesFrom + drawn + 10;
   const room = Math.floor((width - margin - textFrom) / letterWidth);
   const noted = lines.filter((line) => line?.note);
@@ -36,7 +36,7 @@ export function runDrawing(text: string): string {
   const noteAt = longest("what") + 3;
   const isBeside = noteAt + longest("note") <= room;
   let y = headHeight;
-  const rows = rowsOf(lines).map((row) => {
+  const rows = layOutRows(lines).map((row) => {
     const said = spoken(row, room, isBeside);
     const height = Math.max(26, 8 + lineHeight * said.length);
     const drawing = rowDrawing(row, lanes, { y, height, drawn });
@@ -56,14 +56,14 @@ ${rows.join("\n")}
 `;
 }
 
-type Word = Omit<Piece, "kind"> & { readonly kind: Piece["kind"] | "note" | "fault" | "broken" };
+type Word = Omit<TextSpan, "kind"> & { readonly kind: TextSpan["kind"] | "note" | "fault" | "broken" };
 
 /** What a row says, line by line: the message, and below it what was done, if that does not stand beside it. */
-function spoken({ line }: Row, room: number, isBeside: boolean): Word[][] {
+function spoken({ line }: TraceLayoutRow, room: number, isBeside: boolean): Word[][] {
   if (!line) return [];
   const isFault = line.what.startsWith("✗");
   const kind = line.who === "" ? "broken" : "fault";
-  const what = piecesOf(line.what).map((piece) => (isFault ? { ...piece, kind } : piece) as Word);
+  const what = splitIntoSpans(line.what).map((piece) => (isFault ? { ...piece, kind } : piece) as Word);
   // All of it is bold, and so wider.
   const fitting = line.who === "" ? 0.9 * room : room;
   return [...broken(what, fitting), ...(isBeside || !line.note ? [] : broken(noteOf(line.note), room))];
@@ -95,8 +95,8 @@ function textOf(words: readonly Word[], x: number, y: number): string {
 }
 
 function rowDrawing(
-  row: Row,
-  lanes: readonly Lane[],
+  row: TraceLayoutRow,
+  lanes: readonly TraceLane[],
   at: { y: number; height: number; drawn: number },
 ): string {
   const { y, height, drawn } = at;
@@ -105,7 +105,7 @@ function rowDrawing(
   const back = isFall ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>` : "";
   const side = (x: number, text: string) => `<text class="side" x="${x}" y="${y + 17}">${text}</text>`;
   const sides = line ? side(36, String(line.number)) + side(106, `${line.ms} ms`) : side(36, "…");
-  return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${drawn}" height="${height}">${marksOf(row, lanes)}</svg>`;
+  return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${drawn}" height="${height}">${renderRowMarks(row, lanes)}</svg>`;
 }
 
 function headOf(name: string, x: number): string {

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import type { ToldLine } from "#lib/trace";
 import { projectRoot } from "../course/paths.ts";
 import { readRun, runText } from "../replay/trace-text.ts";
-import { readMarkdown } from "./markdown.ts";
-import { documents } from "./snippets.ts";
-import { quoteTrace } from "./trace-snippets.ts";
+import { parseMarkdown } from "./markdown.ts";
+import { listDocuments } from "./snippets.ts";
+import { renderTraceSnippet } from "./trace-snippets.ts";
 
 const lines: ToldLine[] = [
   { number: 3, ms: 10, who: "c1's app → c1", what: "Put value = 7", note: "" },
@@ -64,8 +64,8 @@ test("what was written can be taken apart again", () => {
 
 test("`show=` keeps the fields that it names, and refuses one that is nowhere", async () => {
   const quote = (info: string) => {
-    const [fence] = readMarkdown(`\`\`\`text ${info}\n\`\`\`\n`).fences;
-    return quoteTrace(fence as NonNullable<typeof fence>);
+    const [fence] = parseMarkdown(`\`\`\`text ${info}\n\`\`\`\n`).fences;
+    return renderTraceSnippet(fence as NonNullable<typeof fence>);
   };
   const run = "trace=01/twice seed=1 lines=3-4";
   expect(await quote(`${run} show=amount,seats`)).toBe(
@@ -76,10 +76,10 @@ test("`show=` keeps the fields that it names, and refuses one that is nowhere", 
 });
 
 test("each run in a document can be taken apart", () => {
-  const complaints = documents().flatMap((path) => {
-    const { fences } = readMarkdown(readFileSync(join(projectRoot, path), "utf8"));
+  const complaints = listDocuments().flatMap((path) => {
+    const { fences } = parseMarkdown(readFileSync(join(projectRoot, path), "utf8"));
     return fences
-      .filter(({ words }) => words.has("trace"))
+      .filter(({ attributes: words }) => words.has("trace"))
       .filter(
         ({ text }) => runText(readRun(text).filter((it) => it !== undefined)).join("\n") !== text.trimEnd(),
       )

@@ -7,8 +7,8 @@ import { projectRoot } from "../../course/paths.ts";
 import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
 import { Grader } from "../../runner/grader.ts";
 import { missing } from "../../runner/sandbox/launch.ts";
-import { versionOf } from "./batch.ts";
-import { gradeSubmission, makeRoom } from "./grade-submission.ts";
+import { computeGradingVersion } from "./batch.ts";
+import { gradeSubmission, prepareScratchFolder } from "./grade-submission.ts";
 
 const lacks = missing();
 if (lacks) console.log(`Grading a class was skipped: ${lacks}`);
@@ -20,12 +20,12 @@ if (!hasQueue) console.log("Grading a class over a queue was skipped: it needs r
 test("machines with the same course agree on its version, whatever they are grading", () => {
   const root = join(projectRoot, "grader/runner/fixture");
   const exam = { chapters: ["90-counter"], seed: 1, seeds: 1 };
-  const before = versionOf(root, exam);
+  const before = computeGradingVersion(root, exam);
   mkdirSync(join(root, ".workbook"), { recursive: true });
   const folder = mkdtempSync(join(root, ".workbook/version-"));
   writeFileSync(join(folder, "add.ts"), "");
-  expect(versionOf(root, exam)).toBe(before);
-  expect(versionOf(root, { ...exam, seed: 2 })).not.toBe(before);
+  expect(computeGradingVersion(root, exam)).toBe(before);
+  expect(computeGradingVersion(root, { ...exam, seed: 2 })).not.toBe(before);
   rmSync(folder, { recursive: true });
 });
 
@@ -38,7 +38,7 @@ test("a chapter that was left as it was handed out is graded once for all, unles
   });
   const [handedOut, touched] = [withEnd(""), withEnd("\n")];
   const grades = vi.spyOn(Grader.prototype, "grade");
-  makeRoom(root);
+  prepareScratchFolder(root);
 
   const own = await gradeSubmission(root, exam, touched, undefined);
   expect(own.report?.points).toBe(0);
@@ -63,10 +63,10 @@ test("files that a learner has added count in a class, because they count at hom
     ["90-counter/add.ts", 'export * from "./mine.ts";'],
     ["90-counter/mine.ts", solution],
   ]);
-  makeRoom(root);
+  prepareScratchFolder(root);
   const { report } = await gradeSubmission(
     root,
-    { chapters: ["90-counter"], seed: 1, seeds: 1 },
+    { chapters: ["90-counter"], seed: 1, runs: 1 },
     { files },
     undefined,
   );

@@ -15,7 +15,10 @@ import { join } from "node:path";
  * When a learner last committed something to each chapter, as far as a checkout knows. The checkout's settings could name programs for git to
  * start, so git works in an empty repository of ours, and only the objects are the learner's.
  */
-export function commitTimes(checkout: string, chapters: readonly string[]): { [chapter: string]: string } {
+export function readCommitTimes(
+  checkout: string,
+  chapters: readonly string[],
+): { [chapter: string]: string } {
   const theirs = join(checkout, ".git");
   if (!lstatSync(theirs, { throwIfNoEntry: false })?.isDirectory()) return {};
   const head = headOf(theirs);

@@ -1,13 +1,13 @@
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
-import { gradescope, junit, prairielearn } from "./export-formats.ts";
-import { canvas, cell, gradebook, moodle } from "./gradebooks.ts";
-import { learnersPage } from "./pages.ts";
-import type { Marked } from "./policy.ts";
-import { summaryPage } from "./summary.ts";
+import { toGradescopeResult, toJUnitXml, toPrairieLearnResult } from "./export-formats.ts";
+import { escapeCsvCell, toCanvasCsv, toGradebookCsv, toMoodleCsv } from "./gradebooks.ts";
+import { renderLearnerPage } from "./pages.ts";
+import type { AdjustedRecord } from "./policy.ts";
+import { renderSummaryPage } from "./summary.ts";
 
 const nasty = '=HYPERLINK("http://x")<script>\u001b[2J';
-const graded: Marked = {
+const graded: AdjustedRecord = {
   daysLate: {},
   name: nasty,
   id: "x",
@@ -45,37 +45,43 @@ const graded: Marked = {
     ],
   },
 };
-const ungraded: Marked = { daysLate: {}, name: "bob", id: "bob", key: "", why: "It is a link." };
+const ungraded: AdjustedRecord = {
+  daysLate: {},
+  name: "bob",
+  id: "bob",
+  key: "",
+  ungradedReason: "It is a link.",
+};
 
 test("no cell of a gradebook is a formula", () => {
-  for (const sign of ["=", "+", "-", "@", "\t", "\r"]) expect(cell(`${sign}1`)).toMatch(/^"?'/);
-  expect(gradebook([graded, ungraded]).split("\r\n").slice(1, 3)).toEqual([
+  for (const sign of ["=", "+", "-", "@", "\t", "\r"]) expect(escapeCsvCell(`${sign}1`)).toMatch(/^"?'/);
+  expect(toGradebookCsv([graded, ungraded]).split("\r\n").slice(1, 3)).toEqual([
     `"'${nasty.replaceAll('"', '""')}",4,4,graded`,
     "bob,,,ungraded: It is a link.",
   ]);
 });
 
 test("what learners write stays text in every format, and no one learns the seed", () => {
-  for (const text of [junit([graded]), learnersPage(graded), summaryPage([graded], [])]) {
+  for (const text of [toJUnitXml([graded]), renderLearnerPage(graded), renderSummaryPage([graded], [])]) {
     expect(text).not.toContain("<script");
     expect(text).not.toContain("\u001b");
     expect(text).not.toContain("7341");
   }
-  for (const format of [gradescope, prairielearn])
+  for (const format of [toGradescopeResult, toPrairieLearnResult])
     expect(JSON.stringify(format(graded))).not.toContain("7341");
 });
 
 test("ungraded is no 0 and no pass", () => {
-  expect(gradescope(ungraded)).not.toHaveProperty("score");
-  expect(prairielearn(ungraded)).toMatchObject({ gradable: false });
-  for (const format of [canvas, moodle]) expect(format([graded, ungraded])).not.toContain("bob");
-  expect(junit([ungraded])).toContain('errors="1"');
-  expect(learnersPage(ungraded)).toContain("Not graded yet");
+  expect(toGradescopeResult(ungraded)).not.toHaveProperty("score");
+  expect(toPrairieLearnResult(ungraded)).toMatchObject({ gradable: false });
+  for (const format of [toCanvasCsv, toMoodleCsv]) expect(format([graded, ungraded])).not.toContain("bob");
+  expect(toJUnitXml([ungraded])).toContain('errors="1"');
+  expect(renderLearnerPage(ungraded)).toContain("Not graded yet");
 });
 
 test("Canvas finds a learner by login, or by the number that its own archive has", () => {
   const names = ["ada", "lovelaceada_12345_678_work", "lovelaceada_LATE_12345_678_work"];
-  const rows = canvas(names.map((name) => ({ ...graded, name }))).split("\r\n");
+  const rows = toCanvasCsv(names.map((name) => ({ ...graded, name }))).split("\r\n");
   expect(rows).toEqual([
     "Student,ID,SIS User ID,SIS Login ID,Section,90-counter",
     "    Points Possible,,,,,10",
@@ -87,13 +93,13 @@ test("Canvas finds a learner by login, or by the number that its own archive has
 });
 
 test("Moodle gets the points of each chapter, and feedback beside them", () => {
-  expect(moodle([{ ...graded, name: "ada" }])).toBe(
+  expect(toMoodleCsv([{ ...graded, name: "ada" }])).toBe(
     "username,90-counter,90-counter feedback\r\nada,4,90.1: 4 of 10\r\n",
   );
 });
 
 test("PrairieLearn gets a share of 1, and points for every part", () => {
-  expect(prairielearn(graded)).toMatchObject({
+  expect(toPrairieLearnResult(graded)).toMatchObject({
     gradable: true,
     score: 0.4,
     tests: [{ points: 4, max_points: 10 }],
@@ -147,8 +153,8 @@ const prairielearnResult = {
 };
 
 test.each([
-  ["Gradescope", gradescope, gradescopeResult],
-  ["PrairieLearn", prairielearn, prairielearnResult],
+  ["Gradescope", toGradescopeResult, gradescopeResult],
+  ["PrairieLearn", toPrairieLearnResult, prairielearnResult],
 ])("%s gets the fields that it documents", (_, write, schema) => {
   const isValid = new Ajv({ strictTypes: false, strictRequired: false }).compile(schema);
   for (const record of [graded, ungraded, { ...graded, daysLate: { "90-counter": 2 } }])

@@ -1,9 +1,9 @@
 import { pluralize } from "#lib/trace";
 import type { PartReport, TestReport } from "../../report/json.ts";
-import type { Marked } from "./policy.ts";
+import type { AdjustedRecord } from "./policy.ts";
 
 /** A text in XML or HTML. What no XML may hold is left out. */
-export function escaped(text: string): string {
+export function escapeMarkup(text: string): string {
   // With "u", \p{Cs} is half a sign alone.
   const legal = text.replace(/[^\P{Cc}\t\n\r\u007f-\u009f]|[\p{Cs}\ufffe\uffff]/gu, "");
   const names: { readonly [sign: string]: string } = {
@@ -17,25 +17,25 @@ export function escaped(text: string): string {
 }
 
 /** A suite for each part of each submission. An ungraded submission is an error, which no reader takes for a failed test. */
-export function junit(records: readonly Marked[]): string {
-  const suites = records.flatMap(({ name, report, why }) =>
+export function toJUnitXml(records: readonly AdjustedRecord[]): string {
+  const suites = records.flatMap(({ name, report, ungradedReason: why }) =>
     report
       ? report.chapters.flatMap(({ parts }) => parts.map((part) => junitSuite(name, part)))
       : [
-          `  <testsuite name="${escaped(name)}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${escaped(name)}"><error message="${escaped(why ?? "")}"/></testcase>\n  </testsuite>`,
+          `  <testsuite name="${escapeMarkup(name)}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${escapeMarkup(name)}"><error message="${escapeMarkup(why ?? "")}"/></testcase>\n  </testsuite>`,
         ],
   );
   return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="workbook">\n${suites.join("\n")}\n</testsuites>\n`;
 }
 
 function junitSuite(learner: string, { part, title, points, maxPoints, tests }: PartReport): string {
-  const name = escaped(`${learner}: ${part} ${title}`);
+  const name = escapeMarkup(`${learner}: ${part} ${title}`);
   const failures = tests.filter(({ status }) => status !== "passed").length;
   const cases = tests.map((test) => {
-    const opened = `    <testcase name="${escaped(test.name)}" classname="${name}"`;
+    const opened = `    <testcase name="${escapeMarkup(test.name)}" classname="${name}"`;
     return test.status === "passed"
       ? `${opened}/>`
-      : `${opened}><failure message="${escaped(test.message)}"/></testcase>`;
+      : `${opened}><failure message="${escapeMarkup(test.message)}"/></testcase>`;
   });
   const marks = `    <properties><property name="points" value="${points}"/><property name="maxPoints" value="${maxPoints}"/></properties>`;
   return [
@@ -47,7 +47,7 @@ function junitSuite(learner: string, { part, title, points, maxPoints, tests }: 
 }
 
 /** A part as learners see it in Gradescope and PrairieLearn. A stretch part counts beside the points. */
-const partsOf = ({ report }: Marked) =>
+const partsOf = ({ report }: AdjustedRecord) =>
   (report?.chapters ?? []).flatMap(({ parts }) =>
     parts.map(({ part, title, points, maxPoints, stretch, tests }) => ({
       part,
@@ -60,8 +60,8 @@ const partsOf = ({ report }: Marked) =>
   );
 
 /** What Gradescope reads from /autograder/results/results.json. An ungraded submission has no score there. */
-export function gradescope(record: Marked): object {
-  const { report, why } = record;
+export function toGradescopeResult(record: AdjustedRecord): object {
+  const { report, ungradedReason: why } = record;
   const shared = { output_format: "text", stdout_visibility: "hidden" };
   if (!report) return { ...shared, output: `Ungraded: ${why}`, tests: [] };
   const tests = partsOf(record).map(({ part, name, points, maxPoints, isWhole, output }) => ({
@@ -73,12 +73,12 @@ export function gradescope(record: Marked): object {
     output,
     output_format: "text",
   }));
-  return { ...shared, score: report.points, output: latenessOf(record).join("\n"), tests };
+  return { ...shared, score: report.points, output: describeLatePenalties(record).join("\n"), tests };
 }
 
 /** What PrairieLearn reads from /grade/results/results.json. An ungraded submission costs the learner no attempt. */
-export function prairielearn(record: Marked): object {
-  const { report, why } = record;
+export function toPrairieLearnResult(record: AdjustedRecord): object {
+  const { report, ungradedReason: why } = record;
   if (!report) return { gradable: false, format_errors: [`Ungraded: ${why}`] };
   const tests = partsOf(record).map(({ name, points, maxPoints, output }) => ({
     name,
@@ -86,7 +86,7 @@ export function prairielearn(record: Marked): object {
     max_points: maxPoints,
     output,
   }));
-  const output = latenessOf(record).join("\n");
+  const output = describeLatePenalties(record).join("\n");
   return { gradable: true, score: report.points / report.maxPoints, output, tests };
 }
 
@@ -95,7 +95,7 @@ function lost({ name, status, message }: TestReport): string[] {
 }
 
 /** What late work has lost is in the sum and not in the parts, so the learner is told. */
-export function latenessOf({ report, daysLate }: Marked): string[] {
+export function describeLatePenalties({ report, daysLate }: AdjustedRecord): string[] {
   return (report?.chapters ?? []).flatMap(({ chapter, points, maxPoints }) => {
     const days = daysLate[chapter];
     if (days === undefined) return [];

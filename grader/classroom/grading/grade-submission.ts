@@ -9,23 +9,23 @@ import { removeLeftovers } from "../../runner/pool.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
-import type { Submission } from "./intake.ts";
+import type { ClassSubmission } from "./intake.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
 /** What every submission of a class is asked. */
 export interface GradingConfig {
   readonly chapters: readonly string[];
   readonly seed: number;
-  readonly seeds: number;
+  readonly runs: number;
 }
 
-export type Result = Pick<SubmissionRecord, "report" | "why">;
+export type GradingResult = Pick<SubmissionRecord, "report" | "why">;
 
 /** Where submissions lie while they are graded: in folders with the number of the grader's process, so that leftovers are known. */
 const workFolder = (root: string) => statePath(root, "class");
 
 /** Makes room for submissions, and removes what graders that were killed have left there. */
-export function makeRoom(root: string): void {
+export function prepareScratchFolder(root: string): void {
   mkdirSync(workFolder(root), { recursive: true });
   removeLeftovers(workFolder(root));
 }
@@ -34,9 +34,9 @@ export function makeRoom(root: string): void {
 export async function gradeSubmission(
   root: string,
   exam: GradingConfig,
-  { files }: Pick<Submission, "files">,
+  { files }: Pick<ClassSubmission, "files">,
   launch: SandboxCommand | undefined,
-): Promise<Result> {
+): Promise<GradingResult> {
   try {
     const verdicts = new Map<string, ChapterVerdict>();
     for (const chapter of exam.chapters) {
@@ -51,15 +51,16 @@ export async function gradeSubmission(
     const fault = inOrder
       .flatMap(({ parts }) => parts.flatMap(({ tests }) => tests))
       .find((test) => test.status === "error");
-    if (fault) return { why: `The grader could not judge "${fault.name}": ${fault.outcome.sentence}` };
+    if (fault)
+      return { ungradedReason: `The grader could not judge "${fault.name}": ${fault.outcome.sentence}` };
     return { report: reportOf(exam.seed, inOrder) };
   } catch (error) {
-    return { why: `The grader failed: ${(error as Error).message}` };
+    return { ungradedReason: `The grader failed: ${(error as Error).message}` };
   }
 }
 
 /** Whether a submission leaves a chapter as it was handed out. */
-function isUntouched(root: string, chapter: string, files: Submission["files"]): boolean {
+function isUntouched(root: string, chapter: string, files: ClassSubmission["files"]): boolean {
   return Object.entries(pristineStubs(root, chapter)).every(
     ([file, stub]) => (files.get(`${chapter}/${file}`) ?? stub) === stub,
   );
@@ -78,7 +79,7 @@ function verdictOnStubs(
   chapter: string,
   launch: SandboxCommand | undefined,
 ): Promise<ChapterVerdict | undefined> {
-  const key = JSON.stringify([root, chapter, exam.seed, exam.seeds, launch]);
+  const key = JSON.stringify([root, chapter, exam.seed, exam.runs, launch]);
   const known =
     onStubs.get(key) ??
     verdictsOn(root, { ...exam, chapters: [chapter] }, new Map(), launch).then(
@@ -92,8 +93,8 @@ function verdictOnStubs(
 /** Grades chapters one after another, in processes of their own: what a submission has done to them ends with them. */
 async function verdictsOn(
   root: string,
-  { chapters, seed, seeds }: GradingConfig,
-  files: Submission["files"],
+  { chapters, seed, runs: seeds }: GradingConfig,
+  files: ClassSubmission["files"],
   launch: SandboxCommand | undefined,
 ): Promise<ChapterVerdict[]> {
   if (chapters.length === 0) return [];

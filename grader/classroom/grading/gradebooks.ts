@@ -1,18 +1,18 @@
-import type { Marked } from "./policy.ts";
+import type { AdjustedRecord } from "./policy.ts";
 
 /** A cell of a table that a spreadsheet must not take for a formula, whatever a learner calls a folder. */
-export function cell(text: string): string {
+export function escapeCsvCell(text: string): string {
   const harmless = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
   return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
 }
 
 function table(rows: readonly (readonly (string | number)[])[]): string {
-  const lines = rows.map((row) => row.map((value) => cell(String(value))).join(","));
+  const lines = rows.map((row) => row.map((value) => escapeCsvCell(String(value))).join(","));
   return `${lines.join("\r\n")}\r\n`;
 }
 
 /** The chapters that any submission was graded on, and what full marks are worth. */
-function columnsOf(records: readonly Marked[]): [chapter: string, maxPoints: number][] {
+function columnsOf(records: readonly AdjustedRecord[]): [chapter: string, maxPoints: number][] {
   const chapters = new Map(
     records.flatMap(
       ({ report }) => report?.chapters.map(({ chapter, maxPoints }) => [chapter, maxPoints] as const) ?? [],
@@ -21,11 +21,11 @@ function columnsOf(records: readonly Marked[]): [chapter: string, maxPoints: num
   return [...chapters].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-const pointsIn = ({ report }: Marked, chapter: string) =>
+const pointsIn = ({ report }: AdjustedRecord, chapter: string) =>
   report?.chapters.find((one) => one.chapter === chapter)?.points ?? "";
 
 /** A row for each learner and a column for each chapter. A cell without marks is empty: "ungraded" is no 0. */
-export function gradebook(records: readonly Marked[]): string {
+export function toGradebookCsv(records: readonly AdjustedRecord[]): string {
   const columns = columnsOf(records);
   return table([
     ["Submission", ...columns.map(([name, most]) => `${name} (${most})`), "Total", "Status"],
@@ -33,7 +33,7 @@ export function gradebook(records: readonly Marked[]): string {
       record.name,
       ...columns.map(([chapter]) => pointsIn(record, chapter)),
       record.report?.points ?? "",
-      record.report ? "graded" : `ungraded: ${record.why}`,
+      record.report ? "graded" : `ungraded: ${record.ungradedReason}`,
     ]),
   ]);
 }
@@ -42,7 +42,7 @@ export function gradebook(records: readonly Marked[]): string {
  * What Canvas imports as a gradebook. It finds a learner by the number that its own archives of submissions have in their names, and otherwise
  * by the login. What is ungraded has no row, so that Canvas leaves the old grade as it is.
  */
-export function canvas(records: readonly Marked[]): string {
+export function toCanvasCsv(records: readonly AdjustedRecord[]): string {
   const columns = columnsOf(records);
   return table([
     ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", ...columns.map(([chapter]) => chapter)],
@@ -58,7 +58,7 @@ export function canvas(records: readonly Marked[]): string {
 }
 
 /** What Moodle imports as grades. Each column of points has one with feedback, because Moodle takes feedback alone for a deleted grade. */
-export function moodle(records: readonly Marked[]): string {
+export function toMoodleCsv(records: readonly AdjustedRecord[]): string {
   const columns = columnsOf(records);
   return table([
     ["username", ...columns.flatMap(([chapter]) => [chapter, `${chapter} feedback`])],
@@ -76,7 +76,7 @@ export function moodle(records: readonly Marked[]): string {
 }
 
 /** "05.1: 9 of 9, 05.2: 3 of 10". */
-function partsIn({ report }: Marked, chapter: string): string {
+function partsIn({ report }: AdjustedRecord, chapter: string): string {
   const parts = report?.chapters.find((one) => one.chapter === chapter)?.parts ?? [];
   return parts.map(({ part, points, maxPoints }) => `${part}: ${points} of ${maxPoints}`).join(", ");
 }

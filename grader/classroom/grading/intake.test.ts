@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { crc32, deflateRawSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { readSubmission, submissionsIn } from "./intake.ts";
+import { listSubmissions, readSubmission } from "./intake.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const add = "90-counter/add.ts";
@@ -57,7 +57,11 @@ function taken(files: readonly Packed[]): ReturnType<typeof readSubmission> {
 }
 
 test("an archive gives a learner's files of the chapters, wherever it has them", () => {
-  const { name, refusal, files } = taken([
+  const {
+    name,
+    rejection: refusal,
+    files,
+  } = taken([
     { name: `workbook-main/exercises/${add}`, text: "export {};" },
     { name: "workbook-main/exercises/90-counter/my_own.ts", text: "export {};" },
     { name: "workbook-main/exercises/90-counter/index.ts", text: "export {};" },
@@ -92,13 +96,13 @@ test.each([
   ["nothing of the course", [{ name: "readme.txt", text: "" }], "none of the files"],
   ["no file that a chapter names", [{ name: "90-counter/my_own.ts", text: "" }], "none of the files"],
 ])("an archive with %s is refused", (_, files, why) => {
-  expect(taken(files).refusal).toContain(why);
+  expect(taken(files).rejection).toContain(why);
 });
 
 test("the files of a single chapter need no folder", () => {
   const bare = [{ name: "add.ts", text: "export {};" }];
   expect([...taken(bare).files.keys()]).toEqual([add]);
-  expect(readSubmission(root, folder, "ada.zip", [...chapters, "91-other"]).refusal).toContain(
+  expect(readSubmission(root, folder, "ada.zip", [...chapters, "91-other"]).rejection).toContain(
     "none of the files",
   );
 });
@@ -118,7 +122,7 @@ test("a checkout tells when a chapter was committed, and git never reads its set
   git("commit", "--quiet", "--message", "mine");
   // No git works with such settings.
   git("config", "core.repositoryFormatVersion", "99");
-  const { files, committed } = readSubmission(root, folder, "eve", chapters);
+  const { files, commitTimes: committed } = readSubmission(root, folder, "eve", chapters);
   expect(files.size).toBe(1);
   expect(committed).toEqual({ "90-counter": time });
 });
@@ -127,14 +131,14 @@ test("a folder's links are not followed", () => {
   const inside = join(folder, "bob", "exercises", "90-counter");
   mkdirSync(inside, { recursive: true });
   symlinkSync("/etc/passwd", join(inside, "add.ts"));
-  expect(readSubmission(root, folder, "bob", chapters).refusal).toContain("is a link");
+  expect(readSubmission(root, folder, "bob", chapters).rejection).toContain("is a link");
   symlinkSync("/etc", join(folder, "carl"));
-  expect(readSubmission(root, folder, "carl", chapters).refusal).toContain("it is a link");
+  expect(readSubmission(root, folder, "carl", chapters).rejection).toContain("it is a link");
 });
 
 test("a name that no file can have everywhere gets another one, and keeps apart from its like", () => {
   for (const name of ["a b", "a?b", "con"]) mkdirSync(join(folder, name));
-  const ids = submissionsIn(folder).map((name) => readSubmission(root, folder, name, chapters).id);
+  const ids = listSubmissions(folder).map((name) => readSubmission(root, folder, name, chapters).id);
   expect(new Set(ids).size).toBe(3);
   for (const id of ids) expect(id).toMatch(/^[a-z]+(-b)?-[0-9a-f]{8}$/);
 });

@@ -2,11 +2,11 @@ import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { chaptersIn, pristineStubs, UsageError } from "../../course/chapters.ts";
-import { commitTimes } from "./commit-times.ts";
+import { readCommitTimes } from "./commit-times.ts";
 import { filesInZip } from "./zip.ts";
 
 /** What a learner has handed in: only the files that count at home too, as texts. */
-export interface Submission {
+export interface ClassSubmission {
   /** The name of its folder or archive, without ".zip". */
   readonly name: string;
   /** The same, so that it can be the name of a file anywhere. */
@@ -14,9 +14,9 @@ export interface Submission {
   /** By chapter and name: "05-partitioning/ring.ts". */
   readonly files: ReadonlyMap<string, string>;
   /** When each chapter was last committed, if it is a git checkout. */
-  readonly committed: { readonly [chapter: string]: string };
+  readonly commitTimes: { readonly [chapter: string]: string };
   /** Why it can't be graded, as a sentence; undefined if it can. */
-  readonly refusal: string | undefined;
+  readonly rejection: string | undefined;
 }
 
 const mostBytes = 1_000_000;
@@ -35,7 +35,7 @@ const passedBy = new Set([
 ]);
 
 /** The names of a class's submissions: each folder and each zip archive in `folder`. */
-export function submissionsIn(folder: string): string[] {
+export function listSubmissions(folder: string): string[] {
   const names = readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isDirectory() || entry.isSymbolicLink() || entry.name.endsWith(".zip"))
     .map(({ name }) => name)
@@ -57,7 +57,7 @@ export function readSubmission(
   folder: string,
   entry: string,
   chapters: readonly string[],
-): Submission {
+): ClassSubmission {
   const name = entry.replace(/\.zip$/, "");
   const files = new Map<string, string>();
   let committed = {};
@@ -82,7 +82,7 @@ export function readSubmission(
     if (kind.isSymbolicLink()) throw new Error("it is a link");
     if (kind.isDirectory()) {
       readTree(path, "", add);
-      committed = commitTimes(path, chapters);
+      committed = readCommitTimes(path, chapters);
     } else if (kind.size > mostArchive) throw new Error("the archive has more than 100 MB");
     else readArchive(readFileSync(path), add);
     if (![...files.keys()].some((file) => isNamed(root, file)))
@@ -91,7 +91,7 @@ export function readSubmission(
     refusal = `The submission can't be read: ${(error as Error).message}.`;
     files.clear();
   }
-  return { name, id: idOf(name), files, committed, refusal };
+  return { name, id: idOf(name), files, commitTimes: committed, rejection: refusal };
 }
 
 type Add = (path: string, read: () => Buffer) => void;

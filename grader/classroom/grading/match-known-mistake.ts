@@ -9,7 +9,7 @@ const alike = 0.8;
  * The wrong answer of a part that was told most nearly what these tests say. A wrong answer is known by what it is told first, so the first
  * message in which the words of any are found decides. If there is none, the likest line does.
  */
-export function closestWrongAnswer(
+export function findClosestWrongAnswer(
   tests: readonly TestReport[],
   wrong: readonly Variant[],
 ): string | undefined {

@@ -1,9 +1,9 @@
 import type { PartReport } from "../../report/json.ts";
-import { escaped, latenessOf } from "./export-formats.ts";
-import type { Marked } from "./policy.ts";
+import { describeLatePenalties, escapeMarkup } from "./export-formats.ts";
+import type { AdjustedRecord } from "./policy.ts";
 
 /** By chapter and file. */
-export interface Solutions {
+export interface ReleasedSolutions {
   readonly [chapter: string]: { readonly [file: string]: string };
 }
 
@@ -18,7 +18,7 @@ td.number, th.number { text-align: right; font-variant-numeric: tabular-nums }
 pre { white-space: pre-wrap; overflow-wrap: anywhere } summary { cursor: pointer }
 </style>`;
 
-export function page(title: string, body: readonly string[]): string {
+export function renderPage(title: string, body: readonly string[]): string {
   // No script runs and nothing is fetched, whatever a learner's message holds.
   const policy = `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`;
   const head = `<meta charset="utf-8">${policy}<meta name="viewport" content="width=device-width"><title>${title}</title>`;
@@ -26,35 +26,39 @@ export function page(title: string, body: readonly string[]): string {
 }
 
 /** What a learner is told of their own submission. `solutions` are the files of the chapters that are released. */
-export function learnersPage(record: Marked, solutions: Solutions = {}): string {
-  const { name, report, why } = record;
-  const title = escaped(name);
+export function renderLearnerPage(record: AdjustedRecord, solutions: ReleasedSolutions = {}): string {
+  const { name, report, ungradedReason: why } = record;
+  const title = escapeMarkup(name);
   if (!report)
-    return page(title, [`<h1>${title}</h1>`, "<p>Not graded yet.</p>", `<p>${escaped(why ?? "")}</p>`]);
+    return renderPage(title, [
+      `<h1>${title}</h1>`,
+      "<p>Not graded yet.</p>",
+      `<p>${escapeMarkup(why ?? "")}</p>`,
+    ]);
   const chapters = report.chapters.flatMap(({ chapter, points, maxPoints, parts }) => [
-    `<h2>${escaped(chapter)}: ${points} of ${maxPoints} points</h2>`,
+    `<h2>${escapeMarkup(chapter)}: ${points} of ${maxPoints} points</h2>`,
     ...parts.map(partOfPage),
     ...Object.entries(solutions[chapter] ?? {}).map(
       ([file, text]) =>
-        `<details><summary>Our ${escaped(file)}</summary><pre>${escaped(text)}</pre></details>`,
+        `<details><summary>Our ${escapeMarkup(file)}</summary><pre>${escapeMarkup(text)}</pre></details>`,
     ),
   ]);
-  return page(title, [
+  return renderPage(title, [
     `<h1>${title}</h1>`,
     `<p>${report.points} of ${report.maxPoints} points</p>`,
-    ...latenessOf(record).map((sentence) => `<p>${escaped(sentence)}</p>`),
+    ...describeLatePenalties(record).map((sentence) => `<p>${escapeMarkup(sentence)}</p>`),
     ...chapters,
   ]);
 }
 
 function partOfPage({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
   const lost = tests.filter((test) => test.status !== "passed");
-  const head = `${part} ${escaped(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
+  const head = `${part} ${escapeMarkup(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
   if (lost.length === 0) return `<p>✓ ${head}</p>`;
   if (status === "not-started") return `<p>○ ${head}, not started</p>`;
   const items = lost.map(({ name, message, story = [] }) => {
-    const told = story.length === 0 ? "" : `<pre>${escaped(story.join("\n"))}</pre>`;
-    return `<li><strong>${escaped(name)}</strong><br>${escaped(message).replaceAll("\n", "<br>")}${told}</li>`;
+    const told = story.length === 0 ? "" : `<pre>${escapeMarkup(story.join("\n"))}</pre>`;
+    return `<li><strong>${escapeMarkup(name)}</strong><br>${escapeMarkup(message).replaceAll("\n", "<br>")}${told}</li>`;
   });
   return `<details open><summary>✗ ${head}</summary><ul>${items.join("")}</ul></details>`;
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { isReleased, mark, type Policy, readPolicy, seedOf } from "./policy.ts";
+import { applyPolicy, type ClassPolicy, isSolutionReleased, readPolicy, readSeedFile } from "./policy.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
@@ -10,14 +10,14 @@ const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 const path = join(folder, "class.json");
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const policy: Policy = {
+const policy: ClassPolicy = {
   chapters: { 90: { due: "2027-02-01T23:59+01:00", points: 20, solutions: "2027-02-08T00:00:00Z" } },
-  late: { percentPerDay: 10, mostDays: 3 },
-  handedIn: { bob: "2027-02-01T23:00:00Z", carl: "2027-02-09T12:00:00Z" },
+  late: { percentPerDay: 10, maxDays: 3 },
+  submittedAt: { bob: "2027-02-01T23:00:00Z", carl: "2027-02-09T12:00:00Z" },
   seedFile: "seed",
 };
 
-function read(value: unknown): Policy {
+function read(value: unknown): ClassPolicy {
   writeFileSync(path, JSON.stringify(value));
   return readPolicy(path, root);
 }
@@ -32,11 +32,11 @@ test.each([
 });
 
 test("the seed is in a file of its own, and the command says how to make one", () => {
-  expect(() => seedOf(read(policy), path)).toThrow(
+  expect(() => readSeedFile(read(policy), path)).toThrow(
     `shuf -i 100000000-999999999 -n 1 > ${join(folder, "seed")}`,
   );
   writeFileSync(join(folder, "seed"), "734100000\n");
-  expect(seedOf(read(policy), path)).toBe("734100000");
+  expect(readSeedFile(read(policy), path)).toBe("734100000");
 });
 
 const part = {
@@ -51,8 +51,8 @@ const part = {
 const chapter = { chapter: "90-counter", points: 8, maxPoints: 10, parts: [part] };
 const marksOf = (name: string, committed = {}) => {
   const report = { schema: 1, seed: 1, points: 8, maxPoints: 10, chapters: [chapter] } as const;
-  const record: SubmissionRecord = { name, id: name, key: "", committed, report };
-  const { report: marked, daysLate } = mark(record, policy);
+  const record: SubmissionRecord = { name, id: name, key: "", commitTimes: committed, report };
+  const { report: marked, daysLate } = applyPolicy(record, policy);
   return [marked?.points, marked?.maxPoints, daysLate["90-counter"]];
 };
 
@@ -67,8 +67,8 @@ test("late work loses a share for each day that has begun, and in the end everyt
 });
 
 test("solutions are released when the instructor says, and never without a date", () => {
-  const at = (time: string, which: Policy | undefined = policy) =>
-    isReleased("90-counter", which, new Date(time));
+  const at = (time: string, which: ClassPolicy | undefined = policy) =>
+    isSolutionReleased("90-counter", which, new Date(time));
   expect([at("2027-02-07T23:59:59Z"), at("2027-02-08T00:00:00Z")]).toEqual([false, true]);
   expect(at("2037-01-01T00:00:00Z", { chapters: { 90: {} } })).toBe(false);
 });

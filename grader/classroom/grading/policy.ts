@@ -6,7 +6,7 @@ import type { ChapterReport, Report } from "../../report/json.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
 /** What an instructor decides about a class. class.schema.json says what each field means. */
-export interface Policy {
+export interface ClassPolicy {
   readonly chapters: {
     readonly [number: string]: {
       readonly due?: string;
@@ -14,22 +14,22 @@ export interface Policy {
       readonly solutions?: string;
     };
   };
-  readonly late?: { readonly percentPerDay: number; readonly mostDays?: number };
-  readonly handedIn?: { readonly [name: string]: string };
+  readonly late?: { readonly percentPerDay: number; readonly maxDays?: number };
+  readonly submittedAt?: { readonly [name: string]: string };
   readonly seedFile?: string;
 }
 
 /** A result as the instructor counts it. */
-export interface Marked extends SubmissionRecord {
+export interface AdjustedRecord extends SubmissionRecord {
   /** By chapter: "05-partitioning". Only late chapters are here. */
   readonly daysLate: { readonly [chapter: string]: number };
 }
 
 /** Reads class.json. What is wrong with it is told in one sentence. */
-export function readPolicy(path: string, root: string): Policy {
-  let policy: Policy;
+export function readPolicy(path: string, root: string): ClassPolicy {
+  let policy: ClassPolicy;
   try {
-    policy = JSON.parse(readFileSync(path, "utf8")) as Policy;
+    policy = JSON.parse(readFileSync(path, "utf8")) as ClassPolicy;
   } catch (error) {
     throw new UsageError(`${path} can't be read: ${(error as Error).message}.`);
   }
@@ -49,7 +49,7 @@ export function readPolicy(path: string, root: string): Policy {
 }
 
 /** The secret seed, if the class has one. */
-export function seedOf({ seedFile }: Policy, path: string): string | undefined {
+export function readSeedFile({ seedFile }: ClassPolicy, path: string): string | undefined {
   if (seedFile === undefined) return undefined;
   const file = join(dirname(path), seedFile);
   if (existsSync(file)) return readFileSync(file, "utf8").trim();
@@ -59,7 +59,7 @@ export function seedOf({ seedFile }: Policy, path: string): string | undefined {
 }
 
 /** Points as the instructor counts them: on the class's own scale, and less for late work. Without a policy, all stays as it is. */
-export function mark(record: SubmissionRecord, policy: Policy | undefined): Marked {
+export function applyPolicy(record: SubmissionRecord, policy: ClassPolicy | undefined): AdjustedRecord {
   const { report } = record;
   if (!report || !policy) return { ...record, daysLate: {} };
   const daysLate = Object.fromEntries(
@@ -83,9 +83,9 @@ export function mark(record: SubmissionRecord, policy: Policy | undefined): Mark
 const dayMs = 86_400_000;
 
 function lateness(
-  { name, committed = {} }: SubmissionRecord,
+  { name, commitTimes: committed = {} }: SubmissionRecord,
   chapter: string,
-  { chapters, handedIn }: Policy,
+  { chapters, submittedAt: handedIn }: ClassPolicy,
 ): number {
   const due = chapters[chapter.slice(0, 2)]?.due;
   const came = handedIn?.[name] ?? committed[chapter];
@@ -94,10 +94,10 @@ function lateness(
     : Math.max(0, Math.ceil((Date.parse(came) - Date.parse(due)) / dayMs));
 }
 
-function scaled(chapter: ChapterReport, { chapters, late }: Policy, days: number): ChapterReport {
+function scaled(chapter: ChapterReport, { chapters, late }: ClassPolicy, days: number): ChapterReport {
   const maxPoints = chapters[chapter.chapter.slice(0, 2)]?.points ?? chapter.maxPoints;
   const scale = maxPoints / chapter.maxPoints;
-  const isTooLate = late?.mostDays !== undefined && days > late.mostDays;
+  const isTooLate = late?.maxDays !== undefined && days > late.maxDays;
   const kept = isTooLate ? 0 : Math.max(0, 1 - (days * (late?.percentPerDay ?? 0)) / 100);
   return {
     ...chapter,
@@ -116,7 +116,7 @@ function hundredths(points: number): number {
 }
 
 /** Whether learners may see our solution of a chapter. */
-export function isReleased(chapter: string, policy: Policy | undefined, now: Date): boolean {
+export function isSolutionReleased(chapter: string, policy: ClassPolicy | undefined, now: Date): boolean {
   const from = policy?.chapters[chapter.slice(0, 2)]?.solutions;
   return from !== undefined && Date.parse(from) <= now.getTime();
 }

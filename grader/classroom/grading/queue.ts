@@ -2,14 +2,23 @@ import { hostname } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { chaptersIn, UsageError } from "../../course/chapters.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
-import { type Grade, versionOf } from "./batch.ts";
-import { type GradingConfig, gradeSubmission, makeRoom, type Result } from "./grade-submission.ts";
-import { hashOf } from "./result-store.ts";
+import { computeGradingVersion, type GradeFunction } from "./batch.ts";
+import {
+  type GradingConfig,
+  type GradingResult,
+  gradeSubmission,
+  prepareScratchFolder,
+} from "./grade-submission.ts";
+import { sha256Hex } from "./result-store.ts";
 
 /** What BullMQ brings, as far as we use it. */
 interface Library {
   readonly Queue: new (name: string, options: object) => Queue;
-  readonly Worker: new (name: string, work: (job: Job) => Promise<Result>, options: object) => Closable;
+  readonly Worker: new (
+    name: string,
+    work: (job: Job) => Promise<GradingResult>,
+    options: object,
+  ) => Closable;
 }
 
 interface Closable {
@@ -26,7 +35,7 @@ interface Queue extends Closable {
 
 interface Job {
   readonly data: Task;
-  readonly returnvalue: Result | null;
+  readonly returnvalue: GradingResult | null;
   readonly failedReason?: string;
   remove(): Promise<void>;
 }
@@ -41,7 +50,7 @@ interface Task {
 const packages = "bullmq@6.7.12 ioredis@5.11.1";
 
 /** Loads BullMQ, or says how to install it. */
-export async function library(): Promise<Library> {
+export async function loadBullMq(): Promise<Library> {
   try {
     await import("ioredis" as string);
     return (await import("bullmq" as string)) as Library;
@@ -64,21 +73,21 @@ const lookMs = 1000;
 
 /** Only machines with the same course find each other, because others might give other marks. */
 const queueName = (root: string) =>
-  `workbook-${versionOf(root, { chapters: chaptersIn(root), seed: 0, seeds: 0 }).slice(0, 16)}`;
+  `workbook-${computeGradingVersion(root, { chapters: chaptersIn(root), seed: 0, runs: 0 }).slice(0, 16)}`;
 
 /** Commands wait for a Redis that is away for a while, instead of failing. */
 const connectionTo = (url: string) => ({ connection: { url, maxRetriesPerRequest: null } });
 
 /** Grades submissions from the queue on this machine, `jobs` at a time, until it is closed. */
-export async function help(
+export async function startQueueWorker(
   url: string,
   root: string,
   launch: SandboxCommand | undefined,
   jobs: number,
   onDone: (name: string) => void = () => {},
 ): Promise<{ close(): Promise<void> }> {
-  const { Worker } = await library();
-  makeRoom(root);
+  const { Worker } = await loadBullMq();
+  prepareScratchFolder(root);
   const work = async ({ data: { exam, name, files } }: Job) => {
     const result = await gradeSubmission(root, exam, { files: new Map(files) }, launch);
     onDone(name);
@@ -91,20 +100,20 @@ export async function help(
 }
 
 /** Puts submissions into the queue, and takes the results out of it. */
-export async function overQueue(
+export async function createQueueGrader(
   url: string,
   root: string,
   exam: GradingConfig,
   out: string,
-): Promise<{ readonly grade: Grade; close(): Promise<void> }> {
-  const { Queue } = await library();
+): Promise<{ readonly grade: GradeFunction; close(): Promise<void> }> {
+  const { Queue } = await loadBullMq();
   const queue = new Queue(queueName(root), connectionTo(url));
   await answers(queue, url);
   return {
     close: () => queue.close(),
     async grade({ id, name, files }, key, keep) {
       // The same after a restart, so that nothing is asked twice. Another class has another one.
-      const jobId = hashOf([hostname(), out, id, key].join("\0"));
+      const jobId = sha256Hex([hostname(), out, id, key].join("\0"));
       let state = "unknown";
       while (state !== "completed" && state !== "failed") {
         // New, or forgotten by a Redis that was started again.
@@ -113,7 +122,7 @@ export async function overQueue(
         state = await queue.getJobState(jobId);
       }
       const job = await queue.getJob(jobId);
-      keep(job?.returnvalue ?? { why: `No machine could grade it: ${job?.failedReason}.` });
+      keep(job?.returnvalue ?? { ungradedReason: `No machine could grade it: ${job?.failedReason}.` });
       // Not before the result is safe.
       await job?.remove();
     },

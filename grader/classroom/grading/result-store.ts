@@ -10,11 +10,11 @@ export interface SubmissionRecord {
   /** What the result depends on: the submission, the grader, the suites and the seeds. */
   readonly key: string;
   /** When each chapter was last committed, if the submission is a git checkout. */
-  readonly committed?: { readonly [chapter: string]: string };
+  readonly commitTimes?: { readonly [chapter: string]: string };
   /** The marks. Without them the submission is ungraded, which is neither a pass nor 0 points. */
   readonly report?: Report;
   /** Why it is ungraded, as a sentence. */
-  readonly why?: string;
+  readonly ungradedReason?: string;
 }
 
 /** How often a submission is begun. One that ends the grader itself each time must not do so forever. */
@@ -24,7 +24,7 @@ const mostAttempts = 3;
  * The results of a class, in a folder: a file for each submission, whole or not there at all. So the grader may be killed at any time, and
  * a command that begins again finds all that was finished.
  */
-export class Records {
+export class ResultStore {
   readonly #folder: string;
   readonly #attempts: string;
 
@@ -45,23 +45,23 @@ export class Records {
     return found?.report && found.key === key ? found : undefined;
   }
 
-  all(): SubmissionRecord[] {
+  readAll(): SubmissionRecord[] {
     return readdirSync(this.#folder)
       .sort()
       .flatMap((name) => this.#read(name) ?? []);
   }
 
-  keep(record: SubmissionRecord): void {
+  save(record: SubmissionRecord): void {
     const text = JSON.stringify(record, null, 2);
     writeFileAtomic(
       join(this.#folder, `${record.id}.json`),
-      `${text.slice(0, -2)},\n  "hash": "${hashOf(text)}"\n}\n`,
+      `${text.slice(0, -2)},\n  "hash": "${sha256Hex(text)}"\n}\n`,
     );
     rmSync(join(this.#attempts, record.id), { force: true });
   }
 
   /** Notes that a submission is begun. False if that has ended the grader too often. */
-  begin(id: string, key: string): boolean {
+  beginAttempt(id: string, key: string): boolean {
     const path = join(this.#attempts, id);
     const [known, count] = existsSync(path) ? readFileSync(path, "utf8").split(" ") : [];
     const before = known === key ? Number(count) : 0;
@@ -77,13 +77,13 @@ export class Records {
       ) as SubmissionRecord & {
         hash: string;
       };
-      return hashOf(JSON.stringify(record, null, 2)) === hash ? record : undefined;
+      return sha256Hex(JSON.stringify(record, null, 2)) === hash ? record : undefined;
     } catch {
       return undefined;
     }
   }
 }
 
-export function hashOf(text: string): string {
+export function sha256Hex(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }

@@ -1,20 +1,20 @@
 import { pluralize } from "#lib/trace";
 import type { PartReport } from "../../report/json.ts";
 import type { Variant } from "../../variants/variants.ts";
-import { escaped } from "./export-formats.ts";
-import { closestWrongAnswer } from "./match-known-mistake.ts";
-import { page } from "./pages.ts";
-import type { Marked } from "./policy.ts";
+import { escapeMarkup } from "./export-formats.ts";
+import { findClosestWrongAnswer } from "./match-known-mistake.ts";
+import { renderPage } from "./pages.ts";
+import type { AdjustedRecord } from "./policy.ts";
 
 /** The class at a glance: who has what, how each part went, where most are stuck, and which known mistakes that looks like. */
-export function summaryPage(records: readonly Marked[], wrong: readonly Variant[]): string {
+export function renderSummaryPage(records: readonly AdjustedRecord[], wrong: readonly Variant[]): string {
   const graded = records.filter(({ report }) => report);
   const parts = byPart(graded);
-  const rows = records.map(({ name, id, report, why }) => {
-    const marks = report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${escaped(why ?? "")}`;
-    return `<tr><td><a href="learners/${id}/index.html">${escaped(name)}</a></td><td class="number">${marks}</td></tr>`;
+  const rows = records.map(({ name, id, report, ungradedReason: why }) => {
+    const marks = report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${escapeMarkup(why ?? "")}`;
+    return `<tr><td><a href="learners/${id}/index.html">${escapeMarkup(name)}</a></td><td class="number">${marks}</td></tr>`;
   });
-  return page("The class", [
+  return renderPage("The class", [
     "<h1>The class</h1>",
     `<p>${graded.length} of ${pluralize(records.length, "submission")} are graded.</p>`,
     "<h2>Points by part</h2>",
@@ -39,7 +39,7 @@ export function summaryPage(records: readonly Marked[], wrong: readonly Variant[
 }
 
 /** What the class has of each part, in the order of the parts. */
-function byPart(records: readonly Marked[]): PartReport[][] {
+function byPart(records: readonly AdjustedRecord[]): PartReport[][] {
   const all = records.flatMap(({ report }) => report?.chapters.flatMap(({ parts }) => parts) ?? []);
   const names = [...new Set(all.map(({ part }) => part))].sort();
   return names.map((name) => all.filter(({ part }) => part === name));
@@ -70,7 +70,7 @@ function partRow(part: readonly PartReport[]): string {
     (of) => part.reduce((sum, one) => sum + of(one), 0),
   ) as [number, number];
   const percent = Math.floor((100 * points) / most);
-  return `<tr><td>${name} ${escaped(title)}</td><td><div class="bar">${bars.join("")}</div></td><td class="number">${percent} %</td></tr>`;
+  return `<tr><td>${name} ${escapeMarkup(title)}</td><td><div class="bar">${bars.join("")}</div></td><td class="number">${percent} %</td></tr>`;
 }
 
 /** Only of parts that were begun: what is not started says nothing about what is hard. */
@@ -81,7 +81,7 @@ function lostTests({ part, status, tests }: PartReport): string[] {
 
 function likeliest({ part, tests }: PartReport, wrong: readonly Variant[]): string[] {
   const own = wrong.filter(({ expect }) => expect?.part === part);
-  const name = closestWrongAnswer(tests, own);
+  const name = findClosestWrongAnswer(tests, own);
   return name === undefined ? [] : [`${part}: ${name}`];
 }
 
@@ -92,5 +92,5 @@ function topRows(names: readonly string[]): string[] {
   return [...counts]
     .sort(([, a], [, b]) => b - a)
     .slice(0, 15)
-    .map(([name, count]) => `<tr><td>${escaped(name)}</td><td class="number">${count}</td></tr>`);
+    .map(([name, count]) => `<tr><td>${escapeMarkup(name)}</td><td class="number">${count}</td></tr>`);
 }

@@ -15,15 +15,15 @@ import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { HandoutOptions } from "./build.ts";
-import { filesUnder } from "./leak-scan.ts";
-import { withoutDeadLinks } from "./strip-text.ts";
+import { listFiles } from "./leak-scan.ts";
+import { removeDeadLinks } from "./strip-text.ts";
 
 /**
  * The book of a handout, packed. It is built from a course that has only the handout's chapters, because pages, search and figures follow
  * from the chapters that are there. That takes half a minute, so the last book is kept for as long as its sources stay the same. Without
  * suites there is no book, because its figures and its editor run them.
  */
-export async function bookOf(
+export async function buildBookArchive(
   root: string,
   { chapters, suites }: HandoutOptions,
 ): Promise<Buffer | undefined> {
@@ -59,7 +59,7 @@ export async function bookOf(
 /** The course as it would be if it had only these chapters. */
 function sourcesOf(root: string, chapters: readonly string[]): Map<string, string | Buffer> {
   const others = chaptersIn(root).filter((slug) => !chapters.includes(slug));
-  const folders = ["chapters", "lib", "grader", "solutions"].flatMap((folder) => filesUnder(root, folder));
+  const folders = ["chapters", "lib", "grader", "solutions"].flatMap((folder) => listFiles(root, folder));
   const sources = new Map<string, string | Buffer>();
   for (const path of ["package.json", "tsconfig.json", "README.md", ...folders]) {
     if (path.endsWith(".test.ts") && !/^grader\/\d/.test(path)) continue;
@@ -69,6 +69,6 @@ function sourcesOf(root: string, chapters: readonly string[]): Map<string, strin
     for (const [name, text] of Object.entries(pristineStubs(root, slug)))
       sources.set(`exercises/${slug}/${name}`, text);
   for (const [path, text] of sources)
-    if (/^chapters\/[\w-]+\.md$/.test(path)) sources.set(path, withoutDeadLinks(path, String(text), sources));
+    if (/^chapters\/[\w-]+\.md$/.test(path)) sources.set(path, removeDeadLinks(path, String(text), sources));
   return sources;
 }

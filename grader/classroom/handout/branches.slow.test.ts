@@ -14,7 +14,7 @@ afterAll(() => rmSync(shelf, { recursive: true }));
 
 /** A real book takes half a minute each time. */
 const makeBranches = (root: string) =>
-  branches.makeBranches(root, undefined, async () => Buffer.from("a book"));
+  branches.updateBranches(root, undefined, async () => Buffer.from("a book"));
 
 const identity = {
   GIT_AUTHOR_NAME: "a",
@@ -67,7 +67,7 @@ test("the branches are made, stay as they are, and leave the work tree and the i
   git(course, "add", "solutions/notes.txt");
   const status = git(course, "status", "--porcelain");
   const first = await makeBranches(course);
-  expect(first.map(({ name, before }) => [name, before])).toEqual([
+  expect(first.map(({ name, previousCommit: before }) => [name, before])).toEqual([
     ["handout", undefined],
     ["solutions", undefined],
   ]);
@@ -105,7 +105,7 @@ test("a fix flows to learners who have begun, and nothing of theirs is lost", as
   edit(course, "grader/suites/05-partitioning/2-ring.test.ts", (text) => text.replace("user:", "person:"));
   commit(course, "05: Say what repeats, which nobody who learns should read here");
   const [handout] = await makeBranches(course);
-  expect(handout?.before).toBe(git(learner, "rev-parse", "origin/handout"));
+  expect(handout?.previousCommit).toBe(git(learner, "rev-parse", "origin/handout"));
 
   git(learner, "pull", "--quiet", "--no-rebase", "--no-edit");
   expect([mine("ring.ts"), mine("hash.ts")]).toEqual([ring, hash]);

@@ -2,16 +2,16 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
-import { bookOf } from "./book.ts";
-import { chosenChapters, handoutTree } from "./build.ts";
-import { type Entries, type Entry, Repository } from "./git.ts";
-import { secretsOf, textsOf } from "./leak-scan.ts";
+import { buildBookArchive } from "./book.ts";
+import { buildHandout, selectChapters } from "./build.ts";
+import { type GitEntries, type GitEntry, GitRepository } from "./git.ts";
+import { collectSecretLines, decodeAsText } from "./leak-scan.ts";
 
-export interface Branch {
+export interface BranchUpdate {
   readonly name: "handout" | "solutions";
   /** Where it is now, and where it was; undefined if there was none. */
   readonly commit: string;
-  readonly before: string | undefined;
+  readonly previousCommit: string | undefined;
   readonly fileCount: number;
 }
 
@@ -19,21 +19,25 @@ export interface Branch {
  * Makes the two branches from the last commit, or moves them on. Each has a history of its own, which shares no commit with that of the
  * course. Where nothing is new, nothing happens. `makeBook` packs the handout's book.
  */
-export async function makeBranches(root: string, chapters?: string, makeBook = bookOf): Promise<Branch[]> {
-  const repository = new Repository(root);
+export async function updateBranches(
+  root: string,
+  chapters?: string,
+  makeBook = buildBookArchive,
+): Promise<BranchUpdate[]> {
+  const repository = new GitRepository(root);
   const source = repository.run(["rev-parse", "HEAD"]);
   for (const name of ["handout", "solutions"] as const) refuseBranch(repository, name);
   const parent = statePath(root);
   mkdirSync(parent, { recursive: true });
   const folder = mkdtempSync(join(parent, "branches-"));
   try {
-    repository.export(source, folder);
-    const options = { chapters: chosenChapters(folder, chapters), suites: "sealed" } as const;
-    const tree = await handoutTree(folder, options, await makeBook(folder, options));
-    if (repository.tip("handout") !== undefined) refuseHistory(repository, folder);
+    repository.exportCommit(source, folder);
+    const options = { chapters: selectChapters(folder, chapters), suites: "sealed" } as const;
+    const tree = await buildHandout(folder, options, await makeBook(folder, options));
+    if (repository.findTip("handout") !== undefined) refuseHistory(repository, folder);
     const numbers = options.chapters.map((slug) => slug.slice(0, 2)).join(", ");
-    const ids = repository.blobs([...tree.values()]);
-    const entries = [...tree.keys()].map((path, i): [string, Entry] => [
+    const ids = repository.writeBlobs([...tree.values()]);
+    const entries = [...tree.keys()].map((path, i): [string, GitEntry] => [
       path,
       { mode: "100644", id: ids[i] as string },
     ]);
@@ -47,12 +51,12 @@ export async function makeBranches(root: string, chapters?: string, makeBook = b
 }
 
 /** Fails for a branch that is checked out, and for one that this command hasn't made. */
-function refuseBranch(repository: Repository, name: string): void {
+function refuseBranch(repository: GitRepository, name: string): void {
   if (repository.isCheckedOut(name))
     throw new UsageError(
       `The branch ${name} is checked out, and would move under your feet: switch to another one.`,
     );
-  const [foreign] = repository.tip(name) === undefined ? [] : repository.foreign(name);
+  const [foreign] = repository.findTip(name) === undefined ? [] : repository.listForeignCommits(name);
   if (foreign !== undefined)
     throw new UsageError(
       `The branch ${name} has a commit that this command did not make (${foreign}): rename the branch, or delete it.`,
@@ -60,10 +64,10 @@ function refuseBranch(repository: Repository, name: string): void {
 }
 
 /** A branch also hands out everything that it ever contained. */
-function refuseHistory(repository: Repository, folder: string): void {
-  const secrets = secretsOf(folder, "sealed");
-  for (const [object, content] of repository.contents("handout")) {
-    const [leak] = textsOf(content).flatMap((text) => secrets.in(text));
+function refuseHistory(repository: GitRepository, folder: string): void {
+  const secrets = collectSecretLines(folder, "sealed");
+  for (const [object, content] of repository.readAllObjects("handout")) {
+    const [leak] = decodeAsText(content).flatMap((text) => secrets.findIn(text));
     if (leak)
       throw new UsageError(
         `The history of the branch handout shows a line of ${leak.origin} (${object}): delete the branch, and publish a new one.`,
@@ -72,8 +76,8 @@ function refuseHistory(repository: Repository, folder: string): void {
 }
 
 /** The whole course, with each solution in the place of its stub. */
-function solved(repository: Repository, source: string): Entries {
-  const entries = new Map(repository.entries(source));
+function solved(repository: GitRepository, source: string): GitEntries {
+  const entries = new Map(repository.readEntries(source));
   for (const [path, entry] of [...entries]) {
     const stub = path.replace(/^solutions\//, "exercises/");
     if (stub !== path) entries.set(stub, entry);
@@ -82,18 +86,18 @@ function solved(repository: Repository, source: string): Entries {
 }
 
 function moved(
-  repository: Repository,
-  name: Branch["name"],
-  entries: Entries,
+  repository: GitRepository,
+  name: BranchUpdate["name"],
+  entries: GitEntries,
   message: string,
   source: string,
-): Branch {
-  const before = repository.tip(name);
-  const tree = repository.tree(entries);
+): BranchUpdate {
+  const before = repository.findTip(name);
+  const tree = repository.writeTree(entries);
   const fileCount = entries.size;
   if (before !== undefined && repository.run(["rev-parse", `${before}^{tree}`]) === tree)
-    return { name, commit: before, before, fileCount };
+    return { name, commit: before, previousCommit: before, fileCount };
   const commit = repository.commit(tree, message, before, source);
-  repository.move(name, commit, before);
-  return { name, commit, before, fileCount };
+  repository.moveBranch(name, commit, before);
+  return { name, commit, previousCommit: before, fileCount };
 }

@@ -3,22 +3,22 @@ import { join } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
 import { chaptersIn, loadRubric, type Suites } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { chosenChapters, handoutTree, type Tree } from "./build.ts";
+import { buildHandout, type FileTree, selectChapters } from "./build.ts";
 import { collectGraderFiles } from "./grader-files.ts";
-import { assertNoLeaks, Secrets, secretsOf, textsOf } from "./leak-scan.ts";
-import type { HandoutRecord } from "./manifest.ts";
-import { lockFor, manifestFor } from "./package-json.ts";
-import { forLearners, withoutDeadLinks } from "./strip-text.ts";
+import { assertNoLeaks, collectSecretLines, decodeAsText, SecretLines } from "./leak-scan.ts";
+import type { HandoutManifest } from "./manifest.ts";
+import { pruneLockFile, prunePackageJson } from "./package-json.ts";
+import { removeDeadLinks, stripChapter } from "./strip-text.ts";
 
 const chapters = chaptersIn(projectRoot);
-const trees = new Map<Suites, Tree>();
+const trees = new Map<Suites, FileTree>();
 const kinds: readonly Suites[] = ["open", "sealed", "none"];
 
 beforeAll(async () => {
   for (const suites of kinds)
     trees.set(
       suites,
-      await handoutTree(
+      await buildHandout(
         projectRoot,
         { chapters, suites },
         suites === "none" ? undefined : Buffer.from("a book"),
@@ -27,7 +27,7 @@ beforeAll(async () => {
 });
 
 describe.each(kinds)("a handout with its suites %s", (suites) => {
-  const tree = () => trees.get(suites) as Tree;
+  const tree = () => trees.get(suites) as FileTree;
   const paths = () => [...tree().keys()];
 
   test("has the texts, the stubs, lib and the grader", () => {
@@ -72,10 +72,10 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
   });
 
   test("shows no line of a solution, an answer or a closed suite", () => {
-    const secrets = secretsOf(projectRoot, suites);
+    const secrets = collectSecretLines(projectRoot, suites);
     expect(secrets.origins.size).toBeGreaterThan(500);
     const shown = [...tree()].flatMap(([path, content]) =>
-      textsOf(content).flatMap((text) => secrets.in(text).map(({ line }) => `${path}: ${line}`)),
+      decodeAsText(content).flatMap((text) => secrets.findIn(text).map(({ line }) => `${path}: ${line}`)),
     );
     expect(shown).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
   });
 
   test("has a record of all its files", () => {
-    const record = JSON.parse(String(tree().get("handout.json"))) as HandoutRecord;
+    const record = JSON.parse(String(tree().get("handout.json"))) as HandoutManifest;
     expect(record).toMatchObject({ schema: 1, suites, chapters });
     expect(Object.keys(record.files)).toEqual(paths().filter((path) => path !== "handout.json"));
   });
@@ -122,7 +122,7 @@ test.each(kinds.filter((suites) => suites !== "open"))(
       // A title of a single word, such as the name of a history, gives nothing away.
       .filter((sentence) => sentence.includes(" "));
     expect(sentences.length).toBeGreaterThan(100);
-    const grader = [...(trees.get(suites) as Tree)].filter(([path]) =>
+    const grader = [...(trees.get(suites) as FileTree)].filter(([path]) =>
       /^grader\/(?!.*stubs.json)/.test(path),
     );
     const text = grader.map(([, content]) => String(content)).join("\n");
@@ -131,24 +131,28 @@ test.each(kinds.filter((suites) => suites !== "open"))(
 );
 
 test.runIf(inject("thorough"))("building it twice gives the same bytes", async () => {
-  const again = await handoutTree(projectRoot, { chapters, suites: "sealed" }, Buffer.from("a book"));
-  const text = (tree: Tree) => [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
-  expect(text(again)).toEqual(text(trees.get("sealed") as Tree));
+  const again = await buildHandout(projectRoot, { chapters, suites: "sealed" }, Buffer.from("a book"));
+  const text = (tree: FileTree) =>
+    [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
+  expect(text(again)).toEqual(text(trees.get("sealed") as FileTree));
 });
 
 test("some chapters are handed out, and the others are not mentioned", async () => {
-  const tree = await handoutTree(projectRoot, { chapters: chosenChapters(projectRoot, "5"), suites: "none" });
+  const tree = await buildHandout(projectRoot, {
+    chapters: selectChapters(projectRoot, "5"),
+    suites: "none",
+  });
   const slugs = [...tree.keys()].flatMap((path) => /\d\d-[a-z-]+/.exec(path) ?? []);
   expect(new Set(slugs)).toEqual(new Set(["05-partitioning"]));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");
-  expect(() => chosenChapters(projectRoot, "01,77")).toThrow('there is no chapter "77"');
+  expect(() => selectChapters(projectRoot, "01,77")).toThrow('there is no chapter "77"');
 });
 
 test("a secret line is found alone, inside of a line, in other encodings, and not when lib has it", () => {
   const line = "const median = keys[Math.floor(keys.length / 2)];";
   const open = "export function resetRounds(): void {";
-  const secrets = new Secrets(
+  const secrets = new SecretLines(
     new Map([
       [line, "solutions/a.ts"],
       [open, "solutions/b.ts"],
@@ -177,7 +181,7 @@ test("the grader of a handout is what its commands import", () => {
 });
 
 test("a lock file keeps what its packages need, wherever that lies", () => {
-  const manifest = manifestFor(
+  const manifest = prunePackageJson(
     JSON.stringify({
       name: "x",
       imports: {},
@@ -189,7 +193,7 @@ test("a lock file keeps what its packages need, wherever that lies", () => {
   );
   expect(manifest.scripts).toEqual({ grade: "node grader/cli.mjs grade" });
   const locked = (dependencies: object) => ({ version: "1.0.0", dependencies });
-  const lock = lockFor(
+  const lock = pruneLockFile(
     JSON.stringify({
       packages: {
         "": { devDependencies: { a: "1.0.0", b: "1.0.0" } },
@@ -214,12 +218,12 @@ test("a lock file keeps what its packages need, wherever that lies", () => {
 
 test("a learner's text names no wrong answer, and links to nothing that is not there", () => {
   expect(
-    forLearners("```text trace=05/move seed=41 work=grader/suites/05-a/wrong/b past\n1\n```\n", true),
+    stripChapter("```text trace=05/move seed=41 work=grader/suites/05-a/wrong/b past\n1\n```\n", true),
   ).toBe("```text trace=05/move seed=41 past\n1\n```\n");
   const tree = new Map([["chapters/01-a.md", ""]]);
   const text =
     "[one](01-a.md#x), [two](02-b.md), [code](../solutions/02-b/c.ts), [web](https://a.example/b.md)";
-  expect(withoutDeadLinks("chapters/glossary.md", text, tree)).toBe(
+  expect(removeDeadLinks("chapters/glossary.md", text, tree)).toBe(
     "[one](01-a.md#x), two, code, [web](https://a.example/b.md)",
   );
 });

@@ -6,15 +6,15 @@ import { chaptersIn, pristineStubs, recordPath, type Suites, UsageError } from "
 import { learnersCommands } from "../../course/commands.ts";
 import { solutionPath } from "../../course/paths.ts";
 import { collectGraderFiles } from "./grader-files.ts";
-import { assertNoLeaks, filesUnder, isAnswer, secretsOf } from "./leak-scan.ts";
-import { recordText } from "./manifest.ts";
-import { lockFor, manifestFor } from "./package-json.ts";
-import { readmeFor } from "./readme.ts";
-import { sealedSuites } from "./seal.ts";
-import { forLearners, withoutDeadLinks, withPartedImports } from "./strip-text.ts";
+import { assertNoLeaks, collectSecretLines, listFiles, revealsSolution } from "./leak-scan.ts";
+import { formatManifest } from "./manifest.ts";
+import { pruneLockFile, prunePackageJson } from "./package-json.ts";
+import { renderReadme } from "./readme.ts";
+import { sealSuites } from "./seal.ts";
+import { removeDeadLinks, splitSecretImports, stripChapter } from "./strip-text.ts";
 
 /** Files by their paths: "lib/sim/index.ts". */
-export type Tree = ReadonlyMap<string, Buffer>;
+export type FileTree = ReadonlyMap<string, Buffer>;
 
 export interface HandoutOptions {
   /** "05-partitioning" */
@@ -26,14 +26,14 @@ export interface HandoutOptions {
  * What a learner gets. It is gathered from what belongs there, so that nothing else can come along, and refused if it shows a line
  * of a solution, an answer or a closed suite all the same. `book` is what `bookOf` packs.
  */
-export async function handoutTree(root: string, options: HandoutOptions, book?: Buffer): Promise<Tree> {
+export async function buildHandout(root: string, options: HandoutOptions, book?: Buffer): Promise<FileTree> {
   if (!isFolder(solutionPath(root)))
     throw new UsageError("A handout is made in a clone of the whole workbook, and this is a handout itself.");
-  const secrets = secretsOf(root, options.suites);
+  const secrets = collectSecretLines(root, options.suites);
   const files = new Map<string, string | Buffer>([
     ...common(root),
     ...(await chapterFiles(root, options, book !== undefined)),
-    ["README.md", readmeFor(root, options)],
+    ["README.md", renderReadme(root, options)],
   ]);
   if (book) files.set(packedBook, book);
   // Without suites, there is nothing that a workflow could tell a learner.
@@ -44,12 +44,12 @@ export async function handoutTree(root: string, options: HandoutOptions, book?: 
     );
   const tree = new Map<string, Buffer>();
   for (const [path, content] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    if (path.endsWith(".md")) tree.set(path, Buffer.from(withoutDeadLinks(path, String(content), files)));
-    else if (path.endsWith(".ts")) tree.set(path, Buffer.from(withPartedImports(String(content), secrets)));
+    if (path.endsWith(".md")) tree.set(path, Buffer.from(removeDeadLinks(path, String(content), files)));
+    else if (path.endsWith(".ts")) tree.set(path, Buffer.from(splitSecretImports(String(content), secrets)));
     else tree.set(path, Buffer.from(content));
   }
   assertNoLeaks(tree, secrets);
-  return tree.set(recordPath, Buffer.from(recordText(options, tree)));
+  return tree.set(recordPath, Buffer.from(formatManifest(options, tree)));
 }
 
 /** What does not depend on the chapters. */
@@ -60,14 +60,14 @@ function common(root: string): Map<string, string | Buffer> {
   for (const path of ["LICENSE", ".devcontainer/devcontainer.json", ".gitattributes", ".gitignore", ".npmrc"])
     files.set(path, read(path));
   // Every chapter links to the texts without a number: the glossary, and how a node works.
-  for (const path of filesUnder(root, "chapters"))
+  for (const path of listFiles(root, "chapters"))
     if (/^chapters\/[a-z-]+\.md$/.test(path)) files.set(path, read(path));
-  for (const path of filesUnder(root, "lib")) if (!path.endsWith(".test.ts")) files.set(path, read(path));
+  for (const path of listFiles(root, "lib")) if (!path.endsWith(".test.ts")) files.set(path, read(path));
   for (const path of paths) files.set(path, read(path));
   // `claim` is only there to say why it isn't.
-  const manifest = manifestFor(read("package.json"), [...learnersCommands(), "claim"], packages);
+  const manifest = prunePackageJson(read("package.json"), [...learnersCommands(), "claim"], packages);
   files.set("package.json", json(manifest));
-  files.set("package-lock.json", json(lockFor(read("package-lock.json"), manifest)));
+  files.set("package-lock.json", json(pruneLockFile(read("package-lock.json"), manifest)));
   const { include, ...tsconfig } = JSON.parse(read("tsconfig.json")) as { include: string[] };
   files.set("tsconfig.json", json({ ...tsconfig, include: include.filter((name) => name !== "solutions") }));
   return files;
@@ -82,8 +82,8 @@ async function chapterFiles(
   const files = new Map<string, string | Buffer>();
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   for (const slug of chapters) {
-    files.set(`chapters/${slug}.md`, forLearners(read(`chapters/${slug}.md`), hasBook));
-    for (const path of filesUnder(root, "chapters/images"))
+    files.set(`chapters/${slug}.md`, stripChapter(read(`chapters/${slug}.md`), hasBook));
+    for (const path of listFiles(root, "chapters/images"))
       if (path.startsWith(`chapters/images/${slug}`)) files.set(path, readFileSync(join(root, path)));
     files.set(`grader/suites/${slug}/stubs.json`, read(`grader/suites/${slug}/stubs.json`));
     for (const [name, text] of Object.entries(pristineStubs(root, slug)))
@@ -91,12 +91,12 @@ async function chapterFiles(
     if (suites === "open") {
       // Claims are for clones, and the questions come with the book.
       const isWanted = (path: string) =>
-        !isAnswer(path) && !/^grader\/[^/]+\/(claims\.ts|questions\.json)$/.test(path);
-      for (const path of filesUnder(root, `grader/suites/${slug}`).filter(isWanted))
+        !revealsSolution(path) && !/^grader\/[^/]+\/(claims\.ts|questions\.json)$/.test(path);
+      for (const path of listFiles(root, `grader/suites/${slug}`).filter(isWanted))
         files.set(path, readFileSync(join(root, path)));
     }
     if (suites === "sealed") {
-      for (const [name, text] of await sealedSuites(root, slug))
+      for (const [name, text] of await sealSuites(root, slug))
         files.set(`grader/suites/${slug}/${name}`, text);
     }
   }
@@ -104,7 +104,7 @@ async function chapterFiles(
 }
 
 /** The chapters that `--chapters 01,05` names; all that there are without it. */
-export function chosenChapters(root: string, asked: string | undefined): string[] {
+export function selectChapters(root: string, asked: string | undefined): string[] {
   const there = chaptersIn(root);
   if (asked === undefined) return there;
   const numbers = asked.split(",").map((number) => number.trim().padStart(2, "0"));

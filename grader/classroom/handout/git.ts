@@ -5,20 +5,20 @@ import { join } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 
 /** A file as git keeps it. */
-export interface Entry {
+export interface GitEntry {
   /** "100644", or "100755" for a program. */
   readonly mode: string;
   readonly id: string;
 }
 
 /** By path. */
-export type Entries = ReadonlyMap<string, Entry>;
+export type GitEntries = ReadonlyMap<string, GitEntry>;
 
 /** Commits must not depend on who makes them, nor on when: the same course gives the same branch. */
 const author = { name: "The Distributed Databases Workbook", email: "workbook@example.invalid" };
 
 /** A repository, used from behind: objects and branches are made, and the work tree and the index are not touched. */
-export class Repository {
+export class GitRepository {
   readonly #root: string;
 
   constructor(root: string) {
@@ -35,10 +35,10 @@ export class Repository {
 
   /** What git prints, without the last line end. */
   run(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): string {
-    return this.bytes(args, input, env).toString().replace(/\n$/, "");
+    return this.runForBytes(args, input, env).toString().replace(/\n$/, "");
   }
 
-  bytes(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): Buffer {
+  runForBytes(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): Buffer {
     const { status, stdout, stderr, error } = this.#spawn(args, input, env);
     if (error) throw new UsageError(`git cannot be run (${error.message}): install it first.`);
     if (status !== 0) throw new Error(`git ${args[0]} failed: ${String(stderr).trim()}`);
@@ -60,12 +60,12 @@ export class Repository {
   }
 
   /** The commit of a branch; undefined if there is none. */
-  tip(branch: string): string | undefined {
+  findTip(branch: string): string | undefined {
     return this.#try(["rev-parse", "--verify", "--quiet", `refs/heads/${branch}^{commit}`]);
   }
 
   /** The commits of a branch that this program did not make. */
-  foreign(branch: string): string[] {
+  listForeignCommits(branch: string): string[] {
     const commits = this.run(["log", "--format=%h %ae", `refs/heads/${branch}`]).split("\n");
     return commits
       .filter((line) => !line.endsWith(` ${author.email}`))
@@ -78,12 +78,12 @@ export class Repository {
   }
 
   /** How many files differ from what is committed, or are not known to git. */
-  changedCount(): number {
+  countUncommittedFiles(): number {
     return this.run(["status", "--porcelain"]).split("\n").filter(Boolean).length;
   }
 
   /** The files of a commit. */
-  entries(commit: string): Entries {
+  readEntries(commit: string): GitEntries {
     const lines = this.run(["ls-tree", "-r", "-z", commit]).split("\0").filter(Boolean);
     return new Map(
       lines.map((line) => {
@@ -94,7 +94,7 @@ export class Repository {
   }
 
   /** Writes the files of a commit into a folder, byte by byte. */
-  export(commit: string, folder: string): void {
+  exportCommit(commit: string, folder: string): void {
     this.#withIndex((env) => {
       const plain = ["-c", "core.autocrlf=false", "-c", "core.eol=lf"];
       this.run(["read-tree", commit], "", env);
@@ -103,25 +103,25 @@ export class Repository {
   }
 
   /** Keeps contents as they are, in order. */
-  blobs(contents: readonly Buffer[]): string[] {
+  writeBlobs(readAllObjects: readonly Buffer[]): string[] {
     return inFolder((folder) => {
-      const paths = contents.map((_, i) => join(folder, String(i)));
-      for (const [i, content] of contents.entries()) writeFileSync(paths[i] as string, content);
+      const paths = readAllObjects.map((_, i) => join(folder, String(i)));
+      for (const [i, content] of readAllObjects.entries()) writeFileSync(paths[i] as string, content);
       const input = paths.map((path) => `${path}\n`).join("");
       return this.run(["hash-object", "-w", "--no-filters", "--stdin-paths"], input).split("\n");
     });
   }
 
-  tree(entries: Entries): string {
+  writeTree(readEntries: GitEntries): string {
     return this.#withIndex((env) => {
-      const lines = [...entries].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`);
+      const lines = [...readEntries].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`);
       this.run(["update-index", "-z", "--index-info"], lines.join(""), env);
       return this.run(["write-tree"], "", env);
     });
   }
 
   /** A commit on a parent, if there is one, with the date of another commit. */
-  commit(tree: string, message: string, parent: string | undefined, dateOf: string): string {
+  commit(writeTree: string, message: string, parent: string | undefined, dateOf: string): string {
     const date = this.run(["show", "--no-patch", "--format=%ct", dateOf]);
     const env = {
       GIT_AUTHOR_NAME: author.name,
@@ -132,20 +132,20 @@ export class Repository {
       GIT_COMMITTER_DATE: `@${date} +0000`,
     };
     const onto = parent === undefined ? [] : ["-p", parent];
-    return this.run(["commit-tree", "--no-gpg-sign", tree, ...onto], message, env);
+    return this.run(["commit-tree", "--no-gpg-sign", writeTree, ...onto], message, env);
   }
 
-  move(branch: string, commit: string, before: string | undefined): void {
+  moveBranch(branch: string, commit: string, before: string | undefined): void {
     const zero = "0".repeat(commit.length);
     this.run(["update-ref", "-m", "npm run branches", `refs/heads/${branch}`, commit, before ?? zero]);
   }
 
   /** Everything that comes with a branch: all its commits, trees and files, old ones too. */
-  contents(branch: string): Map<string, Buffer> {
+  readAllObjects(branch: string): Map<string, Buffer> {
     const listed = this.run(["rev-list", "--objects", `refs/heads/${branch}`]).split("\n");
     const found = new Map<string, Buffer>();
     const ids = listed.map((line) => line.split(" ")[0]);
-    const all = this.bytes(["cat-file", "--batch", "--buffer"], `${ids.join("\n")}\n`);
+    const all = this.runForBytes(["cat-file", "--batch", "--buffer"], `${ids.join("\n")}\n`);
     let at = 0;
     for (const line of listed) {
       const end = all.indexOf("\n", at);

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { builtinModules } from "node:module";
 import { dirname, join } from "node:path";
 import { isMaintainerCommand } from "../../course/commands.ts";
-import { filesUnder } from "./leak-scan.ts";
+import { listFiles } from "./leak-scan.ts";
 
 /** The grader without suites and without what only authors and instructors need. */
 export interface Machinery {
@@ -44,7 +44,7 @@ export function collectGraderFiles(root: string): Machinery {
       }
     }
   };
-  const whole = folders.flatMap((folder) => filesUnder(root, folder));
+  const whole = folders.flatMap((folder) => listFiles(root, folder));
   for (const path of [...roots, ...whole.filter((name) => !name.endsWith(".test.ts"))]) visit(path);
   return { paths: [...paths].sort(), packages };
 }

@@ -15,14 +15,14 @@ function sampleAt(text: string, start: number): number {
   return hash >>> (32 - sampleBits);
 }
 
-export interface Leak {
+export interface LeakedLine {
   readonly line: string;
   /** "solutions/05-partitioning/ring.ts" */
   readonly origin: string;
 }
 
 /** Lines that must not be found in a handout: those of solutions, answers and closed suites that neither a stub nor lib/ has. */
-export class Secrets {
+export class SecretLines {
   /** Each line with its origin. */
   readonly origins: ReadonlyMap<string, string>;
   /** The lines by their beginnings, so that a text is gone through once, however many lines there are. */
@@ -39,12 +39,12 @@ export class Secrets {
       this.#byHead.set(head, [...(this.#byHead.get(head) ?? []), line]);
       this.#samples[sampleAt(line, 0)] = 1;
     }
-    for (const text of open) for (const { line } of this.in(text)) all.delete(line);
+    for (const text of open) for (const { line } of this.findIn(text)) all.delete(line);
   }
 
   /** Every secret line that a text shows, alone or in the midst of something else. */
-  in(text: string): Leak[] {
-    const found = new Map<string, Leak>();
+  findIn(text: string): LeakedLine[] {
+    const found = new Map<string, LeakedLine>();
     for (let i = 0; i + shortest <= text.length; i++) {
       if (this.#samples[sampleAt(text, i)] === 0) continue;
       for (const line of this.#byHead.get(text.slice(i, i + shortest)) ?? []) {
@@ -57,7 +57,7 @@ export class Secrets {
 }
 
 /** What the handouts of a project must not show. Open suites are no secret. */
-export function secretsOf(root: string, suites: Suites): Secrets {
+export function collectSecretLines(root: string, suites: Suites): SecretLines {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const keep = (path: string, origins: Map<string, string>) => {
     const lines = read(path).split("\n");
@@ -66,36 +66,36 @@ export function secretsOf(root: string, suites: Suites): Secrets {
     for (const line of own.map((text) => text.trim())) if (line.length >= shortest) origins.set(line, path);
   };
   const [answers, tests] = [new Map<string, string>(), new Map<string, string>()];
-  for (const path of filesUnder(root, "solutions")) keep(path, answers);
+  for (const path of listFiles(root, "solutions")) keep(path, answers);
   // Claims are written from the text, so they may have lines of its examples.
   const isOpen = (path: string) =>
     suites === "open" || /^grader\/[^/]+\/(stubs\.json|claims\.ts)$/.test(path);
   for (const slug of chaptersIn(root)) {
-    for (const path of filesUnder(root, `grader/suites/${slug}`)) {
-      if (isAnswer(path)) keep(path, answers);
+    for (const path of listFiles(root, `grader/suites/${slug}`)) {
+      if (revealsSolution(path)) keep(path, answers);
       else if (!isOpen(path)) keep(path, tests);
     }
   }
   // What a suite has in common with the rest of the grader gives nothing away. What a solution has might.
-  const common = filesUnder(root, "grader").filter((path) => /^grader\/\D.*\.ts$/.test(path));
+  const common = listFiles(root, "grader").filter((path) => /^grader\/\D.*\.ts$/.test(path));
   const stubs = chaptersIn(root).flatMap((slug) => Object.values(pristineStubs(root, slug)));
-  const library = filesUnder(root, "lib").map(read);
-  return new Secrets(new Map([...new Secrets(tests, common.map(read)).origins, ...answers]), [
+  const library = listFiles(root, "lib").map(read);
+  return new SecretLines(new Map([...new SecretLines(tests, common.map(read)).origins, ...answers]), [
     ...stubs,
     ...library,
   ]);
 }
 
 /** Whether a file of a chapter is a wrong or a right answer, or shows lines of the solution otherwise. */
-export function isAnswer(path: string): boolean {
+export function revealsSolution(path: string): boolean {
   return /^grader\/[^/]+\/((wrong|right)\/|harmless\.md$)/.test(path);
 }
 
 /** Refuses a tree that shows secrets, and says which and where, a sentence each. */
-export function assertNoLeaks(tree: ReadonlyMap<string, Buffer>, secrets: Secrets): void {
+export function assertNoLeaks(tree: ReadonlyMap<string, Buffer>, secrets: SecretLines): void {
   const told = [...tree].flatMap(([path, content]) =>
-    textsOf(content)
-      .flatMap((text) => secrets.in(text))
+    decodeAsText(content)
+      .flatMap((text) => secrets.findIn(text))
       .map(
         ({ line, origin }) =>
           `The handout would show a line of ${origin} in ${path}: write "${line}" differently in one of the two.`,
@@ -105,14 +105,14 @@ export function assertNoLeaks(tree: ReadonlyMap<string, Buffer>, secrets: Secret
 }
 
 /** What bytes say when they are read as text. */
-export function textsOf(content: Buffer): string[] {
+export function decodeAsText(content: Buffer): string[] {
   return content.includes(0)
     ? [content.toString(), content.toString("utf16le"), content.subarray(1).toString("utf16le")]
     : [content.toString()];
 }
 
 /** The files in a folder and below it, as paths from the root, in order. */
-export function filesUnder(root: string, folder: string): string[] {
+export function listFiles(root: string, folder: string): string[] {
   if (!isFolder(join(root, folder))) return [];
   return (
     readdirSync(join(root, folder), { recursive: true, withFileTypes: true })

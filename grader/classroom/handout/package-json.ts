@@ -29,7 +29,7 @@ interface Texts {
 const alwaysNeeded = ["@vitest/ui", "typescript"];
 
 /** package.json with the scripts and the packages that a learner needs. */
-export function manifestFor(
+export function prunePackageJson(
   text: string,
   commands: readonly string[],
   packages: ReadonlySet<string>,
@@ -48,7 +48,7 @@ export function manifestFor(
 }
 
 /** The lock file with what the packages of a manifest need, and nothing else: `npm ci` installs the very same versions. */
-export function lockFor(text: string, { devDependencies }: Manifest): Lock {
+export function pruneLockFile(text: string, { devDependencies }: Manifest): Lock {
   const lock = JSON.parse(text) as Lock;
   const top = { ...lock.packages[""], devDependencies };
   const kept = new Set<string>();

@@ -10,7 +10,7 @@ const graded = {
 } as const;
 
 /** The learner's README: the template, with the chapters that there are. */
-export function readmeFor(root: string, { chapters, suites }: HandoutOptions): string {
+export function renderReadme(root: string, { chapters, suites }: HandoutOptions): string {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const numbers = chapters.map((slug) => slug.slice(0, 2));
   const row = (number: string) =>

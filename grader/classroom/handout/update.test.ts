@@ -3,8 +3,8 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { recordPath } from "../../course/chapters.ts";
-import { recordIn, recordText } from "./manifest.ts";
-import { readTree, updateLines, updateTree, writeTree } from "./update.ts";
+import { formatManifest, readManifest } from "./manifest.ts";
+import { formatUpdateSummary, readHandout, updateHandout, writeHandout } from "./update.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-update-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
@@ -13,7 +13,7 @@ type Texts = { readonly [path: string]: string };
 
 function treeOf(texts: Texts): Map<string, Buffer> {
   const tree = new Map(Object.entries(texts).map(([path, text]) => [path, Buffer.from(text)]));
-  const record = recordText({ chapters: ["05-partitioning"], suites: "sealed" }, tree);
+  const record = formatManifest({ chapters: ["05-partitioning"], suites: "sealed" }, tree);
   return tree.set(recordPath, Buffer.from(record));
 }
 
@@ -55,7 +55,7 @@ const learners: Texts = {
 
 function half(name: string): string {
   const folder = join(shelf, name);
-  writeTree(folder, treeOf(handedOut));
+  writeHandout(folder, treeOf(handedOut));
   for (const [path, text] of Object.entries(learners)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
@@ -65,11 +65,16 @@ function half(name: string): string {
 
 const now = new Date("2026-11-22T12:00:00Z");
 const update = (folder: string, texts = newer) =>
-  updateTree(folder, recordIn(folder) as NonNullable<ReturnType<typeof recordIn>>, treeOf(texts), now);
+  updateHandout(
+    folder,
+    readManifest(folder) as NonNullable<ReturnType<typeof readManifest>>,
+    treeOf(texts),
+    now,
+  );
 
 test("an update of a half-solved chapter brings what is new, and nothing of the learner's is lost", () => {
   const folder = half("half");
-  const lines = updateLines(update(folder)).join("\n");
+  const lines = formatUpdateSummary(update(folder)).join("\n");
   const read = (path: string) => readFileSync(join(folder, path), "utf8");
   for (const [path, text] of Object.entries(learners))
     if (!path.startsWith("lib/")) expect(read(path)).toBe(text);
@@ -86,7 +91,7 @@ test("an update of a half-solved chapter brings what is new, and nothing of the 
   expect(lines).toContain("4 files of yours left as they are.");
   expect(lines).toContain(".workbook/update/exercises/05-partitioning/ring.ts");
   expect(lines).toContain(".workbook/kept/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts");
-  expect(updateLines(update(folder))).toEqual(["There was nothing new: every file is as it was."]);
+  expect(formatUpdateSummary(update(folder))).toEqual(["There was nothing new: every file is as it was."]);
 });
 
 test("an update that was cut short is done again", () => {
@@ -106,12 +111,12 @@ test("an update that was cut short is done again", () => {
 
 test("a handout is written into a folder that is empty or new, and read whole", () => {
   const folder = join(shelf, "whole");
-  writeTree(folder, treeOf(handedOut));
-  expect([...readTree(folder)]).toEqual([...treeOf(handedOut)]);
-  expect(() => writeTree(folder, treeOf(handedOut))).toThrow("neither empty nor a handout");
+  writeHandout(folder, treeOf(handedOut));
+  expect([...readHandout(folder)]).toEqual([...treeOf(handedOut)]);
+  expect(() => writeHandout(folder, treeOf(handedOut))).toThrow("neither empty nor a handout");
   writeFileSync(join(folder, "README.md"), "Something else.\n");
-  expect(() => readTree(folder)).toThrow("README.md has changed since it was handed out");
-  expect(() => readTree(shelf)).toThrow("isn't a handout");
+  expect(() => readHandout(folder)).toThrow("README.md has changed since it was handed out");
+  expect(() => readHandout(shelf)).toThrow("isn't a handout");
   writeFileSync(join(folder, recordPath), "{");
-  expect(() => recordIn(folder)).toThrow("cannot be read");
+  expect(() => readManifest(folder)).toThrow("cannot be read");
 });

@@ -5,7 +5,7 @@ import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { recordPath, UsageError } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { type HandoutRecord, markOf, recordIn } from "./manifest.ts";
+import { type HandoutManifest, hashContent, readManifest } from "./manifest.ts";
 
 type Tree = ReadonlyMap<string, Buffer>;
 
@@ -13,7 +13,7 @@ type Tree = ReadonlyMap<string, Buffer>;
 type Step = "leave" | "write" | "remove" | "keep" | "beside" | "aside";
 
 /** What an update did: the files of each step, and where those that it moved are now. */
-export interface Updated {
+export interface UpdateSummary {
   readonly changed: readonly string[];
   /** Changed by the learner, and not touched. */
   readonly kept: readonly string[];
@@ -24,7 +24,7 @@ export interface Updated {
 }
 
 /** Writes a tree into a folder that is absent or empty. The record comes last: with it the handout is whole. */
-export function writeTree(folder: string, tree: Tree): void {
+export function writeHandout(folder: string, tree: Tree): void {
   if (existsSync(folder) && (!isFolder(folder) || readdirSync(folder).length > 0)) {
     throw new UsageError(
       `${displayPath(folder)} is neither empty nor a handout: name a folder that is one of the two, or that is not there yet.`,
@@ -34,14 +34,14 @@ export function writeTree(folder: string, tree: Tree): void {
 }
 
 /** The handout in a folder, as a tree; a sentence if it is not whole. */
-export function readTree(folder: string): Tree {
-  const record = recordIn(folder);
+export function readHandout(folder: string): Tree {
+  const record = readManifest(folder);
   if (!record)
     throw new UsageError(`${displayPath(folder)} isn't a handout, because it has no ${recordPath}.`);
   const tree = new Map<string, Buffer>();
   for (const [path, mark] of Object.entries(record.files)) {
     const content = contentOf(join(folder, path));
-    if (!content || markOf(content) !== mark)
+    if (!content || hashContent(content) !== mark)
       throw new UsageError(
         `${displayPath(join(folder, path))} has changed since it was handed out: unpack the handout again.`,
       );
@@ -55,7 +55,7 @@ export function readTree(folder: string): Tree {
  * in such a file, a learner's own stays and the new one is put into .workbook/update; the grader's, whose files must fit each other,
  * gives way and is moved to .workbook/kept. The record comes last: an update that was cut short is done again.
  */
-export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: Date): Updated {
+export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, now: Date): UpdateSummary {
   const updated = {
     changed: [] as string[],
     kept: [] as string[],
@@ -68,7 +68,7 @@ export function updateTree(folder: string, old: HandoutRecord, tree: Tree, now: 
   for (const path of paths) {
     const place = join(folder, path);
     const next = tree.get(path);
-    const step = stepFor(path, markAt(place), old.files[path], next && markOf(next));
+    const step = stepFor(path, markAt(place), old.files[path], next && hashContent(next));
     if (step === "keep" || step === "beside") updated.kept.push(path);
     if (step === "beside") {
       const at = statePath(folder, "update", path);
@@ -113,7 +113,7 @@ function remove(folder: string, path: string): void {
 
 function markAt(path: string): string | undefined {
   const content = contentOf(path);
-  return content && markOf(content);
+  return content && hashContent(content);
 }
 
 function contentOf(path: string): Buffer | undefined {
@@ -121,7 +121,7 @@ function contentOf(path: string): Buffer | undefined {
 }
 
 /** What is said about an update, a line each. */
-export function updateLines({ changed, kept, beside, aside }: Updated): string[] {
+export function formatUpdateSummary({ changed, kept, beside, aside }: UpdateSummary): string[] {
   if (changed.length + beside.length === 0) return ["There was nothing new: every file is as it was."];
   const lines = [`${pluralize(changed.length, "file")} brought up to date.`];
   if (kept.length > 0)

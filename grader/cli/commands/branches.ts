@@ -1,6 +1,6 @@
 import { pluralize } from "#lib/trace";
-import { type Branch, makeBranches } from "../../classroom/handout/branches.ts";
-import { Repository } from "../../classroom/handout/git.ts";
+import { type BranchUpdate, updateBranches } from "../../classroom/handout/branches.ts";
+import { GitRepository } from "../../classroom/handout/git.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { readArguments } from "../args.ts";
 import { chaptersKind } from "./handout.ts";
@@ -8,16 +8,16 @@ import { chaptersKind } from "./handout.ts";
 /** For instructors: makes or moves the branches `handout` and `solutions`. The work tree and the index are not touched. */
 export async function command(args: string[]): Promise<number> {
   const { values } = readArguments("branches", args, chaptersKind, 0);
-  for (const branch of await makeBranches(projectRoot, values.chapters as string | undefined)) {
+  for (const branch of await updateBranches(projectRoot, values.chapters as string | undefined)) {
     console.log(branchLine(branch));
   }
-  const left = new Repository(projectRoot).changedCount();
+  const left = new GitRepository(projectRoot).countUncommittedFiles();
   if (left > 0) console.log(`Not in them: ${pluralize(left, "file")} with changes that are not committed.`);
   console.log("Nothing was pushed.");
   return 0;
 }
 
-function branchLine({ name, commit, before, fileCount }: Branch): string {
+function branchLine({ name, commit, previousCommit: before, fileCount }: BranchUpdate): string {
   const was = before?.slice(0, 8);
   const fate = was === undefined ? "is new" : commit === before ? "is as it was" : `was at ${was}`;
   return `${name.padEnd(9)} ${commit.slice(0, 8)}  ${pluralize(fileCount, "file")}; it ${fate}`;

@@ -2,12 +2,12 @@ import { createServer } from "node:net";
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
-import { gradeClass, gradeHere } from "../../classroom/grading/batch.ts";
-import { type Policy, readPolicy, seedOf } from "../../classroom/grading/policy.ts";
-import { publish } from "../../classroom/grading/publish.ts";
-import { help, library, overQueue } from "../../classroom/grading/queue.ts";
-import { hashOf, type SubmissionRecord } from "../../classroom/grading/result-store.ts";
-import { chosenChapters } from "../../classroom/handout/build.ts";
+import { createLocalGrader, gradeClass } from "../../classroom/grading/batch.ts";
+import { type ClassPolicy, readPolicy, readSeedFile } from "../../classroom/grading/policy.ts";
+import { publishResults } from "../../classroom/grading/publish.ts";
+import { createQueueGrader, loadBullMq, startQueueWorker } from "../../classroom/grading/queue.ts";
+import { type SubmissionRecord, sha256Hex } from "../../classroom/grading/result-store.ts";
+import { selectChapters } from "../../classroom/handout/build.ts";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
@@ -55,7 +55,7 @@ export async function command(args: string[]): Promise<number> {
   const [from] = positionals;
   const jobs = wholeNumber("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
   const root = chaptersRoot;
-  if (queue !== undefined) await library();
+  if (queue !== undefined) await loadBullMq();
   if (from === undefined && queue !== undefined) return await onlyHelp(queue, root, jobs);
   if (from === undefined || !isFolder(from))
     throw new UsageError("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
@@ -63,9 +63,9 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError("Say where the results go: npm run grade:class -- DIR --out OUT.");
   const policy = values.class === undefined ? undefined : readPolicy(String(values.class), root);
   const numbers = policy && Object.keys(policy.chapters).join(",");
-  const secret = policy && seedOf(policy, String(values.class));
+  const secret = policy && readSeedFile(policy, String(values.class));
   const exam = {
-    chapters: chosenChapters(root, chapters ?? numbers),
+    chapters: selectChapters(root, chapters ?? numbers),
     seed: wholeNumber("seed", values.seed ?? secret, 0, defaultSeed),
     seeds: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
   };
@@ -80,12 +80,12 @@ export async function command(args: string[]): Promise<number> {
     records = await gradeClass({
       ...options,
       jobs,
-      grade: gradeHere(root, exam, options.out, launch),
+      grade: createLocalGrader(root, exam, options.out, launch),
       onDone,
     });
   } else {
-    const others = await overQueue(queue, root, exam, options.out);
-    const own = await help(queue, root, launch, jobs);
+    const others = await createQueueGrader(queue, root, exam, options.out);
+    const own = await startQueueWorker(queue, root, launch, jobs);
     // All at once, because the queue knows who has time.
     records = await gradeClass({ ...options, jobs: 1000, grade: others.grade, onDone });
     await Promise.all([own.close(), others.close()]);
@@ -98,9 +98,9 @@ export function conclude(
   root: string,
   out: string,
   records: readonly SubmissionRecord[],
-  policy?: Policy,
+  policy?: ClassPolicy,
 ): number {
-  publish(root, out, records, policy);
+  publishResults(root, out, records, policy);
   const ungraded = records.filter(({ report }) => !report).length;
   console.log(
     `${pluralize(records.length - ungraded, "submission")} graded, ${ungraded} ungraded: ${displayPath(out)}/index.html`,
@@ -118,7 +118,7 @@ async function safeLaunch(): Promise<SandboxCommand> {
 
 /** Grades what other machines put into the queue, until Ctrl-C. */
 async function onlyHelp(url: string, root: string, jobs: number): Promise<never> {
-  await help(url, root, await safeLaunch(), jobs, (name) => console.log(`graded ${plain(name)}`));
+  await startQueueWorker(url, root, await safeLaunch(), jobs, (name) => console.log(`graded ${plain(name)}`));
   console.log("This machine helps, until you press Ctrl-C.");
   return await new Promise(() => {});
 }
@@ -136,7 +136,7 @@ async function alone(out: string): Promise<void> {
     server.on("error", () =>
       fail(new UsageError(`Another grader is at work on ${displayPath(out)}: wait for its end.`)),
     );
-    server.listen({ path: `\0workbook-class-${hashOf(out)}` }, done);
+    server.listen({ path: `\0workbook-class-${sha256Hex(out)}` }, done);
   });
 }
 
@@ -152,7 +152,7 @@ function tell(line: string, done: number, all: number, passedMs: number): void {
   process.stdout.write(`\r\u001b[K${line}\n${done < all ? bar : ""}`);
 }
 
-function lineOf({ name, report, why }: SubmissionRecord): string {
+function lineOf({ name, report, ungradedReason: why }: SubmissionRecord): string {
   return `${plain(name)}: ${report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${why}`}`;
 }
 

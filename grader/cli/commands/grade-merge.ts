@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { readPolicy } from "../../classroom/grading/policy.ts";
-import { Records } from "../../classroom/grading/result-store.ts";
+import { ResultStore } from "../../classroom/grading/result-store.ts";
 import { isFolder } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
@@ -21,7 +21,8 @@ export async function command(args: string[]): Promise<number> {
   const strange = positionals.find((folder) => !isFolder(`${folder}/results`));
   if (strange !== undefined) throw new UsageError(`${strange} has no results of \`npm run grade:class\`.`);
   const policy = path === undefined ? undefined : readPolicy(path, chaptersRoot);
-  const whole = new Records(resolve(out));
-  for (const folder of positionals) for (const record of new Records(folder).all()) whole.keep(record);
-  return conclude(chaptersRoot, resolve(out), whole.all(), policy);
+  const whole = new ResultStore(resolve(out));
+  for (const folder of positionals)
+    for (const record of new ResultStore(folder).readAll()) whole.save(record);
+  return conclude(chaptersRoot, resolve(out), whole.readAll(), policy);
 }

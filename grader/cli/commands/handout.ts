@@ -1,9 +1,9 @@
 import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
-import { bookOf } from "../../classroom/handout/book.ts";
-import { chosenChapters, handoutTree } from "../../classroom/handout/build.ts";
-import { recordIn } from "../../classroom/handout/manifest.ts";
-import { updateLines, updateTree, writeTree } from "../../classroom/handout/update.ts";
+import { buildBookArchive } from "../../classroom/handout/book.ts";
+import { buildHandout, selectChapters } from "../../classroom/handout/build.ts";
+import { readManifest } from "../../classroom/handout/manifest.ts";
+import { formatUpdateSummary, updateHandout, writeHandout } from "../../classroom/handout/update.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { type Suites, UsageError } from "../../course/chapters.ts";
 import type { OptionSpecs } from "../../course/commands.ts";
@@ -35,11 +35,12 @@ export async function command(args: string[]): Promise<number> {
   if (!isKind(suites)) throw new UsageError(`--suites ${suites}: write open, sealed or none.`);
   const folder = resolve(out);
   if (folder === projectRoot) throw new UsageError("--out is the workbook itself: name another folder.");
-  const options = { chapters: chosenChapters(projectRoot, chapters), suites };
-  const tree = await handoutTree(projectRoot, options, await bookOf(projectRoot, options));
-  const old = recordIn(folder);
-  if (old) for (const line of updateLines(updateTree(folder, old, tree, new Date()))) console.log(line);
-  else writeTree(folder, tree);
+  const options = { chapters: selectChapters(projectRoot, chapters), suites };
+  const tree = await buildHandout(projectRoot, options, await buildBookArchive(projectRoot, options));
+  const old = readManifest(folder);
+  if (old)
+    for (const line of formatUpdateSummary(updateHandout(folder, old, tree, new Date()))) console.log(line);
+  else writeHandout(folder, tree);
   const bytes = [...tree.values()].reduce((sum, content) => sum + content.length, 0);
   const what = `${pluralize(options.chapters.length, "chapter")}, suites ${suites}`;
   console.log(

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { projectRoot } from "../../course/paths.ts";
-import { requoteAll } from "../../docgen/snippets.ts";
+import { regenerateSnippets } from "../../docgen/snippets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { readArguments } from "../args.ts";
 
@@ -9,7 +9,7 @@ export async function command(args: string[]): Promise<number> {
   const kinds = { check: { type: "boolean", means: "", says: "changes nothing and only tells" } } as const;
   const { values } = readArguments("quotes", args, kinds, 0);
   let troubleCount = 0;
-  for (const { path, text, differences, faults } of await requoteAll()) {
+  for (const { path, text, differences, errors: faults } of await regenerateSnippets()) {
     for (const sentence of [...faults, ...differences]) console.log(sentence);
     troubleCount += faults.length + (values.check ? differences.length : 0);
     if (!values.check && differences.length > 0) writeFileAtomic(join(projectRoot, path), text);

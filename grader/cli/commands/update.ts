@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { recordIn } from "../../classroom/handout/manifest.ts";
-import { readTree, updateLines, updateTree } from "../../classroom/handout/update.ts";
+import { readManifest } from "../../classroom/handout/manifest.ts";
+import { formatUpdateSummary, readHandout, updateHandout } from "../../classroom/handout/update.ts";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { recordPath, UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
@@ -10,7 +10,7 @@ import { readArguments } from "../args.ts";
 export async function command(args: string[]): Promise<number> {
   const { positionals } = readArguments("update", args, {}, 1);
   const [from] = positionals;
-  const old = recordIn(projectRoot);
+  const old = readManifest(projectRoot);
   if (!old)
     throw new UsageError(`This isn't a handout (it has no ${recordPath}): update a clone with \`git pull\`.`);
   if (from === undefined)
@@ -20,7 +20,7 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError(`There is no folder ${displayPath(folder)}: unpack the newer handout first.`);
   if (folder === projectRoot)
     throw new UsageError("This is the handout itself: name the folder of the newer one.");
-  for (const line of updateLines(updateTree(projectRoot, old, readTree(folder), new Date())))
+  for (const line of formatUpdateSummary(updateHandout(projectRoot, old, readHandout(folder), new Date())))
     console.log(line);
   return 0;
 }

@@ -27,7 +27,7 @@ const groups: { readonly [name: string]: () => Iterable<Row> | AsyncIterable<Row
 };
 
 /** Measures the groups of rows with these names, or all if none is named, and prints each row as soon as it is there. */
-export async function bench(names: readonly string[]): Promise<void> {
+export async function runBenchmarks(names: readonly string[]): Promise<void> {
   const unknown = names.find((name) => !Object.hasOwn(groups, name));
   if (unknown !== undefined)
     throw new UsageError(

@@ -19,14 +19,14 @@ export type SampleName = keyof typeof samples;
 const made = new Map<SampleName, Promise<ViewerData>>();
 
 /** The picture of the first seed on which the wrong answer falls. */
-export function sampleData(name: SampleName): Promise<ViewerData> {
-  const data = made.get(name) ?? makeSample(name);
+export function getSampleRun(name: SampleName): Promise<ViewerData> {
+  const data = made.get(name) ?? buildSampleRun(name);
   made.set(name, data);
   return data;
 }
 
 /** As `sampleData`; with `isShrunk`, of the smallest run that falls in the same way. */
-export async function makeSample(name: SampleName, isShrunk = false): Promise<ViewerData> {
+export async function buildSampleRun(name: SampleName, isShrunk = false): Promise<ViewerData> {
   const { slug, answer, scenario: asked } = samples[name];
   const found = Object.values(await loadScenarios(slug)).find((it) => it.name === asked);
   if (!found) throw new Error(`there is no scenario ${asked}`);
@@ -64,7 +64,7 @@ function dataOf(
 const bar = { process: "c1", input: "put k1 = 7", output: "6", isWitness: false };
 
 /** An operation of each outcome, at times at which c1 does something in "done-twice". */
-export const oneOfEach: readonly Bar[] = [
+export const barsOfEachOutcome: readonly Bar[] = [
   { ...bar, id: 0, outcome: "ok", invokedMs: 500, returnedMs: 560, isWitness: true },
   { ...bar, id: 1, outcome: "fail", invokedMs: 600, returnedMs: 700 },
   { ...bar, id: 2, outcome: "info", invokedMs: 700, returnedMs: 2000 },
@@ -72,7 +72,7 @@ export const oneOfEach: readonly Bar[] = [
 ];
 
 /** A store under all faults, until there are at least so many events. Then the run fails. */
-export function longData(eventCount: number): ViewerData {
+export function buildLongRun(eventCount: number): ViewerData {
   const trace = new Trace({ states: true });
   const scenario = { ...storeScenario, faultsMs: eventCount * 4 };
   const result = run(scenario, { Store: StoreNode }, { seed: 1, recorder: trace });

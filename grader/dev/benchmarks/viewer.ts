@@ -6,7 +6,7 @@ import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { limits } from "../../replay/viewer/serialize.ts";
 import { renderTraceHtml } from "../../replay/viewer/trace-html.ts";
 import type { Row } from "./result.ts";
-import { longData } from "./sample-runs.ts";
+import { buildLongRun } from "./sample-runs.ts";
 
 /** Longer than this, and a step is felt. */
 const feltMs = 50;
@@ -28,7 +28,7 @@ const steps = `(() => {
 })()`;
 
 export async function* pictureRows(): AsyncGenerator<Row> {
-  const data = longData(limits.events);
+  const data = buildLongRun(limits.events);
   const html = await renderTraceHtml(data);
   let madeMs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < 5; i++) {

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
 import { chaptersIn, loadRubric, testFileOf } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { readMarkdown } from "../../docgen/markdown.ts";
+import { parseMarkdown } from "../../docgen/markdown.ts";
 
 let vitest: Vitest;
 let modules: readonly TestModule[];
@@ -66,7 +66,7 @@ test.each(chaptersIn(projectRoot))(
 test.each(chaptersIn(projectRoot))(
   "a hint of %s sends the learner to a section that exists",
   async (slug) => {
-    const { headings } = readMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
+    const { headings } = parseMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
     // "Sizes" is enough for the section "04.1 Sizes".
     const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
     for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {

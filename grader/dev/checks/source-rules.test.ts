@@ -3,8 +3,8 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { sourceOf } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { moduleComment, modulesOfLib } from "../../docgen/doc-examples.ts";
-import { documents } from "../../docgen/snippets.ts";
+import { extractModuleComment, listLibModules } from "../../docgen/doc-examples.ts";
+import { listDocuments } from "../../docgen/snippets.ts";
 import { mayImport } from "./import-rules.ts";
 import { aboutWords, lintSource, sourceFiles } from "./source-rules.ts";
 
@@ -16,13 +16,13 @@ test("the source files keep the rules of the house", () => {
 
 test("documents and settings speak of the project, and not of how or where it was made", () => {
   const settings = ["package.json", "biome.json", "tsconfig.json", "grader/tsconfig.json", ".ci/run"];
-  expect([...documents(), ...settings].flatMap((path) => aboutWords(path, sourceOf(path)))).toEqual([]);
+  expect([...listDocuments(), ...settings].flatMap((path) => aboutWords(path, sourceOf(path)))).toEqual([]);
 });
 
-test.each(modulesOfLib())("lib/%s has an index with a module comment", (name) => {
+test.each(listLibModules())("lib/%s has an index with a module comment", (name) => {
   const path = join(projectRoot, "lib", name, "index.ts");
   expect(existsSync(path)).toBe(true);
-  expect(moduleComment(readFileSync(path, "utf8"))?.trim()).toBeTruthy();
+  expect(extractModuleComment(readFileSync(path, "utf8"))?.trim()).toBeTruthy();
 });
 
 test.each([

@@ -4,7 +4,12 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { longData, oneOfEach, type SampleName, sampleData } from "../../dev/benchmarks/sample-runs.ts";
+import {
+  barsOfEachOutcome,
+  buildLongRun,
+  getSampleRun,
+  type SampleName,
+} from "../../dev/benchmarks/sample-runs.ts";
 import { noBrowser, openBrowser } from "./chromium.ts";
 import type { ViewerData } from "./data.ts";
 import { limits } from "./serialize.ts";
@@ -47,7 +52,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
   }
 
   async function openSample(name: SampleName, options?: Parameters<Browser["newPage"]>[0]): Promise<Page> {
-    return await open(await sampleData(name), options);
+    return await open(await getSampleRun(name), options);
   }
 
   /** The number of the chosen event. */
@@ -60,7 +65,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
   }
 
   test("opens at the violation, and says what fell, why, and how to see it again", async () => {
-    const data = await sampleData("done-twice");
+    const data = await getSampleRun("done-twice");
     const page = await open(data);
     expect(await page.title()).toBe(`${data.part}: ${data.claim}`);
     expect(await page.locator("h1").innerText()).toBe(`Broken: ${data.claim}`);
@@ -179,8 +184,8 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
   });
 
   test("goes from an operation's bar, and from a line of the story, to the events", async () => {
-    const data = await sampleData("done-twice");
-    const page = await open({ ...data, operations: oneOfEach });
+    const data = await getSampleRun("done-twice");
+    const page = await open({ ...data, operations: barsOfEachOutcome });
     expect(await page.locator(".bar").count()).toBe(4);
     expect(await page.locator(".clients").innerText()).toMatch(/hatched.*dashed.*open to the right.*◆/s);
     await page.locator(".bar.witness").click();
@@ -275,7 +280,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
   });
 
   test("says what is left out of a run that is too long, and stays fluid", async () => {
-    const page = await open(longData(limits.events + 500));
+    const page = await open(buildLongRun(limits.events + 500));
     expect(await page.locator(".count").innerText()).toMatch(
       /^10,000 events; the first [\d,]+ are left out$/,
     );

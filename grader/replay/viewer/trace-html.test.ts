@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { History } from "#lib/history";
 import { type StateChange, Trace, type TraceRow } from "#lib/trace";
-import { sampleData, samples } from "../../dev/benchmarks/sample-runs.ts";
+import { getSampleRun, samples } from "../../dev/benchmarks/sample-runs.ts";
 import type { ViewerData } from "./data.ts";
 import { runPicture } from "./from-run.ts";
 import { limits, type Packed, pack } from "./serialize.ts";
@@ -30,7 +30,7 @@ function row(number: number, kind: TraceRow["kind"], cause = -1, payload?: unkno
 const unpack = (text: string) => JSON.parse(text) as Packed;
 
 test("a run's lanes are its clients, and its nodes with what stands beside them", async () => {
-  const { lanes } = await sampleData("done-twice");
+  const { lanes } = await getSampleRun("done-twice");
   expect(lanes.map(({ name, kind }) => `${name}: ${kind}`)).toEqual([
     "c1: client",
     "c2: client",
@@ -71,7 +71,7 @@ test("a run's operations are told as its clients would tell them", () => {
 
 describe("a packed run", () => {
   test("can be read back as it was", async () => {
-    const data = await sampleData("done-twice");
+    const data = await getSampleRun("done-twice");
     const { names, rows, states, ...rest } = unpack(pack(data));
     const { rows: oldRows, states: oldStates, ...oldRest } = data;
     expect(rest).toEqual({ ...JSON.parse(JSON.stringify(oldRest)), eventsLeftOut: 0 });
@@ -214,6 +214,6 @@ describe("a picture", () => {
   test("is small for a small run", async () => {
     const names = Object.keys(samples) as (keyof typeof samples)[];
     for (const name of names)
-      expect((await renderTraceHtml(await sampleData(name))).length).toBeLessThan(400_000);
+      expect((await renderTraceHtml(await getSampleRun(name))).length).toBeLessThan(400_000);
   });
 });

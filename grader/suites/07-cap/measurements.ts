@@ -1,5 +1,5 @@
 import type { Exercise, Setting } from "#protocol/07-cap";
-import { table } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/table.ts";
 import { writeInACut } from "./cluster/deadline.ts";
 import { world } from "./cluster/regions.ts";
 
@@ -17,7 +17,7 @@ function deadline(work: Exercise): string {
       return `${outcome} after ${ms} ms`;
     }),
   ]);
-  return table([["deadline", ...cuts.map((ms) => `cut of ${ms} ms`)], ...rows]);
+  return formatTextTable([["deadline", ...cuts.map((ms) => `cut of ${ms} ms`)], ...rows]);
 }
 
 function prices({ price }: Exercise): string {
@@ -43,5 +43,5 @@ function prices({ price }: Exercise): string {
       return `${readMs} / ${writeMs}`;
     }),
   ]);
-  return table([["read / write in ms, from", ...replicas], ...rows]);
+  return formatTextTable([["read / write in ms, from", ...replicas], ...rows]);
 }

@@ -2,7 +2,7 @@ import { sessions } from "#lib/check";
 import { run, scenario } from "#lib/nemesis";
 import { Stream } from "#lib/random";
 import type { Exercise, Guarantee, Trip } from "#protocol/09-consistency-models";
-import { table } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/table.ts";
 import { stories } from "./cluster/example-histories.ts";
 import { checked, gatewayCluster, guarantees } from "./cluster/users.ts";
 
@@ -62,7 +62,7 @@ function complaints(work: Exercise): string {
     const name = promised.length === 0 ? "nothing" : promised.length === 1 ? "read your writes" : "all four";
     return [name, ...complained.map(String), `${mean} ms`];
   });
-  return table([
+  return formatTextTable([
     ["promised", "own write missing", "went back", "out of order", "no question", "wait"],
     ...rows,
   ]);
@@ -84,5 +84,5 @@ function stale({ staleReads }: Exercise): string {
     `w = ${w}, r = ${r}`,
     ...[0, 10, 50].map((afterMs) => String(staleReads(trials, w, r, afterMs))),
   ]);
-  return table([["stale of 10,000", "at once", "10 ms later", "50 ms later"], ...rows]);
+  return formatTextTable([["stale of 10,000", "at once", "10 ms later", "50 ms later"], ...rows]);
 }

@@ -1,6 +1,6 @@
 import { type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { table } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/table.ts";
 
 /** The numbers of the chapter, from real runs of the work that is given; a check compares them with the text. */
 export function figures(work: Exercise): { readonly [name: string]: string } {
@@ -48,5 +48,8 @@ function decided({ Acceptor, valueFor }: Exercise): string {
       ...acceptors.map((id) => holds.get(id) ?? "–"),
     ];
   });
-  return table([["ballot", "promised by", "they hold", "proposes", "accepted by", ...acceptors], ...rows]);
+  return formatTextTable([
+    ["ballot", "promised by", "they hold", "proposes", "accepted by", ...acceptors],
+    ...rows,
+  ]);
 }

@@ -1,5 +1,5 @@
 import type { MarkdownIt } from "markdown-it";
-import { anchorOf } from "../../docgen/markdown.ts";
+import { slugifyHeading } from "../../docgen/markdown.ts";
 import { type Found, linkPieces } from "./inline-links.ts";
 
 /** A word of the glossary. */
@@ -28,7 +28,7 @@ export function termsIn(glossary: string): Term[] {
       const [name = "", ...lines] = entry.split("\n");
       // The meaning is read on other pages as well.
       const meaning = lines.join("\n").trim().replaceAll("](#", "](glossary.md#");
-      return { name: name.trim(), id: anchorOf(name), meaning };
+      return { name: name.trim(), id: slugifyHeading(name), meaning };
     });
 }
 

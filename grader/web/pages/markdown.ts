@@ -3,7 +3,7 @@ import { createJavaScriptRegexEngine } from "@shikijs/engine-javascript";
 import typescript from "@shikijs/langs/typescript";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
-import { anchorOf } from "../../docgen/markdown.ts";
+import { slugifyHeading } from "../../docgen/markdown.ts";
 import { type Term, termLinks } from "./glossary.ts";
 import { columns, formulaOf } from "./text-tables.ts";
 import { runLinks } from "./trace-links.ts";
@@ -38,7 +38,7 @@ export async function renderer(
   const sections: Section[] = [];
   const md = new createMarkdown({ html: false, linkify: false }).use(anchor, {
     // As on GitHub, so that one link serves both.
-    slugify: anchorOf,
+    slugify: slugifyHeading,
     permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
     callback: (token, { slug, title }) => {
       sections.push({ id: slug, level: Number(token.tag.slice(1)), title });

@@ -1,12 +1,12 @@
 import type { ToldLine } from "#lib/trace";
 import {
-  type Lane,
-  lanesOf,
-  marksOf,
-  piecesOf,
-  type Row,
-  rowsOf,
-  widthOf,
+  layOutLanes,
+  layOutRows,
+  measureLanes,
+  renderRowMarks,
+  splitIntoSpans,
+  type TraceLane,
+  type TraceLayoutRow,
 } from "../../docgen/trace-layout.ts";
 import { readRun } from "../../replay/trace-text.ts";
 
@@ -16,16 +16,16 @@ import { readRun } from "../../replay/trace-text.ts";
  */
 export function runTable(text: string, given: ReadonlyMap<string, string>, shows = ""): string {
   const lines = readRun(text);
-  const lanes = lanesOf(lines);
+  const lanes = layOutLanes(lines);
   const id = given.get("id") ?? "run";
-  const items = rowsOf(lines).map((row, i) => item(row, lines[i - 1], lanes, id));
+  const items = layOutRows(lines).map((row, i) => item(row, lines[i - 1], lanes, id));
   const heads = lanes.map(({ name, at }) => {
     const [node = "", isApp] = name.split("'s ");
     return `<span style="left:${at}%">${escaped(node)}${isApp ? "<small>app</small>" : ""}</span>`;
   });
-  const below = hasRoomBeside(lines, widthOf(lanes)) ? "" : " below";
+  const below = hasRoomBeside(lines, measureLanes(lanes)) ? "" : " below";
   const label = shows && ` aria-label="${escaped(shows)}"`;
-  return `<figure class="run${below}"${label} style="--lanes:${widthOf(lanes)}"><div class="lane-names" aria-hidden="true"><div>${heads.join("")}</div></div>
+  return `<figure class="run${below}"${label} style="--lanes:${measureLanes(lanes)}"><div class="lane-names" aria-hidden="true"><div>${heads.join("")}</div></div>
 <ol>${items.join("\n")}</ol>
 <figcaption>${caption(given)}</figcaption></figure>\n`;
 }
@@ -39,9 +39,14 @@ function hasRoomBeside(lines: readonly (ToldLine | undefined)[], laneCount: numb
   return longest("note") <= room;
 }
 
-function item(row: Row, before: ToldLine | undefined, lanes: readonly Lane[], id: string): string {
+function item(
+  row: TraceLayoutRow,
+  before: ToldLine | undefined,
+  lanes: readonly TraceLane[],
+  id: string,
+): string {
   const { line } = row;
-  const drawn = `<svg class="lanes" aria-hidden="true">${marksOf(row, lanes)}</svg>`;
+  const drawn = `<svg class="lanes" aria-hidden="true">${renderRowMarks(row, lanes)}</svg>`;
   if (!line) return `<li class="gap"><span class="number">⋯</span><span></span>${drawn}<span></span></li>`;
   const { number, ms, who, what, note } = line;
   const isFall = (who === "" && what.startsWith("✗")) || note.includes("← promise broken");
@@ -57,7 +62,7 @@ function item(row: Row, before: ToldLine | undefined, lanes: readonly Lane[], id
 const tags = { name: "b", label: "i", value: "span" } as const;
 
 function words(what: string): string {
-  return piecesOf(what)
+  return splitIntoSpans(what)
     .map(({ text, kind }) => `<${tags[kind]}>${escaped(text)}</${tags[kind]}>`)
     .join(" ");
 }

@@ -7,7 +7,7 @@ import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { projectRoot } from "../../../course/paths.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
+import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
@@ -47,7 +47,7 @@ describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
       expect.stringMatching(/has all 100 acknowledged orders/),
     ]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
-    const { fences } = readMarkdown(
+    const { fences } = parseMarkdown(
       text.slice(text.indexOf("## On real servers"), text.indexOf("## Break it")),
     );
     // Which of two equal followers leads is up to the learner's function.

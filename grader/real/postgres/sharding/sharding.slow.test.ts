@@ -7,7 +7,7 @@ import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { projectRoot } from "../../../course/paths.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
+import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
@@ -41,7 +41,7 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
     const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
-    const { fences } = readMarkdown(
+    const { fences } = parseMarkdown(
       text.slice(text.indexOf("## On four real databases"), text.indexOf("## Break it")),
     );
     const plain = (line: string) => stripVTControlCharacters(line).trim();

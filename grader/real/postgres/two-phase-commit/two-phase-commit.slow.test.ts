@@ -10,7 +10,7 @@ import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { pristineStubs } from "../../../course/chapters.ts";
 import { projectRoot } from "../../../course/paths.ts";
-import { readMarkdown } from "../../../docgen/markdown.ts";
+import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { answerLayers } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
@@ -116,7 +116,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
 
   test("the chapter shows what the command prints", async () => {
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
-    const { fences } = readMarkdown(
+    const { fences } = parseMarkdown(
       text.slice(text.indexOf("## On a real database"), text.indexOf("## In the field")),
     );
     const shown = fences.flatMap((fence) => fence.text.split("\n")).map((line) => line.trim());
