@@ -6,15 +6,20 @@ import { app, type DiskImage, type DiskWrite, DurableDisk, type Effect, type Jso
  * the `sync` that made it so, or with a crash that it survived.
  */
 export type NodeAction<Message = unknown> =
-  | { readonly deed: "send"; readonly node: NodeId; readonly to: NodeId; readonly message: Message }
+  | { readonly kind: "send"; readonly node: NodeId; readonly to: NodeId; readonly message: Message }
   /** Told its own application. */
-  | { readonly deed: "tell"; readonly node: NodeId; readonly message: Message }
+  | { readonly kind: "notify"; readonly node: NodeId; readonly message: Message }
   /** Was asked by its own application. */
-  | { readonly deed: "ask"; readonly node: NodeId; readonly message: Message }
+  | { readonly kind: "request"; readonly node: NodeId; readonly message: Message }
   /** A cell is safe; undefined: safely deleted. */
-  | { readonly deed: "save"; readonly node: NodeId; readonly cell: string; readonly value: Json | undefined }
+  | {
+      readonly kind: "persist";
+      readonly node: NodeId;
+      readonly key: string;
+      readonly value: Json | undefined;
+    }
   /** An entry of the log is safe, at this index. */
-  | { readonly deed: "append"; readonly node: NodeId; readonly index: number; readonly entry: Json };
+  | { readonly kind: "append"; readonly node: NodeId; readonly index: number; readonly entry: Json };
 
 /** Makes effects happen on a node's disk, and gives its deeds. */
 export function applyEffects(node: NodeId, disk: DurableDisk, effects: readonly Effect[]): NodeAction[] {
@@ -25,7 +30,7 @@ export function applyEffects(node: NodeId, disk: DurableDisk, effects: readonly 
     } else if (effect.effect === "write") {
       disk.write(effect.change);
     } else if (effect.effect === "sync") {
-      deeds.push(...savedBy(node, disk.safe, disk.unsynced));
+      deeds.push(...toDurableActions(node, disk.safe, disk.unsynced));
       disk.sync();
     }
   }
@@ -33,15 +38,15 @@ export function applyEffects(node: NodeId, disk: DurableDisk, effects: readonly 
 }
 
 function said(node: NodeId, to: NodeId, message: unknown): NodeAction {
-  return to === app ? { deed: "tell", node, message } : { deed: "send", node, to, message };
+  return to === app ? { kind: "notify", node, message } : { kind: "send", node, to, message };
 }
 
 /** The deeds that some writes are once they are safe on a disk that has `safe` on it now. */
-export function savedBy(node: NodeId, safe: DiskImage, writes: readonly DiskWrite[]): NodeAction[] {
+export function toDurableActions(node: NodeId, safe: DiskImage, writes: readonly DiskWrite[]): NodeAction[] {
   let end = safe.first + safe.entries.length;
   const deeds: NodeAction[] = [];
   const save = (cells: { readonly [cell: string]: Json }) => {
-    for (const cell in cells) deeds.push({ deed: "save", node, cell, value: cells[cell] });
+    for (const cell in cells) deeds.push({ kind: "persist", node, key: cell, value: cells[cell] });
   };
   for (const change of writes) {
     switch (change.write) {
@@ -49,11 +54,11 @@ export function savedBy(node: NodeId, safe: DiskImage, writes: readonly DiskWrit
         save(change.cells);
         break;
       case "delete":
-        for (const cell of change.cells) deeds.push({ deed: "save", node, cell, value: undefined });
+        for (const cell of change.cells) deeds.push({ kind: "persist", node, key: cell, value: undefined });
         save(change.set);
         break;
       case "append":
-        deeds.push({ deed: "append", node, index: end++, entry: change.entry });
+        deeds.push({ kind: "append", node, index: end++, entry: change.entry });
         break;
       case "truncate":
         end = Math.min(end, Math.max(safe.first, change.index));
@@ -75,7 +80,7 @@ export class ActionTracker {
   }
 
   /** Every event must come by once, in order; one that comes again gives the same. */
-  of(event: SimEvent, sim: Simulation): readonly NodeAction[] {
+  track(event: SimEvent, sim: Simulation): readonly NodeAction[] {
     if (event !== this.#event) this.#deeds = this.#find(event, sim);
     this.#event = event;
     return this.#deeds;
@@ -97,10 +102,10 @@ export class ActionTracker {
     if (disk.unsynced.length === 0) return [];
     const { cells, entries, first } = sim.disk(node);
     const isThere = (deed: NodeAction): boolean => {
-      if (deed.deed === "save") return jsonEquals(cells.get(deed.cell), deed.value);
-      return deed.deed === "append" && jsonEquals(entries[deed.index - first], deed.entry);
+      if (deed.kind === "persist") return jsonEquals(cells.get(deed.key), deed.value);
+      return deed.kind === "append" && jsonEquals(entries[deed.index - first], deed.entry);
     };
-    const deeds = savedBy(node, disk.safe, disk.unsynced).filter(isThere);
+    const deeds = toDurableActions(node, disk.safe, disk.unsynced).filter(isThere);
     disk.unsynced = [];
     disk.safe = sim.disk(node).copy();
     return deeds;
@@ -113,7 +118,7 @@ function messagesIn({ node, inApp, effects }: SimEvent): readonly NodeAction[] {
     if (effect.effect !== "send") continue;
     const { to, message } = effect;
     if (inApp && to !== node) continue;
-    const deed: NodeAction = inApp ? { deed: "ask", node, message } : said(node, to, message);
+    const deed: NodeAction = inApp ? { kind: "request", node, message } : said(node, to, message);
     if (deeds) deeds.push(deed);
     else deeds = [deed];
   }

@@ -11,7 +11,7 @@ export function historyInvariant(name: string, check: () => Verdict): Invariant 
     onEnd() {
       const verdict = check();
       if (verdict.ok === true) return undefined;
-      if (verdict.ok === "unknown") return { text: verdict.why, isUndecided: true };
+      if (verdict.ok === "unknown") return { text: verdict.reason, isUndecided: true };
       return verdict.witness;
     },
   };

@@ -20,22 +20,22 @@
  * ```
  */
 
-export { ActionTracker, applyEffects, jsonEquals, type NodeAction, savedBy } from "./actions.ts";
-export { type Contents, converged, type Divergence } from "./converged.ts";
-export { type Claims, type Example, example } from "./example-property.ts";
+export { ActionTracker, applyEffects, jsonEquals, type NodeAction, toDurableActions } from "./actions.ts";
+export { converged, type DivergenceWitness, type ReplicaContents } from "./converged.ts";
+export { type ExampleProperty, example, type PropertyList } from "./example-property.ts";
 export { historyInvariant } from "./history-invariant.ts";
 export {
   agreement,
+  collectFacts,
+  type DependentFact,
+  describeFact,
   type Fact,
-  factsOf,
-  invariantsOf,
-  Judge,
   type KnownFacts,
-  type LateFact,
   never,
+  PropertyMonitor,
   precedence,
   type SafetyProperty,
-  told,
+  toInvariants,
 } from "./invariants.ts";
 export { type LinearizableOptions, linearizable } from "./linearizable/linearizable.ts";
 export type { Model, ModelFormatter } from "./linearizable/model.ts";
@@ -70,9 +70,9 @@ export {
 export type {
   AnomalyName,
   IsolationLevel,
+  ListElement,
   ListStep,
   RegisterStep,
-  Scalar,
   TransactionOperation,
   TransactionWitness,
 } from "./transactions/transaction.ts";

@@ -2,11 +2,11 @@ import { expect, test } from "vitest";
 import {
   ActionTracker,
   agreement,
-  invariantsOf,
   jsonEquals,
   type NodeAction,
   never,
   precedence,
+  toInvariants,
 } from "#lib/check";
 import { app, type Context, type Node, type NodeId, Simulation, type SimulationOptions } from "#lib/sim";
 
@@ -52,20 +52,20 @@ function deedsIn(options: Partial<SimulationOptions>): NodeAction[] {
     event,
     sim,
   ) => {
-    deeds.push(...run1.of(event, sim));
+    deeds.push(...run1.track(event, sim));
     return undefined;
   };
   run({ ...options, invariants: [{ name: "look", onEvent }] });
   return deeds.filter(({ node }) => node === "n1");
 }
 
-const asked = { deed: "ask", node: "n1", message: { type: "Hello" } };
-const said = { deed: "send", node: "n1", to: "c1", message: { type: "Stored", value: 1 } };
-const cell = { deed: "save", node: "n1", cell: "value", value: 1 };
-const entry = { deed: "append", node: "n1", index: 0, entry: 1 };
+const asked = { kind: "request", node: "n1", message: { type: "Hello" } };
+const said = { kind: "send", node: "n1", to: "c1", message: { type: "Stored", value: 1 } };
+const cell = { kind: "persist", node: "n1", key: "value", value: 1 };
+const entry = { kind: "append", node: "n1", index: 0, entry: 1 };
 
 test("deeds are in order, and a write is one when it is safe", () => {
-  const told = { deed: "tell", node: "n1", message: { type: "Stored", value: 1 } };
+  const told = { kind: "notify", node: "n1", message: { type: "Stored", value: 1 } };
   expect(deedsIn({})).toEqual([asked, said, cell, entry, told]);
 });
 
@@ -78,10 +78,10 @@ test("a write that a crash loses is none, and one that it leaves is one", () => 
 });
 
 const isSaid = (deed: NodeAction<Message>) =>
-  deed.deed === "send" && deed.message.type === "Stored" && deed.message.value;
+  deed.kind === "send" && deed.message.type === "Stored" && deed.message.value;
 
 const saved = precedence<Message>("what is said to be stored is safe", (deed) => {
-  if (deed.deed === "save") return { key: `${deed.value} is safe`, text: "" };
+  if (deed.kind === "persist") return { key: `${deed.value} is safe`, text: "" };
   const value = isSaid(deed);
   return value
     ? { key: `${value} is said`, text: `n1 said ${value}`, after: [`${value} is safe`] }
@@ -89,7 +89,7 @@ const saved = precedence<Message>("what is said to be stored is safe", (deed) =>
 });
 
 test("a fact before the one that it needs is objected to", () => {
-  const { failure } = run({ invariants: invariantsOf([saved]) });
+  const { failure } = run({ invariants: toInvariants([saved]) });
   expect(failure).toMatchObject({
     claim: "what is said to be stored is safe",
     message: "n1 said 1, but it was not yet true that 1 is safe.",
@@ -101,8 +101,8 @@ test("two facts with one key must agree", () => {
     const value = isSaid(deed);
     return value ? { key: "value", value, text: `n1 said ${value}` } : undefined;
   });
-  expect(run({ invariants: invariantsOf([one]) }, [4, 4]).failure).toBeUndefined();
-  const { failure } = run({ invariants: invariantsOf([one]) }, [4, 4, 5]);
+  expect(run({ invariants: toInvariants([one]) }, [4, 4]).failure).toBeUndefined();
+  const { failure } = run({ invariants: toInvariants([one]) }, [4, 4, 5]);
   expect(failure?.message).toBe("n1 said 5, and n1 said 4.");
   // The events are three starts, and the arrivals of the two 4 and the 5.
   expect([failure?.earlier, failure?.eventIndex]).toEqual([[4], 7]);
@@ -110,8 +110,8 @@ test("two facts with one key must agree", () => {
 
 test("a deed may be wrong by itself", () => {
   const no = never<Message>("no 7", (deed) => (isSaid(deed) === 7 ? "n1 said 7." : undefined));
-  expect(run({ invariants: invariantsOf([no]) }, [6]).failure).toBeUndefined();
-  expect(run({ invariants: invariantsOf([no]) }, [6, 7]).failure?.message).toBe("n1 said 7.");
+  expect(run({ invariants: toInvariants([no]) }, [6]).failure).toBeUndefined();
+  expect(run({ invariants: toInvariants([no]) }, [6, 7]).failure?.message).toBe("n1 said 7.");
 });
 
 test("two values are the same if they have the same fields, in any order", () => {

@@ -12,12 +12,12 @@ export interface Fact {
 }
 
 /** The fact as a clause. */
-export function told({ text }: Fact): string {
+export function describeFact({ text }: Fact): string {
   return typeof text === "string" ? text : text();
 }
 
 /** A fact with the keys of those that must have been there before it. */
-export interface LateFact extends Fact {
+export interface DependentFact extends Fact {
   readonly after?: readonly string[];
 }
 
@@ -34,22 +34,22 @@ export type KnownFacts = (key: Fact["key"]) => readonly Fact[];
 export interface SafetyProperty<Message = unknown> {
   /** A sentence, with its number in the chapter: "at most one leader in a term (invariant 1)". */
   readonly name: string;
-  facts(deed: NodeAction<Message>): Fact | readonly Fact[] | undefined;
+  deriveFacts(deed: NodeAction<Message>): Fact | readonly Fact[] | undefined;
   /** Why the new fact must not be, as a sentence; undefined if it may be. */
-  objection(fact: Fact, known: KnownFacts): string | undefined;
+  check(fact: Fact, known: KnownFacts): string | undefined;
 }
 
 /** Two facts with the same key never differ: one leader in a term, one decision on a transaction, one entry at an index. */
 export function agreement<Message = unknown>(
   name: string,
-  facts: SafetyProperty<Message>["facts"],
+  facts: SafetyProperty<Message>["deriveFacts"],
 ): SafetyProperty<Message> {
   return {
     name,
-    facts,
-    objection(fact, known) {
+    deriveFacts: facts,
+    check(fact, known) {
       for (const other of known(fact.key)) {
-        if (!jsonEquals(other.value, fact.value)) return `${told(fact)}, and ${told(other)}.`;
+        if (!jsonEquals(other.value, fact.value)) return `${describeFact(fact)}, and ${describeFact(other)}.`;
       }
       return undefined;
     },
@@ -59,16 +59,16 @@ export function agreement<Message = unknown>(
 /** A fact comes only after those that it names in `after`: a decision is announced after it is safe and all have voted. */
 export function precedence<Message = unknown>(
   name: string,
-  facts: (deed: NodeAction<Message>) => LateFact | readonly LateFact[] | undefined,
+  facts: (deed: NodeAction<Message>) => DependentFact | readonly DependentFact[] | undefined,
 ): SafetyProperty<Message> {
   return {
     name,
-    facts,
-    objection(fact: LateFact, known) {
+    deriveFacts: facts,
+    check(fact: DependentFact, known) {
       const missing = fact.after?.filter((key) => known(key).length === 0) ?? [];
       return missing.length === 0
         ? undefined
-        : `${told(fact)}, but it was not yet true that ${missing.join(", or that ")}.`;
+        : `${describeFact(fact)}, but it was not yet true that ${missing.join(", or that ")}.`;
     },
   };
 }
@@ -80,44 +80,44 @@ export function never<Message = unknown>(
 ): SafetyProperty<Message> {
   return {
     name,
-    facts(deed) {
+    deriveFacts(deed) {
       const text = wrong(deed);
       return text === undefined ? undefined : { key: text, text };
     },
-    objection: told,
+    check: describeFact,
   };
 }
 
 const none: readonly Fact[] = [];
 
 /** The facts that a deed establishes, always as a list. */
-export function factsOf(claim: SafetyProperty, deed: NodeAction): readonly Fact[] {
-  const facts = claim.facts(deed);
+export function collectFacts(claim: SafetyProperty, deed: NodeAction): readonly Fact[] {
+  const facts = claim.deriveFacts(deed);
   if (facts === undefined) return none;
   return isList(facts) ? facts : [facts];
 }
 
-function isList(facts: ReturnType<SafetyProperty["facts"]>): facts is readonly Fact[] {
+function isList(facts: ReturnType<SafetyProperty["deriveFacts"]>): facts is readonly Fact[] {
   return Array.isArray(facts);
 }
 
 /** Holds the deeds of one run, in their order, against one claim. */
-export class Judge {
+export class PropertyMonitor {
   readonly #claim: SafetyProperty;
   readonly #facts = new Map<Fact["key"], Fact[]>();
   readonly #known: KnownFacts = (key) => this.#facts.get(key) ?? none;
   /** The event that brought each fact. */
   readonly #events = new Map<Fact, number>();
   /** When the claim fell: the events that brought the facts of which the objection speaks. */
-  earlier: readonly number[] = [];
+  earlierEvents: readonly number[] = [];
 
   constructor(claim: SafetyProperty) {
     this.#claim = claim;
   }
 
   /** Why this deed, which belongs to an event, must not be after those before it; undefined if it may be. */
-  objection(deed: NodeAction, event = 0): string | undefined {
-    const facts = this.#claim.facts(deed);
+  observe(deed: NodeAction, event = 0): string | undefined {
+    const facts = this.#claim.deriveFacts(deed);
     if (!isList(facts)) return facts && this.#add(facts, event);
     for (const fact of facts) {
       const text = this.#add(fact, event);
@@ -127,10 +127,10 @@ export class Judge {
   }
 
   #add(fact: Fact, event: number): string | undefined {
-    const text = this.#claim.objection(fact, this.#known);
+    const text = this.#claim.check(fact, this.#known);
     if (text !== undefined) {
-      const spokenOf = this.#known(fact.key).filter((it) => text.includes(told(it)));
-      this.earlier = spokenOf.map((it) => this.#events.get(it) as number);
+      const spokenOf = this.#known(fact.key).filter((it) => text.includes(describeFact(it)));
+      this.earlierEvents = spokenOf.map((it) => this.#events.get(it) as number);
       return text;
     }
     const before = this.#facts.get(fact.key);
@@ -143,19 +143,19 @@ export class Judge {
 }
 
 /** The claims as invariants of one run of the simulator. Claims that look at no disk are quicker with `messages`. */
-export function invariantsOf(
+export function toInvariants(
   claims: readonly SafetyProperty[],
   which: "all" | "messages" = "all",
 ): Invariant[] {
   const deeds = new ActionTracker(which);
   return claims.map((claim) => {
-    const judge = new Judge(claim);
+    const judge = new PropertyMonitor(claim);
     return {
       name: claim.name,
       onEvent(event, sim) {
-        for (const deed of deeds.of(event, sim)) {
-          const text = judge.objection(deed, event.index);
-          if (text !== undefined) return { text, earlier: judge.earlier };
+        for (const deed of deeds.track(event, sim)) {
+          const text = judge.observe(deed, event.index);
+          if (text !== undefined) return { text, earlier: judge.earlierEvents };
         }
         return undefined;
       },

@@ -13,4 +13,4 @@ export interface Witness {
 export type Verdict<W extends Witness = Witness> =
   | { readonly ok: true }
   | { readonly ok: false; readonly witness: W }
-  | { readonly ok: "unknown"; readonly why: string };
+  | { readonly ok: "unknown"; readonly reason: string };

@@ -1,4 +1,10 @@
-import { applyEffects, factsOf, type NodeAction, type SafetyProperty, savedBy } from "#lib/check";
+import {
+  applyEffects,
+  collectFacts,
+  type NodeAction,
+  type SafetyProperty,
+  toDurableActions,
+} from "#lib/check";
 import { app, DurableDisk, type Effect, MisuseError, type NodeId } from "#lib/sim";
 import type { InternTable } from "./intern-table.ts";
 import type { NodeState } from "./node-state.ts";
@@ -57,7 +63,7 @@ export class Consequences {
     }
     const thing = this.#catalogue.things[event];
     const isAsked = thing?.kind === "ask" && thing.from === app;
-    const asked: NodeAction[] = isAsked ? [{ deed: "ask", node: id, message: thing.message }] : [];
+    const asked: NodeAction[] = isAsked ? [{ kind: "request", node: id, message: thing.message }] : [];
     const deeds = [...asked, ...applyEffects(id, disk, effects)];
     return { deeds, disk, timers: [...timers].sort((a, b) => a - b), inbox };
   }
@@ -76,7 +82,7 @@ export class Consequences {
       left.safe = survivors === 0 ? disk.safe : disk.safe.copy();
       left.unsynced = [...unsynced];
       const kept = unsynced.filter((_, i) => survivors & (1 << i));
-      const saved = savedBy(id, left.safe, kept);
+      const saved = toDurableActions(id, left.safe, kept);
       left.survive(survivors);
       return { survivors, deeds: [...deeds, ...saved], disk: left };
     });
@@ -95,12 +101,12 @@ export class Consequences {
     return deeds.flatMap((deed) => {
       const things: number[] = [];
       const { node } = deed;
-      if (deed.deed === "tell" || (deed.deed === "send" && deed.to !== node)) {
-        const to = deed.deed === "tell" ? app : deed.to;
+      if (deed.kind === "notify" || (deed.kind === "send" && deed.to !== node)) {
+        const to = deed.kind === "notify" ? app : deed.to;
         things.push(this.#catalogue.number({ kind: "message", from: node, to, message: deed.message }));
       }
       this.#claims.forEach((claim, i) => {
-        for (const fact of factsOf(claim, deed)) {
+        for (const fact of collectFacts(claim, deed)) {
           things.push(this.#catalogue.number({ kind: "fact", claim: i, fact }));
         }
       });

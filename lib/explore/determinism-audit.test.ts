@@ -28,7 +28,7 @@ class Adder implements Node<Message, string> {
 
 const neverTold = (sum: number) =>
   never<Message>(`nobody is told ${sum}`, (deed) =>
-    deed.deed === "tell" && deed.message.type === "Sum" && deed.message.sum === sum
+    deed.kind === "notify" && deed.message.type === "Sum" && deed.message.sum === sum
       ? `${deed.node} was told ${sum}.`
       : undefined,
   );

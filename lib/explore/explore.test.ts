@@ -22,7 +22,7 @@ function all(nodes: { [id: NodeId]: new () => Node<Message, string> }, options: 
 
 const neverTold = (sum: number): SafetyProperty =>
   never<Message>(`nobody is told ${sum}`, (deed) =>
-    deed.deed === "tell" && deed.message.type === "Sum" && deed.message.sum === sum
+    deed.kind === "notify" && deed.message.type === "Sum" && deed.message.sum === sum
       ? `${deed.node} was told ${sum}.`
       : undefined,
   );
@@ -133,7 +133,7 @@ class Writer implements Node<Message, string> {
 test("a crash falls between two effects, and loses what is not synced, or any part of it", () => {
   const given: Given = { asks: { n1: [{ type: "Tick" }] }, budgets: [{ crashes: 1 }] };
   const early: SafetyProperty = never<Message>("nothing", (deed) =>
-    deed.deed === "tell" && deed.message.type === "Tick" ? "told" : undefined,
+    deed.kind === "notify" && deed.message.type === "Tick" ? "told" : undefined,
   );
   expect(all({ n1: Writer }, { ...given, claims: [early] }).violation?.steps.length).toBe(1);
   // b without a: only if any of the writes may survive.
@@ -209,7 +209,7 @@ test("a search begins where the steps of a prefix end", () => {
 
 test("facts are a part of the state: a claim may look back", () => {
   const claim = precedence<Message>("1 comes before 2", (deed) => {
-    if (deed.deed !== "ask" || deed.message.type !== "Add") return undefined;
+    if (deed.kind !== "request" || deed.message.type !== "Add") return undefined;
     const { by } = deed.message;
     return { key: `${by} came`, text: `${by} came`, ...(by === 2 && { after: ["1 came"] }) };
   });
@@ -217,7 +217,7 @@ test("facts are a part of the state: a claim may look back", () => {
   const { violation } = alone(forgetful, { asks, claims: [claim] });
   expect(violation?.text).toBe("2 came, but it was not yet true that 1 came.");
   const last = agreement<Message>("one number", (deed) =>
-    deed.deed === "ask" && deed.message.type === "Add"
+    deed.kind === "request" && deed.message.type === "Add"
       ? { key: "number", value: deed.message.by, text: `${deed.message.by} came` }
       : undefined,
   );

@@ -27,7 +27,7 @@
  *   onMessage(): void {}
  * }
  * const honest = never<Message>("a deposit counts once", (deed) =>
- *   deed.deed === "tell" && deed.message.amount > 5 ? `${deed.node} has ${deed.message.amount}.` : undefined,
+ *   deed.kind === "notify" && deed.message.amount > 5 ? `${deed.node} has ${deed.message.amount}.` : undefined,
  * );
  * const nodes = { n1: () => new Account(), c1: () => new Customer() };
  * const { violation } = explore({ nodes, claims: [honest] });

@@ -100,6 +100,6 @@ export class PathFacts {
       }
       return facts;
     };
-    return (this.#claims[thing.claim] as SafetyProperty).objection(thing.fact, known) !== undefined;
+    return (this.#claims[thing.claim] as SafetyProperty).check(thing.fact, known) !== undefined;
   }
 }

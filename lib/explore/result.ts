@@ -1,4 +1,4 @@
-import { Judge } from "#lib/check";
+import { PropertyMonitor } from "#lib/check";
 import type { Failure, Fault, Recorder } from "#lib/sim";
 import { inWords } from "./budgets.ts";
 import { retrace } from "./determinism-audit.ts";
@@ -126,9 +126,9 @@ function withoutFirstStarts(steps: readonly Step[]): Step[] {
 function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Refusal | Fault {
   const deeds = retrace(space, origin, path);
   for (const claim of options.claims ?? []) {
-    const judge = new Judge(claim);
+    const judge = new PropertyMonitor(claim);
     for (const deed of deeds) {
-      const text = judge.objection(deed);
+      const text = judge.observe(deed);
       if (text !== undefined) return { claim: claim.name, text };
     }
   }

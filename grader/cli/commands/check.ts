@@ -54,7 +54,7 @@ export function judge(path: string, asked?: string | boolean): number {
     return 0;
   }
   if (verdict.ok === "unknown") {
-    console.error(`Undecided: ${what}, ${verdict.why}.`);
+    console.error(`Undecided: ${what}, ${verdict.reason}.`);
     return 2;
   }
   const { text, operations } = verdict.witness;

@@ -12,7 +12,7 @@ const textStore: Model<Input, Json, Json> = {
   initial: null,
   step: (state, input) =>
     input.type === "append" ? { state: `${state ?? ""}${input.value}` } : kv.step(state, input),
-  keyOf: (input) => input.key,
+  partitionKey: (input) => input.key,
   isReadOnly: (input, output) => input.type !== "append" && (kv.isReadOnly?.(input, output) ?? false),
 };
 

@@ -40,8 +40,8 @@ test("a claim about all runs that a right design breaks is refused with the shor
   // A coordinator that has forgotten a commit answers Abort to a late copy of a vote, which changes nothing.
   const text = `import { agreement } from "#lib/check";
 export const claims = () => [
-  agreement("no coordinator sends Commit and Abort of the same transaction", ({ deed, node, message }) =>
-    deed === "send" && (message.type === "Commit" || message.type === "Abort")
+  agreement("no coordinator sends Commit and Abort of the same transaction", ({ kind, node, message }) =>
+    kind === "send" && (message.type === "Commit" || message.type === "Abort")
       ? { key: message.id, value: message.type, text: node + " sent " + message.type }
       : undefined),
 ];`;

@@ -1,4 +1,4 @@
-import { ActionTracker, invariantsOf, Judge, type SafetyProperty } from "#lib/check";
+import { ActionTracker, PropertyMonitor, type SafetyProperty, toInvariants } from "#lib/check";
 import { run, type Scenario, shrink } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import { buildFailureTrace, Trace } from "#lib/trace";
@@ -66,13 +66,13 @@ function brokenIn(
 ): Map<SafetyProperty, string> {
   const broken = new Map<SafetyProperty, string>();
   const deeds = new ActionTracker();
-  const judges = new Map(claims.map((claim) => [claim, new Judge(claim)]));
+  const judges = new Map(claims.map((claim) => [claim, new PropertyMonitor(claim)]));
   const watch: Invariant = {
     name: "the claims",
     onEvent(event, sim) {
-      for (const deed of deeds.of(event, sim)) {
+      for (const deed of deeds.track(event, sim)) {
         for (const [claim, judge] of judges) {
-          const text = judge.objection(deed, event.index);
+          const text = judge.observe(deed, event.index);
           if (text === undefined) continue;
           judges.delete(claim);
           broken.set(claim, text);
@@ -92,7 +92,7 @@ function storyOf(
   work: unknown,
   [scenario, seed]: Place,
 ): { sentence: string; story: string[] } {
-  const watched = watchedBy(scenario, () => invariantsOf([claim])[0] as Invariant);
+  const watched = watchedBy(scenario, () => toInvariants([claim])[0] as Invariant);
   const first = run(watched, work, { seed, recorder: new Trace() });
   const { deviations = [] } = shrink(watched, work, first, { maxEvents: mostSearched }).result;
   const trace = new Trace();

@@ -4,7 +4,7 @@
  */
 
 import { test } from "vitest";
-import type { Claims, Example, SafetyProperty } from "#lib/check";
+import type { ExampleProperty, PropertyList, SafetyProperty } from "#lib/check";
 import { resetRounds, stoppedAt } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -55,7 +55,7 @@ async function tried(
 }
 
 /** Brings the claims to life for one design. They see its functions and nodes through the account. */
-async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Claims> {
+async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<PropertyList> {
   const libraries = await modulesFor(file.libraries);
   const sim = libraries["#lib/sim"];
   if (sim) libraries["#lib/sim"] = { ...sim, Solo: account.solo() };
@@ -77,7 +77,7 @@ async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Cla
   return all;
 }
 
-function triedExample({ name, holds }: Example, file: ClaimSettings["file"]): Result {
+function triedExample({ name, holds }: ExampleProperty, file: ClaimSettings["file"]): Result {
   account.lines = [];
   resetRounds();
   const result = (came: Result["came"], sentence = ""): Result => {

@@ -13,7 +13,7 @@ const head = `/*
 /** What a learner begins with: the head of the course's own claims, and the first of them. */
 export function firstClaims(root: string, slug: string): string {
   const text = readFileSync(suitePath(root, slug, "properties.ts"), "utf8");
-  const list = text.indexOf("Claims => [");
+  const list = text.indexOf("PropertyList => [");
   const end = text.indexOf("\n\n", list);
   return `${head.replaceAll("NN", slug.slice(0, 2))}${text.slice(0, end)}\n];\n`;
 }

@@ -29,18 +29,19 @@ class Adder {
   }
 }
 
-const once = never<ServerMessage>("an Add counts at most once (invariant 6)", (deed) => {
-  if (deed.deed !== "send" || deed.message.type !== "Counted") return undefined;
-  const { to, message } = deed;
+const once = never<ServerMessage>("an Add counts at most once (invariant 6)", (action) => {
+  if (action.kind !== "send" || action.message.type !== "Counted") return undefined;
+  const { to, message } = action;
   const index = digitsOf(message.value).findIndex((digit) => digit > 1);
   if (index < 0) return undefined;
   const times = digitsOf(message.value)[index];
   return `s1 told ${to} that seats is ${message.value}: the Add of ${amountOf(index)} is in it ${times} times`;
 });
 
-const alike = agreement<ServerMessage>("all answers to one Add are the same (invariant 6)", (deed) => {
-  if (deed.deed !== "send" || (deed.message.type !== "Counted" && deed.message.type !== "Refused")) return [];
-  const { to, message } = deed;
+const alike = agreement<ServerMessage>("all answers to one Add are the same (invariant 6)", (action) => {
+  if (action.kind !== "send" || (action.message.type !== "Counted" && action.message.type !== "Refused"))
+    return [];
+  const { to, message } = action;
   const value = message.type === "Counted" ? message.value : null;
   const answer = value === null ? "Refused" : `Counted ${value}`;
   const text = `s1 answered request ${message.request} of ${to} with ${answer}`;

@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { NodeHarness } from "#lib/sim";
 import { type Add, type Exercise, histories, type ServerMessage } from "#protocol/01-first-node";
 
@@ -8,7 +8,7 @@ const add = (request: number, amount: number): Add => {
   return { type: "Add", request, oldest: 1, counter: "seats", amount };
 };
 
-export const claims = ({ explains, Server, OnceServer }: Exercise): Claims => [
+export const claims = ({ explains, Server, OnceServer }: Exercise): PropertyList => [
   example("an operation without an answer may have happened late, or never", () => {
     return (
       explains(histories.silence, ["b", "a", "c"]) &&
@@ -38,11 +38,11 @@ export const claims = ({ explains, Server, OnceServer }: Exercise): Claims => [
     return jsonEquals(answers, ["Refused", 10, 20, "Refused", 10]);
   }),
 
-  agreement<ServerMessage>("a request number names only one request, ever", (deed) => {
-    if (deed.deed !== "send" || (deed.message.type !== "Add" && deed.message.type !== "Read"))
+  agreement<ServerMessage>("a request number names only one request, ever", (action) => {
+    if (action.kind !== "send" || (action.message.type !== "Add" && action.message.type !== "Read"))
       return undefined;
-    const { oldest: _, request, ...operation } = deed.message;
-    const key = `request ${request} of ${deed.node}`;
+    const { oldest: _, request, ...operation } = action.message;
+    const key = `request ${request} of ${action.node}`;
     return { key, value: { ...operation }, text: () => `${key} is ${JSON.stringify(operation)}` };
   }),
 ];

@@ -1,11 +1,17 @@
-import { type Claims, example, jsonEquals } from "#lib/check";
+import { example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, machines, roundTrips } from "#protocol/02-why-distribute";
 
 const scaling = { perS: 1_000, contention: 0.05, crosstalk: 0.01 };
 const isNear = (a: number, b: number) => Math.abs(a - b) < 1e-9;
 
-export const claims = ({ percentile, LoadGenerator, throughput, mostUseful, ...work }: Exercise): Claims => [
+export const claims = ({
+  percentile,
+  LoadGenerator,
+  throughput,
+  mostUseful,
+  ...work
+}: Exercise): PropertyList => [
   example("a percentile is a value that was measured, and not a value between two", () => {
     const latencies = [120, 4, 5, 1];
     return jsonEquals(

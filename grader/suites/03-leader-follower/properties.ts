@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, StreamMessage } from "#protocol/03-leader-follower";
 
@@ -7,9 +7,9 @@ const write = (id: number, value: string): StreamMessage => ({ type: "Write", id
 
 const samePositions = agreement<StreamMessage>(
   "a position in the log means the same entry forever",
-  (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Entries") return undefined;
-    const { after, entries } = deed.message;
+  (action) => {
+    if (action.kind !== "send" || action.message.type !== "Entries") return undefined;
+    const { after, entries } = action.message;
     return entries.map((entry, i) => {
       const key = after + i + 1;
       return { key, value: { ...entry }, text: () => `entry ${key} was ${entry.key} = ${entry.value}` };
@@ -17,7 +17,14 @@ const samePositions = agreement<StreamMessage>(
   },
 );
 
-export const claims = ({ applyBatch, Leader, Follower, Failover, furthest, forkPoint }: Exercise): Claims => [
+export const claims = ({
+  applyBatch,
+  Leader,
+  Follower,
+  Failover,
+  furthest,
+  forkPoint,
+}: Exercise): PropertyList => [
   example("a copy applies a batch only when it's the next one, and then all of it", () => {
     const copy = { next: 7, rows: ["pen", "cup"].map((id) => ({ id, stock: 5 })) };
     const changes = [

@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 
@@ -18,7 +18,7 @@ const config: ReplicaConfig = {
 };
 const self = { self: "n1", peers: ["n2", "n3"] };
 
-export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): Claims => [
+export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): PropertyList => [
   example("with W + R = N, a read can miss a write; with one more, it can't", () => {
     const meet = [4, 5].map((w) => promises({ n: 6, w, r: 2 }).readsMeetWrites);
     return meet[0] === false && meet[1] === true;
@@ -63,9 +63,9 @@ export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): Cla
     return end?.message.type === "WriteReply" && end.message.outcome === "info";
   }),
 
-  agreement<Message>("a version belongs to a single write", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Store") return undefined;
-    const { key, version, value } = deed.message;
+  agreement<Message>("a version belongs to a single write", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Store") return undefined;
+    const { key, version, value } = action.message;
     const name = `version ${version.counter} of ${version.node} of ${key}`;
     return { key: name, value, text: () => `${name} is ${value}` };
   }),

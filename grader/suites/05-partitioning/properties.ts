@@ -1,10 +1,16 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { NodeHarness } from "#lib/sim";
 import type { Exercise, ServerMessage } from "#protocol/05-partitioning";
 
 const keys = Array.from({ length: 200 }, (_, i) => `user:${i}`);
 
-export const claims = ({ hashKey, createRing, createRangeStore, Directory, ...work }: Exercise): Claims => [
+export const claims = ({
+  hashKey,
+  createRing,
+  createRangeStore,
+  Directory,
+  ...work
+}: Exercise): PropertyList => [
   example("when a fourth node joins, slots move only to it, until each node has a quarter", () => {
     const before = work.spreadSlots(["n1", "n2", "n3"]);
     const after = work.joinSlots(before, "n4");
@@ -59,9 +65,9 @@ export const claims = ({ hashKey, createRing, createRangeStore, Directory, ...wo
     }),
   ),
 
-  agreement<ServerMessage>("a version of a row has one value, on every server", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Rows") return undefined;
-    return deed.message.rows.map(({ key, version, value }) => {
+  agreement<ServerMessage>("a version of a row has one value, on every server", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Rows") return undefined;
+    return action.message.rows.map(({ key, version, value }) => {
       return { key: `${key} ${version}`, value, text: () => `version ${version} of ${key} was ${value}` };
     });
   }),

@@ -1,4 +1,4 @@
-import { type Claims, example, jsonEquals } from "#lib/check";
+import { example, jsonEquals, type PropertyList } from "#lib/check";
 import { type Query, select } from "#lib/query";
 import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
@@ -18,7 +18,7 @@ const answers = (query: Query) =>
     ),
   );
 
-export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): Claims => [
+export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): PropertyList => [
   example("two conditions on the shard key leave only the shards that both allow", () => {
     const where = [
       { column: "customer", is: "in", to: ["ann", "bob"] },

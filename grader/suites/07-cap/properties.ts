@@ -1,11 +1,11 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { AnsweringMessage, Exercise } from "#protocol/07-cap";
 
 const config = { nodes: ["n1", "n2", "n3"], retryMs: 50, deadlineMs: 200 };
 const self = { self: "n1", peers: ["n2", "n3"] };
 
-export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercise): Claims => [
+export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercise): PropertyList => [
   // A claim about 07.1 would give one of its answers away. Try this one with `npm run claim 07.2`.
   example("a register that has sent no Store can say that the write failed", () => {
     const n1 = new NodeHarness(new RefusingRegister(config), self);
@@ -54,9 +54,9 @@ export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercis
     return !n1.sent.some(({ to }) => to === app);
   }),
 
-  agreement<AnsweringMessage>("no two values of a register have the same name", (deed) => {
-    if (deed.deed !== "tell" || deed.message.type !== "Values") return undefined;
-    return deed.message.values.map(({ name, value }) => {
+  agreement<AnsweringMessage>("no two values of a register have the same name", (action) => {
+    if (action.kind !== "notify" || action.message.type !== "Values") return undefined;
+    return action.message.values.map(({ name, value }) => {
       return { key: name, value, text: () => `${name} is ${JSON.stringify(value)}` };
     });
   }),

@@ -1,10 +1,10 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import type { Exercise, StoreMessage } from "#protocol/08-clocks";
 
 /** Some time in 2026. */
 const noon = 1_780_000_000_000;
 
-export const claims = ({ compareVectors, writeVersion, mergeSiblings, ...work }: Exercise): Claims => [
+export const claims = ({ compareVectors, writeVersion, mergeSiblings, ...work }: Exercise): PropertyList => [
   example("an arrival is later than the sending, and later than all before it on its node", () => {
     const clock = work.createLamportClock();
     const [own, far, near] = [clock.local(), clock.receive(40), clock.receive(3)];
@@ -43,9 +43,9 @@ export const claims = ({ compareVectors, writeVersion, mergeSiblings, ...work }:
     return near === work.encodeHlc({ ms: noon + 400, counter: 8 }) && far === null && clock.now(noon) > near;
   }),
 
-  agreement<StoreMessage>("no two writes of a key have the same name", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Share") return undefined;
-    const { key, siblings } = deed.message;
+  agreement<StoreMessage>("no two writes of a key have the same name", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Share") return undefined;
+    const { key, siblings } = action.message;
     return siblings.versions.map(({ dot, value }) => {
       const name = `write ${dot.counter} of ${dot.node} to ${key}`;
       return { key: name, value, text: () => `${name} is ${value}` };

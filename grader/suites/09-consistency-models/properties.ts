@@ -1,4 +1,4 @@
-import { agreement, type Claims, example } from "#lib/check";
+import { agreement, example, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { Call, Exercise, GatewayMessage, Post, ReplicaMessage } from "#protocol/09-consistency-models";
 
@@ -16,7 +16,7 @@ const post = (node: string, value: string, after: Post["after"]): Post => {
   return { name: { node, count: 1 }, time: 1 + Object.keys(after).length, key: value, value, after };
 };
 
-export const claims = ({ orderOf, Replica }: Exercise): Claims => [
+export const claims = ({ orderOf, Replica }: Exercise): PropertyList => [
   // A claim about 09.1 would give one of its answers away. Try this one with `npm run claim 09.3`.
   example("no answer is shown before its question", () => {
     const n2 = new NodeHarness(new Replica({ replicas, shareMs: 50 }), { self: "n2", peers: ["n1", "n3"] });
@@ -42,18 +42,18 @@ export const claims = ({ orderOf, Replica }: Exercise): Claims => [
     return orderOf([write, ...reads]) !== null && orderOf([write, reads[0]!]) !== null;
   }),
 
-  agreement<GatewayMessage>("an op names only one request, ever", (deed) => {
-    if (deed.deed !== "send" || (deed.message.type !== "Put" && deed.message.type !== "Get"))
+  agreement<GatewayMessage>("an op names only one request, ever", (action) => {
+    if (action.kind !== "send" || (action.message.type !== "Put" && action.message.type !== "Get"))
       return undefined;
-    const { type, op, key } = deed.message;
-    const name = `op ${op} of ${deed.node}`;
-    const value = deed.message.type === "Put" ? deed.message.value : null;
+    const { type, op, key } = action.message;
+    const name = `op ${op} of ${action.node}`;
+    const value = action.message.type === "Put" ? action.message.value : null;
     return { key: name, value: [type, key, value], text: () => `${name} is a ${type} of ${key}` };
   }),
 
-  agreement<ReplicaMessage>("a name belongs to only one post", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Posts") return undefined;
-    return deed.message.posts.map(({ name, key, value }) => {
+  agreement<ReplicaMessage>("a name belongs to only one post", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Posts") return undefined;
+    return action.message.posts.map(({ name, key, value }) => {
       const text = `post ${name.count} of ${name.node}`;
       return { key: text, value: [key, value], text: () => `${text} is ${key} = ${JSON.stringify(value)}` };
     });

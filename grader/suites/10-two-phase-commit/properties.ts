@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals, precedence } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList, precedence } from "#lib/check";
 import { NodeHarness } from "#lib/sim";
 import type {
   CoordinatorMessage,
@@ -14,7 +14,7 @@ const take = (id: string, amount: number): Prepare<Work> => {
   return { type: "Prepare", id, work, participants: ["p1"] };
 };
 
-export const claims = ({ serialOrder, Participant }: Exercise): Claims => [
+export const claims = ({ serialOrder, Participant }: Exercise): PropertyList => [
   example("an audit that saw only half of a transfer had no place in any order", () => {
     const step = (op: "read" | "write", key: string, value: number) => ({ op, key, value });
     const transfer = {
@@ -46,24 +46,30 @@ export const claims = ({ serialOrder, Participant }: Exercise): Claims => [
     return vote?.type === "Vote" && vote.yes && vote.result?.[0]?.balance === 40;
   }),
 
-  agreement<CoordinatorMessage | ParticipantMessage>("all applications hear of the same outcome", (deed) => {
-    if (deed.deed !== "tell" || (deed.message.type !== "Told" && deed.message.type !== "Decided"))
-      return undefined;
-    const { id, outcome } = deed.message;
-    return { key: id, value: outcome, text: `${deed.node} told its application ${outcome} of ${id}` };
-  }),
+  agreement<CoordinatorMessage | ParticipantMessage>(
+    "all applications hear of the same outcome",
+    (action) => {
+      if (action.kind !== "notify" || (action.message.type !== "Told" && action.message.type !== "Decided"))
+        return undefined;
+      const { id, outcome } = action.message;
+      return { key: id, value: outcome, text: `${action.node} told its application ${outcome} of ${id}` };
+    },
+  ),
 
-  precedence<CoordinatorMessage>("a transaction commits only if every participant has voted yes", (deed) => {
-    if (deed.deed !== "send") return undefined;
-    const { node, to, message } = deed;
-    if (message.type === "Vote" && message.yes)
-      return { key: `${node} has voted yes on ${message.id}`, text: `${node} votes` };
-    // The participants that get the Commit are those that have to have voted.
-    if (message.type !== "Commit") return undefined;
-    return {
-      key: message.id,
-      text: `${node} sends ${to} Commit of ${message.id}`,
-      after: [`${to} has voted yes on ${message.id}`],
-    };
-  }),
+  precedence<CoordinatorMessage>(
+    "a transaction commits only if every participant has voted yes",
+    (action) => {
+      if (action.kind !== "send") return undefined;
+      const { node, to, message } = action;
+      if (message.type === "Vote" && message.yes)
+        return { key: `${node} has voted yes on ${message.id}`, text: `${node} votes` };
+      // The participants that get the Commit are those that have to have voted.
+      if (message.type !== "Commit") return undefined;
+      return {
+        key: message.id,
+        text: `${node} sends ${to} Commit of ${message.id}`,
+        after: [`${to} has voted yes on ${message.id}`],
+      };
+    },
+  ),
 ];

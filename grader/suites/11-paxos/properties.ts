@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { NodeHarness } from "#lib/sim";
 import type { Acceptance, Ballot, Exercise, LeaderMessage, ProposerMessage } from "#protocol/11-paxos";
 
@@ -8,7 +8,7 @@ const accepted = (acceptor: string, round: number, value: string): Acceptance =>
 };
 const self = { self: "a1", peers: ["p1", "p2"] };
 
-export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): Claims => [
+export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): PropertyList => [
   example("a value is chosen only if a majority has accepted it in the same ballot", () => {
     const acceptors = ["a1", "a2", "a3"];
     const apart = [accepted("a1", 1, "x"), accepted("a2", 2, "x"), accepted("a1", 1, "x")];
@@ -49,18 +49,18 @@ export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): Claims =
 
   agreement<ProposerMessage>(
     "a ballot proposes one value for a slot, even if the proposer crashes",
-    (deed) => {
-      if (deed.deed !== "send" || deed.message.type !== "Accept") return undefined;
-      const { slot, ballot: by, value } = deed.message;
+    (action) => {
+      if (action.kind !== "send" || action.message.type !== "Accept") return undefined;
+      const { slot, ballot: by, value } = action.message;
       const key = `ballot ${by.round} of ${by.proposer} for slot ${slot}`;
       return { key, value, text: () => `${key} proposes ${JSON.stringify(value)}` };
     },
   ),
 
-  agreement<LeaderMessage>("a slot has one value, forever", (deed) => {
-    if (deed.deed !== "tell" || (deed.message.type !== "Chosen" && deed.message.type !== "Apply"))
+  agreement<LeaderMessage>("a slot has one value, forever", (action) => {
+    if (action.kind !== "notify" || (action.message.type !== "Chosen" && action.message.type !== "Apply"))
       return undefined;
-    const { slot, value } = deed.message;
-    return { key: slot, value, text: () => `${deed.node} has ${JSON.stringify(value)} in slot ${slot}` };
+    const { slot, value } = action.message;
+    return { key: slot, value, text: () => `${action.node} has ${JSON.stringify(value)} in slot ${slot}` };
   }),
 ];

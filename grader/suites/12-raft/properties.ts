@@ -1,4 +1,4 @@
-import { agreement, type Claims, example } from "#lib/check";
+import { agreement, example, type PropertyList } from "#lib/check";
 import { NodeHarness } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage, RequestVote } from "#protocol/12-raft";
 
@@ -15,7 +15,7 @@ const vote = (term: number, lastLogTerm = 0): RequestVote => {
   return { type: "RequestVote", term, lastLogIndex: 9 * Math.sign(lastLogTerm), lastLogTerm };
 };
 
-export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): Claims => [
+export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): PropertyList => [
   example("a server votes for only one candidate in each term, even if it crashes", () => {
     const n1 = new NodeHarness(new Raft(config), self);
     n1.receive("n2", vote(2));
@@ -48,19 +48,19 @@ export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): Claims =>
     return majorityIndex([9, 10, 2]) === 9 && majorityIndex([1, 1, 10, 10, 9]) === 9;
   }),
 
-  agreement<RaftMessage>("each term has at most one leader", (deed) => {
-    if (deed.deed !== "tell" || deed.message.type !== "BecameLeader") return undefined;
-    const { term } = deed.message;
-    return { key: term, value: deed.node, text: `${deed.node} leads term ${term}` };
+  agreement<RaftMessage>("each term has at most one leader", (action) => {
+    if (action.kind !== "notify" || action.message.type !== "BecameLeader") return undefined;
+    const { term } = action.message;
+    return { key: term, value: action.node, text: `${action.node} leads term ${term}` };
   }),
 
-  agreement<RaftMessage>("two servers never apply different commands at the same index", (deed) => {
-    if (deed.deed !== "tell" || deed.message.type !== "Apply") return undefined;
-    const { index, command } = deed.message;
+  agreement<RaftMessage>("two servers never apply different commands at the same index", (action) => {
+    if (action.kind !== "notify" || action.message.type !== "Apply") return undefined;
+    const { index, command } = action.message;
     return {
       key: index,
       value: command,
-      text: () => `${deed.node} applied ${JSON.stringify(command)} at ${index}`,
+      text: () => `${action.node} applied ${JSON.stringify(command)} at ${index}`,
     };
   }),
 ];

@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import type { Command, Exercise, Operation, ServerMessage } from "#protocol/13-replicated-kv";
 
 const command = (client: string, seq: number, operation: Operation): Command => {
@@ -6,7 +6,7 @@ const command = (client: string, seq: number, operation: Operation): Command => 
 };
 const put = (key: string, value: string): Operation => ({ op: "put", key, value });
 
-export const claims = ({ newStore }: Exercise): Claims => [
+export const claims = ({ newStore }: Exercise): PropertyList => [
   example("a cas from null takes a key only if the key has no value, and 0 is a value", () => {
     const store = newStore();
     const take = (client: string, to: number) =>
@@ -54,11 +54,11 @@ export const claims = ({ newStore }: Exercise): Claims => [
     return jsonEquals(store.changesFrom(1), [{ revision: 1, key: "x", value: "a" }]);
   }),
 
-  agreement<ServerMessage>("a refused cas stays refused, however often it is sent", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Reply") return undefined;
-    if (typeof deed.message.result !== "boolean") return undefined;
-    const { seq, result } = deed.message;
-    const key = `request ${seq} of ${deed.to}`;
+  agreement<ServerMessage>("a refused cas stays refused, however often it is sent", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Reply") return undefined;
+    if (typeof action.message.result !== "boolean") return undefined;
+    const { seq, result } = action.message;
+    const key = `request ${seq} of ${action.to}`;
     return { key, value: result, text: () => `${key} got ${JSON.stringify(result)}` };
   }),
 ];

@@ -1,4 +1,4 @@
-import { agreement, type Claims, example, jsonEquals } from "#lib/check";
+import { agreement, example, jsonEquals, type PropertyList } from "#lib/check";
 import { parse } from "#lib/sql";
 import type { Exercise, GatewayMessage, Prewrite } from "#protocol/14-distributed-sql";
 
@@ -7,7 +7,7 @@ const lock = (startTs: number, balance: number): Prewrite => {
   return { type: "Prewrite", startTs, priorityTs: startTs, primary: key, key, row: { id: "A", balance } };
 };
 
-export const claims = ({ keysOf, execute, newShard }: Exercise): Claims => [
+export const claims = ({ keysOf, execute, newShard }: Exercise): PropertyList => [
   example("a transfer changes only the balance", () => {
     const [update] = parse("UPDATE accounts SET balance = balance - 100 WHERE id = 'A'");
     const { result, writes } = execute(update!, { [key]: { id: "A", owner: "ann", balance: 500 } });
@@ -47,13 +47,13 @@ export const claims = ({ keysOf, execute, newShard }: Exercise): Claims => [
     return first.type === "Aborted" && shard.apply(lock(5, 500)).type === "Aborted";
   }),
 
-  agreement<GatewayMessage>("a transaction commits at the same timestamp on every key", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Commit") return undefined;
-    const { startTs, commitTs, key } = deed.message;
+  agreement<GatewayMessage>("a transaction commits at the same timestamp on every key", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Commit") return undefined;
+    const { startTs, commitTs, key } = action.message;
     return {
       key: startTs,
       value: commitTs,
-      text: () => `${deed.node} commits ${startTs} at ${commitTs} in ${key}`,
+      text: () => `${action.node} commits ${startTs} at ${commitTs} in ${key}`,
     };
   }),
 ];

@@ -1,4 +1,4 @@
-import { type Claims, example, jsonEquals } from "#lib/check";
+import { example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { Exercise } from "#protocol/15-htap";
 
@@ -16,7 +16,7 @@ export const claims = ({
   ColumnStore,
   Reader,
   chooseEngine,
-}: Exercise): Claims => [
+}: Exercise): PropertyList => [
   example("a column gives the cells that it was made of, and is short if they are alike", () => {
     const cells = [...Array.from({ length: 50 }, () => null), "null", 1, "1"];
     return jsonEquals(decode(encode(cells)), cells) && JSON.stringify(encode(cells)).length < 100;

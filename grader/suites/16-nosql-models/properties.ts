@@ -1,4 +1,4 @@
-import { type Claims, example, jsonEquals } from "#lib/check";
+import { example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import { type Exercise, type Revision, revisionId } from "#protocol/16-nosql-models";
 
@@ -12,7 +12,7 @@ const [left, right] = [edit("b", first), edit("c", first)];
 
 const config = { memtableSize: 2, mostSegments: 2 };
 
-export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: Exercise): Claims => [
+export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: Exercise): PropertyList => [
   example("an element of a list meets all conditions of a `some` alone", () => {
     const order = {
       items: [

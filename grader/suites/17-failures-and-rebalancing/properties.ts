@@ -1,4 +1,4 @@
-import { type Claims, example, jsonEquals } from "#lib/check";
+import { example, jsonEquals, type PropertyList } from "#lib/check";
 import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, News } from "#protocol/17-failures-and-rebalancing";
 
@@ -17,7 +17,7 @@ const news = (node: string, status: News["status"], incarnation: number): News =
   incarnation,
 });
 
-export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: Exercise): Claims => [
+export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: Exercise): PropertyList => [
   example("the shortest timeout has no more false alarms than allowed, and a shorter one has", () => {
     const gapsMs = [100, 1_000, 90, 400, 100, 250];
     const timeoutMs = shortestTimeout(gapsMs, 2);

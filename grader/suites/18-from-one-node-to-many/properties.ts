@@ -1,11 +1,11 @@
-import { agreement, type Claims, example } from "#lib/check";
+import { agreement, example, type PropertyList } from "#lib/check";
 import type { Exercise, GatewayMessage, Seen } from "#protocol/18-from-one-node-to-many";
 
 const write = (value: string, outcome: Seen["outcome"], fromMs: number, toMs: number): Seen => {
   return { op: "write", key: "x", value, outcome, fromMs, toMs };
 };
 
-export const claims = ({ longestOutage, costOf, monthly, cheapest }: Exercise): Claims => [
+export const claims = ({ longestOutage, costOf, monthly, cheapest }: Exercise): PropertyList => [
   example("a night in which no client asks is no outage", () => {
     const log = [write("a", "ok", 0, 10), write("b", "fail", 5_000, 5_100), write("c", "ok", 5_150, 5_200)];
     return longestOutage(log) === 200;
@@ -35,15 +35,16 @@ export const claims = ({ longestOutage, costOf, monthly, cheapest }: Exercise): 
     });
   }),
 
-  agreement<GatewayMessage>("a question's id names only one question, ever", (deed) => {
-    if (deed.deed !== "send" || !("id" in deed.message) || deed.message.type === "Reply") return undefined;
-    const { id, ...question } = deed.message;
+  agreement<GatewayMessage>("a question's id names only one question, ever", (action) => {
+    if (action.kind !== "send" || !("id" in action.message) || action.message.type === "Reply")
+      return undefined;
+    const { id, ...question } = action.message;
     return { key: id, value: { ...question }, text: () => `${id} was ${JSON.stringify(question)}` };
   }),
 
-  agreement<GatewayMessage>("a version of a key has one value", (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Install") return undefined;
-    const { key, version, value } = deed.message.row;
+  agreement<GatewayMessage>("a version of a key has one value", (action) => {
+    if (action.kind !== "send" || action.message.type !== "Install") return undefined;
+    const { key, version, value } = action.message.row;
     return { key: `${key} ${version}`, value, text: () => `version ${version} of ${key} is ${value}` };
   }),
 ];

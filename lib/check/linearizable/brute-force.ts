@@ -19,7 +19,7 @@ export function isLinearizableByForce<Input, Output, State>(
     return left.some((chosen) => {
       const isTooEarly = left.some((it) => isMust(it) && (it.returnedAt as number) < chosen.invokedAt);
       if (isTooEarly) return false;
-      const key = model.keyOf?.(chosen.input) ?? "";
+      const key = model.partitionKey?.(chosen.input) ?? "";
       const before = states.has(key) ? (states.get(key) as State) : model.initial;
       const { state, output } = model.step(before, chosen.input);
       if (isOk(chosen) && output !== undefined && canonical(output) !== canonical(chosen.output))

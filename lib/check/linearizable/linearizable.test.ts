@@ -27,7 +27,7 @@ function judged<Input, Output, State>(
   model: Model<Input, Output, State>,
 ): string | true {
   const verdict = linearizable(operations, model);
-  if (verdict.ok === "unknown") return verdict.why;
+  if (verdict.ok === "unknown") return verdict.reason;
   return verdict.ok || verdict.witness.text;
 }
 

@@ -65,7 +65,7 @@ function searchAll<Input, Output, State>(
       left -= it.search.steps - before;
       if (found === false) return { ok: false, witness: it.explain() };
       if (found === true) continue;
-      if (left <= 0) return { ok: "unknown", why: it.whyUnknown(budget) };
+      if (left <= 0) return { ok: "unknown", reason: it.whyUnknown(budget) };
       undecided.push(it);
     }
     open = undecided;
@@ -116,8 +116,8 @@ function partsOf<Input, Output, State>(
   for (const operation of operations) {
     refuseImpossible(operation);
     if (operation.outcome === "fail") continue;
-    const key = model.keyOf?.(operation.input);
-    if (model.keyOf && typeof key !== "string") {
+    const key = model.partitionKey?.(operation.input);
+    if (model.partitionKey && typeof key !== "string") {
       throw new MisuseError(
         `The model "${model.name}" gave ${String(key)} as the key of operation ${operation.id}: keyOf gives a text for each input`,
       );

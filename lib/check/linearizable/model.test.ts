@@ -129,7 +129,7 @@ describe("misuse", () => {
 
   test("a key that is no text", () => {
     const keyOf = () => undefined as never;
-    expect(() => linearizable(byHand(["c1", get, 0, 10, null]), { ...kv, keyOf })).toThrow(
+    expect(() => linearizable(byHand(["c1", get, 0, 10, null]), { ...kv, partitionKey: keyOf })).toThrow(
       /^The model "store" gave undefined as the key of operation 0: keyOf gives a text/,
     );
   });

@@ -32,7 +32,7 @@ export interface Model<Input, Output, State> {
    * about one part, and each part is checked by itself: an object is linearizable if and only if its parts are (Herlihy
    * and Wing 1990, section 3.3).
    */
-  keyOf?(input: Input): string;
+  partitionKey?(input: Input): string;
   /**
    * True only if an operation that got this answer has changed nothing, in whatever state it found the object: a read,
    * or a compare-and-swap that was refused. `output` is undefined if the answer is unknown.
@@ -47,7 +47,7 @@ export interface Model<Input, Output, State> {
   /** A text by which equal states are known, if the canonical JSON of a state is not it, or is slow to make. */
   stateKey?(state: State): string;
   /** How people say it; JSON unless told. */
-  readonly words?: ModelFormatter<Input, Output, State>;
+  readonly format?: ModelFormatter<Input, Output, State>;
 }
 
 export interface ModelFormatter<Input, Output, State> {

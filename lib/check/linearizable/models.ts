@@ -11,7 +11,7 @@ export const register: Model<RegisterInput, Json, Json> = {
   step: (state, input) => (input.type === "write" ? { state: input.value } : { state, output: state }),
   isReadOnly: (input) => input.type === "read",
   asRegister: (input) => (input.type === "write" ? { write: input.value } : "read"),
-  words: {
+  format: {
     input: (input) => (input.type === "write" ? `write of ${JSON.stringify(input.value)}` : "read"),
     state: (state) => `the register holds ${JSON.stringify(state)}`,
   },
@@ -44,13 +44,13 @@ export const kv: Model<KvInput, Json, Json> = {
           : { state, output: false };
     }
   },
-  keyOf: (input) => input.key,
+  partitionKey: (input) => input.key,
   isReadOnly: (input, output) => input.type === "get" || (input.type === "cas" && output === false),
   asRegister(input) {
     if (input.type === "get") return "read";
     return input.type === "put" ? { write: input.value } : undefined;
   },
-  words: {
+  format: {
     input(input) {
       if (input.type === "put") return `write of ${input.key} = ${JSON.stringify(input.value)}`;
       if (input.type === "get") return `read of ${input.key}`;
@@ -73,7 +73,7 @@ export const queue: Model<QueueInput, Json, readonly Json[]> = {
     return { state: rest, output: first };
   },
   isReadOnly: (input, output) => input.type === "dequeue" && output === null,
-  words: {
+  format: {
     input: (input) => (input.type === "enqueue" ? `enqueue of ${JSON.stringify(input.value)}` : "dequeue"),
     state: (items) =>
       items.length === 0
@@ -90,7 +90,7 @@ export const counter: Model<CounterInput, number, number> = {
   initial: 0,
   step: (sum, input) => (input.type === "add" ? { state: sum + input.amount } : { state: sum, output: sum }),
   isReadOnly: (input) => input.type === "read",
-  words: {
+  format: {
     input: (input) => (input.type === "add" ? `add ${input.amount}` : "read"),
     state: (sum) => `the counter holds ${sum}`,
   },

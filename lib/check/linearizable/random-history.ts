@@ -48,7 +48,7 @@ export function randomHistory<Input, Output, State>(
     events.push({
       at: start + (latest - start) * random.next(),
       happen() {
-        const key = model.keyOf?.(operation.input) ?? "";
+        const key = model.partitionKey?.(operation.input) ?? "";
         const before = states.has(key) ? (states.get(key) as State) : model.initial;
         const step = model.step(before, operation.input);
         states.set(key, step.state);

@@ -47,7 +47,7 @@ export class SearchSentences<Input, Output, State> {
   }
 
   #after(state: State): string {
-    const { words, name } = this.#model;
+    const { format: words, name } = this.#model;
     const text = words?.state?.(state, this.#key ?? "") ?? `the ${name} holds ${JSON.stringify(state)}`;
     return `, after which ${text}`;
   }
@@ -61,11 +61,11 @@ export class SearchSentences<Input, Output, State> {
   }
 
   #input(input: Input): string {
-    return this.#model.words?.input?.(input) ?? JSON.stringify(input);
+    return this.#model.format?.input?.(input) ?? JSON.stringify(input);
   }
 
   #output(output: Output): string {
-    return this.#model.words?.output?.(output) ?? JSON.stringify(output);
+    return this.#model.format?.output?.(output) ?? JSON.stringify(output);
   }
 }
 

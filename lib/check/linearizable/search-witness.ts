@@ -2,7 +2,7 @@ import type { Operation } from "#lib/history";
 import { identity } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 import { layOut, positions } from "./calls.ts";
-import { minimal } from "./minimal.ts";
+import { minimal } from "./minimize.ts";
 import { Search } from "./search.ts";
 import { SearchSentences, toldAtMost } from "./search-explanation.ts";
 import type { Transitions } from "./transitions.ts";

@@ -11,7 +11,7 @@ import {
 import type { Json } from "#lib/sim";
 import { byHand, type Row } from "./history-literal.ts";
 import { KeySet } from "./key-set.ts";
-import { minimal } from "./minimal.ts";
+import { minimal } from "./minimize.ts";
 
 const rows = <Input, Output>(count: number, row: (i: number) => Row<Input, Output>) =>
   byHand(...Array.from({ length: count }, (_, i) => row(i)));
@@ -120,7 +120,7 @@ describe("budget", () => {
   test("what is not decided is unknown, and says where it was hard", () => {
     expect(linearizable(enqueues, queue, { budget: 20_000 })).toEqual({
       ok: "unknown",
-      why: "not decided after 20,000 steps, with 24 operations, of which up to 12 are open at once",
+      reason: "not decided after 20,000 steps, with 24 operations, of which up to 12 are open at once",
     });
   });
 

@@ -37,7 +37,7 @@ export class ZoneSentences<Input, Output, State> {
       return (
         typeof access === "object" &&
         identity(access.write) === id &&
-        this.#model.keyOf?.(input) === this.#key
+        this.#model.partitionKey?.(input) === this.#key
       );
     });
     const origin = failed

@@ -1,4 +1,4 @@
-import { countBefore } from "../bisection.ts";
+import { countBefore } from "../binary-search.ts";
 import { getOrAdd } from "../map-key.ts";
 import type { SessionEvent } from "./session-history.ts";
 import type { SessionGuarantee } from "./sessions.ts";

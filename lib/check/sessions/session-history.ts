@@ -1,8 +1,8 @@
 import type { Operation } from "#lib/history";
 import { type Json, MisuseError, type NodeId } from "#lib/sim";
 import { getOrAdd, identity } from "../map-key.ts";
-import { refuseOverlaps } from "../overlaps.ts";
 import type { Witness } from "../verdict.ts";
+import { refuseOverlaps } from "../well-formed.ts";
 
 /** What a session does: it gets the value of a key, or puts one. A `KvInput` of these two types is one. */
 export type SessionInput =

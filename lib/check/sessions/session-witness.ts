@@ -15,7 +15,7 @@ export type SessionPattern = "thin air" | "initial read" | "stale read" | "no or
 export interface SessionWitness extends Witness {
   readonly pattern: SessionPattern;
   /** The fewest of the promised guarantees that cannot all have been kept; none if no store could give this answer. */
-  readonly broken: readonly SessionGuarantee[];
+  readonly violated: readonly SessionGuarantee[];
 }
 
 /** A get of nothing that missed a put, or orders that make a circle. */
@@ -32,7 +32,7 @@ export function tell(
   if ("missed" in flaw) {
     const path = pathBetween(flaw.missed, flaw.get, broken, history);
     const text = `${toldPath(path)}: it had to see ${stored(flaw.missed)}, or something newer ${names}`;
-    return { text, operations: idsOf(path), pattern: "initial read", broken };
+    return { text, operations: idsOf(path), pattern: "initial read", violated: broken };
   }
   const steps = stepsOf(flaw.cycle, history);
   const paths = steps.map(({ from, to, get, between }) => {
@@ -45,7 +45,7 @@ export function tell(
   const pattern = steps.filter(({ get }) => get).length > 1 ? "no order" : "stale read";
   const end = paths.length > 2 ? "These cannot all be" : "Both cannot be";
   const operations = idsOf(paths.flatMap(({ path }) => path));
-  return { text: `${reasons.join("; and ")}. ${end} ${names}`, operations, pattern, broken };
+  return { text: `${reasons.join("; and ")}. ${end} ${names}`, operations, pattern, violated: broken };
 }
 
 interface Step {

@@ -109,7 +109,7 @@ test("causal: two readers who see two puts in two orders do not converge", () =>
   const verdict = causal(operations);
   expect(verdict).toMatchObject({
     ok: false,
-    witness: { pattern: "no order", broken: ["read-your-writes"] },
+    witness: { pattern: "no order", violated: ["read-your-writes"] },
   });
   expect(told(causal(history("a x=1", "b x=2", "a x? 2", "b x? 2")))).toBe("true");
 });
@@ -139,7 +139,7 @@ test("a budget that runs out leaves the question open", () => {
   const operations = history("a x=1", "b x=2", "b x? 1", "b x? 1");
   expect(causal(operations, { budget: 1 })).toEqual({
     ok: "unknown",
-    why: "the history has more than 1 dependencies: check fewer operations at once, or raise the budget",
+    reason: "the history has more than 1 dependencies: check fewer operations at once, or raise the budget",
   });
 });
 

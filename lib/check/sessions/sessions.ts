@@ -47,7 +47,8 @@ export function sessions(
   { budget = 5_000_000 }: SessionOptions = {},
 ): Verdict<SessionWitness> {
   const history = new SessionHistory(operations);
-  if (history.thinAir) return { ok: false, witness: { ...history.thinAir, pattern: "thin air", broken: [] } };
+  if (history.thinAir)
+    return { ok: false, witness: { ...history.thinAir, pattern: "thin air", violated: [] } };
   const found = flawOf(history, promised, budget);
   if (found === "unknown") return unknown(budget);
   if (!found) return { ok: true };
@@ -121,7 +122,7 @@ export function causal(
 
 function unknown(budget: number): Verdict<SessionWitness> {
   const why = `the history has more than ${budget} dependencies: check fewer operations at once, or raise the budget`;
-  return { ok: "unknown", why };
+  return { ok: "unknown", reason: why };
 }
 
 /** One put comes before another. Gets are nodes too, but only to pass on what came before them. */

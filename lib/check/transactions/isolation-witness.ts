@@ -1,6 +1,6 @@
+import type { Dependency, DependencyKind, Version, VersionChain } from "./dependencies.ts";
 import type { Anomaly } from "./isolation.ts";
 import { type AnomalyName, nameOf, type Transaction } from "./transaction.ts";
-import type { Dependency, DependencyKind, Version, VersionChain } from "./versions.ts";
 
 /** How reads and writes of one kind of data are told. */
 export interface Vocabulary<Step> {

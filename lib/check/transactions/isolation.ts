@@ -1,5 +1,6 @@
 import { Budget, Graph, pathLength } from "../graph.ts";
 import type { Verdict } from "../verdict.ts";
+import { Dependencies, type Dependency, type DependencyKind, type VersionChain } from "./dependencies.ts";
 import { explain, type Vocabulary } from "./isolation-witness.ts";
 import {
   type AnomalyName,
@@ -11,7 +12,6 @@ import {
   type TransactionWitness,
   whenAndWhere,
 } from "./transaction.ts";
-import { Dependencies, type Dependency, type DependencyKind, type VersionChain } from "./versions.ts";
 
 export interface TransactionOptions {
   /**

@@ -1,12 +1,13 @@
 import type { Json } from "#lib/sim";
 import { getOrAdd } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
+import type { Version, VersionChain } from "./dependencies.ts";
 import { type Evidence, judge, type TransactionOptions } from "./isolation.ts";
 import {
   type IsolationLevel,
+  type ListElement,
   type ListStep,
   nameOf,
-  type Scalar,
   shown,
   type Transaction,
   type TransactionOperation,
@@ -14,9 +15,8 @@ import {
   type TransactionWitness,
   type WriteOf,
 } from "./transaction.ts";
-import type { Version, VersionChain } from "./versions.ts";
 
-type Reader = { readonly by: Transaction<ListStep>; readonly list: readonly Scalar[] };
+type Reader = { readonly by: Transaction<ListStep>; readonly list: readonly ListElement[] };
 
 /**
  * Whether transactions that append to lists and read them are isolated as demanded. A list that was read tells the order
@@ -60,8 +60,8 @@ function saw(key: string, { by, list }: Reader): string {
   return `${nameOf(by)} read ${key} = ${shown(list)}`;
 }
 
-function listAt(versions: readonly Version<ListStep>[], place: number): Scalar[] {
-  return versions.slice(1, place + 1).map(({ value }) => value as Scalar);
+function listAt(versions: readonly Version<ListStep>[], place: number): ListElement[] {
+  return versions.slice(1, place + 1).map(({ value }) => value as ListElement);
 }
 
 /** Goes through a transaction as if it were alone: whatever others did before it, it must see its own appends. */
@@ -71,8 +71,8 @@ function followSteps(
   readers: Map<string, Reader[]>,
   { anomalies }: Evidence<ListStep>,
 ): void {
-  const seen = new Map<string, readonly Scalar[]>();
-  const own = new Map<string, Scalar[]>();
+  const seen = new Map<string, readonly ListElement[]>();
+  const own = new Map<string, ListElement[]>();
   for (const [place, step] of by.steps.entries()) {
     const { key } = step;
     const added = getOrAdd(own, key, () => []);
@@ -80,7 +80,7 @@ function followSteps(
       added.push(step.value);
       continue;
     }
-    const list = step.value as readonly Scalar[];
+    const list = step.value as readonly ListElement[];
     const before = seen.get(key);
     const foreignCount = list.length - added.length;
     const endsAsOwn = foreignCount >= 0 && added.every((value, i) => list[foreignCount + i] === value);
@@ -132,7 +132,7 @@ function longestOf(
     anomalies.push({ name: "incompatible orders", transactions: [other.by, longest.by], text });
   }
   const said = saw(key, longest);
-  const values = new Set<Scalar>();
+  const values = new Set<ListElement>();
   let before: WriteOf<ListStep> | undefined;
   for (const value of longest.list) {
     const write = transactions.write(key, value);
@@ -171,7 +171,7 @@ function longestOf(
 
 function lineOf(
   key: string,
-  list: readonly Scalar[],
+  list: readonly ListElement[],
   readers: readonly Reader[],
   transactions: Transactions<ListStep>,
 ): VersionChain<ListStep> {

@@ -1,9 +1,9 @@
 import { type Budget, Graph } from "../graph.ts";
-import type { Accesses } from "./register-order.ts";
+import type { Dependencies } from "./dependencies.ts";
+import { type Pair, SerialRun } from "./greedy-schedule.ts";
+import type { Accesses } from "./register-accesses.ts";
 import { type Circle, type Order, Saturation } from "./saturation.ts";
-import { type Pair, SerialRun } from "./serial-run.ts";
 import type { RegisterStep } from "./transaction.ts";
-import type { Dependencies } from "./versions.ts";
 
 /** Why there is no order: a circle, or two writes of which neither can be the first. */
 export interface Refutation {

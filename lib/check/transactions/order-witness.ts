@@ -1,7 +1,7 @@
 import type { Anomaly } from "./isolation.ts";
 import { explain, toldPath, type Vocabulary } from "./isolation-witness.ts";
 import type { Reason, Refutation } from "./order-search.ts";
-import type { RegisterVersion } from "./register-order.ts";
+import type { RegisterVersion } from "./register-accesses.ts";
 import { nameOf, type RegisterStep } from "./transaction.ts";
 
 /** How many sentences may say which write came first. */

@@ -2,10 +2,11 @@ import type { Json } from "#lib/sim";
 import { Budget } from "../graph.ts";
 import { identity } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
+import { Dependencies, type Version } from "./dependencies.ts";
 import { type Evidence, judge, refuse, type TransactionOptions } from "./isolation.ts";
 import { OrderSearch, type Refutation } from "./order-search.ts";
 import { tellRefutation } from "./order-witness.ts";
-import { Accesses, givenLine, singleLines, type Versions } from "./register-order.ts";
+import { Accesses, givenLine, singleLines, type Versions } from "./register-accesses.ts";
 import {
   type IsolationLevel,
   levels,
@@ -18,7 +19,6 @@ import {
   type TransactionWitness,
   type WriteOf,
 } from "./transaction.ts";
-import { Dependencies, type Version } from "./versions.ts";
 
 export interface RegisterTransactionOptions extends TransactionOptions {
   /** What each key became, one value after another, without the initial null: from the store's log, say. */
@@ -95,7 +95,7 @@ function decideOrder(
   const weakest = refutation ?? found;
   if (weakest !== "unknown") return refuse(tellRefutation(weakest, evidence));
   const why = `the reads do not tell in which order the writes of ${evidence.transactions.length} transactions took place, and the budget ended before one was found or ruled out: check fewer transactions at once, raise the budget, or give the versionOrder`;
-  return { ok: "unknown", why };
+  return { ok: "unknown", reason: why };
 }
 
 type Read = { readonly by: Transaction<RegisterStep>; readonly key: string; readonly value: Json };

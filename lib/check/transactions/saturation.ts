@@ -1,7 +1,7 @@
 import { type Budget, Graph } from "../graph.ts";
-import type { Accesses, RegisterVersion } from "./register-order.ts";
+import type { Dependency } from "./dependencies.ts";
+import type { Accesses, RegisterVersion } from "./register-accesses.ts";
 import type { RegisterStep } from "./transaction.ts";
-import type { Dependency } from "./versions.ts";
 
 /** Why one transaction comes before another, and how that is known. */
 export interface Order extends Dependency<RegisterStep> {

@@ -4,12 +4,12 @@ import { getOrAdd, identity } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 
 /** An item of a list. */
-export type Scalar = string | number | boolean;
+export type ListElement = string | number | boolean;
 
 /** One step of a transaction over lists. A read has its list only in the output of a transaction that is `ok`. */
 export type ListStep =
-  | { readonly type: "append"; readonly key: string; readonly value: Scalar }
-  | { readonly type: "read"; readonly key: string; readonly value?: readonly Scalar[] };
+  | { readonly type: "append"; readonly key: string; readonly value: ListElement }
+  | { readonly type: "read"; readonly key: string; readonly value?: readonly ListElement[] };
 
 /** One step of a transaction over registers. A write is never null, because a read before any write returns null. */
 export type RegisterStep =

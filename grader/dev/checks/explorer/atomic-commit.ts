@@ -163,16 +163,20 @@ class Participant implements Node<Message, Timer> {
   }
 }
 
-const oneOutcome = agreement<Message>("all are told the same outcome", (deed) =>
-  deed.deed === "tell" && deed.message.type === "Outcome"
-    ? { key: "outcome", value: deed.message.outcome, text: `${deed.node} was told ${deed.message.outcome}` }
+const oneOutcome = agreement<Message>("all are told the same outcome", (action) =>
+  action.kind === "notify" && action.message.type === "Outcome"
+    ? {
+        key: "outcome",
+        value: action.message.outcome,
+        text: `${action.node} was told ${action.message.outcome}`,
+      }
     : undefined,
 );
 
 const votes = (participants: readonly NodeId[]) =>
-  precedence<Message>("a commit is announced when all have voted yes", (deed) => {
-    if (deed.deed !== "send") return undefined;
-    const { node, to, message } = deed;
+  precedence<Message>("a commit is announced when all have voted yes", (action) => {
+    if (action.kind !== "send") return undefined;
+    const { node, to, message } = action;
     if (message.type === "Vote" && message.yes) {
       return { key: `${node} voted yes`, text: `${node} voted yes` };
     }
@@ -184,19 +188,19 @@ const votes = (participants: readonly NodeId[]) =>
     };
   });
 
-const log = precedence<Message>("what is said is safe on the disk before", (deed) => {
-  if (deed.deed === "save") {
-    const key = `${deed.value} is safe on ${deed.node}`;
+const log = precedence<Message>("what is said is safe on the disk before", (action) => {
+  if (action.kind === "persist") {
+    const key = `${action.value} is safe on ${action.node}`;
     return { key, text: key };
   }
-  if (deed.deed !== "send") return undefined;
-  const said = saidBy(deed);
+  if (action.kind !== "send") return undefined;
+  const said = saidBy(action);
   if (said === undefined) return undefined;
-  const text = `${deed.node} said ${said}`;
-  return { key: text, text, after: [`${said} is safe on ${deed.node}`] };
+  const text = `${action.node} said ${said}`;
+  return { key: text, text, after: [`${said} is safe on ${action.node}`] };
 });
 
-function saidBy({ message }: Extract<NodeAction<Message>, { deed: "send" }>): string | undefined {
+function saidBy({ message }: Extract<NodeAction<Message>, { kind: "send" }>): string | undefined {
   if (message.type === "Vote" && message.yes) return "prepared";
   return message.type === "Decision" ? message.outcome : undefined;
 }

@@ -91,12 +91,12 @@ class Voter implements Node<Message, "election"> {
   }
 }
 
-const oneLeader = agreement<Message>("a term has at most one leader", (deed) =>
-  deed.deed === "tell" && deed.message.type === "Leader"
+const oneLeader = agreement<Message>("a term has at most one leader", (action) =>
+  action.kind === "notify" && action.message.type === "Leader"
     ? {
-        key: `the leader of term ${deed.message.term}`,
-        value: deed.node,
-        text: `${deed.node} leads term ${deed.message.term}`,
+        key: `the leader of term ${action.message.term}`,
+        value: action.node,
+        text: `${action.node} leads term ${action.message.term}`,
       }
     : undefined,
 );

@@ -18,11 +18,11 @@ export type EmailInput =
 const emails: Model<EmailInput, boolean, string | null> = {
   name: "row",
   initial: null,
-  keyOf: ({ user }) => user,
+  partitionKey: ({ user }) => user,
   step: (email, input) =>
     "becomes" in input ? { state: input.becomes } : { state: email, output: email === input.has },
   isReadOnly: (input) => "has" in input,
-  words: {
+  format: {
     input: (input) =>
       "becomes" in input
         ? `Save ${input.user}: ${input.becomes}`

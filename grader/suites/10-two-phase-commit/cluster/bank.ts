@@ -1,4 +1,4 @@
-import { historyInvariant, invariantsOf, registerTransactions } from "#lib/check";
+import { historyInvariant, registerTransactions, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Random } from "#lib/random";
@@ -46,7 +46,7 @@ export function bankCluster(setting: RunSetting, plan: BankPlan): Cluster<Exerci
     history: history as History<unknown, unknown>,
     invariants: [
       refusals,
-      ...invariantsOf([oneOutcome(), allYes()], "messages"),
+      ...toInvariants([oneOutcome(), allYes()], "messages"),
       wholeTotals(tellers),
       wholeResults(tellers),
       rightBalances(tellers),

@@ -1,11 +1,11 @@
 import {
   agreement,
+  type DependentFact,
+  describeFact,
   type Fact,
-  type LateFact,
   type NodeAction,
   precedence,
   type SafetyProperty,
-  told,
 } from "#lib/check";
 import type { NodeId } from "#lib/sim";
 import type {
@@ -24,9 +24,9 @@ const yesText = (node: NodeId, id: TransactionId) => `${node} had voted yes for 
 
 /** Coordinator and participants tell their applications the same outcome, whenever and however often they tell it. */
 export function oneOutcome(): SafetyProperty {
-  return agreement<Message>("a transaction has one outcome, which never changes (invariant 2)", (deed) => {
-    if (deed.deed !== "tell") return undefined;
-    const { node, message } = deed;
+  return agreement<Message>("a transaction has one outcome, which never changes (invariant 2)", (action) => {
+    if (action.kind !== "notify") return undefined;
+    const { node, message } = action;
     if (message.type !== "Told" && message.type !== "Decided") return undefined;
     const { id, outcome } = message;
     const text = `${node} told its application that ${id} is ${article(outcome)}`;
@@ -38,9 +38,9 @@ export function oneOutcome(): SafetyProperty {
 export function allYes(): SafetyProperty {
   return precedence<Message>(
     "a transaction commits only if every participant has voted yes (invariant 3)",
-    (deed) => {
-      if (deed.deed !== "send" && deed.deed !== "tell") return undefined;
-      const { node, message } = deed;
+    (action) => {
+      if (action.kind !== "send" && action.kind !== "notify") return undefined;
+      const { node, message } = action;
       if (message.type === "Prepare") {
         const { id, participants } = message;
         return participants.map((other) => ({ key: `part in ${id}`, value: other, text: "" }));
@@ -66,14 +66,14 @@ export function allYes(): SafetyProperty {
 export function commitAfterYes(participants: readonly NodeId[]): SafetyProperty {
   return precedence<Message>(
     "a transaction commits only if every participant has voted yes (invariant 3)",
-    (deed): LateFact | undefined => {
-      if (deed.deed !== "send" && deed.deed !== "tell") return undefined;
-      const { node, message } = deed;
+    (action): DependentFact | undefined => {
+      if (action.kind !== "send" && action.kind !== "notify") return undefined;
+      const { node, message } = action;
       if (message.type === "Vote" && message.yes) {
         const text = yesText(node, message.id);
         return { key: text, text };
       }
-      const text = saysCommit(deed as NodeAction<Message>);
+      const text = saysCommit(action as NodeAction<Message>);
       if (text === undefined) return undefined;
       const { id } = message as { id: TransactionId };
       return { key: text, text, after: participants.map((other) => yesText(other, id)) };
@@ -81,12 +81,12 @@ export function commitAfterYes(participants: readonly NodeId[]): SafetyProperty 
   ) as SafetyProperty;
 }
 
-function saysCommit(deed: NodeAction<Message>): string | undefined {
-  if (deed.deed === "send" && deed.message.type === "Commit") {
-    return `${deed.node} sent Commit of ${deed.message.id} to ${deed.to}`;
+function saysCommit(action: NodeAction<Message>): string | undefined {
+  if (action.kind === "send" && action.message.type === "Commit") {
+    return `${action.node} sent Commit of ${action.message.id} to ${action.to}`;
   }
-  if (deed.deed !== "tell") return undefined;
-  const { message, node } = deed;
+  if (action.kind !== "notify") return undefined;
+  const { message, node } = action;
   const isCommit = (message.type === "Told" || message.type === "Decided") && message.outcome === "commit";
   return isCommit ? `${node} told its application that ${message.id} is a commit` : undefined;
 }
@@ -108,23 +108,23 @@ export interface Look {
 export function honestLook({ by, id, at, before, after, ref }: Look): SafetyProperty {
   return {
     name: `what ${by} reads at ${at} is decided, and what is decided can be read (invariants 4, 6, 7 and 8)`,
-    facts(deed): Fact | undefined {
-      if (deed.deed === "ask") return undefined;
-      if (deed.deed === "tell") return toldOutcome(deed as NodeAction<Message>, id);
-      if (deed.deed !== "send") return undefined;
-      const message = deed.message as Message;
-      if (message.type === "Vote" && message.yes && deed.node === at) {
-        return deed.to === by
-          ? { key: "seen", value: deed.message as never, text: `${at} let ${by} read` }
+    deriveFacts(action): Fact | undefined {
+      if (action.kind === "request") return undefined;
+      if (action.kind === "notify") return toldOutcome(action as NodeAction<Message>, id);
+      if (action.kind !== "send") return undefined;
+      const message = action.message as Message;
+      if (message.type === "Vote" && message.yes && action.node === at) {
+        return action.to === by
+          ? { key: "seen", value: action.message as never, text: `${at} let ${by} read` }
           : { key: "yes", text: `${at} had voted yes` };
       }
       const isOutcome = message.type === "Commit" || message.type === "Abort";
-      if (isOutcome && deed.to === at && deed.node !== by) {
-        return { key: "sent", text: `${deed.node} sent ${message.type} to ${at}` };
+      if (isOutcome && action.to === at && action.node !== by) {
+        return { key: "sent", text: `${action.node} sent ${message.type} to ${at}` };
       }
       return undefined;
     },
-    objection(fact, known) {
+    check(fact, known) {
       const commit = [...known("outcome")].find(({ value }) => value === "commit");
       const abort = [...known("outcome")].find(({ value }) => value === "abort");
       if (fact.key !== "seen") return undefined;
@@ -135,9 +135,10 @@ export function honestLook({ by, id, at, before, after, ref }: Look): SafetyProp
         return `${at} had voted yes and heard of no outcome. Yet ${found}: what is in doubt is locked, also after a crash (invariant 6).`;
       }
       if (commit && seen.ref !== ref) {
-        return `${told(commit)}. Yet ${found}, as before that commit: ${at}'s yes, or its commit, was not safe (invariant 4).`;
+        return `${describeFact(commit)}. Yet ${found}, as before that commit: ${at}'s yes, or its commit, was not safe (invariant 4).`;
       }
-      if (abort && seen.ref === ref) return `${told(abort)}. Yet ${found}, changed by it (invariant 2).`;
+      if (abort && seen.ref === ref)
+        return `${describeFact(abort)}. Yet ${found}, changed by it (invariant 2).`;
       const right = seen.ref === ref ? after : before;
       if (seen.balance === right) return undefined;
       return `${found}, and it should be ${right}: a commit changes an account once (invariant 8).`;
@@ -145,9 +146,9 @@ export function honestLook({ by, id, at, before, after, ref }: Look): SafetyProp
   };
 }
 
-function toldOutcome(deed: NodeAction<Message>, look: TransactionId): Fact | undefined {
-  if (deed.deed !== "tell") return undefined;
-  const { node, message } = deed;
+function toldOutcome(action: NodeAction<Message>, look: TransactionId): Fact | undefined {
+  if (action.kind !== "notify") return undefined;
+  const { node, message } = action;
   if ((message.type !== "Told" && message.type !== "Decided") || message.id === look) return undefined;
   const text = `${node} told its application that ${message.id} is ${article(message.outcome)}`;
   return { key: "outcome", value: message.outcome, text };

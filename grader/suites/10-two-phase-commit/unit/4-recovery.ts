@@ -221,12 +221,12 @@ export function exploreAll(
   const reached = new Set<string>();
   const witness: SafetyProperty = {
     name: "what is reached",
-    facts: (deed) => {
-      const message = deed.deed === "tell" ? (deed.message as Partial<Told> | null) : null;
+    deriveFacts: (action) => {
+      const message = action.kind === "notify" ? (action.message as Partial<Told> | null) : null;
       if (message?.type === "Told") reached.add(String(message.outcome));
       return undefined;
     },
-    objection: () => undefined,
+    check: () => undefined,
   };
   const options = (classes: Exercise) => {
     const made = of.options(classes);

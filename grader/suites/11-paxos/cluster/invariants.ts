@@ -55,8 +55,8 @@ function chosenAmong(facts: readonly Done[], phase2Count: number): Done[] {
 function staysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
   return {
     name: "what is chosen is proposed by every later ballot (invariant 1)",
-    facts: (deed) => (deed.deed === "send" ? slotFacts(deed.node, deed.message) : undefined),
-    objection(fact, known) {
+    deriveFacts: (action) => (action.kind === "send" ? slotFacts(action.node, action.message) : undefined),
+    check(fact, known) {
       const all = [...known(fact.key), fact].map(doneOf);
       for (const chosen of chosenAmong(all, phase2Count)) {
         const other = all.find(
@@ -75,15 +75,15 @@ function staysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
 
 const keepsPromises: SafetyProperty<LeaderMessage> = {
   name: "an acceptor keeps its promises (invariant 4)",
-  facts(deed) {
-    if (deed.deed !== "send") return undefined;
-    const { node, message } = deed;
+  deriveFacts(action) {
+    if (action.kind !== "send") return undefined;
+    const { node, message } = action;
     if (message.type !== "Promised" && message.type !== "Accepted") return undefined;
     const { ballot } = message;
     const did = message.type === "Promised" ? "promised" : "accepted";
     return factOf(node, { did, node, ballot }, `${node} ${did} ballot ${ballotText(ballot)}`);
   },
-  objection(fact, known: KnownFacts) {
+  check(fact, known: KnownFacts) {
     const { did, ballot } = doneOf(fact);
     if (did !== "accepted") return undefined;
     const broken = known(fact.key).find((other) => {
@@ -98,15 +98,15 @@ const keepsPromises: SafetyProperty<LeaderMessage> = {
 function saysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
   return {
     name: "what is called chosen was accepted by enough acceptors in one ballot (invariant 2)",
-    facts(deed) {
-      if (deed.deed !== "send" && deed.deed !== "tell") return undefined;
-      const { node, message } = deed;
+    deriveFacts(action) {
+      if (action.kind !== "send" && action.kind !== "notify") return undefined;
+      const { node, message } = action;
       if (message.type !== "Chosen" && message.type !== "Apply") return slotFacts(node, message);
       const { slot, value } = message;
       const text = `${node} says that slot ${slot} is ${formatValue(value)}`;
       return { key: `said of slot ${slot}`, value, text };
     },
-    objection(fact, known) {
+    check(fact, known) {
       if (!String(fact.key).startsWith("said of ")) return undefined;
       const all = known(String(fact.key).slice("said of ".length)).map(doneOf);
       const isChosen = chosenAmong(all, phase2Count).some(
@@ -119,19 +119,19 @@ function saysChosen(phase2Count: number): SafetyProperty<LeaderMessage> {
 
 const oneValueInABallot = agreement<LeaderMessage>(
   "a ballot proposes one value for a slot, crash or not (invariant 3)",
-  (deed) => {
-    if (deed.deed !== "send" || deed.message.type !== "Accept") return undefined;
-    const { slot, ballot, value } = deed.message;
-    const text = `${deed.node} proposed ${formatValue(value)} for slot ${slot} as ballot ${ballotText(ballot)}`;
+  (action) => {
+    if (action.kind !== "send" || action.message.type !== "Accept") return undefined;
+    const { slot, ballot, value } = action.message;
+    const text = `${action.node} proposed ${formatValue(value)} for slot ${slot} as ballot ${ballotText(ballot)}`;
     return { key: `ballot ${ballotText(ballot)} in slot ${slot}`, value, text };
   },
 );
 
-const oneValueInASlot = agreement<LeaderMessage>("a slot has one value, forever (invariant 1)", (deed) => {
-  if (deed.deed !== "tell") return undefined;
-  const { message } = deed;
+const oneValueInASlot = agreement<LeaderMessage>("a slot has one value, forever (invariant 1)", (action) => {
+  if (action.kind !== "notify") return undefined;
+  const { message } = action;
   if (message.type !== "Chosen" && message.type !== "Apply") return undefined;
-  const text = `${deed.node} told its application that slot ${message.slot} is ${formatValue(message.value)}`;
+  const text = `${action.node} told its application that slot ${message.slot} is ${formatValue(message.value)}`;
   return { key: `slot ${message.slot}`, value: message.value, text };
 });
 

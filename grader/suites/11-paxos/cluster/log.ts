@@ -1,4 +1,4 @@
-import { invariantsOf } from "#lib/check";
+import { toInvariants } from "#lib/check";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -96,7 +96,7 @@ export function log(setting: RunSetting, plan: LogPlan): Cluster<Exercise> {
     },
     applications: Object.fromEntries(leaders.map((id) => [id, applicationOf(id)])) as never,
     invariants: [
-      ...invariantsOf(claims(config.phase2Count), "messages"),
+      ...toInvariants(claims(config.phase2Count), "messages"),
       {
         name: "each leader applies every command, in order, and once (invariant 7)",
         onEvent: () => applied.objection(),

@@ -1,4 +1,4 @@
-import { invariantsOf } from "#lib/check";
+import { toInvariants } from "#lib/check";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import type { Exercise, ProposerMessage } from "#protocol/11-paxos";
@@ -86,7 +86,7 @@ export function synod(setting: RunSetting, plan: SynodPlan): Cluster<Exercise> {
       ),
     },
     applications: Object.fromEntries(wishers) as never,
-    invariants: invariantsOf(claims(config.phase2Count), "messages"),
+    invariants: toInvariants(claims(config.phase2Count), "messages"),
     script(_sim, event) {
       if (event.kind === "restart" && !event.inApp) wishers.get(event.node)?.restarted();
     },

@@ -1,4 +1,4 @@
-import { agreement, type Fact, type SafetyProperty, told } from "#lib/check";
+import { agreement, describeFact, type Fact, type SafetyProperty } from "#lib/check";
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage } from "#protocol/12-raft";
 
@@ -6,13 +6,13 @@ import type { RaftMessage } from "#protocol/12-raft";
 export const quoted = (command: unknown): string => JSON.stringify(command);
 
 /** Facts with the same key never differ. The sentence tells them in their order, because a crash may lie between them. */
-function firstStays(name: string, facts: SafetyProperty<RaftMessage>["facts"]): SafetyProperty {
+function firstStays(name: string, facts: SafetyProperty<RaftMessage>["deriveFacts"]): SafetyProperty {
   const claim = agreement<RaftMessage>(name, facts);
-  const objection: SafetyProperty["objection"] = (fact, known) => {
+  const objection: SafetyProperty["check"] = (fact, known) => {
     const [first] = known(fact.key);
-    return claim.objection(fact, known) && `${told(first as Fact)}, and later ${told(fact)}.`;
+    return claim.check(fact, known) && `${describeFact(first as Fact)}, and later ${describeFact(fact)}.`;
   };
-  return { ...claim, objection } as SafetyProperty;
+  return { ...claim, check: objection } as SafetyProperty;
 }
 
 type Saying = (node: NodeId, term: number, type: RaftMessage["type"]) => Fact;
@@ -35,11 +35,11 @@ export function oneLeader(): SafetyProperty {
     const how = type === "BecameLeader" ? "became the leader" : `sent ${type} as the leader`;
     return { key: term, value: node, text: `${node} ${how} of term ${term}` };
   });
-  return firstStays("each term has at most one leader (invariant 1)", (deed): Fact | undefined => {
-    if (deed.deed !== "send" && deed.deed !== "tell") return undefined;
-    const { type } = deed.message;
+  return firstStays("each term has at most one leader (invariant 1)", (action): Fact | undefined => {
+    if (action.kind !== "send" && action.kind !== "notify") return undefined;
+    const { type } = action.message;
     const isLeaders = type === "AppendEntries" || type === "InstallSnapshot" || type === "BecameLeader";
-    return isLeaders ? leads(deed.node, deed.message.term, type) : undefined;
+    return isLeaders ? leads(action.node, action.message.term, type) : undefined;
   });
 }
 
@@ -47,9 +47,9 @@ export function oneLeader(): SafetyProperty {
 export function oneVote(): SafetyProperty {
   return firstStays(
     "a server votes for at most one candidate in each term, even if it crashes (invariant 6)",
-    (deed): Fact | undefined => {
-      if (deed.deed !== "send") return undefined;
-      const { node, to, message } = deed;
+    (action): Fact | undefined => {
+      if (action.kind !== "send") return undefined;
+      const { node, to, message } = action;
       const isVote = message.type === "RequestVoteReply" && message.voteGranted;
       if (!isVote && message.type !== "RequestVote") return undefined;
       const candidate = isVote ? to : node;
@@ -67,14 +67,14 @@ export function oneVote(): SafetyProperty {
 export function oneStateMachine(): SafetyProperty {
   return agreement<RaftMessage>(
     "two servers never apply different commands at the same index (invariant 5)",
-    (deed): Fact | undefined => {
-      if (deed.deed === "ask" && deed.message.type === "Compact") {
-        const { node, message } = deed;
+    (action): Fact | undefined => {
+      if (action.kind === "request" && action.message.type === "Compact") {
+        const { node, message } = action;
         const { lastIncludedIndex, data } = message;
         const text = () => `after entry ${lastIncludedIndex}, the state of ${node} was ${quoted(data)}`;
         return { key: stateAfter(lastIncludedIndex), value: data, text };
       }
-      return deed.deed === "tell" ? applied(deed.node, deed.message) : undefined;
+      return action.kind === "notify" ? applied(action.node, action.message) : undefined;
     },
   ) as SafetyProperty;
 }
@@ -115,16 +115,16 @@ function termsGoUp(): SafetyProperty {
   });
   return {
     name: "a server's term never goes down, even if the server crashes (invariant 7)",
-    facts(deed): Fact | undefined {
-      if (deed.deed !== "send" && deed.deed !== "tell") return undefined;
-      const message = deed.message as RaftMessage;
+    deriveFacts(action): Fact | undefined {
+      if (action.kind !== "send" && action.kind !== "notify") return undefined;
+      const message = action.message as RaftMessage;
       const term = termSaid(message);
-      return term === undefined ? undefined : says(deed.node, term, message.type);
+      return term === undefined ? undefined : says(action.node, term, message.type);
     },
-    objection(fact, known) {
+    check(fact, known) {
       for (const before of known(fact.key)) {
         if ((before.value as number) > (fact.value as number))
-          return `${told(before)}, and later ${told(fact)}.`;
+          return `${describeFact(before)}, and later ${describeFact(fact)}.`;
       }
       return undefined;
     },

@@ -1,4 +1,4 @@
-import { historyInvariant, invariantsOf, kv, linearizable } from "#lib/check";
+import { historyInvariant, kv, linearizable, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
@@ -82,7 +82,7 @@ export class RaftCluster {
       applications: Object.fromEntries(this.stores) as never,
       history: this.history as History<unknown, unknown>,
       invariants: [
-        ...invariantsOf(explorable(), "messages"),
+        ...toInvariants(explorable(), "messages"),
         this.watch.invariant(),
         historyInvariant("clients see a single state machine (invariant 9)", () =>
           linearizable(this.history.operations, kv),

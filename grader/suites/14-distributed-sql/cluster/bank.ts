@@ -1,4 +1,4 @@
-import { historyInvariant, invariantsOf, registerTransactions } from "#lib/check";
+import { historyInvariant, registerTransactions, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
 import type { Cluster, RunSetting } from "#lib/nemesis";
 import type { Random } from "#lib/random";
@@ -42,7 +42,7 @@ export function bank(setting: RunSetting, plan: BankPlan): Cluster<Exercise> {
         name: "every audit finds all the money (invariant 1)",
         onEvent: () => sides.find(([, { wrongTotal }]) => wrongTotal !== undefined)?.[1].wrongTotal,
       },
-      ...invariantsOf([oneOutcome()], "messages"),
+      ...toInvariants([oneOutcome()], "messages"),
       historyInvariant("transactions are strictly serializable (invariant 2)", () =>
         registerTransactions(history.operations, "strict-serializable"),
       ),

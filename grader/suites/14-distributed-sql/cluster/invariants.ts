@@ -5,9 +5,9 @@ import type { GatewayMessage } from "#protocol/14-distributed-sql";
 export function oneOutcome(): SafetyProperty {
   return agreement<GatewayMessage>(
     "a transaction has the same outcome at every key (invariant 3)",
-    (deed) => {
-      if (deed.deed !== "send") return undefined;
-      const { node, message } = deed;
+    (action) => {
+      if (action.kind !== "send") return undefined;
+      const { node, message } = action;
       if (message.type !== "Committed" && message.type !== "Aborted") return undefined;
       const { startTs, key } = message;
       const value = message.type === "Committed" ? message.commitTs : "aborted";

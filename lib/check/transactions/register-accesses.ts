@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { identity } from "../map-key.ts";
+import type { Version, VersionChain } from "./dependencies.ts";
 import type { RegisterStep, Transaction } from "./transaction.ts";
-import type { Version, VersionChain } from "./versions.ts";
 
 export type RegisterVersion = Version<RegisterStep>;
 

@@ -1,7 +1,7 @@
 import { Graph } from "../graph.ts";
-import type { Accesses, RegisterVersion } from "./register-order.ts";
+import type { Dependency } from "./dependencies.ts";
+import type { Accesses, RegisterVersion } from "./register-accesses.ts";
 import type { RegisterStep } from "./transaction.ts";
-import type { Dependency } from "./versions.ts";
 
 /** Two versions of one key. */
 export type Pair = readonly [RegisterVersion, RegisterVersion];

@@ -1,6 +1,6 @@
 import type { Json } from "#lib/sim";
 import type { Edge } from "../graph.ts";
-import { refuseOverlaps } from "../overlaps.ts";
+import { refuseOverlaps } from "../well-formed.ts";
 import type { Transaction } from "./transaction.ts";
 
 /** A state that one key had. */
