@@ -89,7 +89,7 @@ function drawingsOf({ path, text }: RegeneratedFile): RegeneratedFile[] {
     const isSame =
       existsSync(join(projectRoot, place)) && readFileSync(join(projectRoot, place), "utf8") === drawing;
     const differences = isSame ? [] : [`${place} is not a drawing of the run at ${path}:${fence.line}`];
-    return [{ path: place, text: drawing, differences, faults: [] }];
+    return [{ path: place, text: drawing, differences, errors: [] }];
   });
 }
 

@@ -19,7 +19,7 @@ if (!hasQueue) console.log("Grading a class over a queue was skipped: it needs r
 
 test("machines with the same course agree on its version, whatever they are grading", () => {
   const root = join(projectRoot, "grader/runner/fixture");
-  const exam = { chapters: ["90-counter"], seed: 1, seeds: 1 };
+  const exam = { chapters: ["90-counter"], seed: 1, runs: 1 };
   const before = computeGradingVersion(root, exam);
   mkdirSync(join(root, ".workbook"), { recursive: true });
   const folder = mkdtempSync(join(root, ".workbook/version-"));
@@ -31,7 +31,7 @@ test("machines with the same course agree on its version, whatever they are grad
 
 test("a chapter that was left as it was handed out is graded once for all, unless the machine got in the way", async () => {
   const root = join(projectRoot, "grader/runner/fixture");
-  const exam = { chapters: ["90-counter"], seed: 1, seeds: 1 };
+  const exam = { chapters: ["90-counter"], seed: 1, runs: 1 };
   const stubs = Object.entries(pristineStubs(root, "90-counter"));
   const withEnd = (end: string) => ({
     files: new Map(stubs.map(([file, stub]) => [`90-counter/${file}`, stub + end])),

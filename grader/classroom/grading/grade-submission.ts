@@ -19,7 +19,7 @@ export interface GradingConfig {
   readonly runs: number;
 }
 
-export type GradingResult = Pick<SubmissionRecord, "report" | "why">;
+export type GradingResult = Pick<SubmissionRecord, "report" | "ungradedReason">;
 
 /** Where submissions lie while they are graded: in folders with the number of the grader's process, so that leftovers are known. */
 const workFolder = (root: string) => statePath(root, "class");

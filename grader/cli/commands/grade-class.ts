@@ -67,9 +67,15 @@ export async function command(args: string[]): Promise<number> {
   const exam = {
     chapters: selectChapters(root, chapters ?? numbers),
     seed: wholeNumber("seed", values.seed ?? secret, 0, defaultSeed),
-    seeds: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
+    runs: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
   };
-  const options = { root, from: resolve(from), out: resolve(out), exam, shard: shardOf(shard) };
+  const options = {
+    root,
+    submissionsFolder: resolve(from),
+    out: resolve(out),
+    config: exam,
+    shard: shardOf(shard),
+  };
   const launch = await safeLaunch();
   await alone(options.out);
   const begun = performance.now();
