@@ -22,12 +22,12 @@ if (major < 20 || (major === 20 && minor < 19)) {
   );
 }
 
-const { builtCommands, builtProgram } = await import("./build/bundle-cache.mjs");
+const { builtCommands, bundleProgram } = await import("./build/bundle-cache.mjs");
 
 async function load() {
   try {
     if (builtCommands.includes(process.argv[2]))
-      return await import(pathToFileURL(await builtProgram("cli")).href);
+      return await import(pathToFileURL(await bundleProgram("cli")).href);
     // Vite loads in half the time if nothing that reads TypeScript stands in between.
     if (process.argv[2] === "book") await import("vite");
     const { register } = await import("tsx/esm/api");

@@ -62,7 +62,7 @@ const tasks = {
  * What runs in a sandbox: "sandbox" or "probes". As a short script it starts in three quarters of the time that a module takes. The script
  * is strict, because otherwise the work could reach the functions that call it.
  */
-export async function builtForSandbox(name) {
+export async function bundleSandboxProgram(name) {
   const options = {
     format: "cjs",
     platform: "node",
@@ -75,7 +75,7 @@ export async function builtForSandbox(name) {
 }
 
 /** A program of the grader's own, by its name above, as a module. */
-export async function builtProgram(name) {
+export async function bundleProgram(name) {
   return await kept(`${name}.mjs`, exportsOf(join(project, programs[name])), {
     format: "es",
     platform: "node",
@@ -89,7 +89,7 @@ export async function builtProgram(name) {
 }
 
 /** The script of the page that shows a run. */
-export async function builtPicture() {
+export async function bundleViewer() {
   const text = `import ${JSON.stringify(join(project, "grader/replay/viewer/client/main.ts"))};`;
   return await kept("picture.js", text, {
     format: "iife",
@@ -103,7 +103,7 @@ export async function builtPicture() {
  * A chapter's suites and scenarios as one script. Its `files` has a function for each, by the part's number or by the names "scenarios" and
  * "questions", that brings it to life.
  */
-export async function builtSuites(root, slug) {
+export async function bundleSuites(root, slug) {
   const folder = join(root, "grader", "suites", slug);
   const files = readdirSync(folder).flatMap((name) => {
     const [, part, scenarios] = /^(?:(\d+)-.*\.test|(scenarios|questions))\.ts$/.exec(name) ?? [];
@@ -123,7 +123,7 @@ export async function builtTasks() {
 }
 
 /** What a chapter's protocol exports besides types. */
-export async function builtProtocol(root, slug) {
+export async function bundleProtocol(root, slug) {
   return await kept(
     `${slug}-protocol.cjs`,
     exportsOf(join(root, "exercises", slug, "protocol.ts")),
@@ -132,7 +132,7 @@ export async function builtProtocol(root, slug) {
 }
 
 /** A chapter's rubric as JSON. */
-export async function builtRubric(root, slug) {
+export async function bundleRubric(root, slug) {
   const text = `export { default } from ${JSON.stringify(join(root, "grader", "suites", slug, "rubric.ts"))};`;
   return await kept(`${slug}-rubric.json`, text, besideWork, (script) => {
     const exports = {};
@@ -142,7 +142,7 @@ export async function builtRubric(root, slug) {
 }
 
 /** A text that is no file, such as an example of a chapter, as a script. */
-export async function builtText(text) {
+export async function bundleText(text) {
   return (await bundle(text, besideWork)).code;
 }
 

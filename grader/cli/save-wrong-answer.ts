@@ -85,11 +85,11 @@ async function findLoss(
   for (const { part, title } of parts) {
     const verdict = await grader.grade({
       chapter: slug,
-      layers,
+      overlay: layers,
       parts: [part],
-      stopAtFirstLoss: true,
+      stopAtFirstFailure: true,
       seed,
-      seeds,
+      runs: seeds,
     });
     const loss = firstFailure(verdict);
     if (loss?.isOurs) throw new UsageError(`Part ${part} could not be graded: ${loss.message}`);

@@ -24,14 +24,14 @@ export function parse(text: string): AstNode {
   } catch (error) {
     const { message, pos } = error as { message: string; pos?: number };
     const what = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "it does not parse";
-    throw new ParseError(what, lineAt(text, pos ?? 0));
+    throw new ParseError(what, getLineNumber(text, pos ?? 0));
   }
 }
 
 /** The place that was asked for last. Most are asked for in their order, so only the text in between has to be read. */
 let last = { text: "", position: 0, line: 1 };
 
-export function lineAt(text: string, position: number): number {
+export function getLineNumber(text: string, position: number): number {
   const isAfter = text === last.text && position >= last.position;
   let line = isAfter ? last.line : 1;
   const from = isAfter ? last.position : 0;
@@ -40,20 +40,20 @@ export function lineAt(text: string, position: number): number {
   return line;
 }
 
-export function isSyntax(value: unknown): value is AstNode {
+export function isAstNode(value: unknown): value is AstNode {
   return typeof value === "object" && value !== null && typeof (value as AstNode).type === "string";
 }
 
 /** The node in a field, if there is one. */
-export function child(node: AstNode, field: string): AstNode | undefined {
+export function getChild(node: AstNode, field: string): AstNode | undefined {
   const value = node[field];
-  return isSyntax(value) ? value : undefined;
+  return isAstNode(value) ? value : undefined;
 }
 
 /** The nodes in a field that holds a list. */
-export function list(node: AstNode, field: string): AstNode[] {
+export function getChildren(node: AstNode, field: string): AstNode[] {
   const value = node[field];
-  return Array.isArray(value) ? value.filter(isSyntax) : [];
+  return Array.isArray(value) ? value.filter(isAstNode) : [];
 }
 
 /** Fields and kinds that hold types: they are gone when the program runs. */
@@ -72,8 +72,8 @@ export function walk(
     if (typeFields.has(field)) continue;
     const value = node[field];
     if (Array.isArray(value)) {
-      for (const item of value) if (isSyntax(item)) walk(item, visit, node);
-    } else if (isSyntax(value)) {
+      for (const item of value) if (isAstNode(item)) walk(item, visit, node);
+    } else if (isAstNode(value)) {
       walk(value, visit, node);
     }
   }
@@ -89,28 +89,28 @@ const wrappers = new Set([
 /** An expression without the parentheses and the `as T` around it. */
 export function unwrapExpression(node: AstNode | undefined): AstNode | undefined {
   let inner = node;
-  while (inner && wrappers.has(inner.type)) inner = child(inner, "expression");
+  while (inner && wrappers.has(inner.type)) inner = getChild(inner, "expression");
   return inner;
 }
 
 /** The names that a pattern binds: a, b and c in `{ a, x: [b], ...c }`. */
-export function namesIn(pattern: AstNode | undefined): string[] {
+export function getBoundNames(pattern: AstNode | undefined): string[] {
   if (!pattern) return [];
   switch (pattern.type) {
     case "Identifier":
       return [String(pattern.name)];
     case "ObjectPattern":
-      return list(pattern, "properties").flatMap((item) =>
-        namesIn(child(item, "value") ?? child(item, "argument")),
+      return getChildren(pattern, "properties").flatMap((item) =>
+        getBoundNames(getChild(item, "value") ?? getChild(item, "argument")),
       );
     case "ArrayPattern":
-      return list(pattern, "elements").flatMap(namesIn);
+      return getChildren(pattern, "elements").flatMap(getBoundNames);
     case "AssignmentPattern":
-      return namesIn(child(pattern, "left"));
+      return getBoundNames(getChild(pattern, "left"));
     case "RestElement":
-      return namesIn(child(pattern, "argument"));
+      return getBoundNames(getChild(pattern, "argument"));
     case "TSParameterProperty":
-      return namesIn(child(pattern, "parameter"));
+      return getBoundNames(getChild(pattern, "parameter"));
     default:
       return [];
   }

@@ -1,6 +1,6 @@
-import { type AstNode, child, lineAt, list, ParseError, parse } from "./ast.ts";
+import { type AstNode, getChild, getChildren, getLineNumber, ParseError, parse } from "./ast.ts";
 import { instrument } from "./instrument.ts";
-import { findRestrictionViolations, type RefusalOptions } from "./restrictions.ts";
+import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
 import { type Import, stripTypes } from "./strip-types.ts";
 
 /** A file of the work as it was written. The caller has read it, from a disk or from an editor. */
@@ -16,11 +16,11 @@ export interface SourceFile {
 export interface CompiledFile {
   readonly file: string;
   readonly path: string;
-  readonly refusal?: string;
+  readonly error?: string;
   readonly code: string;
   readonly imports: readonly Import[];
   /** "file:line" of each loop and function, by the number that its guard passes on. */
-  readonly sites: readonly string[];
+  readonly locations: readonly string[];
 }
 
 /** The work under test: text only, so that it can cross into a fork or a worker. */
@@ -33,7 +33,7 @@ export interface CompiledSubmission {
   readonly libraries: readonly string[];
 }
 
-export interface Written {
+export interface SubmissionSource {
   readonly slug: string;
   readonly files: readonly SourceFile[];
   /** The texts of index.ts, the base layer first: a learner who broke it still has the names of the one below. */
@@ -47,13 +47,13 @@ export interface Written {
  * earlier works, so that of two works that differ in one file only that file is prepared again.
  */
 export function compileFiles(
-  { slug, files, indexes, libraries }: Written,
+  { slug, files, indexes, libraries }: SubmissionSource,
   known: Map<string, CompiledFile> = new Map(),
 ): CompiledSubmission {
   const names = files.map(({ file }) => file);
   const options = {
     slug,
-    has: (name: string) => names.includes(name),
+    hasFile: (name: string) => names.includes(name),
     hasLibrary: (name: string) => libraries.includes(name),
   };
   const compiled = files.map((written) => {
@@ -71,23 +71,23 @@ export function compileFiles(
   };
 }
 
-function prepareFile({ file, path, text }: SourceFile, options: RefusalOptions): CompiledFile {
+function prepareFile({ file, path, text }: SourceFile, options: RestrictionOptions): CompiledFile {
   const refused = (line: number, what: string): CompiledFile => {
-    return { file, path, refusal: `${path}:${line} ${what}.`, code: "", imports: [], sites: [] };
+    return { file, path, error: `${path}:${line} ${what}.`, code: "", imports: [], locations: [] };
   };
   try {
     const tree = parse(text);
     const [first] = findRestrictionViolations(text, tree, options);
-    if (first) return refused(first.line, first.sentence);
+    if (first) return refused(first.line, first.message);
     const { text: plain, imports, exports, unerasable } = stripTypes(text, tree);
-    if (unerasable) return refused(lineAt(text, unerasable.at), `has ${unerasable.what}`);
+    if (unerasable) return refused(getLineNumber(text, unerasable.at), `has ${unerasable.what}`);
     const sites: string[] = [];
     return {
       file,
       path,
       code: head(imports, exports) + instrument(plain, tree, path, sites),
       imports,
-      sites,
+      locations: sites,
     };
   } catch (error) {
     if (error instanceof ParseError) return refused(error.line, `does not parse: ${lower(error.message)}`);
@@ -96,8 +96,8 @@ function prepareFile({ file, path, text }: SourceFile, options: RefusalOptions):
 }
 
 /** The places of all files, one after another: a fork says by such a number what ran last. */
-export function sitesOf({ files }: CompiledSubmission): string[] {
-  return files.flatMap(({ sites }) => sites);
+export function listLocations({ files }: CompiledSubmission): string[] {
+  return files.flatMap(({ locations: sites }) => sites);
 }
 
 /** One line before the first: what comes in is a variable that is set as soon as the other file has it, so that files may form a circle. */
@@ -125,7 +125,7 @@ function exportsOf(indexes: readonly string[]): { [name: string]: string } {
   const found: { [name: string]: string } = {};
   for (const text of indexes) {
     try {
-      for (const statement of list(parse(text), "body")) {
+      for (const statement of getChildren(parse(text), "body")) {
         if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
           readExport(statement, found);
       }
@@ -137,10 +137,10 @@ function exportsOf(indexes: readonly string[]): { [name: string]: string } {
 }
 
 function readExport(statement: AstNode, found: { [name: string]: string }): void {
-  const from = child(statement, "source")?.value;
+  const from = getChild(statement, "source")?.value;
   if (typeof from !== "string") return;
-  for (const specifier of list(statement, "specifiers")) {
+  for (const specifier of getChildren(statement, "specifiers")) {
     if (specifier.exportKind !== "type")
-      found[String(child(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
+      found[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
   }
 }

@@ -1,8 +1,13 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../course/paths.ts";
-import { type CompiledFile, type CompiledSubmission, compileFiles, type Written } from "./compile-files.ts";
-import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
+import {
+  type CompiledFile,
+  type CompiledSubmission,
+  compileFiles,
+  type SubmissionSource,
+} from "./compile-files.ts";
+import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
 
 export type { CompiledFile, CompiledSubmission } from "./compile-files.ts";
 
@@ -13,12 +18,12 @@ const mostKnown = 500;
 /** Reads a chapter's files through the layers. A file that cannot be used keeps its refusal, and the others are untouched. */
 export function compile(slug: string, layers: Overlay): CompiledSubmission {
   if (known.size > mostKnown) known.clear();
-  return compileFiles(written(slug, layers), known);
+  return compileFiles(readSubmissionSource(slug, layers), known);
 }
 
 /** What the layers have of a chapter, as it was written. */
-export function written(slug: string, layers: Overlay): Written {
-  const files = filesOf(layers)
+export function readSubmissionSource(slug: string, layers: Overlay): SubmissionSource {
+  const files = listOverlayFiles(layers)
     .filter((name) => name !== "index.ts")
     .map((file) => {
       const path = findFile(layers, file) as string;

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
-import { builtProgram } from "../build/bundle-cache.mjs";
-import { compileFiles, type Written } from "./compile-files.ts";
-import { type CompiledFile, type CompiledSubmission, written } from "./compile-folder.ts";
+import { bundleProgram } from "../build/bundle-cache.mjs";
+import { compileFiles, type SubmissionSource } from "./compile-files.ts";
+import { type CompiledFile, type CompiledSubmission, readSubmissionSource } from "./compile-folder.ts";
 import type { Overlay } from "./overlay.ts";
 
 /** So short a text can't be nested deeply enough to do harm. */
@@ -15,7 +15,7 @@ const limits = "ulimit -c 0; ulimit -t 10";
  * process has other work to grade.
  */
 export async function compileInSubprocess(slug: string, layers: Overlay): Promise<CompiledSubmission> {
-  const given = written(slug, layers);
+  const given = readSubmissionSource(slug, layers);
   const texts = [...given.files.map(({ text }) => text), ...given.indexes];
   if (texts.every(({ length }) => length <= harmlessLength)) return compileFiles(given);
   const whole = await read(given);
@@ -28,20 +28,20 @@ export async function compileInSubprocess(slug: string, layers: Overlay): Promis
 }
 
 /** The other files are empty. */
-function only(given: Written, isWanted: (file: string) => boolean): Written {
+function only(given: SubmissionSource, isWanted: (file: string) => boolean): SubmissionSource {
   return { ...given, files: given.files.map((one) => (isWanted(one.file) ? one : { ...one, text: "" })) };
 }
 
 function refused(file: CompiledFile): CompiledFile {
   return {
     ...file,
-    refusal: `${file.path} can't be read: it is too long, or parentheses stand in each other thousands of times.`,
+    error: `${file.path} can't be read: it is too long, or parentheses stand in each other thousands of times.`,
   };
 }
 
 /** Undefined if the process died of it. */
-async function read(given: Written): Promise<CompiledSubmission | undefined> {
-  const command = [process.execPath, await builtProgram("reader")];
+async function read(given: SubmissionSource): Promise<CompiledSubmission | undefined> {
+  const command = [process.execPath, await bundleProgram("reader")];
   const child = spawn("/bin/bash", ["--norc", "-c", `${limits}; exec "$@"`, "reader", ...command], {
     stdio: ["pipe", "pipe", "ignore"],
   });

@@ -1,5 +1,5 @@
 import MagicString from "magic-string";
-import { type AstNode, child, lineAt, list, walk } from "./ast.ts";
+import { type AstNode, getChild, getChildren, getLineNumber, walk } from "./ast.ts";
 
 const loops = new Set([
   "ForStatement",
@@ -17,11 +17,11 @@ const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFu
  */
 export function instrument(text: string, tree: AstNode, file: string, sites: string[]): string {
   const result = new MagicString(text);
-  const site = (node: AstNode) => sites.push(`${file}:${lineAt(text, node.start)}`) - 1;
+  const site = (node: AstNode) => sites.push(`${file}:${getLineNumber(text, node.start)}`) - 1;
 
   // An opening sticks to the text after it, and a closing to the text before it. So they nest rightly even where two loops touch.
   walk(tree, (node, parent) => {
-    const body = child(node, "body");
+    const body = getChild(node, "body");
     if (!body) return;
     if (body.type === "ClassBody") result.appendRight(body.start + 1, showingPrivate(body));
     else if (loops.has(node.type)) {
@@ -53,8 +53,8 @@ export function instrument(text: string, tree: AstNode, file: string, sites: str
 
 /** A method that gives a class's private fields to pictures of a run and to the explorer, and to no verdict: see `snapshotOf`. */
 function showingPrivate(body: AstNode): string {
-  const names = list(body, "body").flatMap((member) => {
-    const key = child(member, "key");
+  const names = getChildren(body, "body").flatMap((member) => {
+    const key = getChild(member, "key");
     const isField = member.type === "PropertyDefinition" && member.static !== true;
     return isField && key?.type === "PrivateIdentifier" ? [`#${key.name}`] : [];
   });

@@ -13,7 +13,7 @@ export function findFile(layers: Overlay, file: string): string | undefined {
 const beside = new Set(["protocol.ts", "claims.ts"]);
 
 /** The names of the work's files in all layers. */
-export function filesOf(layers: Overlay): string[] {
+export function listOverlayFiles(layers: Overlay): string[] {
   const names = new Set<string>();
   for (const layer of layers) {
     if (!existsSync(layer)) continue;

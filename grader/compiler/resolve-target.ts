@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { UsageError } from "../course/chapters.ts";
 import { exercisePath, solutionPath } from "../course/paths.ts";
-import { filesOf, isFolder, type Overlay } from "./overlay.ts";
+import { isFolder, listOverlayFiles, type Overlay } from "./overlay.ts";
 
 /** Whose work is graded: the learner's own unless told, `solutions`, or a folder that is laid out like exercises/. */
 export function resolveOverlay(root: string, slug: string, against: string | undefined): Overlay {
@@ -29,5 +29,5 @@ export function resolveOverlay(root: string, slug: string, against: string | und
 }
 
 function holdsAny(folder: string, stubs: string): boolean {
-  return filesOf([stubs]).some((file) => existsSync(join(folder, file)));
+  return listOverlayFiles([stubs]).some((file) => existsSync(join(folder, file)));
 }

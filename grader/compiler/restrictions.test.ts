@@ -5,11 +5,11 @@ import { findRestrictionViolations } from "./restrictions.ts";
 function sentences(text: string): string[] {
   const options = {
     slug: "05-partitioning",
-    has: (file: string) => file === "hash.ts",
+    hasFile: (file: string) => file === "hash.ts",
     hasLibrary: (name: string) => name === "sim",
   };
   return findRestrictionViolations(text, parse(text), options).map(
-    ({ line, sentence }) => `${line} ${sentence}`,
+    ({ line, message: sentence }) => `${line} ${sentence}`,
   );
 }
 

@@ -1,16 +1,25 @@
-import { type AstNode, child, isSyntax, lineAt, list, namesIn, unwrapExpression, walk } from "./ast.ts";
+import {
+  type AstNode,
+  getBoundNames,
+  getChild,
+  getChildren,
+  getLineNumber,
+  isAstNode,
+  unwrapExpression,
+  walk,
+} from "./ast.ts";
 
 /** Something that a submission may not do, as a sentence that says what to do instead. */
 export interface RestrictionViolation {
   readonly line: number;
-  readonly sentence: string;
+  readonly message: string;
 }
 
-export interface RefusalOptions {
+export interface RestrictionOptions {
   /** "05-partitioning": the only protocol that may be imported. */
   readonly slug: string;
   /** Whether the submission has a file: "hash.ts". */
-  has(file: string): boolean;
+  hasFile(file: string): boolean;
   /** Whether there is a library: "sim". */
   hasLibrary(name: string): boolean;
 }
@@ -22,11 +31,11 @@ export interface RefusalOptions {
 export function findRestrictionViolations(
   text: string,
   tree: AstNode,
-  options: RefusalOptions,
+  options: RestrictionOptions,
 ): RestrictionViolation[] {
   const refusals: RestrictionViolation[] = [];
   const refuse = (node: AstNode, sentence: string) =>
-    refusals.push({ line: lineAt(text, node.start), sentence });
+    refusals.push({ line: getLineNumber(text, node.start), message: sentence });
   const declared = new Set<string>();
   walk(tree, (node) => {
     for (const name of bindings(node)) declared.add(name);
@@ -50,16 +59,20 @@ type Refuse = (node: AstNode, sentence: string) => void;
 /** What guard.ts and prepare.ts add to the text. A work with a variable of such a name could count its own rounds. */
 const ofGuards = /^__(round|enter|count\d*|import|export)$/;
 
-function imports(node: AstNode, { slug, has, hasLibrary }: RefusalOptions, refuse: Refuse): void {
+function imports(
+  node: AstNode,
+  { slug, hasFile: has, hasLibrary }: RestrictionOptions,
+  refuse: Refuse,
+): void {
   if (node.type === "ImportExpression") {
     refuse(node, "imports at run time; write an `import` line at the top of the file instead");
     return;
   }
-  if (node.type === "MetaProperty" && child(node, "meta")?.name === "import") {
+  if (node.type === "MetaProperty" && getChild(node, "meta")?.name === "import") {
     refuse(node, "uses import.meta, which a node does not have; leave it out");
     return;
   }
-  const from = child(node, "source")?.value;
+  const from = getChild(node, "source")?.value;
   if (typeof from !== "string" || !/^(Import|Export)/.test(node.type)) return;
   const library = /^#lib\/([a-z]+)$/.exec(from)?.[1];
   if (from === `#protocol/${slug}` || (library !== undefined && hasLibrary(library))) return;
@@ -124,7 +137,7 @@ function globals(name: string, parent: AstNode | undefined): string | undefined 
 }
 
 function propertyOf(member: AstNode): string | undefined {
-  const property = child(member, "property");
+  const property = getChild(member, "property");
   if (!property) return undefined;
   return String(member.computed ? property.value : property.name);
 }
@@ -147,19 +160,19 @@ function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
 function bindings(node: AstNode): string[] {
   switch (node.type) {
     case "VariableDeclarator":
-      return namesIn(child(node, "id"));
+      return getBoundNames(getChild(node, "id"));
     case "FunctionDeclaration":
     case "FunctionExpression":
     case "ArrowFunctionExpression":
-      return [...namesIn(child(node, "id")), ...list(node, "params").flatMap(namesIn)];
+      return [...getBoundNames(getChild(node, "id")), ...getChildren(node, "params").flatMap(getBoundNames)];
     case "ClassDeclaration":
-      return namesIn(child(node, "id"));
+      return getBoundNames(getChild(node, "id"));
     case "CatchClause":
-      return namesIn(child(node, "param"));
+      return getBoundNames(getChild(node, "param"));
     case "ImportSpecifier":
     case "ImportDefaultSpecifier":
     case "ImportNamespaceSpecifier":
-      return namesIn(child(node, "local"));
+      return getBoundNames(getChild(node, "local"));
     default:
       return [];
   }
@@ -188,18 +201,18 @@ function sharedState(tree: AstNode, refuse: Refuse): void {
     const changed = changedRoot(node);
     if (changed && isAtLoad(node)) filled.add(changed);
   });
-  for (const statement of list(tree, "body")) {
+  for (const statement of getChildren(tree, "body")) {
     const declaration = /^Export/.test(statement.type)
-      ? (child(statement, "declaration") ?? statement)
+      ? (getChild(statement, "declaration") ?? statement)
       : statement;
     if (declaration.type === "VariableDeclaration" && declaration.declare !== true) {
-      for (const variable of list(declaration, "declarations")) {
-        const names = namesIn(child(variable, "id"));
+      for (const variable of getChildren(declaration, "declarations")) {
+        const names = getBoundNames(getChild(variable, "id"));
         if (declaration.kind !== "const") {
           refuse(variable, `keeps ${names.join(", ")} in a module variable; ${remedy}`);
           continue;
         }
-        const made = mutable(child(variable, "init"));
+        const made = mutable(getChild(variable, "init"));
         // A table that is filled while the file is loaded, and never again, is a constant.
         const isTable = names.some((name) => filled.has(name));
         if (made && !isTable)
@@ -208,12 +221,12 @@ function sharedState(tree: AstNode, refuse: Refuse): void {
       }
     }
     if (declaration.type === "FunctionDeclaration" || declaration.type === "ClassDeclaration") {
-      for (const name of namesIn(child(declaration, "id"))) constants.add(name);
+      for (const name of getBoundNames(getChild(declaration, "id"))) constants.add(name);
     }
   }
   walk(tree, (node) => {
     if (node.type === "PropertyDefinition" && node.static === true) {
-      const made = mutable(child(node, "value"));
+      const made = mutable(getChild(node, "value"));
       if (node.readonly !== true || made) refuse(node, `keeps state in a static field; ${remedy}`);
     }
     const changed = changedRoot(node);
@@ -235,14 +248,16 @@ function functionsIn(tree: AstNode): AstNode[] {
 function mutable(init: AstNode | undefined): string | undefined {
   const value = unwrapExpression(init);
   if (value?.type === "NewExpression") {
-    const callee = child(value, "callee");
+    const callee = getChild(value, "callee");
     const name = callee?.type === "Identifier" ? String(callee.name) : "class";
     return name === "RegExp" || name.endsWith("Error")
       ? undefined
       : `${/^[AEIOU]/.test(name) ? "an" : "a"} ${name}`;
   }
-  if (value?.type === "ArrayExpression" && list(value, "elements").length === 0) return "an empty array";
-  if (value?.type === "ObjectExpression" && list(value, "properties").length === 0) return "an empty object";
+  if (value?.type === "ArrayExpression" && getChildren(value, "elements").length === 0)
+    return "an empty array";
+  if (value?.type === "ObjectExpression" && getChildren(value, "properties").length === 0)
+    return "an empty object";
   return undefined;
 }
 
@@ -252,16 +267,17 @@ const mutators = new Set(
 
 /** The name of the variable whose contents a node changes: `table` in `table.a[1] = 2`. */
 function changedRoot(node: AstNode): string | undefined {
-  if (node.type === "AssignmentExpression") return rootOf(child(node, "left"));
-  if (node.type === "UpdateExpression") return rootOf(child(node, "argument"));
-  if (node.type === "UnaryExpression" && node.operator === "delete") return rootOf(child(node, "argument"));
+  if (node.type === "AssignmentExpression") return rootOf(getChild(node, "left"));
+  if (node.type === "UpdateExpression") return rootOf(getChild(node, "argument"));
+  if (node.type === "UnaryExpression" && node.operator === "delete")
+    return rootOf(getChild(node, "argument"));
   if (node.type !== "CallExpression") return undefined;
-  const callee = unwrapExpression(child(node, "callee"));
+  const callee = unwrapExpression(getChild(node, "callee"));
   if (callee?.type !== "MemberExpression") return undefined;
   if (mutators.has(propertyOf(callee) ?? "")) return rootOf(callee);
-  const target = unwrapExpression(list(node, "arguments")[0]);
+  const target = unwrapExpression(getChildren(node, "arguments")[0]);
   const isAssign =
-    child(callee, "object")?.name === "Object" && /^(assign|define)/.test(propertyOf(callee) ?? "");
+    getChild(callee, "object")?.name === "Object" && /^(assign|define)/.test(propertyOf(callee) ?? "");
   return isAssign && target?.type === "Identifier" ? String(target.name) : undefined;
 }
 
@@ -269,7 +285,7 @@ function changedRoot(node: AstNode): string | undefined {
 function rootOf(target: AstNode | undefined): string | undefined {
   let node = unwrapExpression(target);
   if (node?.type !== "MemberExpression") return undefined;
-  while (node?.type === "MemberExpression") node = unwrapExpression(child(node, "object"));
+  while (node?.type === "MemberExpression") node = unwrapExpression(getChild(node, "object"));
   return node?.type === "Identifier" ? String(node.name) : undefined;
 }
 
@@ -277,7 +293,7 @@ function rootOf(target: AstNode | undefined): string | undefined {
 function isShadowed(tree: AstNode, name: string): boolean {
   let count = 0;
   walk(tree, (node) => {
-    if (isSyntax(node) && bindings(node).includes(name)) count++;
+    if (isAstNode(node) && bindings(node).includes(name)) count++;
   });
   return count > 1;
 }

@@ -1,4 +1,4 @@
-import { type AstNode, child, isSyntax, list, namesIn, walk } from "./ast.ts";
+import { type AstNode, getBoundNames, getChild, getChildren, isAstNode, walk } from "./ast.ts";
 
 /** A file as it runs: no types, no imports and exports. Every sign that is left stands where it stood, so no map is needed. */
 export interface StrippedModule {
@@ -69,30 +69,30 @@ export function stripTypes(text: string, tree: AstNode): StrippedModule {
     if (/^Export(Named|All)/.test(node.type)) {
       if (exported(node, signs, imports, exports)) return;
     }
-    if (node.type === "ArrowFunctionExpression") signs.liftArrow(child(node, "returnType"), text);
+    if (node.type === "ArrowFunctionExpression") signs.liftArrow(getChild(node, "returnType"), text);
     cast(node, signs, text);
     if (node.type === "ClassDeclaration" || node.type === "ClassExpression") {
-      const [first] = list(node, "implements");
+      const [first] = getChildren(node, "implements");
       if (first)
-        signs.blank(text.lastIndexOf("implements", first.start), (child(node, "body") as AstNode).start);
+        signs.blank(text.lastIndexOf("implements", first.start), (getChild(node, "body") as AstNode).start);
       if (node.abstract === true) signs.blank(node.start, node.start + "abstract".length);
     }
     if (node.type === "PropertyDefinition" || node.type === "MethodDefinition") member(node, signs, text);
     if (node.type === "Identifier" && node.optional === true && parent?.type !== "MemberExpression")
       signs.blankSign("?", node.start + String(node.name).length, text);
     if (node.type === "VariableDeclarator" && node.definite === true)
-      signs.blankSign("!", node.start + String(child(node, "id")?.name).length, text);
-    const [self] = list(node, "params");
+      signs.blankSign("!", node.start + String(getChild(node, "id")?.name).length, text);
+    const [self] = getChildren(node, "params");
     if (self?.type === "Identifier" && self.name === "this") {
-      const next = list(node, "params")[1];
+      const next = getChildren(node, "params")[1];
       signs.blank(self.start, next ? next.start : self.end);
     }
     for (const field in node) {
       // It is blank already, and an index signature in it would put its semicolon there.
       if (field === "typeAnnotation" && casts.has(node.type)) continue;
       const value = node[field];
-      if (Array.isArray(value)) for (const item of value) isSyntax(item) && visit(item, node);
-      else if (isSyntax(value)) visit(value, node);
+      if (Array.isArray(value)) for (const item of value) isAstNode(item) && visit(item, node);
+      else if (isAstNode(value)) visit(value, node);
     }
   };
   visit(tree, undefined);
@@ -128,23 +128,25 @@ class Blanks {
 }
 
 function hasNoBody(node: AstNode): boolean {
-  return node.type === "MethodDefinition" && child(node, "value")?.type === "TSEmptyBodyFunctionExpression";
+  return (
+    node.type === "MethodDefinition" && getChild(node, "value")?.type === "TSEmptyBodyFunctionExpression"
+  );
 }
 
 /** `x as T`, `x satisfies T`, `x!`. */
 function cast(node: AstNode, signs: Blanks, text: string): void {
   if (node.type === "TSNonNullExpression") signs.blank(node.end - 1, node.end);
   else if (node.type === "TSAsExpression" || node.type === "TSSatisfiesExpression") {
-    const type = child(node, "typeAnnotation") as AstNode;
+    const type = getChild(node, "typeAnnotation") as AstNode;
     const word = node.type === "TSAsExpression" ? "as" : "satisfies";
     signs.blank(text.lastIndexOf(word, type.start - 1), node.end);
   } else if (node.type === "TSTypeAssertion") {
-    signs.blank(node.start, (child(node, "expression") as AstNode).start);
+    signs.blank(node.start, (getChild(node, "expression") as AstNode).start);
   }
 }
 
 function member(node: AstNode, signs: Blanks, text: string): void {
-  const key = child(node, "key") as AstNode;
+  const key = getChild(node, "key") as AstNode;
   for (const { 0: word, index } of text.slice(node.start, key.start).matchAll(modifiers))
     signs.blank(node.start + index, node.start + index + word.length);
   if (node.optional === true) signs.blankSign("?", key.end, text);
@@ -161,14 +163,14 @@ function usedNames(tree: AstNode): ReadonlySet<string> {
 }
 
 function readImport(node: AstNode, used: ReadonlySet<string>): Import {
-  const names = list(node, "specifiers").flatMap((specifier): [string, string][] => {
-    const inside = String(child(specifier, "local")?.name);
+  const names = getChildren(node, "specifiers").flatMap((specifier): [string, string][] => {
+    const inside = String(getChild(specifier, "local")?.name);
     if (specifier.importKind === "type" || !used.has(inside)) return [];
     if (specifier.type === "ImportNamespaceSpecifier") return [["*", inside]];
     if (specifier.type === "ImportDefaultSpecifier") return [["default", inside]];
-    return [[nameOf(child(specifier, "imported")), inside]];
+    return [[nameOf(getChild(specifier, "imported")), inside]];
   });
-  return { from: String(child(node, "source")?.value), names };
+  return { from: String(getChild(node, "source")?.value), names };
 }
 
 function nameOf(node: AstNode | undefined): string {
@@ -177,12 +179,12 @@ function nameOf(node: AstNode | undefined): string {
 
 /** Reads an export. Gives back whether there is nothing left of it. */
 function exported(node: AstNode, signs: Blanks, imports: Import[], exports: [string, string][]): boolean {
-  const declaration = child(node, "declaration");
+  const declaration = getChild(node, "declaration");
   if (declaration && node.exportKind !== "type") {
     const names =
       declaration.type === "VariableDeclaration"
-        ? list(declaration, "declarations").flatMap((one) => namesIn(child(one, "id")))
-        : namesIn(child(declaration, "id"));
+        ? getChildren(declaration, "declarations").flatMap((one) => getBoundNames(getChild(one, "id")))
+        : getBoundNames(getChild(declaration, "id"));
     if (!wholly.has(declaration.type) && declaration.declare !== true)
       for (const name of names) exports.push([name, name]);
     signs.blank(node.start, declaration.start);
@@ -190,10 +192,10 @@ function exported(node: AstNode, signs: Blanks, imports: Import[], exports: [str
   }
   signs.blank(node.start, node.end, true);
   if (node.exportKind === "type") return true;
-  const source = child(node, "source")?.value;
-  const names = list(node, "specifiers")
+  const source = getChild(node, "source")?.value;
+  const names = getChildren(node, "specifiers")
     .filter((specifier) => specifier.exportKind !== "type")
-    .map((one): [string, string] => [nameOf(child(one, "local")), nameOf(child(one, "exported"))]);
+    .map((one): [string, string] => [nameOf(getChild(one, "local")), nameOf(getChild(one, "exported"))]);
   if (typeof source !== "string")
     exports.push(...names.map(([inside, name]): [string, string] => [name, inside]));
   else

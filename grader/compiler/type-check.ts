@@ -3,13 +3,13 @@ import { existsSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join, resolve } from "node:path";
 import { projectRoot } from "../course/paths.ts";
-import { displayPath, filesOf, findFile, type Overlay } from "./overlay.ts";
+import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
 
 export interface TypeDiagnostic {
   /** "hash.ts" */
   readonly file: string;
   /** "exercises/05-partitioning/hash.ts:12 …" */
-  readonly sentence: string;
+  readonly message: string;
 }
 
 /** Type-checks the work, or these files, in a process of its own, beside the tests. What it finds is shown and costs nothing. */
@@ -17,7 +17,7 @@ export async function typeCheck(
   root: string,
   layers: Overlay,
   folder: string,
-  files: readonly string[] = filesOf(layers).flatMap((file) => findFile(layers, file) ?? []),
+  files: readonly string[] = listOverlayFiles(layers).flatMap((file) => findFile(layers, file) ?? []),
 ): Promise<TypeDiagnostic[]> {
   const compilerOptions = {
     // A submission may lie anywhere: the same rules, and the same names for what is given.
@@ -41,7 +41,7 @@ function readFaults(output: string, folder: string, files: readonly string[]): T
   if (config) {
     const [, lineNumber = 1, what = "This file cannot be read."] = config;
     const sentence = `tsconfig.json:${lineNumber} ${what} So the types were not checked: bring the file back as it was.`;
-    return [{ file: "tsconfig.json", sentence }];
+    return [{ file: "tsconfig.json", message: sentence }];
   }
   for (const line of output.split("\n")) {
     const [, path, lineNumber, what] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
@@ -50,7 +50,7 @@ function readFaults(output: string, folder: string, files: readonly string[]): T
     if (files.includes(file))
       found.push({
         file: basename(file),
-        sentence: `${displayPath(file)}:${lineNumber} ${withoutAdvice(what)}`,
+        message: `${displayPath(file)}:${lineNumber} ${withoutAdvice(what)}`,
       });
   }
   return found;

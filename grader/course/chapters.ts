@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtRubric, builtSuites } from "../build/bundle-cache.mjs";
+import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
 import { projectRoot, suitePath } from "./paths.ts";
 import type { PartRubric, Rubric } from "./rubric.ts";
 import { sealedEnding, unseal } from "./sealed-suites.ts";
@@ -34,7 +34,7 @@ export function suitesOf(root: string, slug: string): Suites {
 /** The script with a chapter's suites and scenarios, sealed or not. */
 export async function suitesScript(root: string, slug: string): Promise<string> {
   if (suitesOf(root, slug) === "sealed") return suitePath(root, slug, `suites${sealedEnding}`);
-  return await builtSuites(root, slug);
+  return await bundleSuites(root, slug);
 }
 
 export interface Target {
@@ -62,7 +62,7 @@ export function findTarget(root: string, asked: string): Target {
 export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   switch (suitesOf(root, slug)) {
     case "open":
-      return JSON.parse(readFileSync(await builtRubric(root, slug), "utf8")) as Rubric;
+      return JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")) as Rubric;
     case "sealed":
       return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedEnding}`))) as Rubric;
     case "none":

@@ -25,10 +25,10 @@ export async function checkVariant(
   const { slug, name, expect } = answer;
   const verdict = await grader.grade({
     chapter: slug,
-    layers: answerLayers(grader.root, slug, name),
+    overlay: answerLayers(grader.root, slug, name),
     seed,
-    ...(seeds === undefined ? {} : { seeds }),
-    ...(expect ? { parts: [expect.part], stopAtFirstLoss: true } : {}),
+    ...(seeds === undefined ? {} : { runs: seeds }),
+    ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),
   });
   const lost = firstFailure(verdict);
   const complaint = expect ? complaintAboutWrong(lost, expect) : lost ? `it lost "${lost.lostTest}"` : "";

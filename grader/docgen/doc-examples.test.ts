@@ -6,7 +6,7 @@ import { format, promisify } from "node:util";
 import { expect, test, vi } from "vitest";
 import { examplesIn } from "../course/doc-example.ts";
 import { projectRoot } from "../course/paths.ts";
-import { inFolder } from "../runner/load-in-process.ts";
+import { withTempFolder } from "../runner/load-in-process.ts";
 import { collectExamples, extractModuleComment, listLibModules } from "./doc-examples.ts";
 import { listDocuments } from "./snippets.ts";
 
@@ -23,7 +23,7 @@ test.each(examples)("the example at $place prints what it says", async ({ code, 
     printed.push(...format(...values).split("\n"));
   });
   try {
-    await inFolder(async (folder) => {
+    await withTempFolder(async (folder) => {
       const file = join(folder, "example.ts");
       writeFileSync(file, onSolutions(code));
       await import(/* @vite-ignore */ pathToFileURL(file).href);
@@ -42,7 +42,7 @@ function onSolutions(code: string): string {
 }
 
 test("examples have no type errors", async () => {
-  await inFolder(async (folder) => {
+  await withTempFolder(async (folder) => {
     for (const [i, { code }] of examples.entries())
       writeFileSync(join(folder, `example-${i}.ts`), onSolutions(code));
     const tsconfig = { extends: join(projectRoot, "tsconfig.json"), include: ["*.ts"], exclude: [] };

@@ -1,4 +1,4 @@
-import { type AstNode, child, list, parse } from "../compiler/ast.ts";
+import { type AstNode, getChild, getChildren, parse } from "../compiler/ast.ts";
 import { UsageError } from "../course/chapters.ts";
 
 /**
@@ -24,7 +24,7 @@ function regionOf(text: string, name: string): string | undefined {
 }
 
 function declarationOf(text: string, name: string): string {
-  const found = list(parse(text), "body").find(
+  const found = getChildren(parse(text), "body").find(
     (statement) => statement.type === "ExportNamedDeclaration" && listDeclaredNames(statement).includes(name),
   );
   if (!found) throw new UsageError(`there is no exported ${name} and no region of that name`);
@@ -35,11 +35,11 @@ function declarationOf(text: string, name: string): string {
 
 /** The names that an export statement declares. */
 export function listDeclaredNames(statement: AstNode): string[] {
-  const declaration = child(statement, "declaration");
+  const declaration = getChild(statement, "declaration");
   if (!declaration) return [];
-  const declared = [declaration, ...list(declaration, "declarations")];
+  const declared = [declaration, ...getChildren(declaration, "declarations")];
   return declared.flatMap((node) => {
-    const id = child(node, "id");
+    const id = getChild(node, "id");
     return id ? [String(id.name)] : [];
   });
 }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { UsageError } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
-import { layersOf, loadWork } from "../runner/load-in-process.ts";
+import { loadInProcess, resolveWorkAttribute } from "../runner/load-in-process.ts";
 
 /**
  * The numbers of a chapter, which come from runs: `text figure=NAME` is what `figures` in the `figures.ts` of its folder in grader/ gives for
@@ -42,7 +42,8 @@ export class ChapterMeasurements {
     const source = join(projectRoot, this.#source);
     if (!existsSync(source)) return {};
     const { figures } = await import(source);
-    const wrong = (name: string) => loadWork(layersOf(this.#slug, `grader/${this.#slug}/wrong/${name}`));
-    return figures(await loadWork(layersOf(this.#slug, "solutions")), wrong);
+    const wrong = (name: string) =>
+      loadInProcess(resolveWorkAttribute(this.#slug, `grader/${this.#slug}/wrong/${name}`));
+    return figures(await loadInProcess(resolveWorkAttribute(this.#slug, "solutions")), wrong);
   }
 }

@@ -5,7 +5,12 @@ import { explainFailures } from "../replay/explain-failures.ts";
 import { runText } from "../replay/trace-text.ts";
 import { chapterLines, nextStep } from "../report/terminal.ts";
 import type { Grader } from "../runner/grader.ts";
-import { layersOf, loadScenarios, loadWork, slugOf } from "../runner/load-in-process.ts";
+import {
+  findChapterSlug,
+  loadInProcess,
+  loadScenarios,
+  resolveWorkAttribute,
+} from "../runner/load-in-process.ts";
 import type { MarkdownFence } from "./markdown.ts";
 
 /**
@@ -16,7 +21,7 @@ export async function renderTraceSnippet({ attributes: words }: MarkdownFence): 
   const named = words.get("trace") ?? "";
   const seed = words.get("seed");
   const { scenario: name, ...replay } = parseReplay(seed === undefined ? named : `${named}:${seed}`);
-  const slug = slugOf(name.slice(0, 2));
+  const slug = findChapterSlug(name.slice(0, 2));
   const scenarios = Object.values(await loadScenarios(slug));
   const scenario = scenarios.find((candidate) => candidate.name === name);
   if (!scenario) {
@@ -24,7 +29,7 @@ export async function renderTraceSnippet({ attributes: words }: MarkdownFence): 
       `there is no scenario ${name}: there are ${scenarios.map((it) => it.name).join(", ")}`,
     );
   }
-  const work = await loadWork(layersOf(slug, words.get("work")));
+  const work = await loadInProcess(resolveWorkAttribute(slug, words.get("work")));
   const trace = new Trace();
   const { deviations } = replay;
   run(scenario, work, { seed: replay.seed, recorder: trace, ...(deviations ? { deviations } : {}) });
@@ -63,14 +68,14 @@ export async function renderVerdictSnippet(
   { attributes: words }: MarkdownFence,
   open: () => Promise<Grader>,
 ): Promise<string> {
-  const slug = slugOf(words.get("verdict") ?? "");
+  const slug = findChapterSlug(words.get("verdict") ?? "");
   const part = words.get("part");
-  const layers = layersOf(slug, words.get("work"));
+  const layers = resolveWorkAttribute(slug, words.get("work"));
   const grader = await open();
   const parts = part === undefined ? {} : { parts: [part] };
   const verdict = await explainFailures(
     grader,
-    await grader.grade({ chapter: slug, layers, ...parts }),
+    await grader.grade({ chapter: slug, overlay: layers, ...parts }),
     layers,
   );
   const around = { folder: `exercises/${slug}`, isOwnWork: true, hintsLeft: () => 3 };

@@ -6,10 +6,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "vitest";
-import { settings } from "../runner/worker/settings.ts";
+import { getSettings } from "../runner/worker/settings.ts";
 import { minimizeFailure } from "./minimize.ts";
 
-const { retell } = settings();
+const { retell } = getSettings();
 
 for (const [i, line] of (retell?.runs ?? []).entries()) {
   test(String(i), async () => {

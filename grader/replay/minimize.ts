@@ -73,14 +73,14 @@ function tell(run: Omit<RunToShow, "told">, options: StoryOptions): FailureRepor
     ...(earlier && { earlier }),
   });
   const stack = error instanceof Error ? error.stack : undefined;
-  const { sentence, where } = explainError({ name: "Broken", message, stack });
+  const { message: sentence, where } = explainError({ name: "Broken", message, stack });
   return {
-    claim,
-    sentence,
+    invariant: claim,
+    message: sentence,
     ...(where === undefined ? {} : { where }),
-    deviations: told.deviations,
-    story: told.lines,
-    knew: told.knew,
+    faults: told.deviations,
+    trace: told.lines,
+    finalStates: told.knew,
     replay: run.replay,
     picture: runPicture({ ...run, told }),
   };

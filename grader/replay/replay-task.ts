@@ -9,10 +9,10 @@ import type { Failure } from "#lib/sim";
 import { formatTrace, pluralize } from "#lib/trace";
 import { explainError } from "../runner/worker/explain-error.ts";
 import { JournalWriter } from "../runner/worker/journal.ts";
-import { settings } from "../runner/worker/settings.ts";
+import { getSettings } from "../runner/worker/settings.ts";
 import { foundAgain, rerun } from "./rerun.ts";
 
-const { replay, journal } = settings();
+const { replay, journalFolder: journal } = getSettings();
 
 test("replay", async () => {
   if (!replay || journal === undefined) throw new Error("there is nothing to replay");
@@ -46,6 +46,6 @@ async function told(line: string, slug: string): Promise<{ lines: string[]; fail
 
 function verdictLines({ claim, message, error }: Fallen): string[] {
   const stack = error instanceof Error ? error.stack : undefined;
-  const { sentence, where } = explainError({ name: "Broken", message, stack });
+  const { message: sentence, where } = explainError({ name: "Broken", message, stack });
   return ["", `Broken: ${claim}.`, `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];
 }

@@ -28,7 +28,7 @@ export async function replay(
     const outcome = outcomes.get("replay");
     // A broken claim is part of what was told, and so is a body that is still to be written.
     const isBroken = outcome?.kind === "Broken" || outcome?.status === "not-started";
-    const failure = outcome?.status === "failed" && !isBroken ? outcome.sentence : "";
+    const failure = outcome?.status === "failed" && !isBroken ? outcome.message : "";
     return { lines: told, isBroken, failure: missing ?? failure };
   });
 }

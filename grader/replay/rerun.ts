@@ -2,7 +2,7 @@ import { type Counterexample, explore, exploredLine, type NamedExploration } fro
 import { parseReplay, type Replay, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
-import { runsOf, workOf } from "../runner/worker/chapter-modules.ts";
+import { importScenarios, importSubmission } from "../runner/worker/chapter-modules.ts";
 
 /** A run that was made again, and everything about it. */
 export interface RerunResult {
@@ -23,17 +23,17 @@ export interface Found {
 /** Makes the run of a replay string again, in a fork, on the work that the fork was given. */
 export async function rerun(line: string, slug: string): Promise<RerunResult> {
   const replay = parseReplay(line);
-  const { scenarios } = await runsOf(slug);
+  const { scenarios } = await importScenarios(slug);
   const scenario = named(Object.values(scenarios), replay.scenario, "scenario");
-  const work = await workOf(slug);
+  const work = await importSubmission(slug);
   return { scenario, work, ...recorded(scenario, work, replay) };
 }
 
 /** Explores again; undefined if no claim is broken. */
 export async function foundAgain(name: string, slug: string): Promise<Found | undefined> {
-  const { explorations = {} } = await runsOf(slug);
+  const { explorations = {} } = await importScenarios(slug);
   const exploration = named(Object.values(explorations), name, "exploration");
-  return foundBy(exploration, await workOf(slug));
+  return foundBy(exploration, await importSubmission(slug));
 }
 
 /**
@@ -41,8 +41,8 @@ export async function foundAgain(name: string, slug: string): Promise<Found | un
  * short.
  */
 export async function foundFor(claim: string, slug: string): Promise<Found | undefined> {
-  const { explorations = {} } = await runsOf(slug);
-  const work = await workOf(slug);
+  const { explorations = {} } = await importScenarios(slug);
+  const work = await importSubmission(slug);
   for (const exploration of Object.values(explorations)) {
     const { claims = [], holds = [] } = exploration.options(work);
     if (![...claims, ...holds].some(({ name }) => name === claim)) continue;

@@ -26,7 +26,7 @@ export async function attachViewer(
   const path = join(picturesOf(root), `${rubric.part}-${shortHash(test.name)}.html`);
   const page = await renderTraceHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...picture });
   writeFileAtomic(path, page);
-  return { ...test, outcome: { ...test.outcome, ...told, picture: displayPath(path) } };
+  return { ...test, outcome: { ...test.outcome, ...told, viewer: displayPath(path) } };
 }
 
 /** Removes the pictures of parts that are graded again: one of a test that passes now would mislead. */

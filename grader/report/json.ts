@@ -70,7 +70,7 @@ function partReport({ rubric, points, maxPoints, status, tests }: PartVerdict): 
 }
 
 function testReport(test: TestVerdict): TestReport {
-  const { replay, story, picture } = test.outcome;
+  const { replay, trace: story, viewer: picture } = test.outcome;
   return {
     name: test.name,
     status: test.status,
@@ -84,7 +84,7 @@ function testReport(test: TestVerdict): TestReport {
 /** What is said about a test, as one text: the claim, the sentence, the place. */
 export function messageOf({ status, outcome }: TestVerdict): string {
   if (status === "passed") return "";
-  const { sentence, claim, where } = outcome;
+  const { message: sentence, invariant: claim, where } = outcome;
   const first = where === undefined ? sentence : `${sentence} (${where})`;
   return [...(claim === undefined || sentence.includes(claim) ? [] : [claim]), first].join("\n");
 }

@@ -3,7 +3,13 @@ import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
 import { rubric, sharesOf } from "../course/rubric.ts";
-import { type ChapterVerdict, headingOf, pointsText, scoreChapter, scorePart } from "../runner/score.ts";
+import {
+  type ChapterVerdict,
+  formatPoints,
+  formatTestHeading,
+  scoreChapter,
+  scorePart,
+} from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
 import { reportOf } from "./json.ts";
 import { chapterLines, nextStep, progress } from "./terminal.ts";
@@ -22,34 +28,34 @@ const chapter = rubric({
   ],
 });
 
-const passed: TestOutcome = { status: "passed", sentence: "" };
+const passed: TestOutcome = { status: "passed", message: "" };
 const todo: TestOutcome = {
   status: "not-started",
   kind: "NotImplemented",
-  sentence: 'todo("90.1") was reached',
+  message: 'todo("90.1") was reached',
 };
 const broken: TestOutcome = {
   status: "failed",
   kind: "Broken",
-  sentence: "c1 was told 5, and 2 + 2 is 4.",
-  claim: "sums are right (invariant 1)",
-  deviations: ["the 1st message from n1 to c1 is lost"],
-  story: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
-  knew: ["n1 knew: sum = 5"],
+  message: "c1 was told 5, and 2 + 2 is 4.",
+  invariant: "sums are right (invariant 1)",
+  faults: ["the 1st message from n1 to c1 is lost"],
+  trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
+  finalStates: ["n1 knew: sum = 5"],
   where: "exercises/90-counter/add.ts:7",
   replay: "90/add:41",
-  picture: ".workbook/pictures/90.1-0001.html",
+  viewer: ".workbook/pictures/90.1-0001.html",
 };
 
 function verdictOf(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
   const parts = chapter.parts.map((one) =>
     scorePart(one, {
       outcomes: new Map(Object.entries(outcomes)),
-      missing: { sentence: "Not run, because the part's 9 s were over.", isOurs: false },
+      missing: { message: "Not run, because the part's 9 s were over.", isGraderError: false },
       output: [],
-      moreOutput: 0,
+      omittedLines: 0,
       typeErrors: [],
-      isUntouched: false,
+      isNotStarted: false,
     }),
   );
   return scoreChapter(chapter, parts, []);
@@ -129,15 +135,15 @@ const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () 
 test("a heading names no invariant if the message does, because the two could contradict each other", () => {
   const name = "a suspect may answer (invariants 3 and 4)";
   const heading = (outcome: Partial<TestOutcome>) =>
-    headingOf({
+    formatTestHeading({
       name,
       status: "failed",
-      worth: 0,
-      outcome: { status: "failed", sentence: "n1 is dead", ...outcome },
+      maxPoints: 0,
+      outcome: { status: "failed", message: "n1 is dead", ...outcome },
     });
   expect(heading({})).toBe(name);
-  expect(heading({ sentence: "n1 is dead (invariant 6)" })).toBe("a suspect may answer");
-  expect(heading({ claim: "the dead stay dead (invariants 6 to 8)" })).toBe("a suspect may answer");
+  expect(heading({ message: "n1 is dead (invariant 6)" })).toBe("a suspect may answer");
+  expect(heading({ invariant: "the dead stay dead (invariants 6 to 8)" })).toBe("a suspect may answer");
 });
 
 test("of many deviations the last ones are told, and where the others are", () => {
@@ -147,15 +153,15 @@ test("of many deviations the last ones are told, and where the others are", () =
   );
   const text = (outcome: TestOutcome) =>
     chapterLines(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
-  const lines = text({ ...broken, deviations }).split("\n");
+  const lines = text({ ...broken, faults: deviations }).split("\n");
   const head = lines.findIndex((line) => line.includes("63 deviations from a calm run:"));
   expect(lines[head + 1]).toBe("        … 56 before these: the picture shows all");
   expect(lines[head + 2]).toContain("57. message 57");
   expect(lines[head + 14]).toContain("63. message 63");
   expect(lines[head + 16]).toBe("");
-  const { picture: _, ...undrawn } = broken;
-  expect(text({ ...undrawn, deviations })).toContain("… 56 before these: the replay shows all");
-  expect(text({ ...broken, deviations: deviations.slice(0, 4) })).toContain("4. message 4");
+  const { viewer: _, ...undrawn } = broken;
+  expect(text({ ...undrawn, faults: deviations })).toContain("… 56 before these: the replay shows all");
+  expect(text({ ...broken, faults: deviations.slice(0, 4) })).toContain("4. message 4");
 });
 
 test("a part that waits for another one says which comes first", () => {
@@ -171,7 +177,7 @@ test("a test that is not told in full has the end of its message, from the begin
     verdictOf({
       ...all(passed),
       one: { ...broken, replay: "90/add:1" },
-      two: { ...broken, sentence: long, replay: "90/add:2", where: "add.ts:9" },
+      two: { ...broken, message: long, replay: "90/add:2", where: "add.ts:9" },
       three: { ...broken, where: "exercises/90-counter/add.ts:8" },
     }),
     around,
@@ -192,7 +198,7 @@ test("a test that is not told in full has the end of its message, from the begin
 
 test("a long sentence is told from its beginning, and cut if it has a very long value", () => {
   const linesOf = (sentence: string) => {
-    const two = { ...broken, sentence, where: "add.ts:9" };
+    const two = { ...broken, message: sentence, where: "add.ts:9" };
     const lines = chapterLines(verdictOf({ ...all(passed), one: broken, two }), around);
     const from = lines.indexOf("    ✗ two") + 1;
     return lines.slice(
@@ -233,7 +239,7 @@ test("of a file that does not load there is one sentence, and a count", () => {
   const refused: TestOutcome = {
     status: "failed",
     kind: "NotLoaded",
-    sentence: "add.ts:9 does not parse: no.",
+    message: "add.ts:9 does not parse: no.",
   };
   const text = chapterLines(
     verdictOf({ ...all(passed), one: refused, two: refused, three: refused }),
@@ -264,18 +270,20 @@ test("a stretch part alone has a bar of its own", () => {
 test("where a part is done in many files, the next step does not blame one", () => {
   const spreads = rubric({ ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] });
   const step = (one: TestOutcome) => {
-    const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], moreOutput: 0 };
-    const judged = spreads.parts.map((it) => scorePart(it, { ...found, typeErrors: [], isUntouched: false }));
+    const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], omittedLines: 0 };
+    const judged = spreads.parts.map((it) =>
+      scorePart(it, { ...found, typeErrors: [], isNotStarted: false }),
+    );
     return nextStep([scoreChapter(spreads, judged, [])], () => around);
   };
-  const { claim: _, ...rule } = broken;
+  const { invariant: _, ...rule } = broken;
   expect(step(rule)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a file that works with it.");
   expect(step(broken)).toBe("Next: fix what 90.1 found, in the file to which the story leads.");
   expect(step(todo)).toContain("fix 90.1 in");
 });
 
 test("points have one decimal at most, and nothing lost is rounded away", () => {
-  expect([800, 801, 999, 1266, 1000, 4, 750].map(pointsText)).toEqual([
+  expect([800, 801, 999, 1266, 1000, 4, 750].map(formatPoints)).toEqual([
     "8",
     "8",
     "9.9",
@@ -300,8 +308,8 @@ test("a part whose stubs stand as they were is not started, whatever other code 
   if (!part) throw new Error("the rubric has no part");
   const [first = "", ...others] = part.tests;
   const outcomes = new Map([[first, passed], ...others.map((name) => [name, todo] as const)]);
-  const found = { outcomes, output: [], moreOutput: 0, typeErrors: [] };
-  const verdict = scorePart(part, { ...found, isUntouched: true });
+  const found = { outcomes, output: [], omittedLines: 0, typeErrors: [] };
+  const verdict = scorePart(part, { ...found, isNotStarted: true });
   expect([verdict.status, verdict.points]).toEqual(["not-started", 0]);
-  expect(scorePart(part, { ...found, isUntouched: false }).status).toBe("failed");
+  expect(scorePart(part, { ...found, isNotStarted: false }).status).toBe("failed");
 });

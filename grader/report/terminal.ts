@@ -3,9 +3,9 @@ import { pluralize } from "#lib/trace";
 import { displayPath } from "../compiler/overlay.ts";
 import {
   type ChapterVerdict,
-  headingOf,
+  formatPoints,
+  formatTestHeading,
   type PartVerdict,
-  pointsText,
   sum,
   type TestVerdict,
 } from "../runner/score.ts";
@@ -43,21 +43,21 @@ export function chapterLines(verdict: ChapterVerdict, around: TerminalContext): 
 /** "6 of 10 points", with stretch points beside them, or alone if there are no others. */
 export function totals({ points, maxPoints, stretchPoints, maxStretchPoints }: ChapterVerdict): string {
   if (maxPoints === 0)
-    return `${pointsText(stretchPoints)} of ${pointsText(maxStretchPoints)} stretch points`;
+    return `${formatPoints(stretchPoints)} of ${formatPoints(maxStretchPoints)} stretch points`;
   const beside =
     maxStretchPoints === 0
       ? ""
-      : `, and ${pointsText(stretchPoints)} of ${pointsText(maxStretchPoints)} stretch points`;
-  return `${pointsText(points)} of ${pointsText(maxPoints)} points${beside}`;
+      : `, and ${formatPoints(stretchPoints)} of ${formatPoints(maxStretchPoints)} stretch points`;
+  return `${formatPoints(points)} of ${formatPoints(maxPoints)} points${beside}`;
 }
 
 function partLines(part: PartVerdict, around: TerminalContext): string[] {
   const { rubric, status, points, maxPoints } = part;
   const name = `${rubric.part} ${rubric.title}${rubric.stretch ? " (stretch)" : ""}`;
-  const score = `${pointsText(points)} of ${pointsText(maxPoints)}`;
+  const score = `${formatPoints(points)} of ${formatPoints(maxPoints)}`;
   const extras = [...typeLines(part.typeErrors), ...outputLines(part)];
   if (status === "passed") {
-    const accounts = around.tellsAccounts ? part.tests.map((test) => test.outcome.sentence) : [];
+    const accounts = around.tellsAccounts ? part.tests.map((test) => test.outcome.message) : [];
     const told = accounts.filter((text) => text !== "").flatMap((text) => wrap(text, 6));
     return [`  ${green("✓")} ${spread(name, score, 4)}`, ...told, ...extras];
   }
@@ -75,7 +75,7 @@ function partLines(part: PartVerdict, around: TerminalContext): string[] {
     ...lost.filter((test) => test.status === "not-started"),
   ];
   // A rule says what is wrong; a run shows what comes of it. If there is one, both are told in full.
-  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.sentence !== first?.outcome.sentence;
+  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.message !== first?.outcome.message;
   const shown = first?.outcome.replay ? undefined : rest.find(isNews);
   const told = [first, shown].flatMap((test) => (test ? [testLines(test, around)] : []));
   lines.push(...told.flatMap((one, i) => (i > 0 ? ["", ...one] : one)), ...hintLines(part, around));
@@ -92,8 +92,15 @@ function partLines(part: PartVerdict, around: TerminalContext): string[] {
 }
 
 function testLines(test: TestVerdict, around: TerminalContext): string[] {
-  const { sentence, claim, story = [], knew = [], where, picture } = test.outcome;
-  const lines = [...crossed(headingOf(test)), ""];
+  const {
+    message: sentence,
+    invariant: claim,
+    trace: story = [],
+    finalStates: knew = [],
+    where,
+    viewer: picture,
+  } = test.outcome;
+  const lines = [...crossed(formatTestHeading(test)), ""];
   if (claim) lines.push(...wrap(`Broken: ${claim}.`, 6), "");
   lines.push(...wrap(sentence, 6), ...deviationLines(test), "");
   if (story.length > 0) lines.push(...story.map((line) => `        ${line}`), "");
@@ -107,7 +114,7 @@ function testLines(test: TestVerdict, around: TerminalContext): string[] {
 const mostDeviationLines = 16;
 
 /** What had to go wrong: the explanation comes before what happened. */
-function deviationLines({ outcome: { deviations, picture } }: TestVerdict): string[] {
+function deviationLines({ outcome: { faults: deviations, viewer: picture } }: TestVerdict): string[] {
   if (deviations === undefined || deviations.length === 0) return [];
   const told = deviations.map((text, i) => hanging(`        ${i + 1}. `, text));
   const head = ["", `      ${pluralize(deviations.length, "deviation")} from a calm run:`];
@@ -151,15 +158,15 @@ function otherLines(
   const lines: string[] = [];
   for (const [why, [test, ...more]] of groups) {
     if (!test) continue;
-    const title = more.length === 0 ? headingOf(test) : `${more.length + 1} more`;
+    const title = more.length === 0 ? formatTestHeading(test) : `${more.length + 1} more`;
     const together = crossed(`${title}: ${why}`);
     const isShort = together.length === 1;
     lines.push(...(isShort ? together : crossed(title)));
     // What does not load takes everything along: the names say nothing.
-    const isUnread = first?.outcome.kind === "NotLoaded" && test.outcome.sentence === first.outcome.sentence;
+    const isUnread = first?.outcome.kind === "NotLoaded" && test.outcome.message === first.outcome.message;
     if (more.length > 0 && !isUnread) {
       for (const one of [test, ...more])
-        lines.push(...listed(headingOf(one)), ...againLines(one, around, 10));
+        lines.push(...listed(formatTestHeading(one)), ...againLines(one, around, 10));
     }
     if (!isShort) lines.push(...endOf("      why      ", why, mostReasonLines));
     if (more.length === 0) lines.push(...againLines(test, around, 6));
@@ -169,8 +176,8 @@ function otherLines(
 
 /** Why a test failed; if it is why the first one did, then only that. */
 function briefReason({ outcome }: TestVerdict, first: TestVerdict | undefined): string {
-  const { sentence, where } = outcome;
-  const isSame = sentence === first?.outcome.sentence;
+  const { message: sentence, where } = outcome;
+  const isSame = sentence === first?.outcome.message;
   const place = where === undefined || (isSame && where === first?.outcome.where) ? "" : `, at ${where}`;
   return isSame ? `for the same reason${place}` : `${firstLine(sentence)}${place && ` (${where})`}`;
 }
@@ -187,10 +194,10 @@ function listed(title: string): string[] {
 
 /** In a part that is not started nothing is said, unless tests stopped at the `todo` of another part. */
 function caughtLines({ rubric, tests }: PartVerdict): string[] {
-  const other = tests.find((test) => !test.outcome.sentence.includes(`"${rubric.part}"`));
-  const [todo, part] = /todo\("(\d\d\.\d+)"\)/.exec(other?.outcome.sentence ?? "") ?? [];
+  const other = tests.find((test) => !test.outcome.message.includes(`"${rubric.part}"`));
+  const [todo, part] = /todo\("(\d\d\.\d+)"\)/.exec(other?.outcome.message ?? "") ?? [];
   if (part !== undefined) return [`      write ${part} first: this part reached its ${todo}`];
-  return other ? [`      ${other.outcome.sentence}`] : [];
+  return other ? [`      ${other.outcome.message}`] : [];
 }
 
 function typeLines(errors: readonly string[]): string[] {
@@ -199,7 +206,7 @@ function typeLines(errors: readonly string[]): string[] {
   return lines;
 }
 
-function outputLines({ output, moreOutput }: PartVerdict): string[] {
+function outputLines({ output, omittedLines: moreOutput }: PartVerdict): string[] {
   if (output.length === 0) return [];
   const more = moreOutput > 0 ? [`      … ${pluralize(moreOutput, "more line")}`] : [];
   return ["", `    ${dim("printed by your code")}`, ...output.map((line) => `      ${line}`), ...more];
@@ -234,7 +241,7 @@ export function nextStep(
 function whatToFix({ rubric, tests }: PartVerdict, file: string): string {
   if (!rubric.spreads) return `${rubric.part} in ${file}`;
   const first = tests.find((test) => test.status === "failed");
-  return first?.outcome.claim === undefined
+  return first?.outcome.invariant === undefined
     ? `${rubric.part} in ${file} or a file that works with it`
     : `what ${rubric.part} found, in the file to which the story leads`;
 }
@@ -260,7 +267,7 @@ export function progress(verdicts: readonly ChapterVerdict[]): string {
 /** "[######........] 40 of 100 points", with a bar that needs no colour. */
 function progressBar(points: number, maxPoints: number, what = "points"): string {
   const filled = maxPoints === 0 ? 0 : Math.floor((points / maxPoints) * barWidth);
-  return `[${"#".repeat(filled)}${".".repeat(barWidth - filled)}] ${pointsText(points)} of ${pointsText(maxPoints)} ${what}`;
+  return `[${"#".repeat(filled)}${".".repeat(barWidth - filled)}] ${formatPoints(points)} of ${formatPoints(maxPoints)} ${what}`;
 }
 
 function spread(left: string, right: string, indent = 0): string {

@@ -1,7 +1,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { type CompiledSubmission, sitesOf } from "../compiler/compile-files.ts";
-import type { Limits } from "./limits.ts";
+import { type CompiledSubmission, listLocations } from "../compiler/compile-files.ts";
+import type { ResourceLimits } from "./limits.ts";
 import type { PartRun } from "./part-run.ts";
 import type { Pool } from "./pool.ts";
 import { Watchdog } from "./watchdog.ts";
@@ -14,7 +14,7 @@ export interface ChapterRunOptions {
   readonly parts: readonly PartRun[];
   /** A folder of this run's own. */
   readonly folder: string;
-  readonly limits: Limits;
+  readonly limits: ResourceLimits;
   readonly settings: RunSettings;
 }
 
@@ -46,7 +46,7 @@ export class ChapterRun {
       for (const { brokenFile } of unfinished)
         if (brokenFile) this.#broken[brokenFile.file] = brokenFile.sentence;
       if (unfinished.some((part) => part.hasHung)) hangs++;
-      if (settings.stopAtFirstLoss && hangs > 0) break;
+      if (settings.stopAtFirstFailure && hangs > 0) break;
     }
     for (const part of parts) {
       if (part.isUnfinished)
@@ -76,8 +76,13 @@ export class ChapterRun {
     const finished = Object.fromEntries(parts.map((part) => [part.suite, part.finished]));
     // The later parts have the longer campaigns: they begin first, so that no core is idle at the end.
     const suites = parts.map((part) => part.suite).reverse();
-    const settings = { ...this.#options.settings, journal: folder, finished, broken: { ...this.#broken } };
-    const result = await host.run({ work, suites, settings }).finally(() => watchdog.stop());
+    const settings = {
+      ...this.#options.settings,
+      journalFolder: folder,
+      finishedTests: finished,
+      unloadableFiles: { ...this.#broken },
+    };
+    const result = await host.run({ submission: work, suites, settings }).finally(() => watchdog.stop());
     this.#leftMs -= watchdog.spentMs;
     const journals = readJournals(folder);
     for (const journal of journals) this.told.push(...journal.told);
@@ -92,7 +97,7 @@ export class ChapterRun {
         kills: watchdog.kills,
         testMs,
         limits,
-        sites: sitesOf(work),
+        sites: listLocations(work),
       });
     }
   }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { messageOf } from "../report/json.ts";
 import { Grader } from "./grader.ts";
-import type { Limits } from "./limits.ts";
+import type { ResourceLimits } from "./limits.ts";
 import type { ChapterVerdict } from "./score.ts";
 
 const root = join(import.meta.dirname, "fixture");
@@ -12,7 +12,7 @@ const solution = join(root, "solutions/90-counter");
 // Outside of the project, as a submission may be.
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 /** Short, so that what hangs is ended soon; nothing here depends on how long it takes. */
-const short: Limits = {
+const short: ResourceLimits = {
   testMs: [1500, 700, 300],
   loadMs: 1000,
   partMs: 9000,
@@ -34,7 +34,7 @@ async function grade(files: { [name: string]: string }, limits = short): Promise
   const folder = join(shelf, String(++count));
   mkdirSync(folder);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  return await grader.grade({ chapter: "90-counter", layers: [folder, solution], limits, types: true });
+  return await grader.grade({ chapter: "90-counter", overlay: [folder, solution], limits, types: true });
 }
 
 const statuses = (verdict: ChapterVerdict) => verdict.parts.map((part) => part.status);
@@ -45,7 +45,7 @@ const words = `export function words(text: string): string[] { return text.split
 const add = "export function add(a: number, b: number): number { return a + b; }\n";
 
 test("a solution has full marks, and the stubs have none", async () => {
-  const right = await grader.grade({ chapter: "90-counter", layers: [solution], types: true });
+  const right = await grader.grade({ chapter: "90-counter", overlay: [solution], types: true });
   expect(statuses(right)).toEqual(["passed", "passed", "passed"]);
   expect([right.points, right.maxPoints, right.stretchPoints]).toEqual([1500, 1500, 400]);
   const stubs = await grader.grade({ chapter: "90-counter" });
@@ -60,8 +60,8 @@ test("a broken claim has its sentence and its replay", async () => {
   expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
   expect(verdict.parts[0]?.points).toBe(667);
   expect(verdict.parts[0]?.tests[0]?.outcome).toMatchObject({
-    sentence: "2 + 2: expected 4, got 5",
-    claim: "sums are right (invariant 1)",
+    message: "2 + 2: expected 4, got 5",
+    invariant: "sums are right (invariant 1)",
     replay: "90/add:7",
   });
 });
@@ -105,7 +105,7 @@ test("a missing file", async () => {
   })) {
     writeFileSync(join(folder, name), text);
   }
-  const verdict = await grader.grade({ chapter: "90-counter", layers: [folder] });
+  const verdict = await grader.grade({ chapter: "90-counter", overlay: [folder] });
   expect(statuses(verdict)).toEqual(["passed", "failed", "failed"]);
   expect(messages(verdict, 1)[0]).toBe(
     "counter.ts is missing: `npm run reset 90` brings the stub back, and keeps your other files in another folder.",
@@ -239,7 +239,7 @@ test("a flood of output", async () => {
   const text = `export function add(a: number, b: number): number {\n  for (let i = 0; i < 100000; i++) console.log("line", i);\n  return a + b;\n}\n${words}`;
   const [part] = (await grade({ "add.ts": text })).parts;
   expect(part?.output.slice(0, 2)).toEqual(["line 0", "line 1"]);
-  expect([part?.status, part?.output.length, part?.moreOutput]).toEqual(["passed", 12, 299_988]);
+  expect([part?.status, part?.output.length, part?.omittedLines]).toEqual(["passed", 12, 299_988]);
 });
 
 test("process.exit", async () => {

@@ -8,35 +8,35 @@ import { loadRubric, partOf, pristineStubs, UsageError } from "../course/chapter
 import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
 import { filesOf, type Rubric } from "../course/rubric.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
-import { type Limits, limitsFor } from "./limits.ts";
+import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { PartRun } from "./part-run.ts";
-import { type Pool, removeFolder, removeLeftovers } from "./pool.ts";
-import { type ChapterVerdict, joinVerdicts, notStartedParts, scoreChapter, scorePart } from "./score.ts";
+import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
+import { type ChapterVerdict, findNotStartedParts, mergeVerdicts, scoreChapter, scorePart } from "./score.ts";
 import type { TestOutcome } from "./worker/journal.ts";
-import { defaultSeed, defaultSeeds, type RunSettings } from "./worker/settings.ts";
+import { defaultRuns, defaultSeed, type RunSettings } from "./worker/settings.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
 export interface GraderOptions {
   /** The folder that holds exercises/, solutions/ and grader/suites/NN-slug/: the project, unless a test says otherwise. */
   readonly root?: string;
   /** What runs the suites: warm forks unless told. */
-  readonly host?: Pool;
+  readonly pool?: Pool;
 }
 
 export interface GradeOptions {
   /** "05-partitioning" */
   readonly chapter: string;
   /** Whose work: folders laid over one another. The stubs folder unless told. */
-  readonly layers?: Overlay;
+  readonly overlay?: Overlay;
   /** Only these parts: "05.2". */
   readonly parts?: readonly string[];
   readonly seed?: number;
-  readonly seeds?: number;
+  readonly runs?: number;
   /** Each part ends with its first test that does not pass. */
-  readonly stopAtFirstLoss?: boolean;
+  readonly stopAtFirstFailure?: boolean;
   /** Whether the type checker looks too. */
   readonly types?: boolean;
-  readonly limits?: Limits;
+  readonly limits?: ResourceLimits;
 }
 
 /** Something that the grader itself has done in a fork, on a piece of work and under the same guards as a part. */
@@ -47,7 +47,7 @@ export interface WorkerTask {
   readonly name: "retell" | "replay" | "ask" | "example" | "claims";
   /** The titles of its tests. */
   readonly tests: readonly string[];
-  readonly limits?: Limits;
+  readonly limits?: ResourceLimits;
   /** What the fork is told besides the seeds, given a folder that is there for as long as the task. */
   settings(folder: string): Partial<RunSettings>;
 }
@@ -75,8 +75,8 @@ export class Grader {
     if (host instanceof WorkerPool) this.#tasks = host;
   }
 
-  static async open({ root = chaptersRoot, host }: GraderOptions = {}): Promise<Grader> {
-    removeLeftovers(statePath(root, "runs"));
+  static async open({ root = chaptersRoot, pool: host }: GraderOptions = {}): Promise<Grader> {
+    removeStaleRunFolders(statePath(root, "runs"));
     return new Grader(root, host ?? (await WorkerPool.open(root)));
   }
 
@@ -85,26 +85,32 @@ export class Grader {
   }
 
   /** Ends the forks at once, without waiting for anything: for when the grader itself is told to end. */
-  abandon(): void {
+  killWorkers(): void {
     this.#current?.abandon();
   }
 
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
-    const { chapter, layers = [exercisePath(this.root, chapter)] } = options;
-    const { seed = defaultSeed, seeds = defaultSeeds, stopAtFirstLoss = false } = options;
+    const { chapter, overlay: layers = [exercisePath(this.root, chapter)] } = options;
+    const {
+      seed = defaultSeed,
+      runs: seeds = defaultRuns,
+      stopAtFirstFailure: stopAtFirstLoss = false,
+    } = options;
     const rubric = await loadRubric(this.root, chapter);
     const asked = options.parts?.map((name) => partOf(rubric, name)) ?? rubric.parts;
     const parts = asked.map((part) => new PartRun(part));
-    const work = this.#host.isApart ? await compileInSubprocess(chapter, layers) : compile(chapter, layers);
+    const work = this.#host.isSandboxed
+      ? await compileInSubprocess(chapter, layers)
+      : compile(chapter, layers);
     return await this.#inFolder(async (folder) => {
       const types = options.types ? typeCheck(this.root, layers, folder) : Promise.resolve([]);
-      const settings = { seed, seeds, stopAtFirstLoss };
+      const settings = { seed, runs: seeds, stopAtFirstFailure: stopAtFirstLoss };
       await this.#run(this.#host, {
         work,
         parts,
         folder,
         settings,
-        limits: options.limits ?? limitsFor(seeds, this.#host.isApart),
+        limits: options.limits ?? getDefaultLimits(seeds, this.#host.isSandboxed),
       });
       const spoilt = new Set(work.files.flatMap(refusedFile));
       const faults = (await types).filter(({ file }) => !spoilt.has(file));
@@ -112,7 +118,7 @@ export class Grader {
         rubric,
         parts,
         faults,
-        notStartedParts(
+        findNotStartedParts(
           Object.values(pristineStubs(this.root, chapter)),
           work.files.map(({ code }) => code),
         ),
@@ -121,7 +127,7 @@ export class Grader {
   }
 
   /** The parts of one file first, which `onFirst` gets as soon as they are there, then the others. */
-  async gradeInTurn(
+  async gradeFileFirst(
     options: GradeOptions,
     file: string | undefined,
     onFirst: (verdict: ChapterVerdict) => void,
@@ -133,7 +139,7 @@ export class Grader {
     if (first.length === 0 || others.length === 0) return await this.grade(options);
     const quick = await this.grade({ ...options, parts: first });
     onFirst(quick);
-    return joinVerdicts(rubric, [quick, await this.grade({ ...options, parts: others })]);
+    return mergeVerdicts(rubric, [quick, await this.grade({ ...options, parts: others })]);
   }
 
   /** Does a task, and hands on what came of it. */
@@ -144,11 +150,11 @@ export class Grader {
     this.#tasks ??= await WorkerPool.open(this.root);
     const host = this.#tasks;
     return await this.#inFolder(async (folder) => {
-      const settings = { seed: defaultSeed, seeds: defaultSeeds, ...task.settings(folder) };
-      const { limits = limitsFor(defaultSeeds, host.isApart) } = task;
+      const settings = { seed: defaultSeed, runs: defaultRuns, ...task.settings(folder) };
+      const { limits = getDefaultLimits(defaultRuns, host.isSandboxed) } = task;
       const { told } = await this.#run(host, { work, parts: [part], folder, settings, limits });
       const { outcomes, missing } = part.findings();
-      return await use({ folder, told, outcomes, missing: missing?.sentence });
+      return await use({ folder, told, outcomes, missing: missing?.message });
     });
   }
 
@@ -176,7 +182,7 @@ export class Grader {
 }
 
 /** Type errors in a file that is refused are mostly what follows from that. */
-function refusedFile({ file, refusal }: CompiledFile): string[] {
+function refusedFile({ file, error: refusal }: CompiledFile): string[] {
   return refusal === undefined ? [] : [file];
 }
 
@@ -188,10 +194,10 @@ function judge(
 ): ChapterVerdict {
   const verdicts = parts.map((part) => {
     const own = types.filter((fault) => filesOf(part.rubric).includes(fault.file));
-    const sentences = own.map((fault) => fault.sentence);
+    const sentences = own.map((fault) => fault.message);
     return scorePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
   });
   const files = new Set(rubric.parts.flatMap(filesOf));
-  const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.sentence);
+  const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.message);
   return scoreChapter(rubric, verdicts, others);
 }

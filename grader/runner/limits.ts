@@ -1,7 +1,7 @@
-import { defaultSeeds } from "./worker/settings.ts";
+import { defaultRuns } from "./worker/settings.ts";
 
 /** How long things may take, in ms. Only what no count of rounds can stop ever meets these. */
-export interface Limits {
+export interface ResourceLimits {
   /**
    * For one test, or for what it does between two words of its progress; before any has hung, and after one has: a hang costs patience.
    * After the last, the other tests do not run.
@@ -21,8 +21,8 @@ export interface Limits {
 const apartGrowth = 15;
 
 /** A campaign of more seeds may take longer, in proportion. */
-export function limitsFor(seeds: number, isApart = false): Limits {
-  const growth = Math.max(1, seeds / defaultSeeds) * (isApart ? apartGrowth : 1);
+export function getDefaultLimits(seeds: number, isApart = false): ResourceLimits {
+  const growth = Math.max(1, seeds / defaultRuns) * (isApart ? apartGrowth : 1);
   return {
     testMs: [4000, 2000].map((ms) => ms * growth),
     loadMs: 2000,
@@ -33,6 +33,6 @@ export function limitsFor(seeds: number, isApart = false): Limits {
 }
 
 /** "5 s", "0.5 s". */
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${Math.round(ms / 100) / 10} s`;
 }

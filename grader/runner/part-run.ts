@@ -1,20 +1,20 @@
 import type { PartRubric } from "../course/rubric.ts";
-import { type Limits, seconds } from "./limits.ts";
-import type { HostResult, SuiteResult } from "./pool.ts";
-import type { PartFindings } from "./score.ts";
-import type { Kill } from "./watchdog.ts";
+import { formatSeconds, type ResourceLimits } from "./limits.ts";
+import type { PoolResult, SuiteResult } from "./pool.ts";
+import type { PartResults } from "./score.ts";
+import type { WorkerKill } from "./watchdog.ts";
 import { explainError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
-import type { ForkJournal, TestOutcome } from "./worker/journal.ts";
+import type { TestOutcome, WorkerJournal } from "./worker/journal.ts";
 
 /** What one attempt at a chapter left behind: a fork may have died, so no single source knows everything. */
 export interface Attempt {
   readonly folder: string;
-  readonly result: HostResult;
-  readonly journals: readonly ForkJournal[];
-  readonly kills: ReadonlyMap<string, Kill>;
+  readonly result: PoolResult;
+  readonly journals: readonly WorkerJournal[];
+  readonly kills: ReadonlyMap<string, WorkerKill>;
   readonly testMs: number;
-  readonly limits: Limits;
+  readonly limits: ResourceLimits;
   /** The places that the guards' numbers stand for. */
   readonly sites: readonly string[];
 }
@@ -25,7 +25,7 @@ export class PartRun {
   readonly #outcomes = new Map<string, TestOutcome>();
   #output: readonly string[] = [];
   #moreOutput = 0;
-  #missing: PartFindings["missing"];
+  #missing: PartResults["missing"];
   /** Whether another attempt can find out more. */
   isUnfinished = true;
   /** A file that the last attempt died of as it was loaded. */
@@ -46,21 +46,21 @@ export class PartRun {
     return [...this.#outcomes.keys()];
   }
 
-  findings(typeErrors: readonly string[] = [], isUntouched = false): PartFindings {
+  findings(typeErrors: readonly string[] = [], isUntouched = false): PartResults {
     const missing = this.#missing;
     return {
       outcomes: this.#outcomes,
       output: this.#output,
-      moreOutput: this.#moreOutput,
+      omittedLines: this.#moreOutput,
       typeErrors,
-      isUntouched,
+      isNotStarted: isUntouched,
       ...(missing ? { missing } : {}),
     };
   }
 
   /** Says why the tests that have no result have none, and ends the part. */
   giveUp(sentence: string, isOurs = false): void {
-    this.#missing ??= { sentence, isOurs };
+    this.#missing ??= { message: sentence, isGraderError: isOurs };
     this.isUnfinished = false;
   }
 
@@ -77,7 +77,7 @@ export class PartRun {
     }
     for (const [name, outcome] of journal.outcomes)
       if (outcome.status !== "skipped") this.#outcomes.set(name, outcome);
-    if (this.#output.length === 0) [this.#output, this.#moreOutput] = [journal.output, journal.moreOutput];
+    if (this.#output.length === 0) [this.#output, this.#moreOutput] = [journal.output, journal.omittedLines];
     if (journal.done) this.#settle(attempt, result);
     else this.#afterDeath(attempt, journal, killed, result);
   }
@@ -87,7 +87,7 @@ export class PartRun {
   }
 
   /** The fork came to its end. Now vitest must agree with the journal. */
-  #settle({ result: { strays } }: Attempt, result: SuiteResult | undefined): void {
+  #settle({ result: { uncaughtErrors: strays } }: Attempt, result: SuiteResult | undefined): void {
     this.isUnfinished = false;
     const [ours] = result?.errors ?? [];
     if (ours) this.giveUp(`The suite of ${this.suite} failed outside of its tests: ${ours.message}`, true);
@@ -95,7 +95,7 @@ export class PartRun {
     for (const [name, outcome] of this.#outcomes) {
       if (outcome.status !== "passed") continue;
       if (stray) this.#outcomes.set(name, explainError(stray));
-      else if (result?.names.includes(name) && !result.passed.has(name) && !result.errors.length)
+      else if (result?.testNames.includes(name) && !result.passed.has(name) && !result.errors.length)
         this.#doubt(name, result);
     }
   }
@@ -103,16 +103,17 @@ export class PartRun {
   #doubt(name: string, result: SuiteResult): void {
     // A test that an earlier attempt finished is skipped in this one: vitest has no opinion on it.
     if (result.skipped.has(name)) return;
-    this.#outcomes.set(name, { status: "failed", sentence: "The test ended twice, with different results." });
+    this.#outcomes.set(name, { status: "failed", message: "The test ended twice, with different results." });
   }
 
   #afterDeath(
     attempt: Attempt,
-    journal: ForkJournal,
-    killed: Kill | undefined,
+    journal: WorkerJournal,
+    killed: WorkerKill | undefined,
     result: SuiteResult | undefined,
   ): void {
-    const { site = -1, oftenAt = -1 } = readHeartbeat(attempt.folder, journal.pid) ?? {};
+    const { location: site = -1, hotLocation: oftenAt = -1 } =
+      readHeartbeat(attempt.folder, journal.pid) ?? {};
     const place = { last: attempt.sites[site], often: attempt.sites[oftenAt] };
     if (result?.errors.length && !killed && journal.running === undefined && this.#outcomes.size === 0) {
       this.giveUp(`The suite of ${this.suite} cannot be loaded: ${result.errors[0]?.message}`, true);
@@ -123,8 +124,8 @@ export class PartRun {
       return;
     }
     this.hasHung = true;
-    const sentence = causeOfDeath(attempt, killed, place, "The test", attempt.testMs, journal.soFar);
-    this.#outcomes.set(journal.running, { status: "failed", kind: "Died", sentence });
+    const sentence = causeOfDeath(attempt, killed, place, "The test", attempt.testMs, journal.progress);
+    this.#outcomes.set(journal.running, { status: "failed", kind: "Died", message: sentence });
     if (killed?.reason === "part" || killed?.reason === "chapter")
       this.giveUp(notRun(attempt, killed.reason));
   }
@@ -132,8 +133,8 @@ export class PartRun {
   /** The next attempt does without the file: the others can still be graded. */
   #afterDeathAtLoad(
     attempt: Attempt,
-    { loading }: ForkJournal,
-    killed: Kill | undefined,
+    { loading }: WorkerJournal,
+    killed: WorkerKill | undefined,
     place: Place,
   ): void {
     if (loading === undefined) {
@@ -155,7 +156,7 @@ interface Place {
 
 function causeOfDeath(
   { limits }: Attempt,
-  killed: Kill | undefined,
+  killed: WorkerKill | undefined,
   place: Place,
   subject: string,
   limitMs: number,
@@ -167,16 +168,16 @@ function causeOfDeath(
     case "silent":
       if (killed && killed.residentBytes > 300e6) {
         const held = `${Math.round(killed.residentBytes / 1e6)} MB`;
-        return `${subject} did not end within ${seconds(limitMs)}, and used ${held} of memory by then: does a list or a map grow without end?${heard}`;
+        return `${subject} did not end within ${formatSeconds(limitMs)}, and used ${held} of memory by then: does a list or a map grow without end?${heard}`;
       }
       // No call hangs, so the last line is only the one that happened to run.
       if (place.often !== undefined)
-        return `${subject} did not end within ${seconds(limitMs)}, and your code kept running: does each message, timer or call lead to the next one without end? Of the lines that ran again and again, ${place.often} was seen most often.`;
-      return `${subject} did not end within ${seconds(limitMs)}: does a regular expression or a built-in function run forever?${heard}`;
+        return `${subject} did not end within ${formatSeconds(limitMs)}, and your code kept running: does each message, timer or call lead to the next one without end? Of the lines that ran again and again, ${place.often} was seen most often.`;
+      return `${subject} did not end within ${formatSeconds(limitMs)}: does a regular expression or a built-in function run forever?${heard}`;
     case "part":
-      return `${subject} was still running after the ${seconds(limits.partMs)} that a part may take${far}. What takes so long?${heard}`;
+      return `${subject} was still running after the ${formatSeconds(limits.partMs)} that a part may take${far}. What takes so long?${heard}`;
     case "chapter":
-      return `${subject} was still running after the ${seconds(limits.chapterMs)} that a chapter may take${far}.${heard}`;
+      return `${subject} was still running after the ${formatSeconds(limits.chapterMs)} that a chapter may take${far}.${heard}`;
     case "memory":
       return `${subject} was stopped when it used more than 1.2 GB of memory: does a list or a map grow without end?${heard}`;
     default:
@@ -187,10 +188,13 @@ function causeOfDeath(
 
 function notRun({ limits }: Attempt, over: "part" | "chapter"): string {
   const ms = over === "part" ? limits.partMs : limits.chapterMs;
-  return `Not run, because the ${seconds(ms)} that a ${over} may take were over.`;
+  return `Not run, because the ${formatSeconds(ms)} that a ${over} may take were over.`;
 }
 
-function ourFault({ result: { strays, lastWords } }: Attempt, result: SuiteResult | undefined): string {
+function ourFault(
+  { result: { uncaughtErrors: strays, rawOutput: lastWords } }: Attempt,
+  result: SuiteResult | undefined,
+): string {
   return (
     result?.errors[0]?.message ?? strays[0]?.message ?? (lastWords.slice(0, 300) || "no reason is known")
   );

@@ -6,8 +6,8 @@ import type { SerializedError } from "./worker/explain-error.ts";
 import type { RunSettings } from "./worker/settings.ts";
 
 /** What is to be run, and on whose work. */
-export interface Job {
-  readonly work: CompiledSubmission;
+export interface PoolJob {
+  readonly submission: CompiledSubmission;
   /** Parts by their names, "05.2"; or a task of the grader's own, "retell". */
   readonly suites: readonly string[];
   readonly settings: RunSettings;
@@ -20,25 +20,25 @@ export interface SuiteResult {
   readonly errors: readonly SerializedError[];
   readonly passed: ReadonlySet<string>;
   readonly skipped: ReadonlySet<string>;
-  readonly names: readonly string[];
+  readonly testNames: readonly string[];
   /** The exports of the work that the suite has asked for, if the host can tell. */
-  readonly used?: readonly string[];
+  readonly usedExports?: readonly string[];
 }
 
-export interface HostResult {
+export interface PoolResult {
   readonly suites: readonly SuiteResult[];
   /** Errors that belong to no test, and the suite that ran when they came. */
-  readonly strays: readonly (SerializedError & { readonly suite?: string | undefined })[];
+  readonly uncaughtErrors: readonly (SerializedError & { readonly suite?: string | undefined })[];
   /** What the forks printed past every capture: Node's own last words, mostly. */
-  readonly lastWords: string;
+  readonly rawOutput: string;
 }
 
 /** Runs suites beside the learner's work, in other processes. */
 export interface Pool {
   /** Whether the work runs in sandboxes: then everything may take longer. */
-  readonly isApart?: boolean;
+  readonly isSandboxed?: boolean;
   /** In this order, as far as it can. */
-  run(job: Job): Promise<HostResult>;
+  run(job: PoolJob): Promise<PoolResult>;
   /** Begins no further suite. */
   cancel(): Promise<void>;
   close(): Promise<void>;
@@ -51,7 +51,7 @@ export interface Pool {
 const laterTiers = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=400000"] : [];
 
 /** What each fork's Node is told. */
-export const forkFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...laterTiers];
+export const workerNodeFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...laterTiers];
 
 /** Removes a run's folder; what cannot be removed stays for the next time. */
 export function removeFolder(folder: string): void {
@@ -64,7 +64,7 @@ export function removeFolder(folder: string): void {
 }
 
 /** Removes the folders of graders that were killed and could not clean up. */
-export function removeLeftovers(runs: string): void {
+export function removeStaleRunFolders(runs: string): void {
   if (!existsSync(runs)) return;
   for (const name of readdirSync(runs)) {
     if (!isAlive(Number.parseInt(name, 10))) removeFolder(join(runs, name));

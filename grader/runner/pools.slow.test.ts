@@ -28,15 +28,15 @@ const said = ({ points, parts }: ChapterVerdict) => [
 
 test("vitest itself gives the same verdict as warm forks", async () => {
   const host = await VitestPool.open(root);
-  const slow = await Grader.open({ root, host });
+  const slow = await Grader.open({ root, pool: host });
   try {
     writeFileSync(
       join(folder, "add.ts"),
       'console.log("here");\nexport function add(a: number, b: number): number { return a + b + 1; }\nexport function words(text: string): string[] { return text.split(" "); }\n',
     );
     for (const layers of [[solution], [folder, solution], [join(root, "exercises", chapter)]]) {
-      const verdict = await grader.grade({ chapter, layers });
-      expect(said(await slow.grade({ chapter, layers }))).toEqual(said(verdict));
+      const verdict = await grader.grade({ chapter, overlay: layers });
+      expect(said(await slow.grade({ chapter, overlay: layers }))).toEqual(said(verdict));
     }
   } finally {
     await slow.close();
@@ -48,7 +48,7 @@ test("work that changes the language changes it for nobody after it", async () =
     join(folder, "add.ts"),
     "String.prototype.split = () => [];\nexport const add = (): number => 4;\nexport const words = (): string[] => [];\n",
   );
-  await grader.grade({ chapter, layers: [folder, solution] });
-  const verdict = await grader.grade({ chapter, layers: [solution] });
+  await grader.grade({ chapter, overlay: [folder, solution] });
+  const verdict = await grader.grade({ chapter, overlay: [solution] });
   expect(verdict.parts.map(({ status }) => status)).toEqual(["passed", "passed", "passed"]);
 });

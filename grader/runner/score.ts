@@ -6,7 +6,7 @@ export interface TestVerdict {
   readonly name: string;
   readonly status: "passed" | "failed" | "not-started" | "error";
   /** In hundredths of a point. */
-  readonly worth: number;
+  readonly maxPoints: number;
   readonly outcome: TestOutcome;
 }
 
@@ -14,7 +14,10 @@ export interface TestVerdict {
  * The title of a test as a heading above its message. A title names the invariants that the test may find broken, and a message often names
  * the one that is. Then the heading names none, because it would contradict the message.
  */
-export function headingOf({ name, outcome: { claim = "", sentence } }: TestVerdict): string {
+export function formatTestHeading({
+  name,
+  outcome: { invariant: claim = "", message: sentence },
+}: TestVerdict): string {
   const isNamed = /\(invariants? \d/.test(claim + sentence);
   return isNamed ? name.replace(/ \(invariants? \d[^)]*\)$/, "") : name;
 }
@@ -30,7 +33,7 @@ export interface PartVerdict {
   readonly typeErrors: readonly string[];
   /** What the work printed, and how many lines more. */
   readonly output: readonly string[];
-  readonly moreOutput: number;
+  readonly omittedLines: number;
 }
 
 export interface ChapterVerdict {
@@ -46,35 +49,44 @@ export interface ChapterVerdict {
 }
 
 /** What is known of a part when its run is over. */
-export interface PartFindings {
+export interface PartResults {
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** Why tests without an outcome have none, as a sentence; `isOurs` if the work is not to blame. */
-  readonly missing?: { readonly sentence: string; readonly isOurs: boolean };
+  readonly missing?: { readonly message: string; readonly isGraderError: boolean };
   readonly output: readonly string[];
-  readonly moreOutput: number;
+  readonly omittedLines: number;
   readonly typeErrors: readonly string[];
   /** Whether all of the part's stubs are as they were handed out. */
-  readonly isUntouched: boolean;
+  readonly isNotStarted: boolean;
 }
 
 /** Points come from the rubric and its list of tests, and from nothing that a run says about itself. */
-export function scorePart(rubric: PartRubric, findings: PartFindings): PartVerdict {
+export function scorePart(rubric: PartRubric, findings: PartResults): PartVerdict {
   const shares = sharesOf(rubric);
   const judged = rubric.tests.map((name, index) => judgeTest(name, shares[index] as number, findings));
   const unwritten = judged.find((test) => test.status === "not-started");
   // What the code of other parts answers, right or wrong, is no work on this one.
   const tests =
-    findings.isUntouched && unwritten
+    findings.isNotStarted && unwritten
       ? judged.map((test) => ({ ...test, status: unwritten.status, outcome: unwritten.outcome }))
       : judged;
-  const points = sum(tests.map((test) => (test.status === "passed" ? test.worth : 0)));
+  const points = sum(tests.map((test) => (test.status === "passed" ? test.maxPoints : 0)));
   const maxPoints = sum(shares);
-  const { output, moreOutput, typeErrors } = findings;
-  return { rubric, status: statusOf(tests), points, maxPoints, tests, typeErrors, output, moreOutput };
+  const { output, omittedLines: moreOutput, typeErrors } = findings;
+  return {
+    rubric,
+    status: statusOf(tests),
+    points,
+    maxPoints,
+    tests,
+    typeErrors,
+    output,
+    omittedLines: moreOutput,
+  };
 }
 
 /** The parts of which every `todo` still stands where the stubs have it. */
-export function notStartedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
+export function findNotStartedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
   const [before, now] = [countTodos(stubs), countTodos(files)];
   return new Set([...before].flatMap(([part, count]) => ((now.get(part) ?? 0) >= count ? [part] : [])));
 }
@@ -86,12 +98,13 @@ function countTodos(texts: readonly string[]): Map<string, number> {
   return counts;
 }
 
-function judgeTest(name: string, worth: number, { outcomes, missing }: PartFindings): TestVerdict {
+function judgeTest(name: string, worth: number, { outcomes, missing }: PartResults): TestVerdict {
   const outcome = outcomes.get(name);
-  if (outcome && outcome.status !== "skipped") return { name, status: outcome.status, worth, outcome };
-  const sentence = missing?.sentence ?? "The test is in the rubric and not in the suite: tell the authors.";
-  const status = missing && !missing.isOurs ? "failed" : "error";
-  return { name, status, worth, outcome: { status: "failed", sentence } };
+  if (outcome && outcome.status !== "skipped")
+    return { name, status: outcome.status, maxPoints: worth, outcome };
+  const sentence = missing?.message ?? "The test is in the rubric and not in the suite: tell the authors.";
+  const status = missing && !missing.isGraderError ? "failed" : "error";
+  return { name, status, maxPoints: worth, outcome: { status: "failed", message: sentence } };
 }
 
 /** A part is not started if nothing else is wrong with it than bodies that are still to be written. */
@@ -122,7 +135,7 @@ export function scoreChapter(
 }
 
 /** One verdict from several that were made one after another on parts of the same chapter. */
-export function joinVerdicts(rubric: Rubric, verdicts: readonly ChapterVerdict[]): ChapterVerdict {
+export function mergeVerdicts(rubric: Rubric, verdicts: readonly ChapterVerdict[]): ChapterVerdict {
   const found = verdicts.flatMap((verdict) => verdict.parts);
   const inOrder = rubric.parts.flatMap(({ part }) => found.filter((one) => one.rubric.part === part));
   return scoreChapter(rubric, inOrder, verdicts.at(-1)?.typeErrors ?? []);
@@ -133,6 +146,6 @@ export function sum(numbers: readonly number[]): number {
 }
 
 /** "6", "6.6": points as people read them. What is lost is never rounded away: 9.99 is 9.9. */
-export function pointsText(hundredths: number): string {
+export function formatPoints(hundredths: number): string {
   return String(Math.floor(hundredths / 10) / 10);
 }

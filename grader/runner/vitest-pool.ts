@@ -6,7 +6,7 @@ import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/nod
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { testFileOf } from "../course/chapters.ts";
 import { exercisePath, projectRoot } from "../course/paths.ts";
-import { forkFlags, type HostResult, type Job, type Pool, type SuiteResult } from "./pool.ts";
+import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 
 /** Runs the suites as what they are, test files of vitest, each in a fork of its own. That takes longer than warm forks, and has vitest's page. */
@@ -40,7 +40,7 @@ export class VitestPool implements Pool {
         pool: "forks",
         isolate: true,
         maxWorkers: 2,
-        execArgv: forkFlags,
+        execArgv: workerNodeFlags,
         setupFiles: [join(projectRoot, "grader/runner/worker/vitest-setup.ts")],
         reporters: [heard],
         includeTaskLocation: ui,
@@ -59,7 +59,7 @@ export class VitestPool implements Pool {
     return new VitestPool(root, vitest, work, heard);
   }
 
-  async run({ work, suites, settings }: Job): Promise<HostResult> {
+  async run({ submission: work, suites, settings }: PoolJob): Promise<PoolResult> {
     this.#heard.forget();
     this.#work.current = work;
     const own = this.#vitest.getRootProject();
@@ -73,8 +73,8 @@ export class VitestPool implements Pool {
     const { modules, strays, lastWords } = this.#heard;
     return {
       suites: modules.map((module) => resultOf(module, files[module.moduleId] ?? "")),
-      strays,
-      lastWords,
+      uncaughtErrors: strays,
+      rawOutput: lastWords,
     };
   }
 
@@ -101,7 +101,7 @@ function resultOf(module: TestModule, suite: string): SuiteResult {
     errors: module.errors() as readonly SerializedError[],
     passed: inState("passed"),
     skipped: inState("skipped"),
-    names: tests.map((test) => test.name),
+    testNames: tests.map((test) => test.name),
   };
 }
 

@@ -1,10 +1,10 @@
-import type { Limits } from "./limits.ts";
-import { chargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
-import { type ForkJournal, readJournals } from "./worker/journal.ts";
+import type { ResourceLimits } from "./limits.ts";
+import { computeChargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
+import { readJournals, type WorkerJournal } from "./worker/journal.ts";
 
 export type KillReason = "silent" | "memory" | "part" | "chapter";
 
-export interface Kill {
+export interface WorkerKill {
   readonly reason: KillReason;
   /** What the fork held in memory then. */
   readonly residentBytes: number;
@@ -13,7 +13,7 @@ export interface Kill {
 export interface WatchdogOptions {
   /** Where the forks of this attempt write. */
   readonly folder: string;
-  readonly limits: Limits;
+  readonly limits: ResourceLimits;
   readonly testMs: number;
   /** What is left of the chapter's time. */
   readonly chapterMs: number;
@@ -39,7 +39,7 @@ interface Watched {
  * Ends forks that will not end by themselves: nothing inside a fork that hangs can do that. Time counts as a fork gets it, by its pulse.
  */
 export class Watchdog {
-  readonly kills = new Map<string, Kill>();
+  readonly kills = new Map<string, WorkerKill>();
   readonly #options: WatchdogOptions;
   readonly #watched = new Map<string, Watched>();
   #timer: NodeJS.Timeout | undefined;
@@ -94,14 +94,14 @@ export class Watchdog {
   }
 
   /** Adds what a fork was given since the last look. */
-  #account(journal: ForkJournal, passedMs: number): { fork: Watched; givenMs: number } {
+  #account(journal: WorkerJournal, passedMs: number): { fork: Watched; givenMs: number } {
     const { pid, suite } = journal;
     const pulse = readHeartbeat(this.#options.folder, pid);
-    const doing = `${journal.outcomes.size} ${journal.running} ${journal.soFar} ${journal.loading}`;
+    const doing = `${journal.outcomes.size} ${journal.running} ${journal.progress} ${journal.loading}`;
     const known = this.#watched.get(`${pid} ${suite}`);
     const fork = known ?? { suite, totalMs: 0, doingMs: 0, doing, pulse };
     this.#watched.set(`${pid} ${suite}`, fork);
-    const givenMs = chargedMs(passedMs, fork.pulse, pulse);
+    const givenMs = computeChargedMs(passedMs, fork.pulse, pulse);
     fork.pulse = pulse;
     fork.totalMs += givenMs;
     fork.doingMs = fork.doing === doing ? fork.doingMs + givenMs : 0;
@@ -109,7 +109,7 @@ export class Watchdog {
     return { fork, givenMs };
   }
 
-  #verdictOn(journal: ForkJournal, fork: Watched): KillReason | undefined {
+  #verdictOn(journal: WorkerJournal, fork: Watched): KillReason | undefined {
     const { testMs, limits, usedMs } = this.#options;
     const isLoading = journal.running === undefined && journal.loading !== undefined;
     if (fork.doingMs > (isLoading ? limits.loadMs : testMs)) return "silent";
@@ -118,7 +118,7 @@ export class Watchdog {
     return undefined;
   }
 
-  #kill({ pid, suite }: ForkJournal, reason: KillReason): void {
+  #kill({ pid, suite }: WorkerJournal, reason: KillReason): void {
     const { residentBytes = 0 } = readHeartbeat(this.#options.folder, pid) ?? {};
     this.kills.set(suite, { reason, residentBytes });
     try {

@@ -1,7 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { builtProgram, builtProtocol, builtTasks } from "../build/bundle-cache.mjs";
+import { builtTasks, bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
 import { suitesScript } from "../course/chapters.ts";
-import { forkFlags, type HostResult, type Job, type Pool, type SuiteResult } from "./pool.ts";
+import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
 import type { WorkerRequest, WorkerResponse } from "./worker/main.ts";
@@ -13,11 +13,11 @@ import type { SandboxCommand } from "./worker/sandbox-pool.ts";
  */
 const secondAfterMs = 2_000;
 
-export interface WarmHostOptions {
+export interface WorkerPoolOptions {
   /** Whether each suite gets a fork of its own, and does not begin where another has ended. */
-  readonly isFresh?: boolean;
+  readonly isolate?: boolean;
   /** How to start the sandboxes in which the work runs, if it must not run beside the suites. */
-  readonly launch?: SandboxCommand;
+  readonly sandbox?: SandboxCommand;
 }
 
 /** Runs suites in forks that last as long as nothing happens to them. */
@@ -29,7 +29,11 @@ export class WorkerPool implements Pool {
   readonly #forks = new Set<Fork>();
   #isCancelled = false;
 
-  private constructor(root: string, program: string, { isFresh = false, launch }: WarmHostOptions) {
+  private constructor(
+    root: string,
+    program: string,
+    { isolate: isFresh = false, sandbox: launch }: WorkerPoolOptions,
+  ) {
     this.#root = root;
     this.#program = program;
     this.#isFresh = isFresh;
@@ -38,25 +42,25 @@ export class WorkerPool implements Pool {
     this.#forks.add(new Fork(program));
   }
 
-  static async open(root: string, options: WarmHostOptions = {}): Promise<WorkerPool> {
-    return new WorkerPool(root, await builtProgram("fork"), options);
+  static async open(root: string, options: WorkerPoolOptions = {}): Promise<WorkerPool> {
+    return new WorkerPool(root, await bundleProgram("fork"), options);
   }
 
-  get isApart(): boolean {
+  get isSandboxed(): boolean {
     return this.#launch !== undefined;
   }
 
   /** Runs suites one after another, and on a second core as soon as that pays. */
-  async run({ work, suites, settings }: Job): Promise<HostResult> {
+  async run({ submission: work, suites, settings }: PoolJob): Promise<PoolResult> {
     const scripts = {
       tasks: await builtTasks(),
       suites: await suitesScript(this.#root, work.slug),
-      protocol: await builtProtocol(this.#root, work.slug),
+      protocol: await bundleProtocol(this.#root, work.slug),
     };
     const result = {
       suites: [] as SuiteResult[],
-      strays: [] as HostResult["strays"][number][],
-      lastWords: "",
+      uncaughtErrors: [] as PoolResult["uncaughtErrors"][number][],
+      rawOutput: "",
     };
     const waiting = [...suites];
     this.#isCancelled = false;
@@ -70,9 +74,9 @@ export class WorkerPool implements Pool {
           scripts,
           launch: this.#launch,
         });
-        for (const stray of strays) result.strays.push({ ...stray, suite });
+        for (const stray of strays) result.uncaughtErrors.push({ ...stray, suite });
         if (report) result.suites.push(resultOf(report));
-        else result.lastWords += lastWords;
+        else result.rawOutput += lastWords;
         if (!report || report.isSpoilt || this.#isFresh) this.#end(fork);
       }
     };
@@ -80,7 +84,7 @@ export class WorkerPool implements Pool {
     const others: Promise<void>[] = [];
     // Not by the clock: on a busy machine a fork that waits for a core would get company that waits as well.
     const timer = setInterval(() => {
-      const usedMs = Math.max(...[...this.#forks].map((fork) => fork.usedMs(settings.journal)));
+      const usedMs = Math.max(...[...this.#forks].map((fork) => fork.usedMs(settings.journalFolder)));
       if (waiting.length === 0 || usedMs < secondAfterMs) return;
       clearInterval(timer);
       others.push(serve());
@@ -112,7 +116,14 @@ export class WorkerPool implements Pool {
 }
 
 function resultOf({ suite, errors, passed, skipped, names, used }: WorkerResponse): SuiteResult {
-  return { suite, errors, names, used, passed: new Set(passed), skipped: new Set(skipped) };
+  return {
+    suite,
+    errors,
+    testNames: names,
+    usedExports: used,
+    passed: new Set(passed),
+    skipped: new Set(skipped),
+  };
 }
 
 /** What came of an order. */
@@ -131,7 +142,7 @@ class Fork {
   #isGone = false;
 
   constructor(program: string) {
-    this.#process = spawn(process.execPath, [...forkFlags, program], {
+    this.#process = spawn(process.execPath, [...workerNodeFlags, program], {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
     });
     for (const stream of [this.#process.stdout, this.#process.stderr]) {
@@ -157,7 +168,7 @@ class Fork {
 
   /** How long it has had a core, by what it notes in a run's folder. */
   usedMs(folder = ""): number {
-    return readHeartbeat(folder, this.#process.pid ?? 0)?.processorMs ?? 0;
+    return readHeartbeat(folder, this.#process.pid ?? 0)?.cpuMs ?? 0;
   }
 
   run(order: WorkerRequest): Promise<Answer> {

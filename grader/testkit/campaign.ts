@@ -2,8 +2,8 @@ import { type FaultKind, type RunResult, replayString, run, type Scenario } from
 import type { Failure } from "#lib/sim";
 import { pluralize, Trace } from "#lib/trace";
 import { loadModuleInstances } from "../runner/worker/module-instances.ts";
-import { progress } from "../runner/worker/progress.ts";
-import { defaultSeeds, settings } from "../runner/worker/settings.ts";
+import { reportProgress } from "../runner/worker/progress.ts";
+import { defaultRuns, getSettings } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure, Undecided } from "./assert.ts";
 
@@ -34,17 +34,17 @@ export async function fuzz<Exercise extends object>(
   work: Exercise,
   options: CampaignOptions = {},
 ): Promise<CampaignResult> {
-  const { seed: base, seeds } = settings();
+  const { seed: base, runs: seeds } = getSettings();
   const struck = new Map<FaultKind, number>();
   const hashes: string[] = [];
   const { minCompleted = 1 } = options;
   let completed = 0;
-  const most = Math.max(seeds, defaultSeeds);
+  const most = Math.max(seeds, defaultRuns);
   for (const [i, seed] of seedsOf(base, most).entries()) {
     // In a few unlucky runs, even right work completes little. So a short campaign goes on before it blames the work for that.
     if (i >= seeds && completed >= i * minCompleted) break;
     if (i % Math.ceil(seeds / 50) === 0)
-      progress(`${i} of ${i < seeds ? seeds : most} runs of ${scenario.name} were done`);
+      reportProgress(`${i} of ${i < seeds ? seeds : most} runs of ${scenario.name} were done`);
     const result = decided(scenario, work, seed);
     if (result.failure) throw brokenRun(scenario, work, result, result.failure);
     if (i % 50 === 0) again(scenario, work, result);

@@ -6,14 +6,14 @@ import { format } from "node:util";
 import { test } from "vitest";
 import { describeOutputMismatch } from "../course/doc-example.ts";
 import { loadScript } from "../runner/worker/chapter-modules.ts";
-import { faultsOf } from "../runner/worker/module-loader.ts";
-import { settings } from "../runner/worker/settings.ts";
+import { getLoadErrors } from "../runner/worker/module-loader.ts";
+import { getSettings } from "../runner/worker/settings.ts";
 import { AssertionFailure } from "./index.ts";
 
-const { tried } = settings();
+const { tried } = getSettings();
 
 test("load", async () => {
-  const [fault] = faultsOf(tried?.slug ?? "");
+  const [fault] = getLoadErrors(tried?.slug ?? "");
   if (fault !== undefined) throw new AssertionFailure(fault);
 });
 

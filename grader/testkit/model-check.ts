@@ -1,6 +1,6 @@
 import { type Exploration, explore, exploredLine, type NamedExploration, type Progress } from "#lib/explore";
 import { pluralize } from "#lib/trace";
-import { progress } from "../runner/worker/progress.ts";
+import { reportProgress } from "../runner/worker/progress.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure } from "./assert.ts";
 
@@ -9,7 +9,7 @@ import { AssertionFailure } from "./assert.ts";
  * states were visited is not asked for: how many there are is a matter of the design.
  */
 export function modelCheck<Exercise>(exploration: NamedExploration<Exercise>, work: Exercise): Exploration {
-  const onProgress = ({ states }: Progress) => progress(`${pluralize(states, "state")} were visited`);
+  const onProgress = ({ states }: Progress) => reportProgress(`${pluralize(states, "state")} were visited`);
   const found = explore({ ...exploration.options(work), onProgress });
   if (found.violation) {
     const { claim, text, error } = found.violation;

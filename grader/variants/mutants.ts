@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { displayPath, filesOf } from "../compiler/overlay.ts";
+import { displayPath, listOverlayFiles } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
 import { solutionPath, suitePath } from "../course/paths.ts";
 import { fault, together } from "./authoring-error.ts";
@@ -37,7 +37,7 @@ export async function mutationsOf(root: string, slug: string): Promise<Mutation[
   const instrumenter = await loadInstrumenter();
   const folder = solutionPath(root, slug);
   const mutations: Mutation[] = [];
-  for (const file of filesOf([folder]).filter((name) => name !== "index.ts")) {
+  for (const file of listOverlayFiles([folder]).filter((name) => name !== "index.ts")) {
     const content = readFileSync(join(folder, file), "utf8");
     const { mutants } = await instrumenter.instrument([{ name: file, mutate: true, content }], {
       plugins: null,

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { list, parse } from "../compiler/ast.ts";
-import { displayPath, filesOf, findFile, isFolder, type Overlay } from "../compiler/overlay.ts";
+import { getChildren, parse } from "../compiler/ast.ts";
+import { displayPath, findFile, isFolder, listOverlayFiles, type Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
 import { solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { fault, together } from "./authoring-error.ts";
@@ -112,8 +112,8 @@ export function wrongFile(root: string, slug: string, part: string): string {
 
 function readRight(root: string, slug: string, name: string): Variant {
   const folder = suitePath(root, slug, "right", name);
-  const known = filesOf([solutionPath(root, slug)]);
-  const own = filesOf([folder]);
+  const known = listOverlayFiles([solutionPath(root, slug)]);
+  const own = listOverlayFiles([folder]);
   const text = own.map((file) => readFileSync(join(folder, file), "utf8")).join("");
   // Another design may need another file; one that nothing asks for is a slip of the pen.
   const strange = own.find((file) => !known.includes(file) && !text.includes(`"./${file}"`));
@@ -130,7 +130,9 @@ function readRight(root: string, slug: string, name: string): Variant {
 
 /** Whether a text has nothing but lines such as `export { a } from "./a.ts"`. */
 function onlyExports(text: string): boolean {
-  return list(parse(text), "body").every(({ type, source }) => type === "ExportNamedDeclaration" && source);
+  return getChildren(parse(text), "body").every(
+    ({ type, source }) => type === "ExportNamedDeclaration" && source,
+  );
 }
 
 /** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/answers`. */
@@ -155,7 +157,7 @@ function changedLayers(root: string, slug: string, change: VariantPatch): Overla
   together(change.edits, (edit) => {
     const from = findFile(base, edit.file);
     if (from === undefined)
-      throw fault(edit.at, `The solution has no ${edit.file}: it has ${filesOf(base).join(", ")}.`);
+      throw fault(edit.at, `The solution has no ${edit.file}: it has ${listOverlayFiles(base).join(", ")}.`);
     const text = applyPatch(readFileSync(from, "utf8"), edit, displayPath(from));
     const to = join(folder, edit.file);
     // Others may be reading it.

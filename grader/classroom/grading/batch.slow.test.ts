@@ -6,11 +6,11 @@ import { pristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
 import { Grader } from "../../runner/grader.ts";
-import { missing } from "../../runner/sandbox/launch.ts";
+import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
 import { computeGradingVersion } from "./batch.ts";
 import { gradeSubmission, prepareScratchFolder } from "./grade-submission.ts";
 
-const lacks = missing();
+const lacks = checkSandboxSupport();
 if (lacks) console.log(`Grading a class was skipped: ${lacks}`);
 const hasQueue =
   existsSync(join(projectRoot, "node_modules/bullmq")) &&

@@ -5,7 +5,7 @@ import { pristineStubs } from "../../course/chapters.ts";
 import { exercisePath, statePath } from "../../course/paths.ts";
 import { reportOf } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
-import { removeLeftovers } from "../../runner/pool.ts";
+import { removeStaleRunFolders } from "../../runner/pool.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
@@ -27,7 +27,7 @@ const workFolder = (root: string) => statePath(root, "class");
 /** Makes room for submissions, and removes what graders that were killed have left there. */
 export function prepareScratchFolder(root: string): void {
   mkdirSync(workFolder(root), { recursive: true });
-  removeLeftovers(workFolder(root));
+  removeStaleRunFolders(workFolder(root));
 }
 
 /** Grades one submission. Without `launch`, it runs beside the suites, as at a learner's home. */
@@ -52,7 +52,7 @@ export async function gradeSubmission(
       .flatMap(({ parts }) => parts.flatMap(({ tests }) => tests))
       .find((test) => test.status === "error");
     if (fault)
-      return { ungradedReason: `The grader could not judge "${fault.name}": ${fault.outcome.sentence}` };
+      return { ungradedReason: `The grader could not judge "${fault.name}": ${fault.outcome.message}` };
     return { report: reportOf(exam.seed, inOrder) };
   } catch (error) {
     return { ungradedReason: `The grader failed: ${(error as Error).message}` };
@@ -99,13 +99,16 @@ async function verdictsOn(
 ): Promise<ChapterVerdict[]> {
   if (chapters.length === 0) return [];
   const work = mkdtempSync(join(workFolder(root), `${process.pid}-`));
-  const grader = await Grader.open({ root, host: await WorkerPool.open(root, launch ? { launch } : {}) });
+  const grader = await Grader.open({
+    root,
+    pool: await WorkerPool.open(root, launch ? { sandbox: launch } : {}),
+  });
   try {
     const verdicts: ChapterVerdict[] = [];
     for (const chapter of chapters) {
       const folder = exercisePath(work, chapter);
       layOut(folder, files, pristineStubs(root, chapter), chapter);
-      verdicts.push(await grader.grade({ chapter, layers: [folder], seed, seeds }));
+      verdicts.push(await grader.grade({ chapter, overlay: [folder], seed, runs: seeds }));
     }
     // A learner knows the files by where they lie at home.
     const text = JSON.stringify(verdicts).replaceAll(

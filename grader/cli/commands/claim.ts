@@ -27,7 +27,7 @@ export async function command(args: string[]): Promise<number> {
   if (values.from === undefined && beginClaims(chaptersRoot, slug))
     console.log(`${displayPath(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = onTerminationSignal(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.killWorkers());
   let isRefused = false;
   try {
     for await (const said of triedClaims(grader, slug, parts, path)) {

@@ -12,9 +12,9 @@ import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { checkSandbox } from "../../runner/sandbox/doctor.ts";
-import { launchOf, missing } from "../../runner/sandbox/launch.ts";
+import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/launch.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 
 const kinds = {
@@ -67,7 +67,7 @@ export async function command(args: string[]): Promise<number> {
   const exam = {
     chapters: selectChapters(root, chapters ?? numbers),
     seed: wholeNumber("seed", values.seed ?? secret, 0, defaultSeed),
-    runs: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
+    runs: wholeNumber("seeds", values.seeds, 1, defaultRuns),
   };
   const options = {
     root,
@@ -116,9 +116,9 @@ export function conclude(
 
 /** How to start sandboxes. If there are none, or if they don't hold, nothing is graded. */
 async function safeLaunch(): Promise<SandboxCommand> {
-  const gap = missing() ?? (await checkSandbox()).find(({ why }) => why !== "");
-  if (!gap) return await launchOf();
-  const why = typeof gap === "string" ? gap : `${gap.promise}: ${gap.why}. See \`npm run doctor\`.`;
+  const gap = checkSandboxSupport() ?? (await checkSandbox()).find(({ failure: why }) => why !== "");
+  if (!gap) return await createSandboxCommand();
+  const why = typeof gap === "string" ? gap : `${gap.guarantee}: ${gap.failure}. See \`npm run doctor\`.`;
   throw new UsageError(`Nothing was graded, because there is no safe sandbox. ${why}`);
 }
 

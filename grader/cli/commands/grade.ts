@@ -12,7 +12,7 @@ import {
 } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 import { runExamplesOnly } from "../grade/examples-only.ts";
 import { type GradeRequest, gradeAll } from "../grade/run.ts";
@@ -40,7 +40,7 @@ export async function command(args: string[]): Promise<number> {
     return await (await import("../grade/watch.ts")).watchChapter(request, target);
   }
   const grader = await Grader.open({ root: request.root });
-  const release = onTerminationSignal(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.killWorkers());
   try {
     return await gradeAll(grader, request);
   } finally {
@@ -80,7 +80,7 @@ async function readRequest(
     targets: targets.filter(({ slug }) => asked !== undefined || hasWork(root, slug, values.against)),
     against: values.against,
     seed: wholeNumber("seed", values.seed, 0, defaultSeed),
-    seeds: wholeNumber("seeds", values.seeds, 1, defaultSeeds),
+    seeds: wholeNumber("seeds", values.seeds, 1, defaultRuns),
     json: values.json,
   };
   if (request.targets.length === 0)

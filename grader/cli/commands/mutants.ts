@@ -8,7 +8,7 @@ import { chaptersRoot, solutionPath, statePath } from "../../course/paths.ts";
 import { filesOf, type PartRubric } from "../../course/rubric.ts";
 import { firstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import { type Mutation, mutationsOf, nameOf, readEquivalentMutants } from "../../variants/mutants.ts";
 import { readArguments, wholeNumber } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
@@ -30,7 +30,7 @@ export async function command(args: string[]): Promise<number> {
       : [findTarget(chaptersRoot, asked)];
   const every = wholeNumber("every", values.every, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = onTerminationSignal(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.killWorkers());
   let unnoticed = 0;
   try {
     for (const target of targets) unnoticed += await tryMutations(grader, target, every);
@@ -74,7 +74,7 @@ async function fateOf(
   const layers = layersOf(grader.root, slug, mutation);
   const isOwn = (part: PartRubric) => filesOf(part).includes(mutation.file);
   if (await isCaught(grader, slug, parts.filter(isOwn), layers)) return "suites";
-  if ((await inFolder((folder) => typeCheck(grader.root, layers, folder))).length > 0) return "types";
+  if ((await withTempFolder((folder) => typeCheck(grader.root, layers, folder))).length > 0) return "types";
   const others = parts.filter((part) => !isOwn(part));
   return (await isCaught(grader, slug, others, layers)) ? "suites" : "unnoticed";
 }
@@ -97,7 +97,7 @@ async function isCaught(
   layers: Overlay,
 ): Promise<boolean> {
   for (const { part } of parts) {
-    const verdict = await grader.grade({ chapter, layers, parts: [part], stopAtFirstLoss: true });
+    const verdict = await grader.grade({ chapter, overlay: layers, parts: [part], stopAtFirstFailure: true });
     if (firstFailure(verdict)) return true;
   }
   return false;

@@ -20,7 +20,7 @@ export async function command(args: string[]): Promise<number> {
   const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
   const layers = resolveOverlay(chaptersRoot, slug, values.against as string | undefined);
   const grader = await Grader.open({ root: chaptersRoot });
-  const release = onTerminationSignal(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.killWorkers());
   try {
     const told = await replay(grader, layers, line, slug);
     for (const text of told.lines) console.log(text);

@@ -3,7 +3,7 @@ import { createServer as createProbe } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { InlineConfig, ViteDevServer } from "vite";
-import { builtProgram } from "../../build/bundle-cache.mjs";
+import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { packedBook } from "../../course/book-archive.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
@@ -35,7 +35,7 @@ export async function command(args: string[]): Promise<number> {
 
 /** The book of a clone. It is a built program, because what reads TypeScript takes longer to load than the first page to make. */
 async function ownBook(): Promise<InlineConfig> {
-  const { site } = await import(pathToFileURL(await builtProgram("site")).href);
+  const { site } = await import(pathToFileURL(await bundleProgram("site")).href);
   return { ...site, configFile: false };
 }
 

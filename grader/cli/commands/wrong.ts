@@ -12,7 +12,7 @@ import {
 import { chaptersRoot } from "../../course/paths.ts";
 import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
-import { defaultSeed, defaultSeeds } from "../../runner/worker/settings.ts";
+import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { together } from "../../variants/authoring-error.ts";
 import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
@@ -47,7 +47,7 @@ export async function command(args: string[]): Promise<number> {
   const target = asked === undefined ? undefined : findTarget(chaptersRoot, asked);
   if (target?.part !== undefined) partOf(await loadRubric(chaptersRoot, target.slug), target.part);
   const seed = wholeNumber("seed", values.seed, 0, defaultSeed);
-  const seeds = wholeNumber("seeds", values.seeds, 1, defaultSeeds);
+  const seeds = wholeNumber("seeds", values.seeds, 1, defaultRuns);
   const { keep, says } = values;
   if (typeof keep === "string") {
     if (target === undefined || names.length > 0)
@@ -72,9 +72,9 @@ export async function command(args: string[]): Promise<number> {
 }
 
 async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = false): Promise<number> {
-  const host = await WorkerPool.open(chaptersRoot, { isFresh });
-  const grader = await Grader.open({ root: chaptersRoot, host });
-  const release = onTerminationSignal(() => grader.abandon());
+  const host = await WorkerPool.open(chaptersRoot, { isolate: isFresh });
+  const grader = await Grader.open({ root: chaptersRoot, pool: host });
+  const release = onTerminationSignal(() => grader.killWorkers());
   try {
     return await use(grader);
   } finally {

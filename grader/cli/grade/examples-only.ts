@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
-import { builtText } from "../../build/bundle-cache.mjs";
+import { bundleText } from "../../build/bundle-cache.mjs";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
@@ -19,7 +19,7 @@ export async function runExamplesOnly(
   against: string | undefined,
 ): Promise<number> {
   const grader = await Grader.open({ root });
-  const release = onTerminationSignal(() => grader.abandon());
+  const release = onTerminationSignal(() => grader.killWorkers());
   try {
     for (const { slug, part } of targets) {
       if (part !== undefined)
@@ -48,7 +48,7 @@ export async function runExamplesOnly(
 /** What can be said about work without suites. */
 interface Tryout {
   /** Of loading the work, under "load", and of each example, under its place. */
-  readonly outcomes: ReadonlyMap<string, Pick<TestOutcome, "status" | "sentence" | "where">>;
+  readonly outcomes: ReadonlyMap<string, Pick<TestOutcome, "status" | "message" | "where">>;
   readonly types: readonly string[];
 }
 
@@ -60,7 +60,7 @@ async function tryChapter(
   examples: readonly DocExample[],
 ): Promise<Tryout> {
   const tests = ["load", ...examples.map(({ place }) => place)];
-  const scripts = await Promise.all(examples.map(({ code }) => builtText(code)));
+  const scripts = await Promise.all(examples.map(({ code }) => bundleText(code)));
   const settings = (folder: string) => {
     const written = examples.map(({ place, prints }, i) => {
       const file = join(folder, `example-${i}.cjs`);
@@ -72,18 +72,18 @@ async function tryChapter(
   return await grader.do(
     { chapter: slug, layers, name: "example", tests, settings },
     async ({ folder, outcomes, missing }) => {
-      const none = { status: "failed", sentence: missing ?? "It was not run." } as const;
+      const none = { status: "failed", message: missing ?? "It was not run." } as const;
       const types = await typeCheck(grader.root, layers, folder);
       return {
         outcomes: new Map(tests.map((name) => [name, outcomes.get(name) ?? none])),
-        types: types.map(({ sentence }) => sentence),
+        types: types.map(({ message: sentence }) => sentence),
       };
     },
   );
 }
 
 function tryoutLines({ outcomes, types }: Tryout): string[] {
-  const lines = [...outcomes].flatMap(([name, { status, sentence, where }]) => {
+  const lines = [...outcomes].flatMap(([name, { status, message: sentence, where }]) => {
     const what = name === "load" ? "your files load" : `the example in ${name}`;
     if (status === "passed") return [`  ${colors.green("✓")} ${what}`];
     const sign = status === "not-started" ? colors.dim("·") : colors.red("✗");

@@ -11,7 +11,7 @@ import { reportOf, writeFileAtomic } from "../../report/json.ts";
 import { chapterLines, nextStep, progress, type TerminalContext } from "../../report/terminal.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
+import { defaultRuns } from "../../runner/worker/settings.ts";
 
 export interface GradeRequest {
   readonly root: string;
@@ -28,7 +28,7 @@ export async function gradeAll(grader: Grader, request: GradeRequest): Promise<n
   const around = terminalContextFor(request);
   for (const target of request.targets) {
     const options = optionsFor(request, target);
-    const verdict = await explainFailures(grader, await grader.grade(options), options.layers);
+    const verdict = await explainFailures(grader, await grader.grade(options), options.overlay);
     verdicts.push(verdict);
     print(chapterLines(verdict, around(target.slug)));
   }
@@ -39,13 +39,13 @@ export async function gradeAll(grader: Grader, request: GradeRequest): Promise<n
 export function optionsFor(
   { root, against, seed, seeds }: GradeRequest,
   { slug, part }: Target,
-): GradeOptions & { readonly layers: Overlay } {
+): GradeOptions & { readonly overlay: Overlay } {
   return {
     chapter: slug,
-    layers: resolveOverlay(root, slug, against),
+    overlay: resolveOverlay(root, slug, against),
     ...(part === undefined ? {} : { parts: [part] }),
     seed,
-    seeds,
+    runs: seeds,
     types: true,
   };
 }
@@ -83,7 +83,7 @@ export function terminalContextFor({
     isOwnWork: against === undefined,
     ...(against === undefined ? {} : { against }),
     hintsLeft: (part) => memory.left(part),
-    tellsAccounts: seeds !== defaultSeeds,
+    tellsAccounts: seeds !== defaultRuns,
     ...nextOf(chaptersIn(root), slug),
   });
 }

@@ -9,8 +9,8 @@ export async function serveUi(request: GradeRequest, target: Target): Promise<nu
   if (suitesOf(request.root, target.slug) !== "open")
     throw new UsageError("--ui shows the suites, and this handout has them sealed: use --watch.");
   const host = await VitestPool.open(request.root, { ui: true });
-  const grader = await Grader.open({ root: request.root, host });
-  onTerminationSignal(() => grader.abandon());
+  const grader = await Grader.open({ root: request.root, pool: host });
+  onTerminationSignal(() => grader.killWorkers());
   await gradeAll(grader, { ...request, targets: [target] });
   console.log(`\nvitest's page is at ${host.address}; Ctrl-C ends it.`);
   return await new Promise(() => {

@@ -37,7 +37,7 @@ class Session {
 
   async run(): Promise<number> {
     const { root, against } = this.#request;
-    const release = onTerminationSignal(() => this.#grader.abandon());
+    const release = onTerminationSignal(() => this.#grader.killWorkers());
     const ended = new Promise<number>((done) => {
       this.#finish = done;
     });
@@ -86,7 +86,7 @@ class Session {
   async #verdict({ file }: FileChange): Promise<number> {
     const around = terminalContextFor(this.#request)(this.#target.slug);
     const options = optionsFor(this.#request, this.#target);
-    const verdict = await this.#grader.gradeInTurn(options, file, (first) => {
+    const verdict = await this.#grader.gradeFileFirst(options, file, (first) => {
       showOnly([...chapterLines(first, around), "", "… and the other parts"]);
     });
     const quick = chapterLines(verdict, around);
@@ -97,7 +97,7 @@ class Session {
     }
     // What was saved in the meantime is of more interest than what went wrong before.
     if (status !== 1 || this.#waiting) return status;
-    const retold = await explainFailures(this.#grader, verdict, options.layers);
+    const retold = await explainFailures(this.#grader, verdict, options.overlay);
     const told = chapterLines(retold, around);
     if (isScreen() && told.join("\n") === quick.join("\n")) return status;
     showOnly(told);
@@ -125,7 +125,7 @@ class Session {
   /** At once, also in the middle of a run: a verdict on what was ended would be wrong. */
   #quit(): void {
     if (this.#isRunning) {
-      this.#grader.abandon();
+      this.#grader.killWorkers();
       process.stdin.setRawMode(false);
       process.exit(130);
     }

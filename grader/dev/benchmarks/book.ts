@@ -5,7 +5,7 @@ import { createInterface } from "node:readline";
 import type { Browser } from "playwright-core";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
 const book = statePath(projectRoot, "book");
@@ -115,7 +115,7 @@ async function firstPageMs(clone: string): Promise<number> {
 
 /** What a reader of the book waits for. */
 export async function* bookRows(): AsyncGenerator<Row> {
-  yield await inFolder(async (clone) => {
+  yield await withTempFolder(async (clone) => {
     for (const name of readdirSync(projectRoot).filter((it) => !/^(node_modules|\.git|\.workbook)$/.test(it)))
       cpSync(join(projectRoot, name), join(clone, name), { recursive: true });
     symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(clone, "node_modules"), "junction");

@@ -4,13 +4,13 @@ import { createRequire } from "node:module";
 import { join } from "node:path";
 import { chaptersIn } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
 /** What a learner waits for: the processor time of a whole verdict, beside that of the smallest run of vitest, with one file and one test. */
 export async function* verdictRows(): AsyncGenerator<Row> {
   const vitest = join(createRequire(import.meta.url).resolve("vitest/package.json"), "../vitest.mjs");
-  const smallest = await inFolder(async (folder) => {
+  const smallest = await withTempFolder(async (folder) => {
     writeFileSync(join(folder, "one.test.js"), 'import { test } from "vitest";\ntest("one", () => {});\n');
     return processorSeconds([vitest, "run", "--root", folder]);
   });

@@ -3,7 +3,7 @@ import { appendFileSync, cpSync } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
 /** A part whose own tests take next to no time, so that the rest is what watch mode adds. */
@@ -13,7 +13,7 @@ const [slug, part, file] = ["11-paxos", "11.2", "acceptor.ts"];
 export async function* watchRows(): AsyncGenerator<Row> {
   yield {
     name: `watch: from a save to the verdict on ${part}, the median of five (less is better)`,
-    value: (await inFolder(timesAfterSaves)).sort((a, b) => a - b)[2] as number,
+    value: (await withTempFolder(timesAfterSaves)).sort((a, b) => a - b)[2] as number,
     unit: "ms",
     baseline: { value: 300, source: "the most that a learner should wait" },
   };

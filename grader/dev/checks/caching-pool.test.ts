@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { CachingPool } from "./caching-pool.ts";
 
@@ -14,20 +14,20 @@ const solution = join(root, "solutions", chapter);
 
 test("a part counts as passed only with the very code that it has passed with", async () => {
   const host = new CachingPool(await WorkerPool.open(root));
-  const grader = await Grader.open({ root, host });
+  const grader = await Grader.open({ root, pool: host });
   onTestFinished(() => grader.close());
-  await inFolder(async (folder) => {
+  await withTempFolder(async (folder) => {
     const layers = [folder, solution];
     const passed = () => ["90.1", "90.2"].filter((part) => host.hasPassed(part, compile(chapter, layers)));
     writeFileSync(join(folder, "add.ts"), 'export * from "./inner.ts";');
     writeFileSync(join(folder, "inner.ts"), readFileSync(join(solution, "add.ts")));
     expect(passed()).toEqual([]);
-    await grader.grade({ chapter, layers, seeds: 1 });
+    await grader.grade({ chapter, overlay: layers, runs: 1 });
     expect(passed()).toEqual(["90.1", "90.2"]);
 
     writeFileSync(join(folder, "inner.ts"), "export const add = () => 0;");
     expect(passed()).toEqual(["90.2"]);
-    await grader.grade({ chapter, layers, seeds: 1 });
+    await grader.grade({ chapter, overlay: layers, runs: 1 });
     expect(passed()).toEqual(["90.2"]);
   });
 });

@@ -1,5 +1,5 @@
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import type { HostResult, Job, Pool } from "../../runner/pool.ts";
+import type { Pool, PoolJob, PoolResult } from "../../runner/pool.ts";
 
 /** A suite has passed with these exports, which were made of this code. */
 interface Pass {
@@ -20,11 +20,12 @@ export class CachingPool implements Pool {
     this.#host = host;
   }
 
-  async run(job: Job): Promise<HostResult> {
+  async run(job: PoolJob): Promise<PoolResult> {
     const result = await this.#host.run(job);
-    for (const { suite, errors, names, passed, used } of result.suites) {
-      const isClean = errors.length + result.strays.length === 0 && names.every((name) => passed.has(name));
-      if (isClean && used) this.#passes.push({ suite, used, code: codeOf(job.work, used) });
+    for (const { suite, errors, testNames: names, passed, usedExports: used } of result.suites) {
+      const isClean =
+        errors.length + result.uncaughtErrors.length === 0 && names.every((name) => passed.has(name));
+      if (isClean && used) this.#passes.push({ suite, used, code: codeOf(job.submission, used) });
     }
     return result;
   }

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { child, list, parse } from "../../compiler/ast.ts";
+import { getChild, getChildren, parse } from "../../compiler/ast.ts";
 import { loadRubric, pristineStubs } from "../../course/chapters.ts";
 import { projectRoot, solutionPath, suitePath } from "../../course/paths.ts";
 import type { Rubric } from "../../course/rubric.ts";
@@ -99,7 +99,7 @@ export function todosIn(text: string): string[] {
 }
 
 function exportsOf(text = ""): string[] {
-  return list(parse(text), "body").flatMap((statement) =>
-    list(statement, "specifiers").map((specifier) => String(child(specifier, "exported")?.name)),
+  return getChildren(parse(text), "body").flatMap((statement) =>
+    getChildren(statement, "specifiers").map((specifier) => String(getChild(specifier, "exported")?.name)),
   );
 }

@@ -3,13 +3,13 @@ import { describe, expect, inject, test } from "vitest";
 import { type RunResult, run, type Scenario } from "#lib/nemesis";
 import { chaptersIn } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 import { seedsOf } from "../../testkit/campaign.ts";
 
 const seeds = seedsOf(0, inject("thorough") ? 200 : 8);
 
 for (const slug of chaptersIn(projectRoot)) {
-  const work = await loadWork([join(projectRoot, "solutions", slug)]);
+  const work = await loadInProcess([join(projectRoot, "solutions", slug)]);
   const campaigns = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
 
   describe(slug, () => {

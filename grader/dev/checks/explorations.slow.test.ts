@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { explore } from "#lib/explore";
 import { chaptersIn } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { layersOf, loadExplorations, loadWork } from "../../runner/load-in-process.ts";
+import { loadExplorations, loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import { listVariants } from "../../variants/variants.ts";
 
 /** A chapter's explorations on every right answer. A quick run has those of the solution too, because the chapter's suites run them. */
@@ -25,7 +25,7 @@ async function cases(): Promise<[name: string, slug: string, work: string][]> {
 test.each(await cases())("%s of %s finds nothing wrong with %s", async (name, slug, work) => {
   const exploration = (await loadExplorations(slug))[name];
   const found = explore(
-    exploration?.options((await loadWork(layersOf(slug, work))) as never) ?? { nodes: {} },
+    exploration?.options((await loadInProcess(resolveWorkAttribute(slug, work))) as never) ?? { nodes: {} },
   );
   expect(found.violation?.text).toBeUndefined();
   expect(found.states).toBeGreaterThan(10);

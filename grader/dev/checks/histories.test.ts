@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { linearizable, type Model } from "#lib/check";
 import type { Operation } from "#lib/history";
 import { type CounterHistory, type HistoryName, histories, type Observed } from "#protocol/01-first-node";
-import { layersOf, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 
 /** A counter whose `add` answers the new value, as that of chapter 01. */
 const counter: Model<Observed, number, number> = {
@@ -35,7 +35,9 @@ function operationsOf(history: CounterHistory): Operation<Observed, number>[] {
 }
 
 const slug = "01-first-node";
-const work = (await loadWork(layersOf(slug))) as { verdict(name: HistoryName): { possible: boolean } };
+const work = (await loadInProcess(resolveWorkAttribute(slug))) as {
+  verdict(name: HistoryName): { possible: boolean };
+};
 
 test.each(Object.keys(histories) as HistoryName[])(
   "the checker and the solution of chapter 01 agree on %s",

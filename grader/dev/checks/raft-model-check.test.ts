@@ -7,14 +7,14 @@ import { type Exploration, explore } from "#lib/explore";
 import { run } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import type { Exercise } from "#protocol/12-raft";
-import { layersOf, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import { type Explored, exploration, explored } from "../../suites/12-raft/explorations.ts";
 import { scenarios } from "../../suites/12-raft/scenarios.ts";
 
 const slug = "12-raft";
 
 async function exploreWork(work: string, what: Explored, most: number): Promise<Exploration> {
-  const { Raft } = (await loadWork(layersOf(slug, work))) as Exercise;
+  const { Raft } = (await loadInProcess(resolveWorkAttribute(slug, work))) as Exercise;
   return explore({ ...exploration({ Raft }, what), states: most });
 }
 
@@ -56,8 +56,8 @@ test.each(slips)("%s is found, with %o, in %i steps", async (name, what, steps) 
 });
 
 test("the story of a configuration tells of both changes and of who led", async () => {
-  const work = (await loadWork(
-    layersOf(slug, `grader/suites/${slug}/wrong/change-before-an-own-entry`),
+  const work = (await loadInProcess(
+    resolveWorkAttribute(slug, `grader/suites/${slug}/wrong/change-before-an-own-entry`),
   )) as Exercise;
   const trace = new Trace();
   const { failure } = run(scenarios.twoChanges, work, { seed: 1, recorder: trace });

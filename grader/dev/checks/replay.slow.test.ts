@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { replayString, run } from "#lib/nemesis";
 import { Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
-import { loadScenarios, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 
 /** The hash that another process gives for a replay string: what it prints when the run has broken no claim. */
 async function hashElsewhere(line: string): Promise<string> {
@@ -20,7 +20,7 @@ test.each([
 ])(
   "%s: the replay string of a run gives the same hash in another process, by its seed and by its deviations",
   async (slug, name, seed) => {
-    const work = await loadWork([join(projectRoot, "solutions", slug)]);
+    const work = await loadInProcess([join(projectRoot, "solutions", slug)]);
     const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
     if (!scenario) throw new Error(`there is no scenario ${name}`);
     const recorded = run(scenario, work, { seed, recorder: new Trace() });

@@ -5,7 +5,7 @@
 
 import { text } from "node:stream/consumers";
 import { parseReplay, run } from "#lib/nemesis";
-import { layersOf, loadScenarios, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 
 /** A run of a piece of work, which is named as quotes name it: `grader/suites/05-partitioning/wrong/no-sessions`. */
 export interface Rerun {
@@ -26,7 +26,7 @@ async function rerun({ slug, work, line }: Rerun): Promise<Rerunning> {
   const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
   if (!scenario) throw new Error(`there is no scenario ${name}`);
   const options = { seed, ...(deviations && { deviations }) };
-  const { hash, failure } = run(scenario, await loadWork(layersOf(slug, work)), options);
+  const { hash, failure } = run(scenario, await loadInProcess(resolveWorkAttribute(slug, work)), options);
   return { hash, kind: failure?.kind, claim: failure?.claim };
 }
 

@@ -19,7 +19,7 @@ let grader: Grader;
 
 beforeAll(async () => {
   host = new CachingPool(await WorkerPool.open(projectRoot));
-  grader = await Grader.open({ root: projectRoot, host });
+  grader = await Grader.open({ root: projectRoot, pool: host });
 });
 afterAll(() => grader.close());
 
@@ -32,7 +32,7 @@ test.each(answers.filter(({ kind }) => kind === "right"))(
     // Most answers change a single file, and share all others with the answer before them.
     const parts = all.filter((part) => !host.hasPassed(part, work));
     expect(parts, "the parts that reach what is new in this answer").not.toEqual([]);
-    const lost = firstFailure(await grader.grade({ chapter: slug, layers, parts }));
+    const lost = firstFailure(await grader.grade({ chapter: slug, overlay: layers, parts }));
     if (lost) expect.fail(`it lost "${lost.lostTest}"\n\n${lost.message}`);
   },
 );

@@ -5,7 +5,7 @@ import { beforeAll, expect, inject, test } from "vitest";
 import { isSkip, type RunResult, replayString, run, type Shrunk, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
-import { layersOf, loadScenarios, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import type { Rerun, Rerunning } from "./rerun.ts";
 
 /** Mistakes that lose a campaign, with the first seed that finds them. */
@@ -41,7 +41,7 @@ const cases: Case[] = [];
 beforeAll(async () => {
   for (const [slug, name, scenarioName, seed] of mistakes) {
     const folder = `grader/suites/${slug}/wrong/${name}`;
-    const work = await loadWork(layersOf(slug, folder));
+    const work = await loadInProcess(resolveWorkAttribute(slug, folder));
     const scenario = Object.values(await loadScenarios(slug)).find((it) => it.name === scenarioName);
     if (!scenario) throw new Error(`there is no scenario ${scenarioName}`);
     const failed = run(scenario, work, { seed, recorder: new Trace() });

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
-import { type AstNode, child, isSyntax, lineAt, parse } from "../../compiler/ast.ts";
+import { type AstNode, getChild, getLineNumber, isAstNode, parse } from "../../compiler/ast.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { mayImport } from "./import-rules.ts";
 
@@ -36,9 +36,9 @@ export function lintSource(path: string, text: string): LintMessage[] {
   if (!isTest(path)) for (const sentence of aboutImports(path, text, tree)) complaints.push(sentence);
   visit(tree, (node, parent) => {
     const sentence = aboutSyntax(path, node, parent);
-    if (sentence) complaints.push(`${path}:${lineAt(text, node.start)} ${sentence}`);
+    if (sentence) complaints.push(`${path}:${getLineNumber(text, node.start)} ${sentence}`);
     const long = tooLong(text, node, path);
-    if (long) complaints.push(`${path}:${lineAt(text, node.start)} ${long}`);
+    if (long) complaints.push(`${path}:${getLineNumber(text, node.start)} ${long}`);
   });
   return complaints;
 }
@@ -94,10 +94,10 @@ function aboutLength(path: string, text: string): LintMessage[] {
 function aboutImports(path: string, text: string, tree: AstNode): LintMessage[] {
   const complaints: LintMessage[] = [];
   visit(tree, (node) => {
-    const from = child(node, "source")?.value;
+    const from = getChild(node, "source")?.value;
     if (typeof from !== "string") return;
     const why = mayImport(path, from);
-    if (why) complaints.push(`${path}:${lineAt(text, node.start)} imports ${from}: ${why}`);
+    if (why) complaints.push(`${path}:${getLineNumber(text, node.start)} imports ${from}: ${why}`);
   });
   return complaints;
 }
@@ -125,8 +125,8 @@ function aboutSyntax(path: string, node: AstNode, parent: AstNode | undefined): 
   // The traps stand where these names are replaced, so they must name them.
   if (!isProtocolCode(path) || path === "lib/sim/nondeterminism-traps.ts") return undefined;
   if (node.type === "MemberExpression" && node.computed !== true) {
-    const name = String(child(node, "property")?.name);
-    if (child(node, "object")?.name === "Math" && unequalMath.has(name))
+    const name = String(getChild(node, "property")?.name);
+    if (getChild(node, "object")?.name === "Math" && unequalMath.has(name))
       return `uses Math.${name}: engines differ in it`;
     if (unequalMethods.has(name)) return `uses ${name}: it depends on the machine's locale`;
   }
@@ -148,15 +148,15 @@ function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
 /** Powers of two are exact everywhere, and so are whole powers of whole numbers that are written out. */
 function isExact(power: AstNode): boolean {
   const isWhole = (node: AstNode | undefined) => Number.isSafeInteger(node?.value);
-  const base = child(power, "left");
-  return base?.value === 2 || (isWhole(base) && isWhole(child(power, "right")));
+  const base = getChild(power, "left");
+  return base?.value === 2 || (isWhole(base) && isWhole(getChild(power, "right")));
 }
 
 const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
 
 function tooLong(text: string, node: AstNode, path: string): string | undefined {
   if (!functions.has(node.type) || isTest(path)) return undefined;
-  const count = lineAt(text, node.end) - lineAt(text, node.start) + 1;
+  const count = getLineNumber(text, node.end) - getLineNumber(text, node.start) + 1;
   return count <= longestFunction
     ? undefined
     : `begins a function of ${count} lines: ${longestFunction} are the most`;
@@ -170,7 +170,7 @@ function visit(
 ): void {
   look(node, parent);
   for (const value of Object.values(node)) {
-    for (const item of Array.isArray(value) ? value : [value]) if (isSyntax(item)) visit(item, look, node);
+    for (const item of Array.isArray(value) ? value : [value]) if (isAstNode(item)) visit(item, look, node);
   }
 }
 

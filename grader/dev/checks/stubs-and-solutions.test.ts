@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
+import { defaultRuns } from "../../runner/worker/settings.ts";
 import { todosIn } from "./chapter-consistency.ts";
 
 let grader: Grader;
@@ -23,16 +23,16 @@ afterAll(() => grader.close());
 const chapters = chaptersIn(projectRoot);
 
 test.each(chapters)("the stubs of %s score nothing, and every part is not started", async (slug) => {
-  const verdict = await inFolder(async (folder) => {
+  const verdict = await withTempFolder(async (folder) => {
     for (const [file, text] of Object.entries(pristineStubs(projectRoot, slug)))
       writeFileSync(join(folder, file), text);
-    return await grader.grade({ chapter: slug, layers: [folder] });
+    return await grader.grade({ chapter: slug, overlay: [folder] });
   });
   expect([verdict.points, verdict.stretchPoints]).toEqual([0, 0]);
   for (const { rubric, status, tests } of verdict.parts) {
     expect(`${rubric.part} ${status}`).toBe(`${rubric.part} not-started`);
     for (const { name, outcome } of tests) {
-      const [reached = "none"] = todosIn(outcome.sentence);
+      const [reached = "none"] = todosIn(outcome.message);
       expect(reached <= rubric.part, `"${name}" of ${rubric.part} needs ${reached}, a later part`).toBe(true);
     }
   }
@@ -40,12 +40,12 @@ test.each(chapters)("the stubs of %s score nothing, and every part is not starte
 
 test.each(chapters)("the solution of %s has full marks", async (slug) => {
   const layers = [join(projectRoot, "solutions", slug)];
-  const seeds = inject("thorough") ? defaultSeeds : 25;
-  const verdict = await grader.grade({ chapter: slug, layers, seeds });
+  const seeds = inject("thorough") ? defaultRuns : 25;
+  const verdict = await grader.grade({ chapter: slug, overlay: layers, runs: seeds });
   const lost = verdict.parts.flatMap(({ rubric, tests }) =>
     tests
       .filter(({ status }) => status !== "passed")
-      .map(({ name, outcome }) => `${rubric.part} ${name}: ${outcome.sentence}`),
+      .map(({ name, outcome }) => `${rubric.part} ${name}: ${outcome.message}`),
   );
   expect(lost).toEqual([]);
   expect([verdict.points, verdict.stretchPoints]).toEqual([verdict.maxPoints, verdict.maxStretchPoints]);
@@ -53,6 +53,6 @@ test.each(chapters)("the solution of %s has full marks", async (slug) => {
 
 test("right work keeps its marks if its few runs happen to complete little", async () => {
   const layers = [join(projectRoot, "solutions/12-raft")];
-  const verdict = await grader.grade({ chapter: "12-raft", layers, parts: ["12.6"], seeds: 2 });
+  const verdict = await grader.grade({ chapter: "12-raft", overlay: layers, parts: ["12.6"], runs: 2 });
   expect(verdict.parts.map(({ status }) => status)).toEqual(["passed"]);
 });

@@ -5,7 +5,7 @@
 import { expect, inject, test } from "vitest";
 import { type Exploration, explore } from "#lib/explore";
 import type { Exercise } from "#protocol/10-two-phase-commit";
-import { layersOf, loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import {
   PlainCoordinator,
   PlainParticipant,
@@ -17,7 +17,7 @@ const one = { participantCount: 3, crashes: 1 };
 const two = { participantCount: 2, crashes: 1 };
 
 async function exploreWork(work: string, what: Explored, most = 1_000_000): Promise<Exploration> {
-  const classes = (await loadWork(layersOf(slug, work))) as Exercise;
+  const classes = (await loadInProcess(resolveWorkAttribute(slug, work))) as Exercise;
   return explore({ ...exploration(classes, what), states: most });
 }
 

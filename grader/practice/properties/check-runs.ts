@@ -2,7 +2,7 @@ import { ActionTracker, PropertyMonitor, type SafetyProperty, toInvariants } fro
 import { run, type Scenario, shrink } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import { buildFailureTrace, Trace } from "#lib/trace";
-import { progress } from "../../runner/worker/progress.ts";
+import { reportProgress } from "../../runner/worker/progress.ts";
 import type { ChosenRuns } from "../../runner/worker/settings.ts";
 import type { PropertyResult } from "./result.ts";
 
@@ -28,7 +28,7 @@ export function judgeRuns(
   for (const place of placesIn(scenarios, runs)) {
     const open = claims.filter((claim) => !fallen.has(claim));
     if (open.length === 0) break;
-    progress(`the claims were held against ${place[0].name}`);
+    reportProgress(`the claims were held against ${place[0].name}`);
     try {
       for (const [claim, text] of brokenIn(place, work, open)) fallen.set(claim, { place, text });
     } catch (error) {

@@ -8,16 +8,16 @@ import type { ExampleProperty, PropertyList, SafetyProperty } from "#lib/check";
 import { resetRounds, stoppedAt } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { modulesFor, runsOf } from "../../runner/worker/chapter-modules.ts";
+import { importModules, importScenarios } from "../../runner/worker/chapter-modules.ts";
 import { explainError } from "../../runner/worker/explain-error.ts";
 import { JournalWriter } from "../../runner/worker/journal.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { type ClaimSettings, settings } from "../../runner/worker/settings.ts";
+import { type ClaimSettings, getSettings } from "../../runner/worker/settings.ts";
 import { CallLog } from "./call-log.ts";
 import { judgeRuns } from "./check-runs.ts";
 import type { PropertyResult } from "./result.ts";
 
-const { claims: given, journal = "" } = settings();
+const { claims: given, journalFolder: journal = "" } = getSettings();
 const account = new CallLog();
 /** Claims that a right design has refused: one is enough. */
 const refused = new Set<string>();
@@ -39,13 +39,13 @@ async function tried(
   { file, designs, runs, names, areRight }: ClaimSettings,
 ): Promise<Result[]> {
   const code = designs[design] as ClaimSettings["file"];
-  const work = await loadSubmission(code, await modulesFor(code.libraries));
+  const work = await loadSubmission(code, await importModules(code.libraries));
   const all = await claimsFor(work, file);
   const left = all.filter(({ name }) => !refused.has(name) && (names?.includes(name) ?? true));
   const found = left.flatMap((claim) => ("holds" in claim ? triedExample(claim, file) : []));
   const invariants = left.filter((claim): claim is SafetyProperty => "facts" in claim);
   if (invariants.length > 0) {
-    const { scenarios } = await runsOf(code.slug);
+    const { scenarios } = await importScenarios(code.slug);
     found.push(...judgeRuns(invariants, work, scenarios, runs, areRight));
   }
   // The claim that fell says so. Otherwise, the test would fail because of it.
@@ -56,7 +56,7 @@ async function tried(
 
 /** Brings the claims to life for one design. They see its functions and nodes through the account. */
 async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<PropertyList> {
-  const libraries = await modulesFor(file.libraries);
+  const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
   if (sim) libraries["#lib/sim"] = { ...sim, Solo: account.solo() };
   const { claims: make } = await loadSubmission(file, libraries);
@@ -97,7 +97,7 @@ function triedExample({ name, holds }: ExampleProperty, file: ClaimSettings["fil
 
 /** What was thrown, and where in the claims. Where in the design stays a secret. */
 function complaint(error: Error, path: string): string {
-  const { sentence, where } = explainError(error);
+  const { message: sentence, where } = explainError(error);
   const isInClaims = where?.startsWith(`${path}:`);
   if (isInClaims) return `${sentence} (${where})`;
   return where === undefined

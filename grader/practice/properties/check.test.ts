@@ -85,7 +85,7 @@ test("a learner begins with a claim that can be tried", () => {
       indexes: [],
       libraries: ["check", "query", "sim", "sql"],
     }).files;
-    expect(file?.refusal).toBeUndefined();
+    expect(file?.error).toBeUndefined();
     expect(file?.code).toContain("claims");
   }
 });

@@ -6,8 +6,8 @@ import { displayPath, type Overlay } from "../../compiler/overlay.ts";
 import { testFileOf, UsageError } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import type { Grader } from "../../runner/grader.ts";
-import { limitsFor } from "../../runner/limits.ts";
-import { type ChosenRuns, type ClaimSettings, defaultSeeds } from "../../runner/worker/settings.ts";
+import { getDefaultLimits } from "../../runner/limits.ts";
+import { type ChosenRuns, type ClaimSettings, defaultRuns } from "../../runner/worker/settings.ts";
 import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
 import type { PropertyResult } from "./result.ts";
 
@@ -118,7 +118,7 @@ async function findings(
     tests: [...layers.keys()],
     // There may be many designs. One that hangs is ended by the limit for a test.
     limits: {
-      ...limitsFor(defaultSeeds),
+      ...getDefaultLimits(defaultRuns),
       partMs: Number.POSITIVE_INFINITY,
       chapterMs: Number.POSITIVE_INFINITY,
     },
@@ -128,7 +128,7 @@ async function findings(
     // With a right design, only the claims can be at fault. A wrong one may well break down, and is not caught by that.
     const failed = [...outcomes.values()].find(({ status }) => status !== "passed");
     // The watchdog would name a line of the design.
-    const sentence = (failed?.sentence ?? missing)?.replace(/ The last line that ran was .*$/, "");
+    const sentence = (failed?.message ?? missing)?.replace(/ The last line that ran was .*$/, "");
     if (given.areRight && sentence !== undefined)
       throw new UsageError(failed?.where === undefined ? sentence : `${sentence} (${failed.where})`);
     return told.map((line) => JSON.parse(line) as PropertyResult);

@@ -39,7 +39,7 @@ export function claims(root: string): Connect.NextHandleFunction {
       writeFileAtomic(path, asked.text);
       const grader = await Grader.open({ root });
       // The reader has left the page, or the book is ended.
-      response.once("close", () => grader.abandon());
+      response.once("close", () => grader.killWorkers());
       try {
         for await (const said of triedClaims(grader, slug, asked.parts, path)) say(said);
       } finally {

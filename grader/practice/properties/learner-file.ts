@@ -4,7 +4,7 @@ import { typeCheck } from "../../compiler/type-check.ts";
 import { exercisePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { Grader } from "../../runner/grader.ts";
-import { inFolder } from "../../runner/load-in-process.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import { CaughtMemory } from "./caught-store.ts";
 import { checkProperties } from "./check.ts";
 import { firstClaims } from "./starter.ts";
@@ -32,7 +32,7 @@ export async function* triedClaims(
   path: string,
 ): AsyncGenerator<ToldTrial | string> {
   const { root } = grader;
-  const types = inFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
+  const types = withTempFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
   const memory = new CaughtMemory(root);
   for await (const trial of checkProperties(grader, slug, parts, path)) {
     const { part, claims } = trial;
@@ -44,5 +44,5 @@ export async function* triedClaims(
     // What refuses a right design does so in each part.
     if (claims.every(({ refusal }) => refusal)) break;
   }
-  for (const { sentence } of await types) yield sentence;
+  for (const { message: sentence } of await types) yield sentence;
 }

@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { solutionPath, suitePath } from "../../course/paths.ts";
 import type { Template } from "../../course/question.ts";
-import { loadWork } from "../../runner/load-in-process.ts";
+import { loadInProcess } from "../../runner/load-in-process.ts";
 import { answerLayers, listVariants } from "../../variants/variants.ts";
 import type { Works } from "./generate.ts";
 
@@ -44,7 +44,7 @@ export class ChapterWorks {
     if (known) return known;
     const layers =
       name === "" ? [solutionPath(this.#root, this.#slug)] : answerLayers(this.#root, this.#slug, name);
-    const loading = loadWork(layers);
+    const loading = loadInProcess(layers);
     this.#loaded.set(name, loading);
     return loading;
   }

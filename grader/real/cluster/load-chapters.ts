@@ -1,8 +1,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtProtocol } from "../../build/bundle-cache.mjs";
+import { bundleProtocol } from "../../build/bundle-cache.mjs";
 import { type CompiledSubmission, compile } from "../../compiler/compile-folder.ts";
-import { filesOf, findFile, isFolder, type Overlay } from "../../compiler/overlay.ts";
+import { findFile, isFolder, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
 import type { Store } from "./stores/store.ts";
@@ -45,7 +45,7 @@ export async function worksFor(root: string, { slug, needs }: Store, against?: s
     }
     works.push(compile(needed, layers));
     written.push(...writtenIn(needed, layers));
-    protocols[needed] = await builtProtocol(root, needed);
+    protocols[needed] = await bundleProtocol(root, needed);
   }
   return { works, protocols, written, given };
 }
@@ -59,7 +59,7 @@ function notWritten(part: string): UsageError {
 
 /** The parts of a chapter that no `todo` is left of. */
 function writtenIn(slug: string, layers: Overlay): string[] {
-  const texts = filesOf(layers).map((file) => readFileSync(findFile(layers, file)!, "utf8"));
+  const texts = listOverlayFiles(layers).map((file) => readFileSync(findFile(layers, file)!, "utf8"));
   const number = slug.slice(0, 2);
   const parts = Array.from({ length: mostParts }, (_, i) => `${number}.${i + 1}`);
   // A handout may lack the chapter.

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { KvInput } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { printTo } from "../../runner/worker/console.ts";
+import { setOutputListener } from "../../runner/worker/console.ts";
 import { type HostAnswer, NodeHost } from "./node-host.ts";
 import type { MaelstromOrder } from "./node-protocol.ts";
 
@@ -27,7 +27,7 @@ const codes = { refused: 11, unknown: 13, noKey: 20, failed: 22, notSupported: 1
 
 export async function speakMaelstrom(order: MaelstromOrder, onFault: (why: string) => void): Promise<void> {
   // Maelstrom reads stdout, and keeps what is on stderr in the node's log.
-  printTo((line) => console.error(line));
+  setOutputListener((line) => console.error(line));
   const lines = createInterface({ input: process.stdin });
   lines.on("close", () => process.exit());
   let hear: (envelope: Envelope) => void = () => {};

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { app, type Json, type NodeId } from "#lib/sim";
 import { explainError } from "../../runner/worker/explain-error.ts";
-import { libraries } from "../../runner/worker/lib-modules.ts";
+import { libModules } from "../../runner/worker/lib-modules.ts";
 import { loadBundle } from "../../runner/worker/load-script.ts";
 import { instantiateSubmission, loadSubmission } from "../../runner/worker/module-loader.ts";
 import { DiskFile } from "../file-disk.ts";
@@ -65,7 +65,7 @@ export class NodeHost {
       },
       onFault({ message, error }) {
         const thrown = error instanceof Error ? error : { name: "Broken", message };
-        const { sentence, where, status } = explainError(thrown);
+        const { message: sentence, where, status } = explainError(thrown);
         if (status === "not-started") onFault(sentence, true);
         else onFault(where === undefined ? message : `${sentence} (${where})`, false);
       },
@@ -110,8 +110,8 @@ export class NodeHost {
 async function worksFrom({ works, protocols }: StoreOrder): Promise<Works> {
   const exports: { [slug: string]: unknown } = {};
   for (const work of works) {
-    const protocol = loadBundle(protocols[work.slug]!, (name) => libraries[name]);
-    await loadSubmission(work, { ...libraries, [`#protocol/${work.slug}`]: protocol });
+    const protocol = loadBundle(protocols[work.slug]!, (name) => libModules[name]);
+    await loadSubmission(work, { ...libModules, [`#protocol/${work.slug}`]: protocol });
     // A store can't import a protocol's functions, because a handout may lack the chapter.
     exports[work.slug] = Object.assign({}, await instantiateSubmission(work.slug), protocol);
   }

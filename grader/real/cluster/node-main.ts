@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { app } from "#lib/sim";
-import { printTo } from "../../runner/worker/console.ts";
+import { setOutputListener } from "../../runner/worker/console.ts";
 import { type AskStore, listen } from "./api/listener.ts";
 import { speakMaelstrom } from "./maelstrom.ts";
 import { NodeHost } from "./node-host.ts";
@@ -34,7 +34,7 @@ function end(why: string, isNotStarted = false): void {
 
 async function run(order: ClusterOrder): Promise<void> {
   const { self, ports, doors, folder } = order;
-  printTo((line) => say({ says: "printed", line }));
+  setOutputListener((line) => say({ says: "printed", line }));
   const links = new Links(self, ports);
   const host = await NodeHost.start({
     order,

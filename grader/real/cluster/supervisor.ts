@@ -2,7 +2,7 @@ import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { NodeId } from "#lib/sim";
-import { builtProgram } from "../../build/bundle-cache.mjs";
+import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { UsageError } from "../../course/chapters.ts";
 import { newFolder, removeFolder } from "../suite/temp-folders.ts";
 import type { Standing } from "./composite-node.ts";
@@ -65,7 +65,7 @@ export class Supervisor {
   }
 
   async open(): Promise<void> {
-    this.#program = await builtProgram("member");
+    this.#program = await bundleProgram("member");
     const free = await freePorts(this.ids.length);
     this.doors = Object.fromEntries(this.ids.map((id, i) => [id, free + i]));
     this.#ports = Object.fromEntries(this.ids.map((id, i) => [id, free + 1_000 + i]));

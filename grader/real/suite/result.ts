@@ -26,7 +26,7 @@ export class Broken extends Error {
 
   /** What the learner's code has thrown. */
   static by(thrown: SerializedError): Broken {
-    const { sentence, where, status } = explainError(thrown);
+    const { message: sentence, where, status } = explainError(thrown);
     return new Broken(
       where === undefined ? sentence : `${sentence} (${where})`,
       status === "not-started" ? "todo" : "wrong",

@@ -1,4 +1,4 @@
-import { printTo } from "../../runner/worker/console.ts";
+import { setOutputListener } from "../../runner/worker/console.ts";
 import { startHeartbeat } from "../../runner/worker/heartbeat.ts";
 import type { Killer, Servers } from "../postgres/servers.ts";
 import { playOf } from "./registry.ts";
@@ -27,7 +27,7 @@ function say(words: FromFork): void {
 async function perform(task: Task): Promise<void> {
   startHeartbeat(task.folder);
   setInterval(() => say({ says: "beat" }), beatMs);
-  printTo((line) => say({ says: "printed", line }));
+  setOutputListener((line) => say({ says: "printed", line }));
   try {
     const doing = (what: string | undefined) => say({ says: "doing", what });
     for await (const result of playOf(task.work.slug).play(serversFor(task), task.work, doing)) {

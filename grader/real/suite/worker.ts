@@ -1,14 +1,14 @@
 import { type ChildProcess, fork } from "node:child_process";
-import { sitesOf } from "../../compiler/compile-files.ts";
-import { limitsFor, seconds } from "../../runner/limits.ts";
-import { chargedMs, readHeartbeat } from "../../runner/worker/heartbeat-file.ts";
-import { defaultSeeds } from "../../runner/worker/settings.ts";
+import { listLocations } from "../../compiler/compile-files.ts";
+import { formatSeconds, getDefaultLimits } from "../../runner/limits.ts";
+import { computeChargedMs, readHeartbeat } from "../../runner/worker/heartbeat-file.ts";
+import { defaultRuns } from "../../runner/worker/settings.ts";
 import type { Servers } from "../postgres/servers.ts";
 import { playOf } from "./registry.ts";
 import type { SceneResult } from "./result.ts";
 import type { FromFork, ServerControlRequest, Task, ToFork } from "./worker-protocol.ts";
 
-const limits = limitsFor(defaultSeeds);
+const limits = getDefaultLimits(defaultRuns);
 /** Only what no count of rounds can stop ever meets it. */
 const silentMs = limits.testMs[0] ?? 0;
 const heapMb = 512;
@@ -132,7 +132,7 @@ export class Fork {
       const [now, before] = [performance.now(), pulse];
       pulse = readHeartbeat(folder, pid);
       // Before its first beat it loads what is ours.
-      if (isHeard || this.#doing !== undefined) silent += chargedMs(now - last, before, pulse);
+      if (isHeard || this.#doing !== undefined) silent += computeChargedMs(now - last, before, pulse);
       last = now;
       if ((pulse?.residentBytes ?? 0) > limits.residentBytes) this.#kill(tooMuch(this.#doing));
       else if (silent > silentMs) this.#kill(tooLong(callCount > manyCalls ? undefined : this.#doing));
@@ -145,7 +145,7 @@ export class Fork {
   }
 
   #causeOfDeath({ work, folder }: Task): string {
-    const place = sitesOf(work)[readHeartbeat(folder, this.#child.pid ?? 0)?.site ?? -1];
+    const place = listLocations(work)[readHeartbeat(folder, this.#child.pid ?? 0)?.location ?? -1];
     const heard = place === undefined ? "" : ` The last line that ran was ${place}.`;
     if (this.#killed !== undefined) return `${this.#killed}${heard}`;
     if (this.#doing === undefined && !/heap|memory/.test(this.#lastWords)) {
@@ -163,7 +163,7 @@ function tooMuch(doing = "c"): string {
 
 function tooLong(doing: string | undefined): string {
   if (doing === undefined) {
-    return `c was still busy after ${seconds(silentMs)}: does it send itself messages without end?`;
+    return `c was still busy after ${formatSeconds(silentMs)}: does it send itself messages without end?`;
   }
-  return `${doing} did not end within ${seconds(silentMs)}: does a regular expression or a built-in function run forever?`;
+  return `${doing} did not end within ${formatSeconds(silentMs)}: does a regular expression or a built-in function run forever?`;
 }

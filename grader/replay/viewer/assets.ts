@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { builtPicture } from "../../build/bundle-cache.mjs";
+import { bundleViewer } from "../../build/bundle-cache.mjs";
 
 export interface PageParts {
   readonly script: string;
@@ -23,7 +23,7 @@ export function pageParts(): Promise<PageParts> {
 async function makeParts(): Promise<PageParts> {
   const style = look() + readFileSync(join(import.meta.dirname, "client/page.css"), "utf8");
   if (/<\/style/i.test(style)) throw new Error("the page's style would end its own element");
-  const script = readFileSync(await builtPicture(), "utf8");
+  const script = readFileSync(await bundleViewer(), "utf8");
   if (/<\/script|<!--/i.test(script)) throw new Error("the page's script would end its own element");
   return { script, style };
 }

@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SandboxCommand } from "../worker/sandbox-pool.ts";
 import { escapes, type Outside, type Probed } from "./escape-probes.ts";
-import { launchOf } from "./launch.ts";
+import { createSandboxCommand } from "./launch.ts";
 
 /** What is known of one promise of the sandbox. `why` is empty if it is kept. */
 export interface SandboxCheck {
-  readonly promise: string;
-  readonly why: string;
+  readonly guarantee: string;
+  readonly failure: string;
 }
 
 /** The sandbox's processes must be able to start, so this takes seconds only if something is wrong. */
@@ -30,7 +30,7 @@ export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxChec
     const socket = `\0workbook-${process.pid}`;
     const port = await listening(servers[0], { host: "127.0.0.1", port: 0 });
     await listening(servers[1], { path: socket });
-    const heard = await hear(launch ?? (await launchOf("probes")), {
+    const heard = await hear(launch ?? (await createSandboxCommand("probes")), {
       ...{ secret: folder, file, folder, port, socket },
       pid: process.pid,
     });
@@ -41,7 +41,7 @@ export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxChec
           ? "the escape succeeded"
           : ""
         : `there is no answer: ${heard.lastWords}`;
-      return { promise, why };
+      return { guarantee: promise, failure: why };
     });
   } finally {
     for (const server of servers) server.close();
@@ -63,7 +63,7 @@ async function hear(
   launch: SandboxCommand,
   outside: Outside,
 ): Promise<{ probed: Probed[]; lastWords: string }> {
-  const filter = openSync(launch.filter, "r");
+  const filter = openSync(launch.seccompFilter, "r");
   const careless = 'exec 198<"$0"; exec "$@"';
   const child = spawn("/bin/bash", ["--norc", "-c", careless, outside.file, launch.command, ...launch.args], {
     stdio: ["pipe", "pipe", "pipe", filter],

@@ -1,7 +1,7 @@
 import { execFileSync, type SpawnSyncReturns, spawnSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { builtForSandbox } from "../../build/bundle-cache.mjs";
+import { bundleSandboxProgram } from "../../build/bundle-cache.mjs";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import type { SandboxCommand } from "../worker/sandbox-pool.ts";
 import { filterFor } from "./seccomp.ts";
@@ -28,7 +28,7 @@ function secondLock(): string[] {
 }
 
 /** Why there can be no sandbox here, as sentences that say what to do; undefined if there can. */
-export function missing(): string | undefined {
+export function checkSandboxSupport(): string | undefined {
   if (process.platform !== "linux")
     return "Sandboxes need Linux: grade in a container or a virtual machine that has it, with Node and bubblewrap.";
   if (!filterFor())
@@ -42,10 +42,10 @@ export function missing(): string | undefined {
 
 /**
  * How a program of ours is started in a sandbox: with bubblewrap, without a network, other processes, a home or any file but Node's own.
- * The program is what `builtForSandbox` calls it.
+ * The program is what `bundleSandboxProgram` calls it.
  */
-export async function launchOf(name: "sandbox" | "probes" = "sandbox"): Promise<SandboxCommand> {
-  const program = await builtForSandbox(name);
+export async function createSandboxCommand(name: "sandbox" | "probes" = "sandbox"): Promise<SandboxCommand> {
+  const program = await bundleSandboxProgram(name);
   const folder = statePath(projectRoot, "sandbox");
   mkdirSync(folder, { recursive: true });
   const filter = join(folder, "filter");
@@ -65,7 +65,7 @@ export async function launchOf(name: "sandbox" | "probes" = "sandbox"): Promise<
     ...["--max-old-space-size=512", "--no-warnings", "/work.cjs"],
   ];
   const script = `${closeOthers}; ${limits}; exec bwrap "$@"`;
-  return { command: "/bin/bash", args: ["--norc", "-c", script, "bwrap", ...inside], filter };
+  return { command: "/bin/bash", args: ["--norc", "-c", script, "bwrap", ...inside], seccompFilter: filter };
 }
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);

@@ -15,9 +15,9 @@ import * as sim from "#lib/sim";
 import * as sql from "#lib/sql";
 import * as trace from "#lib/trace";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import { forgetOutput, printTo, unshownLines } from "../worker/console.ts";
+import { countOmittedLines, resetOutput, setOutputListener } from "../worker/console.ts";
 import { evaluate } from "../worker/evaluate.ts";
-import { faultsOf, listenToLoading, loadSubmission } from "../worker/module-loader.ts";
+import { getLoadErrors, loadSubmission, setLoadingListener } from "../worker/module-loader.ts";
 import {
   type Birth,
   decodeValue,
@@ -29,7 +29,7 @@ import {
   type Given as Values,
   Wire,
 } from "../worker/sandbox-protocol.ts";
-import { useSettings } from "../worker/settings.ts";
+import { setSettings } from "../worker/settings.ts";
 import { harden, removeNodeGlobals } from "./harden.ts";
 
 const lib = { check, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
@@ -81,7 +81,7 @@ function keep(object: object): Kept {
 
 async function load(request: Extract<Request, { ask: "load" }>): Promise<unknown> {
   const compiled = request.work as CompiledSubmission;
-  useSettings({ seed: 0, seeds: 0, broken: request.broken });
+  setSettings({ seed: 0, runs: 0, unloadableFiles: request.unloadableFiles });
   const protocol = {};
   const given = (id: string) => libraries[id];
   (evaluate(`(function (exports, require) { ${request.protocol}\n})`, "protocol.ts") as Callable)(
@@ -89,12 +89,12 @@ async function load(request: Extract<Request, { ask: "load" }>): Promise<unknown
     given,
   );
   const modules: { [id: string]: unknown } = { ...libraries, [`#protocol/${compiled.slug}`]: protocol };
-  listenToLoading((file) => file !== undefined && ask({ question: "loading", file }));
+  setLoadingListener((file) => file !== undefined && ask({ question: "loading", file }));
   work = await loadSubmission(
     compiled,
     Object.fromEntries(compiled.libraries.map((id) => [id, modules[id]])),
   );
-  return faultsOf(compiled.slug);
+  return getLoadErrors(compiled.slug);
 }
 
 function valuesOf(given: readonly Values[]): unknown[] {
@@ -262,7 +262,7 @@ async function answer(request: Request): Promise<Reply> {
   if (stopped !== undefined) reply.stopped = stopped;
   if (printed.length > 0) {
     reply.printed = printed;
-    reply.morePrinted = unshownLines();
+    reply.morePrinted = countOmittedLines();
     listen();
   }
   return reply;
@@ -270,8 +270,8 @@ async function answer(request: Request): Promise<Reply> {
 
 function listen(): void {
   printed = [];
-  forgetOutput();
-  printTo((line) => printed.push(line));
+  resetOutput();
+  setOutputListener((line) => printed.push(line));
 }
 
 async function serve(): Promise<void> {

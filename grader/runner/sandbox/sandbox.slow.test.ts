@@ -6,14 +6,14 @@ import { answerLayers } from "../../variants/variants.ts";
 import { type GradeOptions, Grader } from "../grader.ts";
 import { WorkerPool } from "../worker-pool.ts";
 import { checkSandbox } from "./doctor.ts";
-import { launchOf, missing } from "./launch.ts";
+import { checkSandboxSupport, createSandboxCommand } from "./launch.ts";
 
-const lacks = missing();
+const lacks = checkSandboxSupport();
 if (lacks) console.log(`The sandboxes were skipped: ${lacks}`);
 
 describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   test("no escape succeeds", async () => {
-    expect((await checkSandbox()).filter(({ why }) => why !== "")).toEqual([]);
+    expect((await checkSandbox()).filter(({ failure: why }) => why !== "")).toEqual([]);
   });
 
   test("no escape succeeds where /proc/sys is read-only, as in a container", () => {
@@ -24,7 +24,7 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   });
 
   test("the filter alone refuses a new user namespace", async () => {
-    const { filter } = await launchOf();
+    const { seccompFilter: filter } = await createSandboxCommand();
     const script = 'exec bwrap --unshare-user --ro-bind / / "$@" unshare --user true 3<"$0"';
     const complaint = (...options: string[]) =>
       spawnSync("sh", ["-c", script, filter, ...options], { encoding: "utf8" }).stderr;
@@ -33,15 +33,17 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   });
 
   test("each escape is a real one: where no sandbox is, it succeeds", async () => {
-    const launch = await launchOf("probes");
+    const launch = await createSandboxCommand("probes");
     const program = launch.args[launch.args.indexOf("/work.cjs") - 1] as string;
     const bare = { ...launch, command: process.execPath, args: [program] };
-    expect((await checkSandbox(bare)).filter(({ why }) => why !== "the escape succeeded")).toEqual([]);
+    expect((await checkSandbox(bare)).filter(({ failure: why }) => why !== "the escape succeeded")).toEqual(
+      [],
+    );
   });
 
   test("a sandbox that does not start keeps no promise", async () => {
-    const launch = { ...(await launchOf("probes")), command: "/bin/false" };
-    expect((await checkSandbox(launch)).filter(({ why }) => why === "")).toEqual([]);
+    const launch = { ...(await createSandboxCommand("probes")), command: "/bin/false" };
+    expect((await checkSandbox(launch)).filter(({ failure: why }) => why === "")).toEqual([]);
   });
 
   // Few runs: each event has to cross, and what crosses is the same in all of them.
@@ -50,7 +52,7 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   async function isJudgedAlike(options: GradeOptions): Promise<void> {
     const home = await Grader.open();
     const away = await Grader.open({
-      host: await WorkerPool.open(projectRoot, { launch: await launchOf() }),
+      pool: await WorkerPool.open(projectRoot, { sandbox: await createSandboxCommand() }),
     });
     try {
       expect(await away.grade(options)).toEqual(await home.grade(options));
@@ -60,7 +62,7 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
   }
 
   test.each(chaptersIn(projectRoot))("the solution of %s gets the verdict that it gets at home", (chapter) =>
-    isJudgedAlike({ chapter, layers: [`${projectRoot}/solutions/${chapter}`], seeds }),
+    isJudgedAlike({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs: seeds }),
   );
 
   // Two read too much from a disk, which no effect tells. The third sends to a node that only the fork knows to be missing.
@@ -69,6 +71,6 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     ["16-nosql-models", "16.6", "no-filter"],
     ["18-from-one-node-to-many", "18.3", "stores-by-the-names-of-phases"],
   ])("the wrong answer %s, %s, %s gets the verdict that it gets at home", (chapter, part, name) =>
-    isJudgedAlike({ chapter, parts: [part], layers: answerLayers(projectRoot, chapter, name), seeds }),
+    isJudgedAlike({ chapter, parts: [part], overlay: answerLayers(projectRoot, chapter, name), runs: seeds }),
   );
 });

@@ -4,19 +4,19 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { Grader } from "../grader.ts";
 import { WorkerPool } from "../worker-pool.ts";
-import { launchOf, missing } from "./launch.ts";
+import { checkSandboxSupport, createSandboxCommand } from "./launch.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const solution = join(root, "solutions/90-counter");
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const lacks = missing();
+const lacks = checkSandboxSupport();
 if (lacks) console.log(`The sandbox was skipped: ${lacks}`);
 
 test.skipIf(lacks !== undefined)("work in a sandbox gets the verdict that it gets at home", async () => {
-  const host = await WorkerPool.open(root, { launch: await launchOf() });
-  const [home, away] = [await Grader.open({ root }), await Grader.open({ root, host })];
+  const host = await WorkerPool.open(root, { sandbox: await createSandboxCommand() });
+  const [home, away] = [await Grader.open({ root }), await Grader.open({ root, pool: host })];
   writeFileSync(
     join(folder, "add.ts"),
     [
@@ -30,7 +30,7 @@ test.skipIf(lacks !== undefined)("work in a sandbox gets the verdict that it get
     ].join("\n"),
   );
   try {
-    const options = { chapter: "90-counter", layers: [folder, solution] };
+    const options = { chapter: "90-counter", overlay: [folder, solution] };
     expect(await away.grade(options)).toEqual(await home.grade(options));
   } finally {
     await Promise.all([home.close(), away.close()]);

@@ -3,7 +3,7 @@ import type { Scenario } from "#lib/nemesis";
 import type { Template } from "../../course/question.ts";
 
 /** What a chapter's scenarios.ts has. */
-export interface Runs {
+export interface ScenariosModule {
   readonly scenarios: { readonly [key: string]: Scenario<unknown> };
   readonly explorations?: { readonly [key: string]: NamedExploration<unknown> };
 }
@@ -13,27 +13,27 @@ let load: (id: string) => Promise<unknown> = async (id) => {
 };
 
 /** From here on, modules that a fork learns of only when it runs come from there. */
-export function loadWith(next: (id: string) => Promise<unknown>): void {
+export function setModuleLoader(next: (id: string) => Promise<unknown>): void {
   load = next;
 }
 
 /** The work that this fork was given. */
-export async function workOf(slug: string): Promise<unknown> {
+export async function importSubmission(slug: string): Promise<unknown> {
   return await load(`#work/${slug}`);
 }
 
 /** The modules that a piece of work imports, by their names. */
-export async function modulesFor(ids: readonly string[]): Promise<{ [id: string]: unknown }> {
+export async function importModules(ids: readonly string[]): Promise<{ [id: string]: unknown }> {
   return Object.fromEntries(await Promise.all(ids.map(async (id) => [id, await load(id)] as const)));
 }
 
 /** The scenarios of the chapter that this fork was given the suites of. */
-export async function runsOf(_slug: string): Promise<Runs> {
-  return ((await load("scenarios")) ?? { scenarios: {} }) as Runs;
+export async function importScenarios(_slug: string): Promise<ScenariosModule> {
+  return ((await load("scenarios")) ?? { scenarios: {} }) as ScenariosModule;
 }
 
 /** The kinds of questions of the same chapter. */
-export async function questionsOf(
+export async function importQuestions(
   _slug: string,
 ): Promise<{ readonly templates: readonly Template<unknown>[] }> {
   return ((await load("questions")) ?? { templates: [] }) as { templates: Template<unknown>[] };

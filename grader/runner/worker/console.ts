@@ -22,7 +22,7 @@ function print(...values: unknown[]): void {
 const quiet = () => {};
 
 /** The console of the work under test: the first lines are shown at the part, the others are counted. */
-export const learnersConsole = {
+export const submissionConsole = {
   log: print,
   info: print,
   warn: print,
@@ -42,25 +42,25 @@ export const learnersConsole = {
 };
 
 /** From here on, lines go to the journal as they are printed. */
-export function printTo(next: (line: string) => void): void {
+export function setOutputListener(next: (line: string) => void): void {
   write = next;
   for (const line of lines) next(line);
   lines = [];
 }
 
 /** Forgets what was printed: another part begins. */
-export function forgetOutput(): void {
+export function resetOutput(): void {
   lines = [];
   printed = 0;
   write = (line) => lines.push(line);
 }
 
 /** Counts lines that were printed elsewhere, and are not to be shown. */
-export function countUnshown(count: number): void {
+export function addOmittedLines(count: number): void {
   printed += count;
 }
 
 /** How many lines were printed and not shown. */
-export function unshownLines(): number {
+export function countOmittedLines(): number {
   return Math.max(0, printed - shownLines);
 }

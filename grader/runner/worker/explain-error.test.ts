@@ -30,12 +30,12 @@ test.each<[(message: Loose) => unknown, string]>([
   [(message) => (message.items[0] = 3), copyOfList],
 ])("what is frozen: %s", (change, sentence) => {
   const error = thrownBy(change);
-  expect(explainError(error).sentence).toBe(sentence);
+  expect(explainError(error).message).toBe(sentence);
   const inRun = {
     name: "Broken",
     message: `onMessage of Add from c1 on n1 threw TypeError: ${error.message}`,
   };
-  expect(explainError(inRun).sentence).toBe(sentence);
+  expect(explainError(inRun).message).toBe(sentence);
 });
 
 test.each([
@@ -46,12 +46,12 @@ test.each([
   ["property 1 is non-configurable and can't be deleted", copyOfList],
   ["can't define array index property past the end of an array with non-writable length", copyOfList],
 ])("what is frozen, in Firefox's words: %s", (message, sentence) => {
-  expect(explainError({ name: "TypeError", message }).sentence).toBe(sentence);
+  expect(explainError({ name: "TypeError", message }).message).toBe(sentence);
 });
 
 test("a TypeError of another kind keeps its words", () => {
   const message = "onStart on n1 threw TypeError: Cannot read properties of undefined (reading 'a')";
-  expect(explainError({ name: "Broken", message }).sentence).toBe(message);
+  expect(explainError({ name: "Broken", message }).message).toBe(message);
 });
 
 test("what ended a run has the sentence that it has elsewhere", () => {
@@ -61,20 +61,20 @@ test("what ended a run has the sentence that it has elsewhere", () => {
   expect(inRun(`onStart on c1 threw NotLoaded: ${notLoaded}`)).toEqual({
     status: "failed",
     kind: "Broken",
-    sentence: notLoaded,
+    message: notLoaded,
   });
   const overflow = "Maximum call stack size exceeded";
   expect(inRun(`onTimer on n1 threw RangeError: ${overflow}`)).toMatchObject({
-    sentence: explainError({ name: "RangeError", message: overflow }).sentence,
+    message: explainError({ name: "RangeError", message: overflow }).message,
     replay: "90/add:1",
   });
   const { name, message } = new RunawayLoop("add.ts:3");
-  const loop = explainError({ name, message }).sentence;
-  expect(inRun(`onMessage of Add from c1 on n1 threw RunawayLoop: ${message}`).sentence).toBe(loop);
-  expect(inRun("A loop at add.ts:3 had to be stopped, on n1").sentence).toBe(loop);
+  const loop = explainError({ name, message }).message;
+  expect(inRun(`onMessage of Add from c1 on n1 threw RunawayLoop: ${message}`).message).toBe(loop);
+  expect(inRun("A loop at add.ts:3 had to be stopped, on n1").message).toBe(loop);
 });
 
 test("what the grader could not decide is nobody's failure", () => {
   const outcome = explainError({ name: "Undecided", message: "The search had no end." });
-  expect(outcome).toEqual({ status: "error", kind: "Undecided", sentence: "The search had no end." });
+  expect(outcome).toEqual({ status: "error", kind: "Undecided", message: "The search had no end." });
 });

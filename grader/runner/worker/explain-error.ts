@@ -1,6 +1,6 @@
 import { RunawayLoop } from "#lib/exercise";
 import type { TestOutcome } from "./journal.ts";
-import { originalPlace } from "./module-loader.ts";
+import { toSubmissionLocation } from "./module-loader.ts";
 
 /** An error as vitest hands it on: plain data with the fields that it had. */
 export interface SerializedError {
@@ -21,23 +21,23 @@ export function explainError(thrown: SerializedError): TestOutcome {
   const message = (thrown.message ?? String(thrown)).trim();
   const behind = name === "Broken" ? behindRun(message) : { name, message };
   // The frame on top of a stack that overflowed is where the function begins; the one below is the call.
-  const where = placeOf(thrown, isOverflow(behind) ? 1 : 0);
+  const where = findErrorLocation(thrown, isOverflow(behind) ? 1 : 0);
   const failed = (sentence: string): TestOutcome => ({
     status: "failed",
     kind: name,
-    sentence,
+    message: sentence,
     ...located(sentence, where),
   });
 
-  if (name === "NotImplemented") return { status: "not-started", kind: name, sentence: message };
-  if (name === "Undecided") return { status: "error", kind: name, sentence: message };
+  if (name === "NotImplemented") return { status: "not-started", kind: name, message };
+  if (name === "Undecided") return { status: "error", kind: name, message };
   const known = behind && knownCause(behind);
   if (name === "Broken") {
     // What does not load does so in every run: there is no story to tell.
     if (behind?.name === "NotLoaded") return failed(behind.message);
     return {
       ...failed(known ?? message),
-      ...(typeof thrown.claim === "string" ? { claim: thrown.claim } : {}),
+      ...(typeof thrown.claim === "string" ? { invariant: thrown.claim } : {}),
       ...(typeof thrown.replay === "string" ? { replay: thrown.replay } : {}),
     };
   }
@@ -98,7 +98,7 @@ function located(sentence: string, where: string | undefined): { where?: string 
 }
 
 /** The first place in the learner's files that an error, or the error behind it, went through. */
-export function placeOf(error: unknown, skipped = 0): string | undefined {
+export function findErrorLocation(error: unknown, skipped = 0): string | undefined {
   for (let thrown = error as SerializedError | undefined, depth = 0; thrown && depth < 5; depth++) {
     const places = placesIn(thrown.stack);
     const found = places[skipped] ?? places[0];
@@ -114,6 +114,6 @@ function placesIn(stack: string | undefined): string[] {
     const frame = /(?:\(|at |async |@)((?:file:\/\/)?[^()]+):(\d+):(\d+)\)?$/.exec(line);
     if (!frame) return [];
     const path = (frame[1] as string).replace(/^async /, "").replace(/^file:\/\//, "");
-    return originalPlace(path, Number(frame[2])) ?? [];
+    return toSubmissionLocation(path, Number(frame[2])) ?? [];
   });
 }

@@ -1,5 +1,5 @@
 import { SHARE_ENV, Worker } from "node:worker_threads";
-import { pulseFile } from "./heartbeat-file.ts";
+import { getHeartbeatPath } from "./heartbeat-file.ts";
 import { lastLocation } from "./last-location.ts";
 
 const beatMs = 100;
@@ -10,7 +10,7 @@ let thread: Worker | undefined;
  * gone, so that none is left to spin.
  */
 export function startHeartbeat(folder: string): void {
-  const file = pulseFile(folder, process.pid);
+  const file = getHeartbeatPath(folder, process.pid);
   lastLocation[0] = -1;
   if (thread) {
     thread.postMessage(file);

@@ -29,7 +29,7 @@ export class IntrinsicsSnapshot {
     for (const root of roots) visit(root, 2);
   }
 
-  isSo(): boolean {
+  isUnchanged(): boolean {
     return this.#seen.every(
       ([object, keys, values]) =>
         Reflect.ownKeys(object).length === keys.length &&

@@ -6,20 +6,20 @@ export interface TestOutcome {
   /** `error`: the grader could not judge it, and the work is not to blame. */
   readonly status: "passed" | "failed" | "not-started" | "skipped" | "error";
   /** What was promised and what happened instead. */
-  readonly sentence: string;
+  readonly message: string;
   /** The kind of failure: the name of what was thrown. */
   readonly kind?: string;
-  readonly claim?: string;
+  readonly invariant?: string;
   /** What had to go wrong for it, a sentence each, if the run was made as short as it can be. */
-  readonly deviations?: readonly string[];
-  readonly story?: readonly string[];
+  readonly faults?: readonly string[];
+  readonly trace?: readonly string[];
   /** What the nodes knew in the end. */
-  readonly knew?: readonly string[];
+  readonly finalStates?: readonly string[];
   /** "file:line" in the learner's work. */
   readonly where?: string;
   readonly replay?: string;
   /** The page that shows the run. */
-  readonly picture?: string;
+  readonly viewer?: string;
 }
 
 /** One line of a fork's journal. */
@@ -27,7 +27,7 @@ export type JournalEntry =
   | { readonly event: "fork"; readonly pid: number; readonly suite: string }
   | { readonly event: "loading"; readonly file: string | undefined }
   | { readonly event: "start"; readonly test: string }
-  | { readonly event: "progress"; readonly soFar: string }
+  | { readonly event: "progress"; readonly progress: string }
   | { readonly event: "end"; readonly test: string; readonly outcome: TestOutcome }
   | { readonly event: "output"; readonly line: string }
   | { readonly event: "more-output"; readonly count: number }
@@ -56,31 +56,31 @@ export class JournalWriter {
 }
 
 /** What one fork wrote so far. */
-export interface ForkJournal {
+export interface WorkerJournal {
   readonly pid: number;
   readonly suite: string;
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
   /** The test that has begun and not ended. */
   readonly running: string | undefined;
   /** How far that test is, as it has said last. */
-  readonly soFar: string | undefined;
+  readonly progress: string | undefined;
   /** The file of the work that is being loaded: "hash.ts". */
   readonly loading: string | undefined;
   readonly output: readonly string[];
-  readonly moreOutput: number;
+  readonly omittedLines: number;
   readonly told: readonly string[];
   readonly done: boolean;
 }
 
 /** Reads the journals of all forks of a run. */
-export function readJournals(folder: string): ForkJournal[] {
+export function readJournals(folder: string): WorkerJournal[] {
   if (!existsSync(folder)) return [];
   return readdirSync(folder)
     .filter((name) => name.endsWith(".jsonl"))
     .flatMap((name) => readJournal(readFileSync(join(folder, name), "utf8")) ?? []);
 }
 
-function readJournal(text: string): ForkJournal | undefined {
+function readJournal(text: string): WorkerJournal | undefined {
   const outcomes = new Map<string, TestOutcome>();
   const output: string[] = [];
   const told: string[] = [];
@@ -95,7 +95,7 @@ function readJournal(text: string): ForkJournal | undefined {
     if (entry?.event === "fork") [pid, suite] = [entry.pid, entry.suite];
     else if (entry?.event === "loading") loading = entry.file;
     else if (entry?.event === "start") [running, soFar] = [entry.test, undefined];
-    else if (entry?.event === "progress") soFar = entry.soFar;
+    else if (entry?.event === "progress") soFar = entry.progress;
     else if (entry?.event === "end") {
       outcomes.set(entry.test, entry.outcome);
       running = undefined;
@@ -105,7 +105,18 @@ function readJournal(text: string): ForkJournal | undefined {
     else if (entry?.event === "done") done = true;
   }
   if (pid === 0) return undefined;
-  return { pid, suite, outcomes, running, soFar, loading, output, moreOutput, told, done };
+  return {
+    pid,
+    suite,
+    outcomes,
+    running,
+    progress: soFar,
+    loading,
+    output,
+    omittedLines: moreOutput,
+    told,
+    done,
+  };
 }
 
 function parseEntry(line: string): JournalEntry | undefined {

@@ -13,7 +13,7 @@ import * as explain from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
 import { IntrinsicsSnapshot, listIntrinsics } from "./intrinsics-check.ts";
 import * as journal from "./journal.ts";
-import { libraries } from "./lib-modules.ts";
+import { libModules } from "./lib-modules.ts";
 import { loadBundle } from "./load-script.ts";
 import * as realms from "./module-instances.ts";
 import * as binding from "./module-loader.ts";
@@ -70,7 +70,7 @@ const own = {
   settings,
 };
 const shared: Modules = {
-  ...libraries,
+  ...libModules,
   ...Object.fromEntries(Object.entries(own).map(([name, value]) => [`fork:${name}`, value])),
 };
 const node = createRequire(import.meta.url);
@@ -86,7 +86,7 @@ async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt
   } catch (error) {
     errors.push(plain(error));
   }
-  const { finished = {}, stopAtFirstLoss = false } = order.settings;
+  const { finishedTests: finished = {}, stopAtFirstFailure: stopAtFirstLoss = false } = order.settings;
   const alreadyKnown = new Set(finished[suite]);
   const passed: string[] = [];
   const skipped: string[] = [];
@@ -105,7 +105,7 @@ async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt
     writer.write({ event: "end", test: name, outcome });
   }
   if (errors.length === 0) {
-    const count = learnersConsole.unshownLines();
+    const count = learnersConsole.countOmittedLines();
     if (count > 0) writer.write({ event: "more-output", count });
     writer.write({ event: "done" });
   }
@@ -116,17 +116,17 @@ async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt
 
 /** Forgets the suite before, and opens a journal. */
 function begin({ suite, settings: given }: WorkerRequest): journal.JournalWriter {
-  const { journal: folder = "" } = given;
-  settings.useSettings(given);
+  const { journalFolder: folder = "" } = given;
+  settings.setSettings(given);
   exercise.resetRounds();
   journal.beginJournal();
   const writer = new journal.JournalWriter(folder);
   writer.write({ event: "fork", pid: process.pid, suite });
   startHeartbeat(folder);
-  learnersConsole.forgetOutput();
-  learnersConsole.printTo((line) => writer.write({ event: "output", line }));
-  progress.tellProgressTo((soFar) => writer.write({ event: "progress", soFar }));
-  binding.listenToLoading((file) => writer.write({ event: "loading", file }));
+  learnersConsole.resetOutput();
+  learnersConsole.setOutputListener((line) => writer.write({ event: "output", line }));
+  progress.setProgressListener((soFar) => writer.write({ event: "progress", progress: soFar }));
+  binding.setLoadingListener((file) => writer.write({ event: "loading", file }));
   return writer;
 }
 
@@ -145,11 +145,11 @@ async function load(
   modulesHere[protocol] = loadBundle(scripts.protocol, given);
   const needed = Object.fromEntries(work.libraries.map((id) => [id, modulesHere[id]]));
   const exports = launch
-    ? await binding.hold(work.slug, await createSandboxProxy(work, scripts.protocol, launch))
+    ? await binding.registerSubmission(work.slug, await createSandboxProxy(work, scripts.protocol, launch))
     : await binding.loadSubmission(work, needed);
   modulesHere[`#work/${work.slug}`] = noting(exports, used);
   const filesOf = (path: string) => (loadBundle(path, given) as Files).files;
-  modules.loadWith(async (id) => {
+  modules.setModuleLoader(async (id) => {
     if (id in modulesHere) return modulesHere[id];
     return id === "scenarios" || id === "questions"
       ? await filesOf(scripts.suites)[id]?.()
@@ -205,9 +205,9 @@ process.on("disconnect", () => exit(0));
 
 // They are the simulator's own, and stay.
 sim.installTraps();
-const untouched = new IntrinsicsSnapshot([...listIntrinsics(), ...Object.values(libraries)]);
+const untouched = new IntrinsicsSnapshot([...listIntrinsics(), ...Object.values(libModules)]);
 
 process.on("message", async (order: WorkerRequest) => {
   const report = await run(order);
-  say({ report: { ...report, isSpoilt: !untouched.isSo() } });
+  say({ report: { ...report, isSpoilt: !untouched.isUnchanged() } });
 });

@@ -1,10 +1,10 @@
 import { enter, resetRounds, round, stoppedAt, todo } from "#lib/exercise";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
-import { learnersConsole } from "./console.ts";
+import { submissionConsole } from "./console.ts";
 import { evaluate } from "./evaluate.ts";
 import { lastLocation } from "./last-location.ts";
-import { settings } from "./settings.ts";
-import type { Exports, LoadedSubmission } from "./submission-exports.ts";
+import { getSettings } from "./settings.ts";
+import type { LoadedSubmission, SubmissionExports } from "./submission-exports.ts";
 
 /** A file of the work could not be loaded, or lacks an export. The message says which, why, and what to do. */
 export class ModuleLoadError extends Error {
@@ -28,7 +28,7 @@ interface Guards {
 interface Scope extends Guards {
   readonly __import: (from: string, wanted: Wanted) => Promise<void>;
   readonly __export: (name: string, read: () => unknown) => void;
-  readonly console: typeof learnersConsole;
+  readonly console: typeof submissionConsole;
 }
 const scopeNames: readonly (keyof Scope)[] = ["__import", "__export", "__round", "__enter", "console"];
 
@@ -36,13 +36,13 @@ const works = new Map<string, LoadedSubmission>();
 let onLoading: (file: string | undefined) => void = () => {};
 
 /** Tells the listener which file is being loaded for the first time, and then that none is. */
-export function listenToLoading(listener: (file: string | undefined) => void): void {
+export function setLoadingListener(listener: (file: string | undefined) => void): void {
   onLoading = listener;
 }
 
 /** Whether a frame of a stack stands in the work. Lines and columns are those that the learner wrote. */
-export function originalPlace(path: string, line: number): string | undefined {
-  for (const work of works.values()) if (work.has(path)) return `${path}:${line}`;
+export function toSubmissionLocation(path: string, line: number): string | undefined {
+  for (const work of works.values()) if (work.hasPath(path)) return `${path}:${line}`;
   return undefined;
 }
 
@@ -50,21 +50,21 @@ export function originalPlace(path: string, line: number): string | undefined {
 export async function loadSubmission(
   work: CompiledSubmission,
   libraries: { [name: string]: unknown },
-): Promise<Exports> {
-  return await hold(work.slug, new BoundWork(work, libraries));
+): Promise<SubmissionExports> {
+  return await registerSubmission(work.slug, new BoundWork(work, libraries));
 }
 
 /** From here on, this is the chapter's work. */
-export async function hold(slug: string, bound: LoadedSubmission): Promise<Exports> {
+export async function registerSubmission(slug: string, bound: LoadedSubmission): Promise<SubmissionExports> {
   works.set(slug, bound);
-  const first = await bound.realm();
+  const first = await bound.instantiate();
   onLoading(undefined);
   onLoading = () => {};
   return first;
 }
 
 /** Tells the listener. */
-export function tellLoading(file: string): void {
+export function reportLoading(file: string): void {
   onLoading(file);
 }
 
@@ -72,15 +72,15 @@ export function tellLoading(file: string): void {
  * The work again, with module variables of its own: what one node keeps outside of itself, another does not find.
  * The test file must have imported `#work/NN-slug`.
  */
-export async function instantiateSubmission(number: string): Promise<Exports> {
+export async function instantiateSubmission(number: string): Promise<SubmissionExports> {
   const [, work] = [...works].find(([slug]) => slug.startsWith(number)) ?? [];
   if (!work) throw new Error(`import the #work of chapter ${number} before asking for a realm of it`);
-  return await work.realm();
+  return await work.instantiate();
 }
 
 /** What of a chapter's work could not be loaded, and why. */
-export function faultsOf(slug: string): string[] {
-  return [...(works.get(slug)?.faults ?? [])];
+export function getLoadErrors(slug: string): string[] {
+  return [...(works.get(slug)?.loadErrors ?? [])];
 }
 
 class BoundWork implements LoadedSubmission {
@@ -90,9 +90,9 @@ class BoundWork implements LoadedSubmission {
   readonly #failures = new Map<string, string>();
   readonly #bodies = new Map<string, Body>();
   /** What is to be done when a file has been loaded: others that form a circle with it wait for its values. */
-  readonly #waiting = new Map<Exports, (() => void)[]>();
+  readonly #waiting = new Map<SubmissionExports, (() => void)[]>();
   /** What is told by the stand-ins of exports that are not there. */
-  readonly faults = new Set<string>();
+  readonly loadErrors = new Set<string>();
   readonly #guards: ReadonlyMap<string, Guards>;
 
   constructor(work: CompiledSubmission, libraries: { [name: string]: unknown }) {
@@ -100,10 +100,11 @@ class BoundWork implements LoadedSubmission {
     for (const name in libraries) this.#libraries[name] = { ...(libraries[name] as object) };
     // The count of rounds is not the work's to set back.
     if ("#lib/exercise" in libraries) this.#libraries["#lib/exercise"] = { todo };
-    for (const [file, why] of Object.entries(settings().broken ?? {})) this.#failures.set(file, why);
+    for (const [file, why] of Object.entries(getSettings().unloadableFiles ?? {}))
+      this.#failures.set(file, why);
     let before = 0;
     this.#guards = new Map(
-      work.files.map(({ file, sites }) => {
+      work.files.map(({ file, locations: sites }) => {
         const guards = guardsFor(sites, before);
         before += sites.length;
         return [file, guards];
@@ -111,14 +112,14 @@ class BoundWork implements LoadedSubmission {
     );
   }
 
-  has(path: string): boolean {
+  hasPath(path: string): boolean {
     return this.#work.files.some((file) => file.path === path);
   }
 
   /** A life of all the files: each is loaded once, in order, and a failure stays with the file that has it. */
-  async realm(): Promise<Exports> {
-    const loaded = new Map<string, Exports | ModuleLoadError>();
-    const result: Exports = {};
+  async instantiate(): Promise<SubmissionExports> {
+    const loaded = new Map<string, SubmissionExports | ModuleLoadError>();
+    const result: SubmissionExports = {};
     for (const [name, file] of Object.entries(this.#work.exports)) {
       const exports = await this.#load(file, loaded);
       if (exports instanceof ModuleLoadError) result[name] = this.#standIn(exports.message);
@@ -132,14 +133,14 @@ class BoundWork implements LoadedSubmission {
   }
 
   #standIn(why: string): () => never {
-    this.faults.add(why);
+    this.loadErrors.add(why);
     return standIn(why);
   }
 
   async #load(
     name: string,
-    loaded: Map<string, Exports | ModuleLoadError>,
-  ): Promise<Exports | ModuleLoadError> {
+    loaded: Map<string, SubmissionExports | ModuleLoadError>,
+  ): Promise<SubmissionExports | ModuleLoadError> {
     // A file that is being loaded further up gives what it has so far, as ES modules in a circle do.
     const known = loaded.get(name);
     if (known) return known;
@@ -150,7 +151,7 @@ class BoundWork implements LoadedSubmission {
       loaded.set(name, failure);
       return failure;
     };
-    const before = this.#failures.get(name) ?? file?.refusal;
+    const before = this.#failures.get(name) ?? file?.error;
     if (before) return failed(before);
     if (!file) {
       const meant = `${name.replace(/\.js$/, "")}.ts`;
@@ -161,7 +162,7 @@ class BoundWork implements LoadedSubmission {
         `${name} is missing: \`npm run reset ${number}\` brings the stub back, and keeps your other files in another folder.`,
       );
     }
-    const exports: Exports = {};
+    const exports: SubmissionExports = {};
     loaded.set(name, exports);
     resetRounds();
     onLoading(name);
@@ -182,7 +183,11 @@ class BoundWork implements LoadedSubmission {
     }
   }
 
-  #scope(file: CompiledFile, exports: Exports, loaded: Map<string, Exports | ModuleLoadError>): Scope {
+  #scope(
+    file: CompiledFile,
+    exports: SubmissionExports,
+    loaded: Map<string, SubmissionExports | ModuleLoadError>,
+  ): Scope {
     return {
       __import: async (from, wanted) => {
         const given = await this.#import(
@@ -195,11 +200,11 @@ class BoundWork implements LoadedSubmission {
       },
       __export: (exported, read) => define(exports, exported, read),
       ...(this.#guards.get(file.file) as Guards),
-      console: learnersConsole,
+      console: submissionConsole,
     };
   }
 
-  #link(given: Exports, name: string, to: Wanted[number][1], exports: Exports): void {
+  #link(given: SubmissionExports, name: string, to: Wanted[number][1], exports: SubmissionExports): void {
     if (typeof to === "string") {
       const names =
         name === "*" ? Object.keys(given).map((one) => [one, one] as const) : [[name, to] as const];
@@ -219,9 +224,9 @@ class BoundWork implements LoadedSubmission {
     file: CompiledFile,
     from: string,
     names: string[],
-    loaded: Map<string, Exports | ModuleLoadError>,
-  ): Promise<Exports> {
-    const library = this.#libraries[from] as Exports | undefined;
+    loaded: Map<string, SubmissionExports | ModuleLoadError>,
+  ): Promise<SubmissionExports> {
+    const library = this.#libraries[from] as SubmissionExports | undefined;
     if (library) {
       const missing = names.find((name) => name !== "default" && name !== "*" && !(name in library));
       if (missing)
@@ -238,7 +243,7 @@ class BoundWork implements LoadedSubmission {
     return target;
   }
 
-  #isDone(from: string, loaded: Map<string, Exports | ModuleLoadError>): boolean {
+  #isDone(from: string, loaded: Map<string, SubmissionExports | ModuleLoadError>): boolean {
     return Object.keys(loaded.get(from.slice(2)) ?? {}).length > 0;
   }
 
@@ -282,7 +287,7 @@ function guardsFor(sites: readonly string[], before: number): Guards {
   };
 }
 
-function define(exports: Exports, name: string, read: () => unknown): void {
+function define(exports: SubmissionExports, name: string, read: () => unknown): void {
   Object.defineProperty(exports, name, { enumerable: true, configurable: true, get: read });
 }
 

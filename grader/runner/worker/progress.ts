@@ -5,11 +5,11 @@
 
 let listener: ((soFar: string) => void) | undefined;
 
-export function tellProgressTo(next: (soFar: string) => void): void {
+export function setProgressListener(next: (soFar: string) => void): void {
   listener = next;
 }
 
 /** How far a test is, as a clause: "88 of 200 runs of 12/churn were done". */
-export function progress(soFar: string): void {
+export function reportProgress(soFar: string): void {
   listener?.(soFar);
 }

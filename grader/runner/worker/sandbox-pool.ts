@@ -3,7 +3,7 @@ import { closeSync, constants, mkdtempSync, openSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lastLocation } from "./last-location.ts";
-import { tellLoading } from "./module-loader.ts";
+import { reportLoading } from "./module-loader.ts";
 import { type Question, type Reply, type Request, Wire } from "./sandbox-protocol.ts";
 
 /** How a sandbox is started. It crosses into the forks, so it is data. */
@@ -11,7 +11,7 @@ export interface SandboxCommand {
   readonly command: string;
   readonly args: readonly string[];
   /** Read by the command as its descriptor 3. */
-  readonly filter: string;
+  readonly seccompFilter: string;
 }
 
 /** The most bytes of one answer. */
@@ -29,7 +29,7 @@ export class SandboxProcess {
   run: object | undefined;
   node: string | undefined;
 
-  constructor({ command, args, filter }: SandboxCommand) {
+  constructor({ command, args, seccompFilter: filter }: SandboxCommand) {
     const [request, reply] = pipes();
     const program = openSync(filter, "r");
     this.#process = spawn(command, args, {
@@ -157,7 +157,7 @@ export class SandboxPool {
     const waiting = new Set(files);
     this.#functions ??= new SandboxProcess(this.#launch);
     return this.#functions.say(this.#load, (question) => {
-      if ("file" in question && waiting.delete(question.file)) tellLoading(question.file);
+      if ("file" in question && waiting.delete(question.file)) reportLoading(question.file);
       return null;
     });
   }

@@ -191,7 +191,7 @@ export type Request = { readonly free?: readonly number[] } & (
   | { readonly ask: "place"; readonly to: string }
 );
 
-type Broken = Required<Pick<RunSettings, "broken">>;
+type Broken = Required<Pick<RunSettings, "unloadableFiles">>;
 
 /** An argument, and whether it may be changed. */
 export type Given = readonly [value: unknown, isFrozen?: 1];

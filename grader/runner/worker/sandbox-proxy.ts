@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs";
 import { countRounds, round, roundLimit, todo } from "#lib/exercise";
 import { type Context, type Disk, type DiskWrite, misuse, privateFields, runUserCode } from "#lib/sim";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import { countUnshown, learnersConsole } from "./console.ts";
+import { addOmittedLines, submissionConsole } from "./console.ts";
 import { type SandboxCommand, SandboxPool, type SandboxProcess } from "./sandbox-pool.ts";
 import {
   type Birth,
@@ -20,8 +20,8 @@ import {
   plain,
   type Reply,
 } from "./sandbox-protocol.ts";
-import { settings } from "./settings.ts";
-import type { Exports, LoadedSubmission } from "./submission-exports.ts";
+import { getSettings } from "./settings.ts";
+import type { LoadedSubmission, SubmissionExports } from "./submission-exports.ts";
 
 type AnyContext = Context<unknown, unknown>;
 
@@ -39,19 +39,19 @@ export async function createSandboxProxy(
     work,
     protocol: readFileSync(protocol, "utf8"),
     // No other setting: a seed would tell what the network will do.
-    broken: settings().broken ?? {},
+    unloadableFiles: getSettings().unloadableFiles ?? {},
   });
   // What a process has learned of one submission must not help another.
   if (load !== current) sandboxes?.close();
   if (load !== current || !sandboxes) sandboxes = new SandboxPool(launch, load);
   current = load;
   const { value, printed, morePrinted } = sandboxes.first(work.files.map(({ file }) => file));
-  const exports: Exports = {};
+  const exports: SubmissionExports = {};
   for (const name of Object.keys(work.exports)) exports[name] = standIn(name, sandboxes);
   return {
-    faults: new Set(Array.isArray(value) ? value.map(plain) : []),
-    has: (path) => work.files.some((file) => file.path === path),
-    realm: async () => {
+    loadErrors: new Set(Array.isArray(value) ? value.map(plain) : []),
+    hasPath: (path) => work.files.some((file) => file.path === path),
+    instantiate: async () => {
       // At home, each copy of the modules prints anew what they print as they load.
       finish({ ...(printed && { printed }), ...(morePrinted !== undefined && { morePrinted }) });
       return exports;
@@ -270,8 +270,8 @@ function write({ disk }: AnyContext, change: DiskWrite): void {
 /** What else a call did there is noted here, and what it threw is thrown. */
 function finish({ thrown, todos, stopped, rounds, printed, morePrinted }: Reply): void {
   if (Number(rounds) > 0) countRounds(Math.min(Number(rounds), roundLimit));
-  for (const line of printed ?? []) learnersConsole.log("%s", plain(line));
-  if (morePrinted) countUnshown(Number(morePrinted));
+  for (const line of printed ?? []) submissionConsole.log("%s", plain(line));
+  if (morePrinted) addOmittedLines(Number(morePrinted));
   for (const part of todos ?? []) noted(() => todo(plain(part)));
   if (stopped !== undefined) noted(() => round(plain(stopped), Number.POSITIVE_INFINITY));
   if (!thrown) return;

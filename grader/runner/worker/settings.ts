@@ -6,15 +6,15 @@ export interface RunSettings {
   /** The base seed: the same one gives the same verdict. */
   readonly seed: number;
   /** How many nemesis runs a campaign does. */
-  readonly seeds: number;
+  readonly runs: number;
   /** Where the forks write what happens. */
-  readonly journal?: string;
+  readonly journalFolder?: string;
   /** Tests, by suite, that an earlier attempt has finished: they do not run again. */
-  readonly finished?: { readonly [suite: string]: readonly string[] };
+  readonly finishedTests?: { readonly [suite: string]: readonly string[] };
   /** Files of the work, by name, that never come back from being loaded, and the sentence that says so: they are left out. */
-  readonly broken?: { readonly [file: string]: string };
+  readonly unloadableFiles?: { readonly [file: string]: string };
   /** Whether a part ends with its first test that does not pass. */
-  readonly stopAtFirstLoss?: boolean;
+  readonly stopAtFirstFailure?: boolean;
   /** For `npm run replay`. */
   readonly replay?: { readonly line: string; readonly slug: string };
   /** For what a failing run is told by. */
@@ -66,15 +66,15 @@ export interface RetellSettings {
 }
 
 export const defaultSeed = 0;
-export const defaultSeeds = 200;
+export const defaultRuns = 200;
 
-let current: RunSettings = { seed: defaultSeed, seeds: defaultSeeds };
+let current: RunSettings = { seed: defaultSeed, runs: defaultRuns };
 
 /** The settings of this run; the defaults outside of one. */
-export function settings(): RunSettings {
+export function getSettings(): RunSettings {
   return current;
 }
 
-export function useSettings(next: RunSettings): void {
+export function setSettings(next: RunSettings): void {
   current = next;
 }

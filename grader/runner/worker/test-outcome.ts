@@ -11,7 +11,7 @@ import type { TestOutcome } from "./journal.ts";
 import { takeTestNotes } from "./test-notes.ts";
 
 /** What a test that ended has to say. */
-export interface Ended {
+export interface TestEnd {
   readonly outcome: TestOutcome;
   /** The first part whose `todo` was reached, even if the work caught the error. */
   readonly todo: string | undefined;
@@ -28,7 +28,7 @@ export function beginTest(): void {
 }
 
 /** Judges a test by what it threw and by what it reached. */
-export function endTest(errors: readonly SerializedError[]): Ended {
+export function endTest(errors: readonly SerializedError[]): TestEnd {
   resetRounds();
   const [todo] = reachedTodos();
   const runaway = stoppedAt();
@@ -45,5 +45,5 @@ function outcomeOf(
   const first = errors.find((error) => error.name === "Broken") ?? errors[0];
   if (runaway !== undefined && !first?.message?.includes(runaway))
     return explainError(new RunawayLoop(runaway));
-  return first === undefined ? { status: "passed", sentence: takeTestNotes() } : explainError(first);
+  return first === undefined ? { status: "passed", message: takeTestNotes() } : explainError(first);
 }

@@ -5,13 +5,13 @@
 
 import { afterAll, afterEach, beforeEach, expect, inject } from "vitest";
 import { NotImplemented, RunawayLoop, resetRounds } from "#lib/exercise";
-import { printTo, unshownLines } from "./console.ts";
+import { countOmittedLines, setOutputListener } from "./console.ts";
 import type { SerializedError } from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
 import { JournalWriter } from "./journal.ts";
-import { listenToLoading } from "./module-loader.ts";
-import { tellProgressTo } from "./progress.ts";
-import { type RunSettings, useSettings } from "./settings.ts";
+import { setLoadingListener } from "./module-loader.ts";
+import { setProgressListener } from "./progress.ts";
+import { type RunSettings, setSettings } from "./settings.ts";
 import { beginTest, endTest } from "./test-outcome.ts";
 
 declare module "vitest" {
@@ -23,20 +23,24 @@ declare module "vitest" {
 }
 
 const settings = inject("workbook");
-useSettings(settings);
+setSettings(settings);
 resetRounds();
 
-const { journal: folder, finished = {}, stopAtFirstLoss = false } = settings;
+const {
+  journalFolder: folder,
+  finishedTests: finished = {},
+  stopAtFirstFailure: stopAtFirstLoss = false,
+} = settings;
 const suite = inject("suites")[expect.getState().testPath ?? ""] ?? "";
 
 if (folder !== undefined) {
   const journal = new JournalWriter(folder);
   journal.write({ event: "fork", pid: process.pid, suite });
   startHeartbeat(folder);
-  printTo((line) => journal.write({ event: "output", line }));
+  setOutputListener((line) => journal.write({ event: "output", line }));
 
-  tellProgressTo((soFar) => journal.write({ event: "progress", soFar }));
-  listenToLoading((file) => journal.write({ event: "loading", file }));
+  setProgressListener((soFar) => journal.write({ event: "progress", progress: soFar }));
+  setLoadingListener((file) => journal.write({ event: "loading", file }));
 
   const alreadyKnown = new Set(finished[suite]);
   let isLost = false;
@@ -64,7 +68,7 @@ if (folder !== undefined) {
   });
 
   afterAll(() => {
-    const count = unshownLines();
+    const count = countOmittedLines();
     if (count > 0) journal.write({ event: "more-output", count });
     journal.write({ event: "done" });
   });

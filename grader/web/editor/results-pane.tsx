@@ -1,6 +1,6 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { headingOf, type PartVerdict, pointsText, type TestVerdict } from "../../runner/score.ts";
+import { formatPoints, formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import { playRuns } from "../client/trace-player.ts";
@@ -126,7 +126,7 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
   const lost = tests.filter((test) => test.status !== "passed");
   const wrong = lost.filter((test) => test.status !== "not-started");
   const [first, ...rest] = [...wrong, ...lost.filter((test) => test.status === "not-started")];
-  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.sentence !== first?.outcome.sentence;
+  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.message !== first?.outcome.message;
   const second = first?.outcome.replay ? undefined : rest.find(isNews);
   const told = [first, second].filter((test) => test !== undefined);
   const others = rest.filter((test) => test !== second);
@@ -138,7 +138,7 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
         <span>
           {status === "not-started"
             ? "not started"
-            : `${pointsText(points)} of ${pointsText(maxPoints)} points`}
+            : `${formatPoints(points)} of ${formatPoints(maxPoints)} points`}
         </span>
       </h3>
       <Dots tests={tests.map((test) => [test.name, test, false])} />
@@ -150,7 +150,7 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
       {part.output.length > 0 && (
         <pre class="said">
           {part.output.join("\n")}
-          {part.moreOutput > 0 && `\n… and ${part.moreOutput} lines more`}
+          {part.omittedLines > 0 && `\n… and ${part.omittedLines} lines more`}
         </pre>
       )}
       {!isQuiet && <Hints hints={rubric.hints} />}
@@ -159,11 +159,19 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
 }
 
 function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> & { test: TestVerdict }) {
-  const { sentence, claim, where, deviations = [], story = [], knew = [], replay } = test.outcome;
+  const {
+    message: sentence,
+    invariant: claim,
+    where,
+    faults: deviations = [],
+    trace: story = [],
+    finalStates: knew = [],
+    replay,
+  } = test.outcome;
   const run = [...retold.values()].find((one) => one.replay === replay);
   return (
     <article class={test.status}>
-      <h4>{headingOf(test)}</h4>
+      <h4>{formatTestHeading(test)}</h4>
       {claim && <p class="claim">Broken: {claim}.</p>}
       <p>
         <Placed text={sentence} onPlace={onPlace} />
@@ -234,7 +242,7 @@ function Others({ tests, onPlace }: { tests: readonly TestVerdict[]; onPlace: Go
       <ul>
         {tests.map(({ name, outcome }) => (
           <li key={name}>
-            {name}: <Placed text={outcome.sentence} onPlace={onPlace} />
+            {name}: <Placed text={outcome.message} onPlace={onPlace} />
           </li>
         ))}
       </ul>

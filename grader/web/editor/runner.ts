@@ -1,10 +1,10 @@
-import type { Written } from "../../compiler/compile-files.ts";
+import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
 import { failedRuns } from "../../replay/failed-runs.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import {
   type ChapterVerdict,
-  type PartFindings,
+  type PartResults,
   type PartVerdict,
   scoreChapter,
   scorePart,
@@ -31,7 +31,7 @@ export interface Graded {
 export interface Order {
   /** Parts that the reader has not begun. */
   readonly untouched: ReadonlySet<string>;
-  readonly written: Written;
+  readonly written: SubmissionSource;
   readonly rubric: Rubric;
   readonly parts: readonly PartRubric[];
   readonly seed?: number;
@@ -44,9 +44,9 @@ export interface Order {
 const loadMs = 2000;
 
 /** Makes a run again on some work, as short as it can be. */
-export async function tell(written: Written, replay: string): Promise<FailureReport | undefined> {
+export async function tell(written: SubmissionSource, replay: string): Promise<FailureReport | undefined> {
   const line = new WorkerClient();
-  line.ask({ ask: "work", written, settings: { seed: 0, seeds: 0, broken: {} } });
+  line.ask({ ask: "work", written, settings: { seed: 0, runs: 0, unloadableFiles: {} } });
   const told = await line.retell(replay);
   line.end();
   return told;
@@ -81,9 +81,9 @@ interface Found {
   readonly rubric: PartRubric;
   readonly outcomes: Map<string, TestOutcome>;
   readonly output: string[];
-  moreOutput: number;
+  omittedLines: number;
   running: string | undefined;
-  missing?: NonNullable<PartFindings["missing"]>;
+  missing?: NonNullable<PartResults["missing"]>;
   verdict?: PartVerdict;
 }
 
@@ -97,7 +97,7 @@ class Run {
   constructor(order: Order) {
     this.#order = order;
     this.#found = order.parts.map((rubric) => {
-      return { rubric, outcomes: new Map(), output: [], moreOutput: 0, running: undefined };
+      return { rubric, outcomes: new Map(), output: [], omittedLines: 0, running: undefined };
     });
   }
 
@@ -120,7 +120,7 @@ class Run {
 
   readonly #judged = (part: Found): PartVerdict => {
     const isUntouched = this.#order.untouched.has(part.rubric.part);
-    return scorePart(part.rubric, { ...part, typeErrors: [], isUntouched });
+    return scorePart(part.rubric, { ...part, typeErrors: [], isNotStarted: isUntouched });
   };
 
   #open(name = ""): WorkerClient {
@@ -128,7 +128,7 @@ class Run {
     if (line === spare) spare = undefined;
     this.#lines.add(line);
     const { written, seed = 0, seeds = 200 } = this.#order;
-    line.ask({ ask: "work", written, settings: { seed, seeds, broken: { ...this.#broken } } });
+    line.ask({ ask: "work", written, settings: { seed, runs: seeds, unloadableFiles: { ...this.#broken } } });
     return line;
   }
 
@@ -142,7 +142,7 @@ class Run {
         if (this.#isOver) return;
         line = this.#open();
         if (hangs < testMs.length) continue;
-        part.missing = { sentence: "Not run, because earlier tests never ended.", isOurs: false };
+        part.missing = { message: "Not run, because earlier tests never ended.", isGraderError: false };
         break;
       }
       part.verdict = this.#judged(part);
@@ -156,7 +156,7 @@ class Run {
     return new Promise((done) => {
       let loading: string | undefined;
       line.onCrash = (message) => {
-        part.missing = { sentence: `The suite could not be started: ${message}`, isOurs: true };
+        part.missing = { message: `The suite could not be started: ${message}`, isGraderError: true };
         done(true);
       };
       line.onSilence = () => {
@@ -172,7 +172,7 @@ class Run {
           part.outcomes.set(entry.test, entry.outcome);
           part.running = undefined;
         } else if (entry.event === "output") part.output.push(entry.line);
-        else if (entry.event === "more-output") part.moreOutput += entry.count;
+        else if (entry.event === "more-output") part.omittedLines += entry.count;
         if (entry.event === "start" || entry.event === "end") {
           noteRunning(this.#found.flatMap(({ running }) => running ?? []));
           this.#order.onProgress?.(this.#found);
@@ -215,7 +215,7 @@ class Run {
     part.outcomes.set(test, {
       status: "failed",
       kind: "Died",
-      sentence: silent("The test", limitMs) + heard,
+      message: silent("The test", limitMs) + heard,
     });
     part.running = undefined;
   }

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { filesOf, findFile, type Overlay } from "../../compiler/overlay.ts";
+import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { chaptersIn } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
@@ -19,7 +19,7 @@ const slugs = chaptersIn(projectRoot);
 const solutionOf = (slug: string) => textsIn([join(projectRoot, "solutions", slug)]);
 
 function textsIn(layers: Overlay): Texts {
-  const names = filesOf(layers).filter((name) => name !== "index.ts" && name !== "protocol.ts");
+  const names = listOverlayFiles(layers).filter((name) => name !== "index.ts" && name !== "protocol.ts");
   return Object.fromEntries(
     names.map((name) => [name, readFileSync(findFile(layers, name) as string, "utf8")]),
   );
@@ -28,7 +28,7 @@ function textsIn(layers: Overlay): Texts {
 /** All that a verdict says, but for the path of the picture that only the command writes. */
 function said({ points, parts }: ChapterVerdict): unknown[] {
   const tests = parts.flatMap((part) =>
-    part.tests.map(({ name, status, outcome: { picture, ...outcome } }) => [name, status, outcome]),
+    part.tests.map(({ name, status, outcome: { viewer: picture, ...outcome } }) => [name, status, outcome]),
   );
   return [
     points,
@@ -85,7 +85,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
     const layers = [folder, join(projectRoot, "exercises", slug)];
     const verdict = await explainFailures(
       grader,
-      await grader.grade({ chapter: slug, layers, parts: [part] }),
+      await grader.grade({ chapter: slug, overlay: layers, parts: [part] }),
       layers,
     );
     return JSON.parse(JSON.stringify(said(verdict)).replaceAll(`${shelf}/`, ""));

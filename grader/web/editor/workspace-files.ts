@@ -1,5 +1,5 @@
-import type { Written } from "../../compiler/compile-files.ts";
-import { notStartedParts } from "../../runner/score.ts";
+import type { SubmissionSource } from "../../compiler/compile-files.ts";
+import { findNotStartedParts } from "../../runner/score.ts";
 import { isLocalServer } from "../client/local-api.ts";
 import { browserShelf, type FileStorage, folderShelf, noShelf, type Texts } from "./file-storage.ts";
 import { canClaim, claimsFile, firstClaims } from "./properties-pane.tsx";
@@ -80,14 +80,14 @@ export class WorkspaceFiles {
 
   /** Parts whose stubs all stand as they were. */
   get untouched(): ReadonlySet<string> {
-    return notStartedParts(
+    return findNotStartedParts(
       Object.values(this.#stubs),
       this.files.map((file) => this.text(file)),
     );
   }
 
   /** All as the grader wants it. */
-  written(): Written {
+  written(): SubmissionSource {
     return {
       slug: this.slug,
       files: this.files

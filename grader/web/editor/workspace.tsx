@@ -268,8 +268,8 @@ function readAbout(part: PartRubric | undefined): void {
 function notesOf({ verdict }: Graded, file: string): Note[] {
   const notes = new Map<number, string>();
   for (const { outcome } of verdict.parts.flatMap((part) => part.tests)) {
-    const place = new RegExp(`/${file}:(\\d+)`).exec(outcome.where ?? outcome.sentence);
-    if (place && outcome.status === "failed") notes.set(Number(place[1]), outcome.sentence);
+    const place = new RegExp(`/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);
+    if (place && outcome.status === "failed") notes.set(Number(place[1]), outcome.message);
   }
   return [...notes].map(([line, sentence]) => ({ line, sentence }));
 }

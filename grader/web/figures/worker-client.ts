@@ -1,5 +1,5 @@
 import { useEffect, useRef, useState } from "preact/hooks";
-import type { Written } from "../../compiler/compile-files.ts";
+import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { isLocalServer, onSaved } from "../client/local-api.ts";
 import type { Asked, Said } from "./worker.ts";
 import type { Answer, Question } from "./worker-protocol.ts";
@@ -10,7 +10,7 @@ const patienceMs = 10_000;
 type Reply = { readonly answer?: Answer; readonly trouble?: string };
 
 /** What the reader has written of this chapter in the page, if anything. */
-async function writtenIn(slug: string): Promise<Written | undefined> {
+async function writtenIn(slug: string): Promise<SubmissionSource | undefined> {
   if ((localStorage.getItem(`work/${slug}`) ?? "{}") === "{}") return undefined;
   const { WorkspaceFiles } = await import("../editor/workspace-files.ts");
   return (await WorkspaceFiles.open(slug)).written();

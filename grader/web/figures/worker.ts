@@ -1,4 +1,4 @@
-import type { CompiledSubmission, Written } from "../../compiler/compile-files.ts";
+import type { CompiledSubmission, SubmissionSource } from "../../compiler/compile-files.ts";
 import { answerWith, instantiate, Unwritten } from "./compute.ts";
 import { type Answer, keyOf, type Question } from "./worker-protocol.ts";
 
@@ -7,7 +7,7 @@ export type Asked = Question & {
   readonly id: number;
   readonly book: string;
   readonly isHome: boolean;
-  readonly written?: Written | undefined;
+  readonly written?: SubmissionSource | undefined;
 };
 /** First `running`, because loading may take long and is no fault of the reader's code; then the answer, or what went wrong. */
 export type Said = { readonly id: number } & (
@@ -67,7 +67,7 @@ async function load(
   slug: string,
   whose: string,
   home: string | undefined,
-  written?: Written,
+  written?: SubmissionSource,
 ): Promise<object | undefined> {
   if (written && whose === "exercises") {
     const { compileFiles } = await import("../../compiler/compile-files.ts");

@@ -1,4 +1,4 @@
-import type { Runs } from "../../runner/worker/chapter-modules.ts";
+import type { ScenariosModule } from "../../runner/worker/chapter-modules.ts";
 import { workOf as boundWork } from "./submission.ts";
 
 const suites = import.meta.glob("../[0-9][0-9]-*/[0-9]-*.test.ts");
@@ -8,8 +8,8 @@ export async function workOf(_slug: string): Promise<unknown> {
   return boundWork();
 }
 
-export async function runsOf(slug: string): Promise<Runs> {
-  return (await scenarios[`../${slug}/scenarios.ts`]?.()) as Runs;
+export async function runsOf(slug: string): Promise<ScenariosModule> {
+  return (await scenarios[`../${slug}/scenarios.ts`]?.()) as ScenariosModule;
 }
 
 /** Loads the suite of a part: "05.2" is `2-ring.test.ts`. */

@@ -1,14 +1,14 @@
 /* Prepares, runs and judges a piece of work: what a fork is for Node. One worker serves one piece of work, and is ended. */
 
-import { compileFiles, sitesOf, type Written } from "../../compiler/compile-files.ts";
+import { compileFiles, listLocations, type SubmissionSource } from "../../compiler/compile-files.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { minimizeFailure } from "../../replay/minimize.ts";
-import { printTo, unshownLines } from "../../runner/worker/console.ts";
+import { countOmittedLines, setOutputListener } from "../../runner/worker/console.ts";
 import type { SerializedError } from "../../runner/worker/explain-error.ts";
 import type { JournalEntry } from "../../runner/worker/journal.ts";
-import { listenToLoading, loadSubmission } from "../../runner/worker/module-loader.ts";
-import { tellProgressTo } from "../../runner/worker/progress.ts";
-import { type RunSettings, useSettings } from "../../runner/worker/settings.ts";
+import { loadSubmission, setLoadingListener } from "../../runner/worker/module-loader.ts";
+import { setProgressListener } from "../../runner/worker/progress.ts";
+import { type RunSettings, setSettings } from "../../runner/worker/settings.ts";
 import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
 import { loadSuite } from "./chapter-modules.ts";
 import type { Heard } from "./last-location.ts";
@@ -17,7 +17,7 @@ import { takeTests } from "./vitest-shim.ts";
 
 /** What the page asks for. */
 export type Request =
-  | { readonly ask: "work"; readonly written: Written; readonly settings: RunSettings }
+  | { readonly ask: "work"; readonly written: SubmissionSource; readonly settings: RunSettings }
   | { readonly ask: "part"; readonly part: string; readonly finished: readonly string[] }
   | { readonly ask: "retell"; readonly replay: string };
 
@@ -61,18 +61,18 @@ async function answer(request: Request): Promise<void> {
   }
 }
 
-async function take(written: Written, settings: RunSettings): Promise<void> {
+async function take(written: SubmissionSource, settings: RunSettings): Promise<void> {
   const start = performance.now();
   slug = written.slug;
-  useSettings(settings);
-  printTo((line) => say({ event: "output", line }));
-  tellProgressTo((soFar) => say({ event: "progress", soFar }));
-  listenToLoading((file) => say({ event: "loading", file }));
+  setSettings(settings);
+  setOutputListener((line) => say({ event: "output", line }));
+  setProgressListener((soFar) => say({ event: "progress", progress: soFar }));
+  setLoadingListener((file) => say({ event: "loading", file }));
   const work = compileFiles(written);
   const needed: { [name: string]: unknown } = {};
   for (const name of work.libraries) needed[name] = await libraries[pathOf(name)]?.();
   setWork(await loadSubmission(work, needed));
-  say({ event: "prepared", ms: performance.now() - start, sites: sitesOf(work) });
+  say({ event: "prepared", ms: performance.now() - start, sites: listLocations(work) });
 }
 
 /** "#lib/sim" is ../../lib/sim/index.ts. */
@@ -95,7 +95,7 @@ async function grade(part: string, finished: ReadonlySet<string>): Promise<void>
     }
     say({ event: "end", test: title, outcome: endTest(errors).outcome });
   }
-  const count = unshownLines();
+  const count = countOmittedLines();
   if (count > 0) say({ event: "more-output", count });
   say({ event: "done" });
 }

@@ -2,7 +2,7 @@ import { expect, inject, test } from "vitest";
 import { run, type Scenario } from "#lib/nemesis";
 import { shardOf } from "#protocol/05-partitioning";
 import type { Exercise } from "#protocol/14-distributed-sql";
-import { layersOf, loadWork } from "../../../runner/load-in-process.ts";
+import { loadInProcess, resolveWorkAttribute } from "../../../runner/load-in-process.ts";
 import { wholeMove } from "../operator.ts";
 import { move } from "./migration-store.ts";
 import { storeOf, stores } from "./registry.ts";
@@ -14,7 +14,8 @@ const seedCount = inject("thorough") ? 400 : 25;
 
 async function worksOf({ needs }: Store): Promise<Works> {
   const works = Object.keys(needs).map(
-    async (slug) => [slug, Object.assign({ shardOf }, await loadWork(layersOf(slug)))] as const,
+    async (slug) =>
+      [slug, Object.assign({ shardOf }, await loadInProcess(resolveWorkAttribute(slug)))] as const,
   );
   return Object.fromEntries(await Promise.all(works));
 }
@@ -64,7 +65,7 @@ test("clients see one store while the gateways move, whatever goes wrong", async
 test.each(stores.filter(({ needs }) => Object.keys(needs).length > 1))(
   "the store of $slug is as right with given parts in place of the other chapters",
   async (store) => {
-    const works = { [store.slug]: await loadWork(layersOf(store.slug)) };
+    const works = { [store.slug]: await loadInProcess(resolveWorkAttribute(store.slug)) };
     const results = [1, 2, 3].map((seed) => run(scenarioOf(store), works, { seed }));
     expect(results.flatMap(({ failure }) => failure ?? [])).toEqual([]);
     expect(results.reduce((sum, { completed }) => sum + completed, 0)).toBeGreaterThan(3 * results.length);
@@ -72,7 +73,7 @@ test.each(stores.filter(({ needs }) => Object.keys(needs).length > 1))(
 );
 
 test("a transaction that ends with ROLLBACK is told what it would find and change", async () => {
-  const exercise = (await loadWork(layersOf("14-distributed-sql"))) as Exercise;
+  const exercise = (await loadInProcess(resolveWorkAttribute("14-distributed-sql"))) as Exercise;
   const insert = "INSERT INTO accounts (id, balance) VALUES ('A', 1), ('B', 2)";
   const raise = "UPDATE accounts SET balance = balance + 5 WHERE id = 'B'";
   const sum = "SELECT SUM(balance) FROM accounts";
@@ -92,7 +93,7 @@ test.each([
   const store = storeOf(slug);
   const works = {
     ...(await worksOf(store)),
-    [slug]: await loadWork(layersOf(slug, `grader/suites/${slug}/wrong/${name}`)),
+    [slug]: await loadInProcess(resolveWorkAttribute(slug, `grader/suites/${slug}/wrong/${name}`)),
   };
   const scenario = scenarioOf(store);
   let seed = 1;

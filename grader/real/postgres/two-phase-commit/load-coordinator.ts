@@ -3,8 +3,8 @@ import type { CoordinatorConfig } from "#protocol/10-two-phase-commit";
 import type { CompiledSubmission } from "../../../compiler/compile-folder.ts";
 import {
   instantiateSubmission,
-  listenToLoading,
   loadSubmission,
+  setLoadingListener,
 } from "../../../runner/worker/module-loader.ts";
 import type { Doing } from "../../node-runtime.ts";
 
@@ -15,7 +15,7 @@ export type NewCoordinator = (config: CoordinatorConfig) => Promise<() => AnyNod
 export async function bindWork(work: CompiledSubmission, doing: Doing = () => {}): Promise<void> {
   const libraries: { [name: string]: unknown } = {};
   for (const name of work.libraries) libraries[name] = await import(name);
-  listenToLoading((file) => doing(file === undefined ? undefined : `Loading ${file}`));
+  setLoadingListener((file) => doing(file === undefined ? undefined : `Loading ${file}`));
   await loadSubmission(work, libraries);
 }
 
