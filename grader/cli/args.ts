@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 import { UsageError } from "../course/chapters.ts";
 import { Help, helpOf, type OptionSpecs, usageOf } from "../course/commands.ts";
 
-export interface Arguments {
+export interface ParsedArguments {
   readonly positionals: readonly string[];
   readonly values: { readonly [name: string]: string | boolean | undefined };
 }
@@ -11,12 +11,12 @@ export interface Arguments {
  * Reads a command's arguments. npm keeps options that do not follow `--` for itself and puts them into the environment:
  * `--watch` and `--seed=3` can be found there; of `--seed 3` the value has gone astray, so the right command is shown.
  */
-export function readArguments(
+export function parseArguments(
   command: string,
   args: readonly string[],
   kinds: OptionSpecs,
   most: number,
-): Arguments {
+): ParsedArguments {
   if (asksForHelp(args)) throw new Help(helpOf(command, kinds, args));
   const strayed = fromNpm(command, args, kinds);
   const options = Object.fromEntries(Object.entries(kinds).map(([name, { type }]) => [name, { type }]));
@@ -29,7 +29,7 @@ export function readArguments(
     const [extra] = positionals.slice(most);
     if (extra !== undefined)
       throw new UsageError(`"${extra}" is one word too many. ${usageOf(command, kinds, args)}`);
-    return { positionals, values: values as Arguments["values"] };
+    return { positionals, values: values as ParsedArguments["values"] };
   } catch (error) {
     if (error instanceof UsageError) throw error;
     const [what] = (error as Error).message.split(". To specify").map((text) => text.replace(/\.$/, ""));
@@ -52,7 +52,7 @@ function fromNpm(command: string, args: readonly string[], kinds: OptionSpecs): 
       if (value === "true") found.push(`--${name}`);
     } else if (value === "true") {
       const [target, strayed] = args.length > 1 ? [args.slice(0, -1), args.at(-1)] : splitLone(args);
-      const line = [command, ...target, "--", `--${name}`, strayed ?? kinds[name]?.means].join(" ");
+      const line = [command, ...target, "--", `--${name}`, strayed ?? kinds[name]?.placeholder].join(" ");
       throw new UsageError(`npm kept --${name} for itself: write \`npm run ${line}\`.`);
     } else {
       found.push(`--${name}=${value}`);
@@ -69,7 +69,7 @@ function splitLone(args: readonly string[]): [string[], string | undefined] {
 }
 
 /** A whole number, or a sentence that says that it is none. */
-export function wholeNumber(
+export function parseInteger(
   name: string,
   value: string | boolean | undefined,
   least: number,

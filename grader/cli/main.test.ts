@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, wri
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { findTarget, recordPath } from "../course/chapters.ts";
+import { findTarget, handoutManifestFile } from "../course/chapters.ts";
 import { isAlive } from "../runner/is-alive.ts";
 import { readJournals } from "../runner/worker/journal.ts";
 import { terminalContextFor } from "./grade/run.ts";
@@ -109,7 +109,7 @@ test.each([
 
 test("a handout says that it lacks the chapter that a command needs", () => {
   const root = ownChapters("handout");
-  writeFileSync(join(root, recordPath), "{}");
+  writeFileSync(join(root, handoutManifestFile), "{}");
   expect(() => findTarget(root, "14")).toThrow(
     "This handout has no chapter 14, which this command needs: there is 90-counter.",
   );

@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
-import { loadRubric, partOf, type Target, UsageError } from "../course/chapters.ts";
+import { type ChapterTarget, findPart, loadRubric, UsageError } from "../course/chapters.ts";
 import { solutionPath } from "../course/paths.ts";
 import { firstFailure, type Loss } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
-import { type ChangedFile, changesIn, restore } from "../variants/git-changes.ts";
-import { applyPatch, isName, linesOf, readChanges } from "../variants/patch.ts";
-import { listVariants, twinOf, wrongFile } from "../variants/variants.ts";
-import { pieceOf, sectionOf, withSection } from "../variants/write-patch.ts";
+import { type ChangedFile, listUnstagedChanges, restoreFiles } from "../variants/git-changes.ts";
+import { applyPatch, isVariantName, parsePatches, splitLines } from "../variants/patch.ts";
+import { findDuplicateVariant, getWrongAnswersPath, listVariants } from "../variants/variants.ts";
+import { formatSection, insertSection, pickExpectedMessage } from "../variants/write-patch.ts";
 
 export interface KeepOptions {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface KeepOptions {
  */
 export async function saveWrongAnswer(
   grader: Grader,
-  target: Target,
+  target: ChapterTarget,
   options: KeepOptions,
 ): Promise<string[]> {
   const { slug } = target;
@@ -33,39 +33,39 @@ export async function saveWrongAnswer(
   const { root } = grader;
   refuseName(root, slug, name);
   const folder = `solutions/${slug}`;
-  const changes = changesIn(root, folder).filter(({ hunks }) => hunks.length > 0);
+  const changes = listUnstagedChanges(root, folder).filter(({ hunks }) => hunks.length > 0);
   if (changes.length === 0)
     throw new UsageError(`${folder} is as git has it: make the mistake there, then run this again.`);
   const { part, title, loss } = await findLoss(grader, target, options);
-  const section = sectionOf(name, says ?? pieceOf(loss?.message ?? ""), changes);
-  const [mistake] = readChanges(section, "the section");
-  const twin = mistake && twinOf(root, slug, part, mistake);
+  const section = formatSection(name, says ?? pickExpectedMessage(loss?.message ?? ""), changes);
+  const [mistake] = parsePatches(section, "the section");
+  const twin = mistake && findDuplicateVariant(root, slug, part, mistake);
   if (twin)
-    throw new UsageError(`${twin.at}: ${twin.name} is the same mistake already. Nothing was written.`);
+    throw new UsageError(`${twin.location}: ${twin.name} is the same mistake already. Nothing was written.`);
   refuseToForget(join(root, folder), changes, section);
 
-  const path = wrongFile(root, slug, part);
+  const path = getWrongAnswersPath(root, slug, part);
   const old = existsSync(path) ? readFileSync(path, "utf8") : `# ${part} ${title}: wrong answers\n`;
-  const text = withSection(old, name, section);
+  const text = insertSection(old, name, section);
   writeFileAtomic(path, text);
   const files = changes.map(({ file }) => `${folder}/${file}`);
-  restore(root, files);
+  restoreFiles(root, files);
   const fate = loss
     ? [`${part} catches it: ${loss.lostTest}`, ...loss.message.split("\n").map((line) => `  ${line}`)]
     : [`No test of ${part} catches it yet.`];
   return [
     ...fate,
     "",
-    `The mistake is now in ${displayPath(path)}:${linesOf(text).indexOf(`## ${name}`) + 1}`,
+    `The mistake is now in ${displayPath(path)}:${splitLines(text).indexOf(`## ${name}`) + 1}`,
     "",
-    ...linesOf(section).map((line) => `  ${line}`),
+    ...splitLines(section).map((line) => `  ${line}`),
     "",
     `${files.join(" and ")} ${files.length === 1 ? "is" : "are"} right again, as git has ${files.length === 1 ? "it" : "them"}.`,
   ];
 }
 
 function refuseName(root: string, slug: string, name: string): void {
-  if (!isName(name))
+  if (!isVariantName(name))
     throw new UsageError(
       `"${name}" cannot be a name: write small letters and hyphens, as in "half-is-a-majority".`,
     );
@@ -76,11 +76,11 @@ function refuseName(root: string, slug: string, name: string): void {
 /** The first part that the solution loses as it is now. If the author named a part, no other is tried. */
 async function findLoss(
   grader: Grader,
-  { slug, part: asked }: Target,
+  { slug, part: asked }: ChapterTarget,
   { name, says, seed, seeds }: KeepOptions,
 ): Promise<{ part: string; title: string; loss?: Loss }> {
   const rubric = await loadRubric(grader.root, slug);
-  const parts = asked === undefined ? rubric.parts : [partOf(rubric, asked)];
+  const parts = asked === undefined ? rubric.parts : [findPart(rubric, asked)];
   const layers = [solutionPath(grader.root, slug)];
   for (const { part, title } of parts) {
     const verdict = await grader.grade({
@@ -109,14 +109,14 @@ async function findLoss(
 
 /** The solution is only restored if the section gives back what the author has there, to the letter. */
 function refuseToForget(folder: string, changes: readonly ChangedFile[], section: string): void {
-  const edits = readChanges(section, "the section").flatMap((mistake) => mistake.edits);
+  const edits = parsePatches(section, "the section").flatMap((mistake) => mistake.edits);
   for (const { file, before, after } of changes) {
     const edit = edits.find((one) => one.file === file);
     const again = edit && applyPatch(before, edit, file);
     const now = readFileSync(join(folder, file), "utf8");
     if (now !== after)
       throw new UsageError(`${file} was changed while it was graded. Nothing was written: run this again.`);
-    if (again === undefined || linesOf(again).join("\n") !== linesOf(after).join("\n"))
+    if (again === undefined || splitLines(again).join("\n") !== splitLines(after).join("\n"))
       throw new Error(`The edits of ${file} do not give the mistake back:\n${section}`);
   }
 }

@@ -3,10 +3,10 @@ import { dirname, join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
 /** A built book as a handout holds it: the length of a list, the list as JSON, and the files one after another, compressed together. */
-export const packedBook = "grader/book/book.packed";
+export const bookArchiveFile = "grader/book/book.packed";
 
 /** The files of a folder in one, which has the same bytes wherever it is made. */
-export function pack(folder: string): Buffer {
+export function packArchive(folder: string): Buffer {
   const names = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) =>
@@ -25,8 +25,8 @@ export function pack(folder: string): Buffer {
 }
 
 /** Writes the files back into a folder. */
-export function unpack(packed: Buffer, folder: string): void {
-  for (const [name, content] of unpacked(packed)) {
+export function extractArchive(packed: Buffer, folder: string): void {
+  for (const [name, content] of readArchive(packed)) {
     const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, content);
@@ -34,7 +34,7 @@ export function unpack(packed: Buffer, folder: string): void {
 }
 
 /** The files by their names. */
-export function unpacked(packed: Buffer): Map<string, Buffer> {
+export function readArchive(packed: Buffer): Map<string, Buffer> {
   const bytes = brotliDecompressSync(packed);
   let at = 4 + bytes.readUInt32LE();
   const files = new Map<string, Buffer>();

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
 import { projectRoot, suitePath } from "./paths.ts";
 import type { PartRubric, Rubric } from "./rubric.ts";
-import { sealedEnding, unseal } from "./sealed-suites.ts";
+import { sealedExtension, unseal } from "./sealed-suites.ts";
 
 /** An ordinary mistake on the command line or in a file: one sentence, no stack. */
 export class UsageError extends Error {
@@ -11,41 +11,41 @@ export class UsageError extends Error {
 }
 
 /** Where a handout says what it is. */
-export const recordPath = "handout.json";
+export const handoutManifestFile = "handout.json";
 
 /** The chapters that there are today: "05-partitioning". */
-export function chaptersIn(root: string): string[] {
+export function listChapters(root: string): string[] {
   const folder = suitePath(root);
   return readdirSync(folder)
     .filter((name) => /^\d\d-/.test(name))
-    .filter((name) => suitesOf(root, name) !== "none" || existsSync(join(folder, name, "stubs.json")))
+    .filter((name) => getSuiteMode(root, name) !== "none" || existsSync(join(folder, name, "stubs.json")))
     .sort();
 }
 
 /** How a chapter's suites are here: as they were written, sealed, or not at all. */
-export type Suites = "open" | "sealed" | "none";
+export type SuiteMode = "open" | "sealed" | "none";
 
-export function suitesOf(root: string, slug: string): Suites {
+export function getSuiteMode(root: string, slug: string): SuiteMode {
   const folder = suitePath(root, slug);
   if (existsSync(join(folder, "rubric.ts"))) return "open";
-  return existsSync(join(folder, `rubric${sealedEnding}`)) ? "sealed" : "none";
+  return existsSync(join(folder, `rubric${sealedExtension}`)) ? "sealed" : "none";
 }
 
 /** The script with a chapter's suites and scenarios, sealed or not. */
-export async function suitesScript(root: string, slug: string): Promise<string> {
-  if (suitesOf(root, slug) === "sealed") return suitePath(root, slug, `suites${sealedEnding}`);
+export async function getSuitesScript(root: string, slug: string): Promise<string> {
+  if (getSuiteMode(root, slug) === "sealed") return suitePath(root, slug, `suites${sealedExtension}`);
   return await bundleSuites(root, slug);
 }
 
-export interface Target {
+export interface ChapterTarget {
   readonly slug: string;
   /** "05.2", if one part was asked for. */
   readonly part?: string;
 }
 
 /** Reads "05", "5", "05.2" or "05-partitioning". */
-export function findTarget(root: string, asked: string): Target {
-  const chapters = chaptersIn(root);
+export function findTarget(root: string, asked: string): ChapterTarget {
+  const chapters = listChapters(root);
   const [, digits, slugRest, part] = /^(\d{1,2})(-[a-z0-9-]+)?(?:\.(\d+))?$/.exec(asked) ?? [];
   const there = `there ${chapters.length === 1 ? "is" : "are"} ${chapters.join(", ") || "none yet"}`;
   if (digits === undefined)
@@ -53,18 +53,19 @@ export function findTarget(root: string, asked: string): Target {
   const number = digits.padStart(2, "0");
   const slug = chapters.find((name) => name.startsWith(`${number}-`));
   if (!slug || (slugRest && slug !== number + slugRest)) {
-    if (!existsSync(join(root, recordPath))) throw new UsageError(`There is no chapter ${asked}: ${there}.`);
+    if (!existsSync(join(root, handoutManifestFile)))
+      throw new UsageError(`There is no chapter ${asked}: ${there}.`);
     throw new UsageError(`This handout has no chapter ${asked}, which this command needs: ${there}.`);
   }
   return part === undefined ? { slug } : { slug, part: `${number}.${part}` };
 }
 
 export async function loadRubric(root: string, slug: string): Promise<Rubric> {
-  switch (suitesOf(root, slug)) {
+  switch (getSuiteMode(root, slug)) {
     case "open":
       return JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")) as Rubric;
     case "sealed":
-      return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedEnding}`))) as Rubric;
+      return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedExtension}`))) as Rubric;
     case "none":
       throw new UsageError(
         `The suites, runs and hints of ${slug} are not in this handout: \`npm run grade ${slug.slice(0, 2)}\` tries your work, and your instructor grades it.`,
@@ -72,7 +73,7 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   }
 }
 
-export function partOf(rubric: Rubric, name: string): PartRubric {
+export function findPart(rubric: Rubric, name: string): PartRubric {
   const found = rubric.parts.find(({ part }) => part === name);
   if (found) return found;
   throw new UsageError(
@@ -81,7 +82,7 @@ export function partOf(rubric: Rubric, name: string): PartRubric {
 }
 
 /** The test file of a part, where the suites are open: 05.2 is `2-….test.ts`. */
-export function testFileOf(root: string, slug: string, part: string): string | undefined {
+export function findTestFile(root: string, slug: string, part: string): string | undefined {
   const folder = suitePath(root, slug);
   const name = readdirSync(folder).find(
     (file) => file.startsWith(`${part.slice(3)}-`) && file.endsWith(".test.ts"),
@@ -90,7 +91,7 @@ export function testFileOf(root: string, slug: string, part: string): string | u
 }
 
 /** The pristine stubs of a chapter, by file name. */
-export function pristineStubs(root: string, slug: string): { [file: string]: string } {
+export function readPristineStubs(root: string, slug: string): { [file: string]: string } {
   const path = suitePath(root, slug, "stubs.json");
   if (!existsSync(path))
     throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
@@ -101,10 +102,10 @@ export function pristineStubs(root: string, slug: string): { [file: string]: str
  * The text of a file of the project. Of a stub it is the pristine one: what a learner has made of it is theirs, and a
  * file that they have added is no file of the project.
  */
-export function sourceOf(path: string): string {
+export function readProjectSource(path: string): string {
   const [, slug, file] = /^exercises\/(\d\d-[a-z0-9-]+)\/(.+)$/.exec(path) ?? [];
   if (slug === undefined || file === undefined || file === "protocol.ts") {
     return readFileSync(join(projectRoot, path), "utf8");
   }
-  return pristineStubs(projectRoot, slug)[file] ?? "";
+  return readPristineStubs(projectRoot, slug)[file] ?? "";
 }

@@ -5,9 +5,9 @@ export interface OptionSpecs {
   readonly [name: string]: {
     readonly type: "string" | "boolean";
     /** What stands for its value: "FILE". */
-    readonly means: string;
+    readonly placeholder: string;
     /** What it is for, as `--help` says it. */
-    readonly says: string;
+    readonly description: string;
   };
 }
 
@@ -119,8 +119,8 @@ const forms: { readonly [command: string]: Form } = {
 
 /** One line: how a command is written, for the chapter that was asked for. */
 export function usageOf(command: string, kinds: OptionSpecs, args: readonly string[]): string {
-  const options = Object.entries(kinds).map(([name, { type, means }]) =>
-    type === "boolean" ? `[--${name}]` : `[--${name} ${means}]`,
+  const options = Object.entries(kinds).map(([name, { type, placeholder }]) =>
+    type === "boolean" ? `[--${name}]` : `[--${name} ${placeholder}]`,
   );
   const [chapter, part] = askedIn(args);
   const words = (forms[command]?.words ?? "").replaceAll("NN.2", part).replaceAll("NN", chapter);
@@ -132,7 +132,10 @@ export function usageOf(command: string, kinds: OptionSpecs, args: readonly stri
 }
 
 export function helpOf(command: string, kinds: OptionSpecs, args: readonly string[]): string {
-  const options = Object.entries(kinds).map(([name, { means, says }]) => [`--${name} ${means}`.trim(), says]);
+  const options = Object.entries(kinds).map(([name, { placeholder, description }]) => [
+    `--${name} ${placeholder}`.trim(),
+    description,
+  ]);
   const width = Math.max(0, ...options.map(([option = ""]) => option.length));
   const { does = "", status } = forms[command] ?? {};
   return [
@@ -140,7 +143,7 @@ export function helpOf(command: string, kinds: OptionSpecs, args: readonly strin
     "",
     does,
     ...(options.length > 0 ? [""] : []),
-    ...options.map(([option = "", says]) => `  ${option.padEnd(width)}   ${says}`),
+    ...options.map(([option = "", description]) => `  ${option.padEnd(width)}   ${description}`),
     ...(status === undefined ? [] : ["", `Exit status: ${status}`]),
   ].join("\n");
 }

@@ -7,5 +7,5 @@ test.each([
   [["a", "b"], ["a"], 'It should print "b", but it printed nothing more.'],
   [["a"], ["a", "b"], 'It should print nothing more, but it printed "b".'],
 ])("an example that should print %j and prints %j: %s", (prints, printed, sentence) => {
-  expect(describeOutputMismatch({ prints }, printed)).toBe(sentence);
+  expect(describeOutputMismatch({ expectedOutput: prints }, printed)).toBe(sentence);
 });

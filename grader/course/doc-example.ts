@@ -1,14 +1,14 @@
 /** A piece of documentation that claims to run: a `ts example` fence. */
 export interface DocExample {
   /** "lib/sim/index.ts:5" */
-  readonly place: string;
+  readonly location: string;
   readonly code: string;
   /** The lines that it says it prints: what stands behind `// → `. */
-  readonly prints: readonly string[];
+  readonly expectedOutput: readonly string[];
 }
 
 /** The `ts example` fences of a document. */
-export function examplesIn(path: string, text: string): DocExample[] {
+export function findDocExamples(path: string, text: string): DocExample[] {
   return [...text.matchAll(/^```ts example\b.*\n([\s\S]*?)^```$/gm)].map(({ index, 1: code = "" }) => ({
     place: `${path}:${text.slice(0, index).split("\n").length}`,
     code,
@@ -18,12 +18,12 @@ export function examplesIn(path: string, text: string): DocExample[] {
 
 /** What is wrong with what an example printed: a sentence, or nothing. */
 export function describeOutputMismatch(
-  { prints }: Pick<DocExample, "prints">,
+  { expectedOutput }: Pick<DocExample, "prints">,
   printed: readonly string[],
 ): string | undefined {
-  const at = prints.findIndex((line, i) => line !== printed[i]);
-  if (at >= 0) return `It should print "${prints[at]}", but it printed ${quoted(printed[at])}.`;
-  const more = printed[prints.length];
+  const at = expectedOutput.findIndex((line, i) => line !== printed[i]);
+  if (at >= 0) return `It should print "${expectedOutput[at]}", but it printed ${quoted(printed[at])}.`;
+  const more = printed[expectedOutput.length];
   return more === undefined ? undefined : `It should print nothing more, but it printed "${more}".`;
 }
 

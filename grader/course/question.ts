@@ -10,34 +10,34 @@ export interface GeneratedQuestion {
   /** What really came next: read from the run, never typed in. */
   readonly answer: string;
   /** Other answers that a reader may think of. Those of the chapter's wrong answers come first. */
-  readonly others: readonly string[];
+  readonly distractors: readonly string[];
   /** How the run went on, or what else shows that the answer is right. */
   readonly next: readonly string[];
   /** Why it had to come so, in a sentence. */
-  readonly because: string;
+  readonly explanation: string;
 }
 
 /** What one question is drawn from. */
-export interface Draw {
+export interface QuestionDraw {
   readonly seed: number;
   /** Decides everything up to the question, and what the question asks. */
   readonly random: Random;
   /** Which future it is. In future 0 no message is late. In the others, nodes are slower or quicker from the question on. */
   readonly future: number;
   /** Whether the run is told. Most are made only to see whether they come to the same answer. */
-  readonly isTold: boolean;
+  readonly isTraced: boolean;
 }
 
 /** Makes questions of one kind about the work of a chapter, one from each seed. */
-export interface Template<Work> {
+export interface QuestionTemplate<Work> {
   /** "12.3/survives": the part whose section explains the answer, and a name. */
   readonly name: string;
   /** Returns undefined if nothing that is worth asking came about. */
-  make(work: Work, draw: Draw): GeneratedQuestion | undefined;
+  make(work: Work, draw: QuestionDraw): GeneratedQuestion | undefined;
 }
 
 /** A question as a reader gets it. */
-export interface Question {
+export interface QuizQuestion {
   /** "12.3/survives:7" */
   readonly id: string;
   /** "12.3" */
@@ -49,7 +49,7 @@ export interface Question {
   /** The index of the right choice. */
   readonly answer: number;
   readonly next: readonly string[];
-  readonly because: string;
+  readonly explanation: string;
   /** How many of the chapter's wrong answers foresee something else. */
   readonly missed: number;
 }

@@ -53,7 +53,7 @@ export function steps(...each: readonly string[]): string {
 }
 
 /** Every file that a learner edits for a part. */
-export function filesOf({ file, also = [] }: PartRubric): readonly string[] {
+export function listPartFiles({ file, also = [] }: PartRubric): readonly string[] {
   return [file, ...also];
 }
 
@@ -61,7 +61,7 @@ export function filesOf({ file, also = [] }: PartRubric): readonly string[] {
  * The points of each test, in hundredths: whole numbers whose sum is exactly the part's points. A third of 10 points is
  * 3.33, 3.34 and 3.33.
  */
-export function sharesOf(part: Pick<PartRubric, "points" | "tests">): number[] {
+export function splitPoints(part: Pick<PartRubric, "points" | "tests">): number[] {
   const upTo = (count: number) => Math.round((part.points * 100 * count) / part.tests.length);
   return part.tests.map((_, index) => upTo(index + 1) - upTo(index));
 }

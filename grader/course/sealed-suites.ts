@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
 /** What a sealed file's name ends in: in a handout, `suites.sealed` takes the place of a chapter's suites. */
-export const sealedEnding = ".sealed";
+export const sealedExtension = ".sealed";
 
 const width = 120;
 /** The best quality would save a few kilobytes, and cost seconds for each handout. */

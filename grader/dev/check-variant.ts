@@ -1,7 +1,7 @@
 import { messageOf } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
 import type { ChapterVerdict } from "../runner/score.ts";
-import { answerLayers, type Variant } from "../variants/variants.ts";
+import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
 
 export interface AnswerResult {
   readonly answer: Variant;
@@ -25,7 +25,7 @@ export async function checkVariant(
   const { slug, name, expect } = answer;
   const verdict = await grader.grade({
     chapter: slug,
-    overlay: answerLayers(grader.root, slug, name),
+    overlay: buildVariantOverlay(grader.root, slug, name),
     seed,
     ...(seeds === undefined ? {} : { runs: seeds }),
     ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { format, promisify } from "node:util";
 import { expect, test, vi } from "vitest";
-import { examplesIn } from "../course/doc-example.ts";
+import { findDocExamples } from "../course/doc-example.ts";
 import { projectRoot } from "../course/paths.ts";
 import { withTempFolder } from "../runner/load-in-process.ts";
 import { collectExamples, extractModuleComment, listLibModules } from "./doc-examples.ts";
@@ -13,10 +13,10 @@ import { listDocuments } from "./snippets.ts";
 const examples = collectExamples(listDocuments());
 
 test.each(listLibModules())("the comment of lib/%s has one example", (name) => {
-  expect(examples.filter(({ place }) => place.startsWith(`lib/${name}/`))).toHaveLength(1);
+  expect(examples.filter(({ location: place }) => place.startsWith(`lib/${name}/`))).toHaveLength(1);
 });
 
-test.each(examples)("the example at $place prints what it says", async ({ code, prints }) => {
+test.each(examples)("the example at $place prints what it says", async ({ code, expectedOutput: prints }) => {
   expect(prints, "an example says with `// → ` what it prints").not.toEqual([]);
   const printed: string[] = [];
   const spy = vi.spyOn(console, "log").mockImplementation((...values) => {
@@ -51,14 +51,17 @@ test("examples have no type errors", async () => {
     const { stdout } = await promisify(execFile)(tsc, ["-p", folder, "--pretty", "false"]).catch(
       (error) => error,
     );
-    const named = String(stdout).replace(/\S*example-(\d+)\.ts/g, (_, i) => `${examples[i]?.place} example`);
+    const named = String(stdout).replace(
+      /\S*example-(\d+)\.ts/g,
+      (_, i) => `${examples[i]?.location} example`,
+    );
     expect(named.trim()).toBe("");
   });
 });
 
 test("an example is found where it stands, with what it prints", () => {
   const text = "/**\n * One.\n *\n * ```ts example\n * f(); // → a\n * // →   b\n * ```\n */\nexport {};\n";
-  expect(examplesIn("x.ts", extractModuleComment(text) ?? "")).toEqual([
+  expect(findDocExamples("x.ts", extractModuleComment(text) ?? "")).toEqual([
     { place: "x.ts:4", code: "f(); // → a\n// →   b\n", prints: ["a", "  b"] },
   ]);
   expect(extractModuleComment("export {};\n")).toBeUndefined();

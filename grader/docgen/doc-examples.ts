@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type DocExample, examplesIn } from "../course/doc-example.ts";
+import { type DocExample, findDocExamples } from "../course/doc-example.ts";
 import { projectRoot } from "../course/paths.ts";
 
 /** The comment that opens a module, as Markdown; a line of it has the number that it has in the file. */
@@ -20,7 +20,7 @@ export function collectExamples(documents: readonly string[]): DocExample[] {
   const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
   const ofModules = listLibModules().flatMap((name) => {
     const path = `lib/${name}/index.ts`;
-    return examplesIn(path, extractModuleComment(read(path)) ?? "");
+    return findDocExamples(path, extractModuleComment(read(path)) ?? "");
   });
-  return [...ofModules, ...documents.flatMap((path) => examplesIn(path, read(path)))];
+  return [...ofModules, ...documents.flatMap((path) => findDocExamples(path, read(path)))];
 }

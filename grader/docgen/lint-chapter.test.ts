@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { chaptersIn, loadRubric, pristineStubs } from "../course/chapters.ts";
+import { listChapters, loadRubric, readPristineStubs } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
 import type { Rubric } from "../course/rubric.ts";
 import { findBrokenLinks, lintChapterLayout, lintChapterStructure } from "./lint-chapter.ts";
 import { lintPhrase, lintProse } from "./lint-prose.ts";
 import { listDocuments } from "./snippets.ts";
 
-test.each(chaptersIn(projectRoot))(
+test.each(listChapters(projectRoot))(
   "the text of %s has what a chapter has, in the order of its rubric",
   async (slug) => {
     const path = `chapters/${slug}.md`;
@@ -17,7 +17,7 @@ test.each(chaptersIn(projectRoot))(
   },
 );
 
-test.each(chaptersIn(projectRoot))("README's map of the chapters has %s under its title", async (slug) => {
+test.each(listChapters(projectRoot))("README's map of the chapters has %s under its title", async (slug) => {
   const { title } = await loadRubric(projectRoot, slug);
   const readme = readFileSync(join(projectRoot, "README.md"), "utf8");
   expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) |`);
@@ -31,10 +31,10 @@ test.each(listDocuments())("%s names who acts, and writes each word in one way",
   expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(chaptersIn(projectRoot))("the titles, hints and stubs of %s name who acts", async (slug) => {
+test.each(listChapters(projectRoot))("the titles, hints and stubs of %s name who acts", async (slug) => {
   const { parts } = await loadRubric(projectRoot, slug);
   const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
-  const lines = Object.values(pristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
+  const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
   expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
 });
 

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { sourceOf, UsageError } from "../course/chapters.ts";
+import { readProjectSource, UsageError } from "../course/chapters.ts";
 import { chapterPath, projectRoot } from "../course/paths.ts";
 import { Grader } from "../runner/grader.ts";
 import { extractCode } from "./extract-code.ts";
@@ -122,5 +122,5 @@ function readQuote(origin: string): string {
   }
   if (!existsSync(join(projectRoot, path))) throw new UsageError(`there is no ${path}`);
   if (name === undefined) throw new UsageError(`say what of ${path}: quote=${path}#NAME`);
-  return extractCode(sourceOf(path), name);
+  return extractCode(readProjectSource(path), name);
 }

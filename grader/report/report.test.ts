@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
-import { rubric, sharesOf } from "../course/rubric.ts";
+import { rubric, splitPoints } from "../course/rubric.ts";
 import {
   type ChapterVerdict,
   formatPoints,
@@ -73,7 +73,7 @@ test("a report has the shape that its schema says", () => {
 });
 
 test("points are shared out exactly, and stretch points counted beside", () => {
-  expect(sharesOf({ points: 10, tests: ["a", "b", "c"] })).toEqual([333, 334, 333]);
+  expect(splitPoints({ points: 10, tests: ["a", "b", "c"] })).toEqual([333, 334, 333]);
   const { points, maxPoints, stretchPoints, maxStretchPoints } = verdictOf(all(passed));
   expect([points, maxPoints, stretchPoints, maxStretchPoints]).toEqual([1300, 1300, 400, 400]);
   expect(verdictOf({ ...all(passed), two: broken }).parts[0]?.points).toBe(666);

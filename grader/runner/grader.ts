@@ -4,9 +4,9 @@ import { type CompiledFile, compile } from "../compiler/compile-folder.ts";
 import { compileInSubprocess } from "../compiler/compile-in-subprocess.ts";
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
-import { loadRubric, partOf, pristineStubs, UsageError } from "../course/chapters.ts";
+import { findPart, loadRubric, readPristineStubs, UsageError } from "../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
-import { filesOf, type Rubric } from "../course/rubric.ts";
+import { listPartFiles, type Rubric } from "../course/rubric.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
 import { PartRun } from "./part-run.ts";
@@ -97,7 +97,7 @@ export class Grader {
       stopAtFirstFailure: stopAtFirstLoss = false,
     } = options;
     const rubric = await loadRubric(this.root, chapter);
-    const asked = options.parts?.map((name) => partOf(rubric, name)) ?? rubric.parts;
+    const asked = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
     const parts = asked.map((part) => new PartRun(part));
     const work = this.#host.isSandboxed
       ? await compileInSubprocess(chapter, layers)
@@ -119,7 +119,7 @@ export class Grader {
         parts,
         faults,
         findNotStartedParts(
-          Object.values(pristineStubs(this.root, chapter)),
+          Object.values(readPristineStubs(this.root, chapter)),
           work.files.map(({ code }) => code),
         ),
       );
@@ -134,7 +134,9 @@ export class Grader {
   ): Promise<ChapterVerdict> {
     const rubric = await loadRubric(this.root, options.chapter);
     const names = options.parts ?? rubric.parts.map(({ part }) => part);
-    const first = names.filter((name) => file !== undefined && filesOf(partOf(rubric, name)).includes(file));
+    const first = names.filter(
+      (name) => file !== undefined && listPartFiles(findPart(rubric, name)).includes(file),
+    );
     const others = names.filter((name) => !first.includes(name));
     if (first.length === 0 || others.length === 0) return await this.grade(options);
     const quick = await this.grade({ ...options, parts: first });
@@ -193,11 +195,11 @@ function judge(
   untouched: ReadonlySet<string>,
 ): ChapterVerdict {
   const verdicts = parts.map((part) => {
-    const own = types.filter((fault) => filesOf(part.rubric).includes(fault.file));
+    const own = types.filter((fault) => listPartFiles(part.rubric).includes(fault.file));
     const sentences = own.map((fault) => fault.message);
     return scorePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
   });
-  const files = new Set(rubric.parts.flatMap(filesOf));
+  const files = new Set(rubric.parts.flatMap(listPartFiles));
   const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.message);
   return scoreChapter(rubric, verdicts, others);
 }

@@ -7,7 +7,7 @@ import { compile } from "../compiler/compile-folder.ts";
 import type { Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
 import { projectRoot, solutionPath, statePath, suitePath } from "../course/paths.ts";
-import { answerLayers, listVariants } from "../variants/variants.ts";
+import { buildVariantOverlay, listVariants } from "../variants/variants.ts";
 import { loadSubmission } from "./worker/module-loader.ts";
 
 export type ScenarioTable = { readonly [name: string]: Scenario<object> };
@@ -33,7 +33,7 @@ export function resolveWorkAttribute(slug: string, named = "solutions"): Overlay
       `work=${named}: write solutions, or grader/suites/${slug}/wrong/NAME with a name that is there`,
     );
   }
-  return answerLayers(projectRoot, slug, name);
+  return buildVariantOverlay(projectRoot, slug, name);
 }
 
 /** The work in this process, prepared and bound as in a fork. The lowest layer has the chapter's name. */

@@ -1,5 +1,5 @@
 import type { PartRubric, Rubric } from "../course/rubric.ts";
-import { sharesOf } from "../course/rubric.ts";
+import { splitPoints } from "../course/rubric.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
 export interface TestVerdict {
@@ -62,7 +62,7 @@ export interface PartResults {
 
 /** Points come from the rubric and its list of tests, and from nothing that a run says about itself. */
 export function scorePart(rubric: PartRubric, findings: PartResults): PartVerdict {
-  const shares = sharesOf(rubric);
+  const shares = splitPoints(rubric);
   const judged = rubric.tests.map((name, index) => judgeTest(name, shares[index] as number, findings));
   const unwritten = judged.find((test) => test.status === "not-started");
   // What the code of other parts answers, right or wrong, is no work on this one.

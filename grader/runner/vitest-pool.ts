@@ -4,7 +4,7 @@ import { Writable } from "node:stream";
 import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
-import { testFileOf } from "../course/chapters.ts";
+import { findTestFile } from "../course/chapters.ts";
 import { exercisePath, projectRoot } from "../course/paths.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
@@ -65,7 +65,7 @@ export class VitestPool implements Pool {
     const own = this.#vitest.getRootProject();
     for (const { moduleGraph } of Object.values(own.vite.environments)) moduleGraph.invalidateAll();
     const files = Object.fromEntries(
-      suites.map((suite) => [testFileOf(this.#root, work.slug, suite), suite]),
+      suites.map((suite) => [findTestFile(this.#root, work.slug, suite), suite]),
     );
     own.provide("workbook", settings);
     own.provide("suites", files);

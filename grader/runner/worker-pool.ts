@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { builtTasks, bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
-import { suitesScript } from "../course/chapters.ts";
+import { getSuitesScript } from "../course/chapters.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
@@ -54,7 +54,7 @@ export class WorkerPool implements Pool {
   async run({ submission: work, suites, settings }: PoolJob): Promise<PoolResult> {
     const scripts = {
       tasks: await builtTasks(),
-      suites: await suitesScript(this.#root, work.slug),
+      suites: await getSuitesScript(this.#root, work.slug),
       protocol: await bundleProtocol(this.#root, work.slug),
     };
     const result = {

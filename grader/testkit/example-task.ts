@@ -19,7 +19,7 @@ test("load", async () => {
 
 for (const { place, file, prints } of tried?.examples ?? []) {
   test(place, async () => {
-    const wrong = describeOutputMismatch({ prints }, await printedBy(file));
+    const wrong = describeOutputMismatch({ expectedOutput: prints }, await printedBy(file));
     if (wrong !== undefined) throw new AssertionFailure(wrong);
   });
 }

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { UsageError } from "../course/chapters.ts";
-import type { Hunk } from "./write-patch.ts";
+import type { DiffHunk } from "./write-patch.ts";
 
 /** A file that is not as git has it. What is staged counts as had, so that a chapter need not be committed first. */
 export interface ChangedFile {
@@ -10,11 +10,11 @@ export interface ChangedFile {
   /** As git has it. */
   readonly before: string;
   readonly after: string;
-  readonly hunks: readonly Hunk[];
+  readonly hunks: readonly DiffHunk[];
 }
 
 /** What was changed in the files of a folder: "solutions/12-raft". */
-export function changesIn(root: string, folder: string): ChangedFile[] {
+export function listUnstagedChanges(root: string, folder: string): ChangedFile[] {
   const list = (...words: string[]) =>
     git(root, [...words, "-z", "--", folder])
       .split("\0")
@@ -39,17 +39,17 @@ export function changesIn(root: string, folder: string): ChangedFile[] {
       file: path.slice(folder.length + 1),
       before: git(root, ["show", `:./${path}`]),
       after,
-      hunks: hunksIn(git(root, ["diff", ...forms, "--", path]), after),
+      hunks: parseHunks(git(root, ["diff", ...forms, "--", path]), after),
     };
   });
 }
 
 /** Brings files back to what git has. */
-export function restore(root: string, paths: readonly string[]): void {
+export function restoreFiles(root: string, paths: readonly string[]): void {
   git(root, ["checkout", "--quiet", "--", ...paths]);
 }
 
-function hunksIn(diff: string, after: string): Hunk[] {
+function parseHunks(diff: string, after: string): DiffHunk[] {
   const lines = after.split(/\r?\n/);
   return [...diff.matchAll(/^@@ -(\d+)(?:,(\d+))? \+(\d+)(?:,(\d+))? @@/gm)].map((numbers) => {
     const [start = 0, count = 1, newStart = 0, newCount = 1] = numbers

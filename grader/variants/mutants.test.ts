@@ -2,12 +2,12 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Mutation, readEquivalentMutants } from "./mutants.ts";
+import { type Mutant, readEquivalentMutants } from "./mutants.ts";
 
-const mutation: Mutation = {
+const mutation: Mutant = {
   file: "add.ts",
   line: 7,
-  around: "return a < b;",
+  sourceLine: "return a < b;",
   before: "a < b",
   after: "a <= b",
   text: "",

@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { displayPath, listOverlayFiles } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
 import { solutionPath, suitePath } from "../course/paths.ts";
-import { fault, together } from "./authoring-error.ts";
+import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 
 /** One small change of a solution, such as `<` to `<=`. */
-export interface Mutation {
+export interface Mutant {
   /** "ring.ts" */
   readonly file: string;
   readonly line: number;
   /** The line that it begins in, what it replaces, and by what: one line each. Together they name it, wherever the line moves. */
-  readonly around: string;
+  readonly sourceLine: string;
   readonly before: string;
   readonly after: string;
   /** The file with the change made. */
@@ -20,23 +20,23 @@ export interface Mutation {
 
 const library = "@stryker-mutator/instrumenter@9.6.1";
 
-interface Found {
-  readonly location: { readonly start: Place; readonly end: Place };
+interface StrykerMutant {
+  readonly location: { readonly start: Position; readonly end: Position };
   readonly replacement: string;
 }
-interface Place {
+interface Position {
   readonly line: number;
   readonly column: number;
 }
 interface Instrumenter {
-  instrument(files: readonly object[], options: object): Promise<{ mutants: readonly Found[] }>;
+  instrument(files: readonly object[], options: object): Promise<{ mutants: readonly StrykerMutant[] }>;
 }
 
 /** Every small change of a chapter's solution that Stryker knows, in the order of the files and lines. */
-export async function mutationsOf(root: string, slug: string): Promise<Mutation[]> {
+export async function generateMutants(root: string, slug: string): Promise<Mutant[]> {
   const instrumenter = await loadInstrumenter();
   const folder = solutionPath(root, slug);
-  const mutations: Mutation[] = [];
+  const mutations: Mutant[] = [];
   for (const file of listOverlayFiles([folder]).filter((name) => name !== "index.ts")) {
     const content = readFileSync(join(folder, file), "utf8");
     const { mutants } = await instrumenter.instrument([{ name: file, mutate: true, content }], {
@@ -44,30 +44,30 @@ export async function mutationsOf(root: string, slug: string): Promise<Mutation[
       excludedMutations: [],
       ignorers: [],
     });
-    const found = mutants.map((mutant) => mutationOf(file, content, mutant));
+    const found = mutants.map((mutant) => toMutant(file, content, mutant));
     // That a switch is complete is for the type checker, and runs in no test.
     mutations.push(...found.filter(({ before }) => !before.includes(" satisfies ")));
   }
   return mutations;
 }
 
-function mutationOf(file: string, content: string, { location, replacement }: Found): Mutation {
+function toMutant(file: string, content: string, { location, replacement }: StrykerMutant): Mutant {
   const lines = content.split("\n");
-  const offset = ({ line, column }: Place) =>
+  const offset = ({ line, column }: Position) =>
     lines.slice(0, line).reduce((sum, text) => sum + text.length + 1, 0) + column;
   const [from, to] = [offset(location.start), offset(location.end)];
   return {
     file,
     line: location.start.line + 1,
-    around: onOneLine(lines[location.start.line] ?? ""),
-    before: onOneLine(content.slice(from, to)),
-    after: onOneLine(replacement),
+    sourceLine: normalizeSnippet(lines[location.start.line] ?? ""),
+    before: normalizeSnippet(content.slice(from, to)),
+    after: normalizeSnippet(replacement),
     text: content.slice(0, from) + replacement + content.slice(to),
   };
 }
 
 /** Without its comments, so that an author can reword them and the mutation keeps its name. */
-function onOneLine(text: string): string {
+function normalizeSnippet(text: string): string {
   const line = text
     .replace(/(?<!\S)\/\/ .*/g, "")
     .trim()
@@ -93,8 +93,8 @@ async function loadInstrumenter(): Promise<Instrumenter> {
 }
 
 /** How a mutation is named in harmless.md. */
-export function nameOf({ file, around, before, after }: Mutation): string {
-  return `\`${file}\` in \`${around}\`: \`${before}\` → \`${after}\``;
+export function formatMutantName({ file, sourceLine, before, after }: Mutant): string {
+  return `\`${file}\` in \`${sourceLine}\`: \`${before}\` → \`${after}\``;
 }
 
 /**
@@ -104,11 +104,11 @@ export function nameOf({ file, around, before, after }: Mutation): string {
 export function readEquivalentMutants(
   root: string,
   slug: string,
-  mutations: readonly Mutation[],
+  mutations: readonly Mutant[],
 ): ReadonlySet<string> {
   const path = suitePath(root, slug, "equivalent-mutants.md");
   if (!existsSync(path)) return new Set();
-  const made = new Set(mutations.map(nameOf));
+  const made = new Set(mutations.map(formatMutantName));
   let hasReason = false;
   const entries = readFileSync(path, "utf8")
     .split("\n")
@@ -118,10 +118,11 @@ export function readEquivalentMutants(
       if (line !== "") hasReason = !line.startsWith("#");
       return [];
     });
-  const names = together(entries, (entry) => {
-    if (!entry.hasReason) throw fault(entry.at, "Write above the list why its changes change nothing.");
+  const names = mapCollectingErrors(entries, (entry) => {
+    if (!entry.hasReason)
+      throw createAuthoringError(entry.at, "Write above the list why its changes change nothing.");
     if (!made.has(entry.name))
-      throw fault(entry.at, "The solution has no such change any more: take the line out.");
+      throw createAuthoringError(entry.at, "The solution has no such change any more: take the line out.");
     return entry.name;
   });
   return new Set(names);

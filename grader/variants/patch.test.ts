@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { diceSimilarity, suggestNames } from "../compiler/did-you-mean.ts";
-import { applyPatch, readChanges } from "./patch.ts";
-import { pieceOf, sectionOf, withSection } from "./write-patch.ts";
+import { applyPatch, parsePatches } from "./patch.ts";
+import { formatSection, insertSection, pickExpectedMessage } from "./write-patch.ts";
 
 const solution = `function add(a: number, b: number): number {
   return a + b;
@@ -30,7 +30,7 @@ const good = `# 90.1 Add: wrong answers
 /** The solution after the only edit of a section with these lines in its fence. */
 function after(...lines: string[]): string {
   const text = ["## name", "> message", "```diff add.ts", ...lines, "```"].join("\n");
-  return applyPatch(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "solutions/add.ts");
+  return applyPatch(solution, parsePatches(text, "1-add.md")[0]!.edits[0]!, "solutions/add.ts");
 }
 
 function complaint(use: () => unknown): string {
@@ -43,7 +43,7 @@ function complaint(use: () => unknown): string {
 }
 
 test("a section has a name, a message, and edits", () => {
-  const [mistake, ...others] = readChanges(good, "1-add.md");
+  const [mistake, ...others] = parsePatches(good, "1-add.md");
   expect(others).toEqual([]);
   expect(mistake).toMatchObject({ name: "off-by-one", at: "1-add.md:3", message: "expected 4, got 5" });
   expect(applyPatch(solution, mistake!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
@@ -51,7 +51,7 @@ test("a section has a name, a message, and edits", () => {
 
 test("line ends do not matter, neither in an edit nor in a solution", () => {
   const dos = (text: string) => text.replaceAll("\n", "\r\n");
-  const [mistake] = readChanges(dos(good), "1-add.md");
+  const [mistake] = parsePatches(dos(good), "1-add.md");
   expect(applyPatch(dos(solution), mistake!.edits[0]!, "add.ts")).toBe(
     solution.replace("a + b", "a + b + 1"),
   );
@@ -89,14 +89,14 @@ test.each([
 ])("%j written as %j gets a sentence with its place", (right, typo, sentence) => {
   const text = good.replace(right, typo);
   expect(text).not.toBe(good);
-  const said = complaint(() => readChanges(text, "1-add.md"));
+  const said = complaint(() => parsePatches(text, "1-add.md"));
   expect(said).toContain(`1-add.md${sentence}`);
   expect(said.split("\n")).toHaveLength(1);
 });
 
 test("a file's faults are told together, and an open fence spoils only its own section", () => {
   const text = `${good.replace("1;\n```\n", "1;\n")}\n## second\n\n## third\n> message\n`;
-  expect(complaint(() => readChanges(text, "1-add.md")).match(/^1-add\.md:\d+/gm)).toEqual([
+  expect(complaint(() => parsePatches(text, "1-add.md")).match(/^1-add\.md:\d+/gm)).toEqual([
     "1-add.md:5",
     "1-add.md:9",
     "1-add.md:11",
@@ -133,7 +133,7 @@ test("a section that is written reads as the change that it was made of", () => 
     { from: 9, to: 10, lines: [] },
     { from: 10, to: 10, lines: ["  all.sort();"] },
   ];
-  const text = sectionOf("name", "message", [{ file: "add.ts", before: solution, hunks }]);
+  const text = formatSection("name", "message", [{ file: "add.ts", before: solution, hunks }]);
   expect(text).toBe(`## name
 > message
 \`\`\`diff add.ts
@@ -147,13 +147,15 @@ test("a section that is written reads as the change that it was made of", () => 
 \`\`\`
 `);
   for (const { from, to, lines: added } of hunks.toReversed()) lines.splice(from, to - from, ...added);
-  expect(applyPatch(solution, readChanges(text, "1-add.md")[0]!.edits[0]!, "add.ts")).toBe(lines.join("\n"));
+  expect(applyPatch(solution, parsePatches(text, "1-add.md")[0]!.edits[0]!, "add.ts")).toBe(lines.join("\n"));
 });
 
 test("sections stand in the order of their names", () => {
   const section = (name: string) => `## ${name}\n> message\n`;
-  const file = withSection(withSection("# Title\n", "b", section("b")), "c", section("c"));
-  expect(withSection(file, "a", section("a"))).toBe(`# Title\n\n${["a", "b", "c"].map(section).join("\n")}`);
+  const file = insertSection(insertSection("# Title\n", "b", section("b")), "c", section("c"));
+  expect(insertSection(file, "a", section("a"))).toBe(
+    `# Title\n\n${["a", "b", "c"].map(section).join("\n")}`,
+  );
 });
 
 test.each([
@@ -171,7 +173,7 @@ test.each([
     "it should not lead, and it tells its application",
   ],
 ])("of %j the telling piece is kept", (message, piece) => {
-  expect(pieceOf(message)).toBe(piece);
+  expect(pickExpectedMessage(message)).toBe(piece);
   expect(message).toContain(piece);
 });
 

@@ -2,10 +2,10 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, expect, test } from "vitest";
-import { chaptersIn } from "../course/chapters.ts";
+import { listChapters } from "../course/chapters.ts";
 import { projectRoot } from "../course/paths.ts";
-import { together } from "./authoring-error.ts";
-import { answerLayers, listVariants } from "./variants.ts";
+import { mapCollectingErrors } from "./authoring-error.ts";
+import { buildVariantOverlay, listVariants } from "./variants.ts";
 
 const root = mkdtempSync(join(tmpdir(), "workbook-answers-"));
 const slug = "90-counter";
@@ -22,8 +22,10 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 test("every wrong answer of the course finds the lines that it changes", () => {
   // All complaints at once: one changed line of a solution may be needed by many.
-  const answers = together(chaptersIn(projectRoot), (slug) => listVariants(projectRoot, slug)).flat();
-  together(answers, ({ slug, name }) => answerLayers(projectRoot, slug, name));
+  const answers = mapCollectingErrors(listChapters(projectRoot), (slug) =>
+    listVariants(projectRoot, slug),
+  ).flat();
+  mapCollectingErrors(answers, ({ slug, name }) => buildVariantOverlay(projectRoot, slug, name));
 });
 
 test("a name belongs to one mistake of a chapter", () => {
@@ -46,13 +48,14 @@ test.each([
   [section("one on right/nobody"), "1-add.md:1: 90-counter has no right answer right/nobody."],
 ])("what an answer changes must be there", (text, sentence) => {
   writeFileSync(join(folder, "1-add.md"), text);
-  expect(() => answerLayers(root, slug, "one")).toThrow(sentence);
+  expect(() => buildVariantOverlay(root, slug, "one")).toThrow(sentence);
 });
 
 test("when a line of the solution changes, all edits that need it are named", () => {
   const path = join(root, "solutions", slug, "add.ts");
   writeFileSync(path, readFileSync(path, "utf8").replace("a + b", "b + a"));
-  const tryAll = () => together(listVariants(root, slug), ({ name }) => answerLayers(root, slug, name));
+  const tryAll = () =>
+    mapCollectingErrors(listVariants(root, slug), ({ name }) => buildVariantOverlay(root, slug, name));
   expect(tryAll).toThrow(
     /1-add\.md:6,\n.*1-add\.md:13: .*add\.ts has no line `return a \+ b;`\. Is it now line 2, `return b \+ a;`\?$/,
   );

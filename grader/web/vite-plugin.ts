@@ -2,9 +2,9 @@ import { createHash } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Plugin } from "vite";
-import { chaptersIn } from "../course/chapters.ts";
+import { listChapters } from "../course/chapters.ts";
 import { chapterPath } from "../course/paths.ts";
-import { claims } from "../practice/properties/endpoint.ts";
+import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
 import { questionsForWeb } from "../practice/quiz/for-web.ts";
 import { Pages } from "./pages/pages.ts";
 import { served } from "./server/pages.ts";
@@ -33,7 +33,7 @@ export function book(root: string): Plugin {
       const emit = (fileName: string, source: string | Uint8Array) =>
         this.emitFile({ type: "asset", fileName, source });
       emit("search.json", await pages.search());
-      for (const slug of chaptersIn(root))
+      for (const slug of listChapters(root))
         emit(`questions/${slug}.json`, JSON.stringify(await questionsForWeb(root, slug)));
       // Only the chapters' images. The others are the README's, and one of them shows lines of a solution.
       for (const image of readdirSync(join(chapters, "images")).filter((name) => /^\d\d-/.test(name)))
@@ -41,7 +41,7 @@ export function book(root: string): Plugin {
     },
     configureServer(server) {
       server.watcher.add(["chapters", "lib", "solutions", "README.md"].map((name) => join(root, name)));
-      server.middlewares.use(claims(root));
+      server.middlewares.use(createPropertiesEndpoint(root));
       server.middlewares.use(served(server, pages, root));
     },
     /** A text is shown anew; a reader's code, or what it stands on, starts the figures anew and leaves the page alone. */

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { pristineStubs } from "../../course/chapters.ts";
+import { readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -32,7 +32,7 @@ test("machines with the same course agree on its version, whatever they are grad
 test("a chapter that was left as it was handed out is graded once for all, unless the machine got in the way", async () => {
   const root = join(projectRoot, "grader/runner/fixture");
   const exam = { chapters: ["90-counter"], seed: 1, runs: 1 };
-  const stubs = Object.entries(pristineStubs(root, "90-counter"));
+  const stubs = Object.entries(readPristineStubs(root, "90-counter"));
   const withEnd = (end: string) => ({
     files: new Map(stubs.map(([file, stub]) => [`90-counter/${file}`, stub + end])),
   });

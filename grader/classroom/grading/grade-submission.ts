@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
-import { pristineStubs } from "../../course/chapters.ts";
+import { readPristineStubs } from "../../course/chapters.ts";
 import { exercisePath, statePath } from "../../course/paths.ts";
 import { reportOf } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -61,7 +61,7 @@ export async function gradeSubmission(
 
 /** Whether a submission leaves a chapter as it was handed out. */
 function isUntouched(root: string, chapter: string, files: ClassSubmission["files"]): boolean {
-  return Object.entries(pristineStubs(root, chapter)).every(
+  return Object.entries(readPristineStubs(root, chapter)).every(
     ([file, stub]) => (files.get(`${chapter}/${file}`) ?? stub) === stub,
   );
 }
@@ -107,7 +107,7 @@ async function verdictsOn(
     const verdicts: ChapterVerdict[] = [];
     for (const chapter of chapters) {
       const folder = exercisePath(work, chapter);
-      layOut(folder, files, pristineStubs(root, chapter), chapter);
+      layOut(folder, files, readPristineStubs(root, chapter), chapter);
       verdicts.push(await grader.grade({ chapter, overlay: [folder], seed, runs: seeds }));
     }
     // A learner knows the files by where they lie at home.

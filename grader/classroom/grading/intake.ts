@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersIn, pristineStubs, UsageError } from "../../course/chapters.ts";
+import { listChapters, readPristineStubs, UsageError } from "../../course/chapters.ts";
 import { readCommitTimes } from "./commit-times.ts";
 import { filesInZip } from "./zip.ts";
 
@@ -64,7 +64,7 @@ export function readSubmission(
   let refusal: string | undefined;
   try {
     const only = chapters.length === 1 ? `${chapters[0]}/` : "";
-    const slugs = chaptersIn(root);
+    const slugs = listChapters(root);
     const add = (path: string, read: () => Buffer) => {
       const placed = path.includes("/") ? path : only + path;
       const [, slug = "", name = ""] = /(?:^|\/)(\d\d-[a-z0-9-]+)\/([\w-]+\.ts)$/.exec(placed) ?? [];
@@ -129,7 +129,7 @@ const given = new Set(["protocol.ts", "claims.ts"]);
 /** Whether a chapter names this file, and not only a learner. */
 function isNamed(root: string, file: string): boolean {
   const [slug = "", name = ""] = file.split("/");
-  return Object.hasOwn(pristineStubs(root, slug), name);
+  return Object.hasOwn(readPristineStubs(root, slug), name);
 }
 
 /** Two names that differ only in what no file's name can hold stay apart. */

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Ajv } from "ajv";
-import { chaptersIn, UsageError } from "../../course/chapters.ts";
+import { listChapters, UsageError } from "../../course/chapters.ts";
 import type { ChapterReport, Report } from "../../report/json.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
@@ -41,7 +41,7 @@ export function readPolicy(path: string, root: string): ClassPolicy {
     const what = name === undefined ? fault.message : `has a field "${name}", which has no meaning there`;
     throw new UsageError(`${path}: ${fault.instancePath || "it"} ${what}.`);
   }
-  const there = chaptersIn(root).map((slug) => slug.slice(0, 2));
+  const there = listChapters(root).map((slug) => slug.slice(0, 2));
   const strange = Object.keys(policy.chapters).find((number) => !there.includes(number));
   if (strange !== undefined)
     throw new UsageError(`${path}: there is no chapter ${strange}; there are ${there.join(", ")}.`);

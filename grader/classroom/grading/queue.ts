@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 import { setTimeout } from "node:timers/promises";
-import { chaptersIn, UsageError } from "../../course/chapters.ts";
+import { listChapters, UsageError } from "../../course/chapters.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { computeGradingVersion, type GradeFunction } from "./batch.ts";
 import {
@@ -73,7 +73,7 @@ const lookMs = 1000;
 
 /** Only machines with the same course find each other, because others might give other marks. */
 const queueName = (root: string) =>
-  `workbook-${computeGradingVersion(root, { chapters: chaptersIn(root), seed: 0, runs: 0 }).slice(0, 16)}`;
+  `workbook-${computeGradingVersion(root, { chapters: listChapters(root), seed: 0, runs: 0 }).slice(0, 16)}`;
 
 /** Commands wait for a Redis that is away for a while, instead of failing. */
 const connectionTo = (url: string) => ({ connection: { url, maxRetriesPerRequest: null } });

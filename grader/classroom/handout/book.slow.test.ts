@@ -5,9 +5,9 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Page } from "playwright-core";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
-import { packedBook, unpack } from "../../course/book-archive.ts";
+import { bookArchiveFile, extractArchive } from "../../course/book-archive.ts";
 import { projectRoot } from "../../course/paths.ts";
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
@@ -22,7 +22,7 @@ beforeAll(async () => {
 
 test("a book of one chapter speaks of no other", () => {
   const book = join(folder, "unpacked");
-  unpack(readFileSync(join(folder, packedBook)), book);
+  extractArchive(readFileSync(join(folder, bookArchiveFile)), book);
   const cover = readFileSync(join(book, "index.html"), "utf8");
   expect(new Set(cover.match(/\d\d-[a-z-]+/g))).toEqual(new Set(["05-partitioning"]));
 });
@@ -70,7 +70,7 @@ describe.skipIf(noBrowser !== undefined)("the book of a handout, in a browser", 
 /** 05.1 has passed in the page, and never in a terminal. */
 async function asksAboutOwnCode(page: Page, hash: string): Promise<void> {
   await page.route("**/questions/*.json", async (route) => {
-    const all = (await (await route.fetch()).json()) as Question[];
+    const all = (await (await route.fetch()).json()) as QuizQuestion[];
     await route.fulfill({ json: all.filter(({ part }) => part === "05.1") });
   });
   // On a busy machine, the page would stop waiting for the run.

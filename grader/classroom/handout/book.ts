@@ -10,8 +10,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { pack } from "../../course/book-archive.ts";
-import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
+import { packArchive } from "../../course/book-archive.ts";
+import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { HandoutOptions } from "./build.ts";
@@ -47,7 +47,7 @@ export async function buildBookArchive(
       configLoader: "native",
       logLevel: "warn",
     });
-    const packed = pack(statePath(course, "book"));
+    const packed = packArchive(statePath(course, "book"));
     for (const old of readdirSync(dirname(kept))) rmSync(join(dirname(kept), old), { force: true });
     writeFileAtomic(kept, packed);
     return packed;
@@ -58,7 +58,7 @@ export async function buildBookArchive(
 
 /** The course as it would be if it had only these chapters. */
 function sourcesOf(root: string, chapters: readonly string[]): Map<string, string | Buffer> {
-  const others = chaptersIn(root).filter((slug) => !chapters.includes(slug));
+  const others = listChapters(root).filter((slug) => !chapters.includes(slug));
   const folders = ["chapters", "lib", "grader", "solutions"].flatMap((folder) => listFiles(root, folder));
   const sources = new Map<string, string | Buffer>();
   for (const path of ["package.json", "tsconfig.json", "README.md", ...folders]) {
@@ -66,7 +66,7 @@ function sourcesOf(root: string, chapters: readonly string[]): Map<string, strin
     if (!others.some((slug) => path.includes(slug))) sources.set(path, readFileSync(join(root, path)));
   }
   for (const slug of chapters)
-    for (const [name, text] of Object.entries(pristineStubs(root, slug)))
+    for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
       sources.set(`exercises/${slug}/${name}`, text);
   for (const [path, text] of sources)
     if (/^chapters\/[\w-]+\.md$/.test(path)) sources.set(path, removeDeadLinks(path, String(text), sources));

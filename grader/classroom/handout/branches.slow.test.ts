@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import * as branches from "./branches.ts";
 
@@ -112,7 +112,7 @@ test("a fix flows to learners who have begun, and nothing of theirs is lost", as
   expect(mine("range.ts")).toContain(said);
   expect(mine("range.ts")).toContain("return null");
   expect(git(learner, "status", "--porcelain")).toBe("");
-  const numbers = chaptersIn(projectRoot).map((slug) => slug.slice(0, 2));
+  const numbers = listChapters(projectRoot).map((slug) => slug.slice(0, 2));
   const messages = git(learner, "log", "--format=%an %s", "origin/handout").split("\n");
   expect(messages).toEqual(
     Array(2).fill(`The Distributed Databases Workbook Handout of the chapters ${numbers.join(", ")}`),

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
-import { chaptersIn, loadRubric, type Suites } from "../../course/chapters.ts";
+import { listChapters, loadRubric, type SuiteMode } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { buildHandout, type FileTree, selectChapters } from "./build.ts";
 import { collectGraderFiles } from "./grader-files.ts";
@@ -10,9 +10,9 @@ import type { HandoutManifest } from "./manifest.ts";
 import { pruneLockFile, prunePackageJson } from "./package-json.ts";
 import { removeDeadLinks, stripChapter } from "./strip-text.ts";
 
-const chapters = chaptersIn(projectRoot);
-const trees = new Map<Suites, FileTree>();
-const kinds: readonly Suites[] = ["open", "sealed", "none"];
+const chapters = listChapters(projectRoot);
+const trees = new Map<SuiteMode, FileTree>();
+const kinds: readonly SuiteMode[] = ["open", "sealed", "none"];
 
 beforeAll(async () => {
   for (const suites of kinds)

@@ -1,8 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
-import { packedBook } from "../../course/book-archive.ts";
-import { chaptersIn, pristineStubs, recordPath, type Suites, UsageError } from "../../course/chapters.ts";
+import { bookArchiveFile } from "../../course/book-archive.ts";
+import {
+  handoutManifestFile,
+  listChapters,
+  readPristineStubs,
+  type SuiteMode,
+  UsageError,
+} from "../../course/chapters.ts";
 import { learnersCommands } from "../../course/commands.ts";
 import { solutionPath } from "../../course/paths.ts";
 import { collectGraderFiles } from "./grader-files.ts";
@@ -19,7 +25,7 @@ export type FileTree = ReadonlyMap<string, Buffer>;
 export interface HandoutOptions {
   /** "05-partitioning" */
   readonly chapters: readonly string[];
-  readonly suites: Suites;
+  readonly suites: SuiteMode;
 }
 
 /**
@@ -35,7 +41,7 @@ export async function buildHandout(root: string, options: HandoutOptions, book?:
     ...(await chapterFiles(root, options, book !== undefined)),
     ["README.md", renderReadme(root, options)],
   ]);
-  if (book) files.set(packedBook, book);
+  if (book) files.set(bookArchiveFile, book);
   // Without suites, there is nothing that a workflow could tell a learner.
   if (options.suites !== "none")
     files.set(
@@ -49,7 +55,7 @@ export async function buildHandout(root: string, options: HandoutOptions, book?:
     else tree.set(path, Buffer.from(content));
   }
   assertNoLeaks(tree, secrets);
-  return tree.set(recordPath, Buffer.from(formatManifest(options, tree)));
+  return tree.set(handoutManifestFile, Buffer.from(formatManifest(options, tree)));
 }
 
 /** What does not depend on the chapters. */
@@ -86,7 +92,7 @@ async function chapterFiles(
     for (const path of listFiles(root, "chapters/images"))
       if (path.startsWith(`chapters/images/${slug}`)) files.set(path, readFileSync(join(root, path)));
     files.set(`grader/suites/${slug}/stubs.json`, read(`grader/suites/${slug}/stubs.json`));
-    for (const [name, text] of Object.entries(pristineStubs(root, slug)))
+    for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
       files.set(`exercises/${slug}/${name}`, text);
     if (suites === "open") {
       // Claims are for clones, and the questions come with the book.
@@ -105,7 +111,7 @@ async function chapterFiles(
 
 /** The chapters that `--chapters 01,05` names; all that there are without it. */
 export function selectChapters(root: string, asked: string | undefined): string[] {
-  const there = chaptersIn(root);
+  const there = listChapters(root);
   if (asked === undefined) return there;
   const numbers = asked.split(",").map((number) => number.trim().padStart(2, "0"));
   for (const number of numbers) {

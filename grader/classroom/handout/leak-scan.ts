@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
-import { chaptersIn, pristineStubs, type Suites, UsageError } from "../../course/chapters.ts";
+import { listChapters, readPristineStubs, type SuiteMode, UsageError } from "../../course/chapters.ts";
 
 /** Shorter lines say too little to give a solution away. */
 const shortest = 30;
@@ -57,7 +57,7 @@ export class SecretLines {
 }
 
 /** What the handouts of a project must not show. Open suites are no secret. */
-export function collectSecretLines(root: string, suites: Suites): SecretLines {
+export function collectSecretLines(root: string, suites: SuiteMode): SecretLines {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const keep = (path: string, origins: Map<string, string>) => {
     const lines = read(path).split("\n");
@@ -70,7 +70,7 @@ export function collectSecretLines(root: string, suites: Suites): SecretLines {
   // Claims are written from the text, so they may have lines of its examples.
   const isOpen = (path: string) =>
     suites === "open" || /^grader\/[^/]+\/(stubs\.json|claims\.ts)$/.test(path);
-  for (const slug of chaptersIn(root)) {
+  for (const slug of listChapters(root)) {
     for (const path of listFiles(root, `grader/suites/${slug}`)) {
       if (revealsSolution(path)) keep(path, answers);
       else if (!isOpen(path)) keep(path, tests);
@@ -78,7 +78,7 @@ export function collectSecretLines(root: string, suites: Suites): SecretLines {
   }
   // What a suite has in common with the rest of the grader gives nothing away. What a solution has might.
   const common = listFiles(root, "grader").filter((path) => /^grader\/\D.*\.ts$/.test(path));
-  const stubs = chaptersIn(root).flatMap((slug) => Object.values(pristineStubs(root, slug)));
+  const stubs = listChapters(root).flatMap((slug) => Object.values(readPristineStubs(root, slug)));
   const library = listFiles(root, "lib").map(read);
   return new SecretLines(new Map([...new SecretLines(tests, common.map(read)).origins, ...answers]), [
     ...stubs,

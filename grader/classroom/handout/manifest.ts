@@ -1,12 +1,12 @@
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { recordPath, type Suites, UsageError } from "../../course/chapters.ts";
+import { handoutManifestFile, type SuiteMode, UsageError } from "../../course/chapters.ts";
 
 /** What a handout was when it was made: from it an update knows what the learner has changed since. */
 export interface HandoutManifest {
   readonly schema: 1;
-  readonly suites: Suites;
+  readonly suites: SuiteMode;
   readonly chapters: readonly string[];
   /** The mark of each file's content. */
   readonly files: { readonly [path: string]: string };
@@ -28,7 +28,7 @@ export function hashContent(content: Buffer): string {
 
 /** The record of the handout in a folder; undefined if there is none. */
 export function readManifest(folder: string): HandoutManifest | undefined {
-  const path = join(folder, recordPath);
+  const path = join(folder, handoutManifestFile);
   if (!existsSync(path)) return undefined;
   try {
     const record = JSON.parse(readFileSync(path, "utf8")) as HandoutManifest;

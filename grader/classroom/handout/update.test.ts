@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { recordPath } from "../../course/chapters.ts";
+import { handoutManifestFile } from "../../course/chapters.ts";
 import { formatManifest, readManifest } from "./manifest.ts";
 import { formatUpdateSummary, readHandout, updateHandout, writeHandout } from "./update.ts";
 
@@ -14,7 +14,7 @@ type Texts = { readonly [path: string]: string };
 function treeOf(texts: Texts): Map<string, Buffer> {
   const tree = new Map(Object.entries(texts).map(([path, text]) => [path, Buffer.from(text)]));
   const record = formatManifest({ chapters: ["05-partitioning"], suites: "sealed" }, tree);
-  return tree.set(recordPath, Buffer.from(record));
+  return tree.set(handoutManifestFile, Buffer.from(record));
 }
 
 const handedOut: Texts = {
@@ -96,9 +96,9 @@ test("an update of a half-solved chapter brings what is new, and nothing of the 
 
 test("an update that was cut short is done again", () => {
   const folder = half("cut");
-  const record = readFileSync(join(folder, recordPath));
+  const record = readFileSync(join(folder, handoutManifestFile));
   const first = update(folder);
-  writeFileSync(join(folder, recordPath), record);
+  writeFileSync(join(folder, handoutManifestFile), record);
   writeFileSync(
     join(folder, "grader/suites/05-partitioning/suites.sealed"),
     handedOut["grader/suites/05-partitioning/suites.sealed"] as string,
@@ -117,6 +117,6 @@ test("a handout is written into a folder that is empty or new, and read whole", 
   writeFileSync(join(folder, "README.md"), "Something else.\n");
   expect(() => readHandout(folder)).toThrow("README.md has changed since it was handed out");
   expect(() => readHandout(shelf)).toThrow("isn't a handout");
-  writeFileSync(join(folder, recordPath), "{");
+  writeFileSync(join(folder, handoutManifestFile), "{");
   expect(() => readManifest(folder)).toThrow("cannot be read");
 });

@@ -2,7 +2,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync
 import { dirname, join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
-import { recordPath, UsageError } from "../../course/chapters.ts";
+import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { type HandoutManifest, hashContent, readManifest } from "./manifest.ts";
@@ -37,7 +37,7 @@ export function writeHandout(folder: string, tree: Tree): void {
 export function readHandout(folder: string): Tree {
   const record = readManifest(folder);
   if (!record)
-    throw new UsageError(`${displayPath(folder)} isn't a handout, because it has no ${recordPath}.`);
+    throw new UsageError(`${displayPath(folder)} isn't a handout, because it has no ${handoutManifestFile}.`);
   const tree = new Map<string, Buffer>();
   for (const [path, mark] of Object.entries(record.files)) {
     const content = contentOf(join(folder, path));
@@ -47,7 +47,7 @@ export function readHandout(folder: string): Tree {
       );
     tree.set(path, content);
   }
-  return tree.set(recordPath, readFileSync(join(folder, recordPath)));
+  return tree.set(handoutManifestFile, readFileSync(join(folder, handoutManifestFile)));
 }
 
 /**
@@ -64,7 +64,7 @@ export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, 
   };
   const keptIn = statePath(folder, "kept", now.toISOString().replace(/[:.]/g, "-"));
   const paths = new Set([...Object.keys(old.files), ...tree.keys()]);
-  paths.delete(recordPath);
+  paths.delete(handoutManifestFile);
   for (const path of paths) {
     const place = join(folder, path);
     const next = tree.get(path);
@@ -85,7 +85,7 @@ export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, 
     if (step === "remove") remove(folder, path);
     if (step === "write" || step === "aside" || step === "remove") updated.changed.push(path);
   }
-  writeFileAtomic(join(folder, recordPath), tree.get(recordPath) as Buffer);
+  writeFileAtomic(join(folder, handoutManifestFile), tree.get(handoutManifestFile) as Buffer);
   return updated;
 }
 

@@ -1,14 +1,14 @@
 import { createInterface } from "node:readline";
 import { pluralize } from "#lib/trace";
-import { chaptersIn, findTarget, UsageError } from "../../course/chapters.ts";
+import { findTarget, listChapters, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { onOwnCode, passedParts } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
-import { supplyOf } from "../../practice/quiz/question-source.ts";
-import { chooseQuestions, dayOf, foreseenIn } from "../../practice/quiz/spaced-repetition.ts";
-import { answerLines, questionLines } from "../../practice/quiz/terminal.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { openQuestionSource } from "../../practice/quiz/question-source.ts";
+import { chooseQuestions, countAnswers, formatDay } from "../../practice/quiz/spaced-repetition.ts";
+import { formatAnswer, formatQuestion } from "../../practice/quiz/terminal.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
   count: { type: "string", means: "N", says: "asks so many questions (5 if you don't say)" },
@@ -18,11 +18,11 @@ const kinds = {
 
 /** Asks what a cluster will do. Without a chapter, it asks about those in which the reader has answered something. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("ask", args, kinds, 1);
-  const count = wholeNumber("count", values.count, 1, 5);
-  const seed = wholeNumber("seed", values.seed, 0, 0);
+  const { positionals, values } = parseArguments("ask", args, kinds, 1);
+  const count = parseInteger("count", values.count, 1, 5);
+  const seed = parseInteger("seed", values.seed, 0, 0);
   const [asked] = positionals;
-  const slugs = asked === undefined ? chaptersIn(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
+  const slugs = asked === undefined ? listChapters(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
   if (values.answers) return await print(slugs[0] as string, count, seed);
   if (values.seed !== undefined)
     throw new UsageError("--seed chooses what --answers prints: write both, or neither.");
@@ -31,7 +31,7 @@ export async function command(args: string[]): Promise<number> {
 
 /** Questions with answers, for a teacher or a test: each seed has others. */
 async function print(slug: string, count: number, seed: number): Promise<number> {
-  const { all, make } = supplyOf(chaptersRoot, slug);
+  const { all, load: make } = openQuestionSource(chaptersRoot, slug);
   if (all.length === 0) throw new UsageError(noQuestions([slug]));
   for (let i = 0; i < Math.min(count, all.length); i++) {
     // Steps of a prime number lead through easy and hard questions of all kinds.
@@ -41,11 +41,11 @@ async function print(slug: string, count: number, seed: number): Promise<number>
     const lines = [
       question.id,
       "",
-      ...questionLines(question),
+      ...formatQuestion(question),
       "",
       right,
       "",
-      ...answerLines(slug, question),
+      ...formatAnswer(slug, question),
     ];
     console.log(`${lines.join("\n")}\n`);
   }
@@ -58,7 +58,7 @@ function noQuestions(slugs: readonly string[]): string {
 
 interface Open {
   readonly slug: string;
-  readonly question: Question;
+  readonly question: QuizQuestion;
   /** Whether the run is one of the reader's own code. */
   readonly isOwn: boolean;
   /** Whether it was asked a few minutes ago, and the answer was wrong. */
@@ -70,7 +70,7 @@ class Sitting {
   readonly #slugs: readonly string[];
   readonly #count: number;
   readonly #memory = new QuizProgress(chaptersRoot);
-  readonly #today = dayOf(new Date());
+  readonly #today = formatDay(new Date());
 
   constructor(slugs: readonly string[], count: number) {
     this.#slugs = slugs;
@@ -78,7 +78,7 @@ class Sitting {
   }
 
   async run(): Promise<number> {
-    if (this.#memory.trouble) console.log(`${this.#memory.trouble}\n`);
+    if (this.#memory.warning) console.log(`${this.#memory.warning}\n`);
     const open = await this.#choose();
     if (open.length === 0) throw new UsageError(noQuestions(this.#slugs));
     process.on("SIGINT", () => {
@@ -93,20 +93,20 @@ class Sitting {
       const { slug, question, isOwn, isAgain } = next;
       const heading = isAgain ? "once more" : `question ${number} of ${count}`;
       const whose = isOwn ? ", on your own code" : "";
-      console.log(`${question.part}, ${heading}${whose}\n\n${questionLines(question).join("\n")}\n`);
+      console.log(`${question.part}, ${heading}${whose}\n\n${formatQuestion(question).join("\n")}\n`);
       const choice = await choiceFrom(lines, question.choices.length);
       if (choice === undefined) {
         leave();
         return 0;
       }
       const isRight = choice === question.answer;
-      if (!isAgain) this.#memory.answered(question.id, isRight, this.#today);
+      if (!isAgain) this.#memory.recordAnswer(question.id, isRight, this.#today);
       if (isRight && !isAgain) rightCount++;
       if (!isRight && !isAgain) open.push({ ...next, isAgain: true });
       console.log(
         `\n  ${isRight ? "✓ That's right." : `✗ The answer is: ${question.choices[question.answer]}`}\n`,
       );
-      console.log(`${answerLines(slug, question).join("\n")}\n`);
+      console.log(`${formatAnswer(slug, question).join("\n")}\n`);
     }
     input.close();
     console.log(`You foresaw ${rightCount} of ${count}. ${this.#summary()}`);
@@ -114,16 +114,16 @@ class Sitting {
   }
 
   async #choose(): Promise<Open[]> {
-    const known = this.#memory.all;
-    const begun = this.#slugs.filter((slug) => foreseenIn(known, slug.slice(0, 2)).asked > 0);
+    const known = this.#memory.reviews;
+    const begun = this.#slugs.filter((slug) => countAnswers(known, slug.slice(0, 2)).asked > 0);
     const slugs = begun.length > 0 ? begun : this.#slugs.slice(0, 1);
-    const supplies = new Map(slugs.map((slug) => [slug, supplyOf(chaptersRoot, slug)]));
+    const supplies = new Map(slugs.map((slug) => [slug, openQuestionSource(chaptersRoot, slug)]));
     const all = [...supplies].flatMap(([slug, supply]) =>
       supply.all.map(({ id, missed }) => ({ id, missed, slug })),
     );
     const open: Open[] = [];
     for (const { id, slug } of chooseQuestions(all, known, this.#today, this.#count)) {
-      const question = await supplies.get(slug)?.make(id);
+      const question = await supplies.get(slug)?.load(id);
       if (question) open.push({ slug, question, isOwn: false });
     }
     return await withOwnCode(open);
@@ -131,7 +131,7 @@ class Sitting {
 
   #summary(): string {
     const lines = this.#slugs.flatMap((slug) => {
-      const { asked, foreseen } = foreseenIn(this.#memory.all, slug.slice(0, 2));
+      const { asked, foreseen } = countAnswers(this.#memory.reviews, slug.slice(0, 2));
       return asked === 0 ? [] : [`${foreseen} of ${pluralize(asked, "question")} about ${slug}`];
     });
     return `So far that makes ${lines.join(", ")}.`;
@@ -141,7 +141,7 @@ class Sitting {
 /** Where a part has full marks, the run that is asked about is one of the reader's own code. */
 async function withOwnCode(open: readonly Open[]): Promise<Open[]> {
   const passed = passedParts(chaptersRoot);
-  const own = new Map<string, Question>();
+  const own = new Map<string, QuizQuestion>();
   for (const slug of new Set(open.map((it) => it.slug))) {
     const some = open
       .filter((it) => it.slug === slug && passed.has(it.question.part))

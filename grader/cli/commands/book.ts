@@ -2,13 +2,13 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 const folder = ".workbook/book";
 
 /** Writes the book as files that any web server can serve. */
 export async function command(args: string[]): Promise<number> {
-  readArguments("book", args, {}, 0);
+  parseArguments("book", args, {}, 0);
   const { build } = await import("vite");
   await build({
     configFile: join(projectRoot, "grader/web/vite.config.ts"),

@@ -2,12 +2,12 @@ import { pluralize } from "#lib/trace";
 import { type BranchUpdate, updateBranches } from "../../classroom/handout/branches.ts";
 import { GitRepository } from "../../classroom/handout/git.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { chaptersKind } from "./handout.ts";
 
 /** For instructors: makes or moves the branches `handout` and `solutions`. The work tree and the index are not touched. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = readArguments("branches", args, chaptersKind, 0);
+  const { values } = parseArguments("branches", args, chaptersKind, 0);
   for (const branch of await updateBranches(projectRoot, values.chapters as string | undefined)) {
     console.log(branchLine(branch));
   }

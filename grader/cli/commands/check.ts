@@ -20,7 +20,7 @@ import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, statePath } from "../../course/paths.ts";
 import { historyHtml } from "../../replay/viewer/history-html.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { type Log, readLog } from "../history-file.ts";
 
 const levels: readonly IsolationLevel[] = [
@@ -36,7 +36,7 @@ export async function command(args: string[]): Promise<number> {
   const options = {
     level: { type: "string", means: "LEVEL", says: `of transactions: ${levels.join(", ")}` },
   } as const;
-  const { positionals, values } = readArguments("check", args, options, 1);
+  const { positionals, values } = parseArguments("check", args, options, 1);
   const [path] = positionals;
   if (path === undefined) throw new UsageError("Say which file: npm run check -- history.jsonl.");
   return judge(path, values.level);

@@ -1,12 +1,16 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import { beginClaims, ownClaims, triedClaims } from "../../practice/properties/learner-file.ts";
-import { trialLines } from "../../practice/properties/terminal.ts";
+import {
+  checkLearnerFile,
+  createStarterFile,
+  learnerPropertiesPath,
+} from "../../practice/properties/learner-file.ts";
+import { formatCheckSummary } from "../../practice/properties/terminal.ts";
 import { Grader } from "../../runner/grader.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
@@ -15,29 +19,30 @@ const kinds = {
 
 /** Tries the learner's claims on right designs, and shows which wrong answers they catch. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("claim", args, kinds, 1);
+  const { positionals, values } = parseArguments("claim", args, kinds, 1);
   const [asked] = positionals;
   if (asked === undefined) throw new UsageError("Say for which part: npm run claim 12.1.");
   const { slug, part } = findTarget(chaptersRoot, asked);
   const rubric = await loadRubric(chaptersRoot, slug);
-  const parts = part === undefined ? rubric.parts.map((it) => it.part) : [partOf(rubric, part).part];
-  const path = typeof values.from === "string" ? resolve(values.from) : ownClaims(chaptersRoot, slug);
+  const parts = part === undefined ? rubric.parts.map((it) => it.part) : [findPart(rubric, part).part];
+  const path =
+    typeof values.from === "string" ? resolve(values.from) : learnerPropertiesPath(chaptersRoot, slug);
   if (values.from !== undefined && !existsSync(path))
     throw new UsageError(`--from ${values.from}: there is no such file.`);
-  if (values.from === undefined && beginClaims(chaptersRoot, slug))
+  if (values.from === undefined && createStarterFile(chaptersRoot, slug))
     console.log(`${displayPath(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   let isRefused = false;
   try {
-    for await (const said of triedClaims(grader, slug, parts, path)) {
+    for await (const said of checkLearnerFile(grader, slug, parts, path)) {
       if (typeof said === "string") {
         console.log(`\n${said}`);
         continue;
       }
-      const title = `${said.part} ${partOf(rubric, said.part).title}`;
-      for (const line of trialLines(title, said)) console.log(line);
-      isRefused ||= said.claims.some(({ refusal }) => refusal);
+      const title = `${said.part} ${findPart(rubric, said.part).title}`;
+      for (const line of formatCheckSummary(title, said)) console.log(line);
+      isRefused ||= said.properties.some(({ rejection: refusal }) => refusal);
     }
   } finally {
     release();

@@ -13,7 +13,7 @@ import { stores } from "../../real/cluster/stores/registry.ts";
 import { sessionStore } from "../../real/cluster/stores/session-store.ts";
 import type { Store } from "../../real/cluster/stores/store.ts";
 import { removeLeftovers } from "../../real/suite/temp-folders.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 import { type ClusterPlan, electionMs, judgeRows, trialsOf } from "../compare-with-etcd.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
@@ -37,7 +37,7 @@ export async function command(args: string[]): Promise<number> {
     },
     beside: { type: "string", means: "etcd", says: "kills the same nodes of etcd, and compares the two" },
   } as const;
-  const { positionals, values } = readArguments("cluster", args, kinds, 1);
+  const { positionals, values } = parseArguments("cluster", args, kinds, 1);
   const store = storeFor(positionals[0]);
   const count = countFor(store, values.nodes);
   if (values.maelstrom && !likeEtcd.includes(store))
@@ -111,7 +111,7 @@ function storeFor(asked: string | undefined): Store {
 }
 
 function countFor(store: Store, asked: string | boolean | undefined): number {
-  const count = wholeNumber("nodes", asked, 1, store.nodeCount ?? 5);
+  const count = parseInteger("nodes", asked, 1, store.nodeCount ?? 5);
   if (count > 9) throw new UsageError(`--nodes ${count}: one machine runs 9 processes at most.`);
   if (store === move && count === 1)
     throw new UsageError("--nodes 1: a move needs at least 2 processes, one for each store.");

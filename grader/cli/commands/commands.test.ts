@@ -13,7 +13,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { Help, helpOf } from "../../course/commands.ts";
 import { steps } from "../../course/rubric.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 import { nextHint } from "./hint.ts";
 import { resetChapter } from "./reset.ts";
 
@@ -34,7 +34,7 @@ afterEach(() => {
 function fromNpm(options: { [name: string]: string }, ...args: string[]): unknown {
   process.env = { ...kept, npm_lifecycle_event: "grade" };
   for (const name in options) process.env[`npm_config_${name}`] = options[name];
-  const { positionals, values } = readArguments("grade", args, kinds, 1);
+  const { positionals, values } = parseArguments("grade", args, kinds, 1);
   return [...positionals, { ...values }];
 }
 
@@ -79,10 +79,10 @@ Exit status: 0 the run broke no promise, 1 it broke one, 2 it could not be repea
 });
 
 test("a number is a whole number", () => {
-  expect(wholeNumber("seed", "12", 0, 1)).toBe(12);
-  expect(wholeNumber("seed", undefined, 0, 1)).toBe(1);
+  expect(parseInteger("seed", "12", 0, 1)).toBe(12);
+  expect(parseInteger("seed", undefined, 0, 1)).toBe(1);
   for (const bad of ["x", "-1", "1.5", "1e3", "", "99999999999"]) {
-    expect(() => wholeNumber("seed", bad, 0, 1)).toThrow("is not a whole number");
+    expect(() => parseInteger("seed", bad, 0, 1)).toThrow("is not a whole number");
   }
 });
 

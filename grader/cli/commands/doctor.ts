@@ -1,10 +1,10 @@
 import { checkSandbox } from "../../runner/sandbox/doctor.ts";
 import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** For instructors: says of each promise of the sandbox whether it is kept here. */
 export async function command(args: string[]): Promise<number> {
-  readArguments("doctor", args, {}, 0);
+  parseArguments("doctor", args, {}, 0);
   const lacks = checkSandboxSupport();
   if (lacks) {
     console.log(lacks);

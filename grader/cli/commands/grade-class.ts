@@ -15,7 +15,7 @@ import { checkSandbox } from "../../runner/sandbox/doctor.ts";
 import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/launch.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
   out: {
@@ -50,10 +50,10 @@ const kinds = {
 
 /** For instructors: grades a class. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("grade:class", args, kinds, 1);
+  const { positionals, values } = parseArguments("grade:class", args, kinds, 1);
   const { out, chapters, shard, queue } = values as { [name: string]: string | undefined };
   const [from] = positionals;
-  const jobs = wholeNumber("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
+  const jobs = parseInteger("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
   const root = chaptersRoot;
   if (queue !== undefined) await loadBullMq();
   if (from === undefined && queue !== undefined) return await onlyHelp(queue, root, jobs);
@@ -66,8 +66,8 @@ export async function command(args: string[]): Promise<number> {
   const secret = policy && readSeedFile(policy, String(values.class));
   const exam = {
     chapters: selectChapters(root, chapters ?? numbers),
-    seed: wholeNumber("seed", values.seed ?? secret, 0, defaultSeed),
-    runs: wholeNumber("seeds", values.seeds, 1, defaultRuns),
+    seed: parseInteger("seed", values.seed ?? secret, 0, defaultSeed),
+    runs: parseInteger("seeds", values.seeds, 1, defaultRuns),
   };
   const options = {
     root,

@@ -4,7 +4,7 @@ import { ResultStore } from "../../classroom/grading/result-store.ts";
 import { isFolder } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { conclude } from "./grade-class.ts";
 
 const kinds = {
@@ -14,7 +14,7 @@ const kinds = {
 
 /** For instructors: makes one class of the shares that several machines have graded. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("grade:merge", args, kinds, 10_000);
+  const { positionals, values } = parseArguments("grade:merge", args, kinds, 10_000);
   const { out, class: path } = values as { [name: string]: string | undefined };
   if (out === undefined || positionals.length === 0)
     throw new UsageError("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");

@@ -2,30 +2,30 @@ import { accessSync, constants } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import {
-  chaptersIn,
+  type ChapterTarget,
+  findPart,
   findTarget,
+  getSuiteMode,
+  listChapters,
   loadRubric,
-  partOf,
-  suitesOf,
-  type Target,
   UsageError,
 } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 import { runExamplesOnly } from "../grade/examples-only.ts";
 import { type GradeRequest, gradeAll } from "../grade/run.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("grade", args, kinds, 1);
+  const { positionals, values } = parseArguments("grade", args, kinds, 1);
   const request = await readRequest(
     chaptersRoot,
     positionals[0],
     values as { [name: string]: string | undefined },
   );
-  if (request.targets.every(({ slug }) => suitesOf(request.root, slug) === "none")) {
+  if (request.targets.every(({ slug }) => getSuiteMode(request.root, slug) === "none")) {
     const [extra] = ["watch", "ui", "json", "seed", "seeds"].filter((name) => values[name] !== undefined);
     if (extra)
       throw new UsageError(`--${extra} needs suites, and there are none in this handout: leave it out.`);
@@ -69,18 +69,21 @@ async function readRequest(
   values: { readonly [name: string]: string | undefined },
 ): Promise<GradeRequest> {
   const targets =
-    asked === undefined ? chaptersIn(root).map((slug): Target => ({ slug })) : [findTarget(root, asked)];
+    asked === undefined
+      ? listChapters(root).map((slug): ChapterTarget => ({ slug }))
+      : [findTarget(root, asked)];
   if (targets.length === 0) throw new UsageError("There are no chapters yet.");
   for (const { slug, part } of targets) {
-    if (part !== undefined && suitesOf(root, slug) !== "none") partOf(await loadRubric(root, slug), part);
+    if (part !== undefined && getSuiteMode(root, slug) !== "none")
+      findPart(await loadRubric(root, slug), part);
     if (asked !== undefined) resolveOverlay(root, slug, values.against);
   }
   const request = {
     root,
     targets: targets.filter(({ slug }) => asked !== undefined || hasWork(root, slug, values.against)),
     against: values.against,
-    seed: wholeNumber("seed", values.seed, 0, defaultSeed),
-    seeds: wholeNumber("seeds", values.seeds, 1, defaultRuns),
+    seed: parseInteger("seed", values.seed, 0, defaultSeed),
+    seeds: parseInteger("seeds", values.seeds, 1, defaultRuns),
     json: values.json,
   };
   if (request.targets.length === 0)

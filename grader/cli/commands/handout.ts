@@ -5,13 +5,13 @@ import { buildHandout, selectChapters } from "../../classroom/handout/build.ts";
 import { readManifest } from "../../classroom/handout/manifest.ts";
 import { formatUpdateSummary, updateHandout, writeHandout } from "../../classroom/handout/update.ts";
 import { displayPath } from "../../compiler/overlay.ts";
-import { type Suites, UsageError } from "../../course/chapters.ts";
+import { type SuiteMode, UsageError } from "../../course/chapters.ts";
 import type { OptionSpecs } from "../../course/commands.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 export const chaptersKind = {
-  chapters: { type: "string", means: "01,05", says: "only these chapters" },
+  chapters: { type: "string", placeholder: "01,05", description: "only these chapters" },
 } satisfies OptionSpecs;
 
 /** For instructors: writes what a learner gets into a folder. */
@@ -29,7 +29,7 @@ export async function command(args: string[]): Promise<number> {
       says: "as they are, in a form that you can't read by accident, or left out; sealed unless told",
     },
   } as const;
-  const { values } = readArguments("handout", args, kinds, 0);
+  const { values } = parseArguments("handout", args, kinds, 0);
   const { out, chapters, suites = "sealed" } = values as { [name: string]: string | undefined };
   if (out === undefined) throw new UsageError("Say where to: npm run handout -- --out DIR.");
   if (!isKind(suites)) throw new UsageError(`--suites ${suites}: write open, sealed or none.`);
@@ -49,6 +49,6 @@ export async function command(args: string[]): Promise<number> {
   return 0;
 }
 
-function isKind(text: string): text is Suites {
+function isKind(text: string): text is SuiteMode {
   return text === "open" || text === "sealed" || text === "none";
 }

@@ -1,12 +1,12 @@
-import { findTarget, loadRubric, partOf, UsageError } from "../../course/chapters.ts";
+import { findPart, findTarget, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { wrap } from "../../report/wrap.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** Prints the next hint of a part; the ones seen before are not repeated until all are known. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals } = readArguments("hint", args, {}, 1);
+  const { positionals } = parseArguments("hint", args, {}, 1);
   const [asked] = positionals;
   if (asked === undefined) throw new UsageError("Say for which part: npm run hint 01.2.");
   const { slug, part } = findTarget(chaptersRoot, asked);
@@ -15,7 +15,7 @@ export async function command(args: string[]): Promise<number> {
     const first = rubric.parts[0]?.part;
     throw new UsageError(`Hints belong to a part: npm run hint ${first}.`);
   }
-  for (const line of nextHint(chaptersRoot, partOf(rubric, part))) console.log(line);
+  for (const line of nextHint(chaptersRoot, findPart(rubric, part))) console.log(line);
   return 0;
 }
 

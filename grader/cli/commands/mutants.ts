@@ -3,14 +3,19 @@ import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
-import { chaptersIn, findTarget, loadRubric, type Target } from "../../course/chapters.ts";
+import { type ChapterTarget, findTarget, listChapters, loadRubric } from "../../course/chapters.ts";
 import { chaptersRoot, solutionPath, statePath } from "../../course/paths.ts";
-import { filesOf, type PartRubric } from "../../course/rubric.ts";
+import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
 import { firstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
-import { type Mutation, mutationsOf, nameOf, readEquivalentMutants } from "../../variants/mutants.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import {
+  formatMutantName,
+  generateMutants,
+  type Mutant,
+  readEquivalentMutants,
+} from "../../variants/mutants.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
@@ -22,13 +27,13 @@ const kinds = {
  * a suite, or it changes nothing: then `harmless.md` says why.
  */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("mutants", args, kinds, 1);
+  const { positionals, values } = parseArguments("mutants", args, kinds, 1);
   const [asked] = positionals;
   const targets =
     asked === undefined
-      ? chaptersIn(chaptersRoot).map((slug) => ({ slug }))
+      ? listChapters(chaptersRoot).map((slug) => ({ slug }))
       : [findTarget(chaptersRoot, asked)];
-  const every = wholeNumber("every", values.every, 1, 1);
+  const every = parseInteger("every", values.every, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   let unnoticed = 0;
@@ -42,20 +47,22 @@ export async function command(args: string[]): Promise<number> {
 }
 
 /** Those of a chapter, or of the files of a part. */
-async function tryMutations(grader: Grader, { slug, part }: Target, every: number): Promise<number> {
+async function tryMutations(grader: Grader, { slug, part }: ChapterTarget, every: number): Promise<number> {
   const { root } = grader;
-  const all = await mutationsOf(root, slug);
+  const all = await generateMutants(root, slug);
   const harmless = readEquivalentMutants(root, slug, all);
   const { parts } = await loadRubric(root, slug);
   const asked = parts.find((one) => one.part === part);
-  const mutations = all.filter(({ file }) => !asked || filesOf(asked).includes(file));
+  const mutations = all.filter(({ file }) => !asked || listPartFiles(asked).includes(file));
   const sample = mutations.filter((_, i) => i % every === 0);
   const count = { suites: 0, types: 0, explained: 0, unnoticed: 0 };
   for (const mutation of sample) {
-    const fate = harmless.has(nameOf(mutation)) ? "explained" : await fateOf(grader, slug, parts, mutation);
+    const fate = harmless.has(formatMutantName(mutation))
+      ? "explained"
+      : await fateOf(grader, slug, parts, mutation);
     count[fate]++;
     if (fate === "unnoticed") {
-      console.log(`solutions/${slug}/${mutation.file}:${mutation.line}\n- ${nameOf(mutation)}`);
+      console.log(`solutions/${slug}/${mutation.file}:${mutation.line}\n- ${formatMutantName(mutation)}`);
     }
   }
   console.log(
@@ -69,10 +76,10 @@ async function fateOf(
   grader: Grader,
   slug: string,
   parts: readonly PartRubric[],
-  mutation: Mutation,
+  mutation: Mutant,
 ): Promise<"suites" | "types" | "unnoticed"> {
   const layers = layersOf(grader.root, slug, mutation);
-  const isOwn = (part: PartRubric) => filesOf(part).includes(mutation.file);
+  const isOwn = (part: PartRubric) => listPartFiles(part).includes(mutation.file);
   if (await isCaught(grader, slug, parts.filter(isOwn), layers)) return "suites";
   if ((await withTempFolder((folder) => typeCheck(grader.root, layers, folder))).length > 0) return "types";
   const others = parts.filter((part) => !isOwn(part));
@@ -80,7 +87,7 @@ async function fateOf(
 }
 
 /** The changed file over the solution. */
-function layersOf(root: string, slug: string, { file, text }: Mutation): Overlay {
+function layersOf(root: string, slug: string, { file, text }: Mutant): Overlay {
   const folder = statePath(root, "mutant");
   // Of the change before, nothing may be left.
   rmSync(folder, { recursive: true, force: true });

@@ -1,10 +1,10 @@
 import { pluralize } from "#lib/trace";
-import { chaptersIn, findTarget, UsageError } from "../../course/chapters.ts";
+import { findTarget, listChapters, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
-import { pick, pickedPath } from "../../practice/quiz/question-bank.ts";
+import { buildQuestionBank, questionBankPath } from "../../practice/quiz/question-bank.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
   count: { type: "string", means: "N", says: "how many questions a chapter gets (200 if you don't say)" },
@@ -12,16 +12,16 @@ const kinds = {
 
 /** For authors: writes each chapter's questions.json, and says why questions were refused. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("questions", args, kinds, 1);
-  const count = wholeNumber("count", values.count, 1, 200);
+  const { positionals, values } = parseArguments("questions", args, kinds, 1);
+  const count = parseInteger("count", values.count, 1, 200);
   const [asked] = positionals;
-  const chapters = asked === undefined ? chaptersIn(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
+  const chapters = asked === undefined ? listChapters(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
   for (const slug of chapters) {
     if (!hasTemplates(chaptersRoot, slug))
       throw new UsageError(`${slug} has no grader/suites/${slug}/questions.ts yet.`);
-    const { picked, refused } = await pick(chaptersRoot, slug, count);
+    const { picked, refused } = await buildQuestionBank(chaptersRoot, slug, count);
     const lines = picked.map((it) => JSON.stringify(it)).join(",\n");
-    writeFileAtomic(pickedPath(chaptersRoot, slug), `[\n${lines}\n]\n`);
+    writeFileAtomic(questionBankPath(chaptersRoot, slug), `[\n${lines}\n]\n`);
     console.log(`${slug}: ${pluralize(picked.length, "question")}`);
     for (const [why, times] of [...refused].sort()) console.log(`  refused ${times} × ${why}`);
   }

@@ -2,12 +2,12 @@ import { join } from "node:path";
 import { projectRoot } from "../../course/paths.ts";
 import { regenerateSnippets } from "../../docgen/snippets.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** For authors: makes what the documents quote anew. With --check it changes nothing and only tells. */
 export async function command(args: string[]): Promise<number> {
   const kinds = { check: { type: "boolean", means: "", says: "changes nothing and only tells" } } as const;
-  const { values } = readArguments("quotes", args, kinds, 0);
+  const { values } = parseArguments("quotes", args, kinds, 0);
   let troubleCount = 0;
   for (const { path, text, differences, errors: faults } of await regenerateSnippets()) {
     for (const sentence of [...faults, ...differences]) console.log(sentence);

@@ -13,7 +13,7 @@ import { removeLeftovers } from "../../real/suite/temp-folders.ts";
 import { Fork } from "../../real/suite/worker.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { wrap } from "../../report/wrap.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { compareWithEtcd } from "../compare-with-etcd.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
@@ -23,7 +23,7 @@ export async function command(args: string[]): Promise<number> {
     against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
     story: { type: "boolean", means: "", says: "tells what happened in every scene" },
   } as const;
-  const { positionals, values } = readArguments("real", args, kinds, 1);
+  const { positionals, values } = parseArguments("real", args, kinds, 1);
   const play = playFor(positionals[0]);
   if (play === "beside etcd") return await compareWithEtcd(values.against as string | undefined);
   const layers = resolveOverlay(chaptersRoot, play.slug, values.against as string | undefined);

@@ -5,7 +5,7 @@ import { findTarget, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { replay } from "../../replay/replay.ts";
 import { Grader } from "../../runner/grader.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 /** Makes one run again from its string, and tells it as text. */
@@ -13,7 +13,7 @@ export async function command(args: string[]): Promise<number> {
   const kinds = {
     against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
   } as const;
-  const { positionals, values } = readArguments("replay", args, kinds, 1);
+  const { positionals, values } = parseArguments("replay", args, kinds, 1);
   const [line] = positionals;
   if (line === undefined) throw new UsageError("Say what to replay: npm run replay -- '01/retry:7'.");
   const scenario = explorationIn(line) ?? parseReplay(line).scenario;

@@ -2,14 +2,14 @@ import { existsSync, mkdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { displayPath } from "../../compiler/overlay.ts";
-import { findTarget, pristineStubs, UsageError } from "../../course/chapters.ts";
+import { findTarget, readPristineStubs, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** Brings a chapter's stubs back. What the learner wrote is moved aside, and named; files of their own stay. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals } = readArguments("reset", args, {}, 1);
+  const { positionals } = parseArguments("reset", args, {}, 1);
   const [asked] = positionals;
   if (asked === undefined) throw new UsageError("Say which chapter: npm run reset 01.");
   const { slug, part } = findTarget(chaptersRoot, asked);
@@ -20,7 +20,7 @@ export async function command(args: string[]): Promise<number> {
 }
 
 export function resetChapter(root: string, slug: string, now: Date): string[] {
-  const stubs = pristineStubs(root, slug);
+  const stubs = readPristineStubs(root, slug);
   const folder = exercisePath(root, slug);
   const aside = statePath(root, "kept", now.toISOString().replace(/[:.]/g, "-"), slug);
   const kept: string[] = [];

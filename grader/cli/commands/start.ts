@@ -4,21 +4,21 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { InlineConfig, ViteDevServer } from "vite";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
-import { packedBook } from "../../course/book-archive.ts";
+import { bookArchiveFile } from "../../course/book-archive.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { forwardedHost } from "../../web/server/local-api.ts";
 import { servesPacked } from "../../web/server/serve-archive.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 const firstPort = 4040;
 const most = 20;
 
 /** Serves the book to this machine, until Ctrl+C. */
 export async function command(args: string[]): Promise<number> {
-  readArguments("start", args, {}, 0);
+  parseArguments("start", args, {}, 0);
   const isHandout = !existsSync(join(projectRoot, "grader/web"));
-  if (isHandout && !existsSync(join(projectRoot, packedBook)))
+  if (isHandout && !existsSync(join(projectRoot, bookArchiveFile)))
     throw new UsageError("This handout has no book. Ask your instructor whether it is on a web server.");
   const book: InlineConfig = isHandout ? servesPacked(projectRoot) : await ownBook();
   const server = await listen(book, firstPort);

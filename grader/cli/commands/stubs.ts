@@ -1,16 +1,16 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
-import { chaptersIn, loadRubric, UsageError } from "../../course/chapters.ts";
+import { listChapters, loadRubric, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, exercisePath, suitePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** For authors: writes each chapter's stubs.json from exercises/. */
 export async function command(args: string[]): Promise<number> {
-  readArguments("stubs", args, {}, 0);
-  for (const slug of chaptersIn(chaptersRoot)) {
-    const stubs = stubsOf(chaptersRoot, slug);
+  parseArguments("stubs", args, {}, 0);
+  for (const slug of listChapters(chaptersRoot)) {
+    const stubs = readStubs(chaptersRoot, slug);
     for (const { part, file } of (await loadRubric(chaptersRoot, slug)).parts) {
       if (!stubs[file])
         throw new UsageError(`exercises/${slug}/${file} is missing, and part ${part} needs it.`);
@@ -34,7 +34,7 @@ function stubsText(stubs: { readonly [file: string]: string }): string {
   return `${JSON.stringify(stubs, null, 2)}\n`;
 }
 
-export function stubsOf(root: string, slug: string): { [file: string]: string } {
+export function readStubs(root: string, slug: string): { [file: string]: string } {
   const folder = exercisePath(root, slug);
   const names = readdirSync(folder)
     .filter((name) => name.endsWith(".ts"))

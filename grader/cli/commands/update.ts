@@ -2,17 +2,19 @@ import { resolve } from "node:path";
 import { readManifest } from "../../classroom/handout/manifest.ts";
 import { formatUpdateSummary, readHandout, updateHandout } from "../../classroom/handout/update.ts";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
-import { recordPath, UsageError } from "../../course/chapters.ts";
+import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { readArguments } from "../args.ts";
+import { parseArguments } from "../args.ts";
 
 /** Takes over what is new in a newer handout, for learners who have theirs as a folder. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals } = readArguments("update", args, {}, 1);
+  const { positionals } = parseArguments("update", args, {}, 1);
   const [from] = positionals;
   const old = readManifest(projectRoot);
   if (!old)
-    throw new UsageError(`This isn't a handout (it has no ${recordPath}): update a clone with \`git pull\`.`);
+    throw new UsageError(
+      `This isn't a handout (it has no ${handoutManifestFile}): update a clone with \`git pull\`.`,
+    );
   if (from === undefined)
     throw new UsageError("Say where the newer handout is: npm run update -- ../the-new-one.");
   const folder = resolve(from);

@@ -2,11 +2,11 @@ import colors from "picocolors";
 import { pluralize } from "#lib/trace";
 import { suggestNames } from "../../compiler/did-you-mean.ts";
 import {
-  chaptersIn,
+  type ChapterTarget,
+  findPart,
   findTarget,
+  listChapters,
   loadRubric,
-  partOf,
-  type Target,
   UsageError,
 } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
@@ -14,9 +14,9 @@ import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
-import { together } from "../../variants/authoring-error.ts";
-import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
-import { readArguments, wholeNumber } from "../args.ts";
+import { mapCollectingErrors } from "../../variants/authoring-error.ts";
+import { buildVariantOverlay, listVariants, type Variant } from "../../variants/variants.ts";
+import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
 
@@ -42,12 +42,12 @@ const kinds = {
 
 /** Shows for each wrong answer which part it loses, and with what message; and that right answers lose none. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = readArguments("wrong", args, kinds, Number.POSITIVE_INFINITY);
+  const { positionals, values } = parseArguments("wrong", args, kinds, Number.POSITIVE_INFINITY);
   const [asked, ...names] = positionals;
   const target = asked === undefined ? undefined : findTarget(chaptersRoot, asked);
-  if (target?.part !== undefined) partOf(await loadRubric(chaptersRoot, target.slug), target.part);
-  const seed = wholeNumber("seed", values.seed, 0, defaultSeed);
-  const seeds = wholeNumber("seeds", values.seeds, 1, defaultRuns);
+  if (target?.part !== undefined) findPart(await loadRubric(chaptersRoot, target.slug), target.part);
+  const seed = parseInteger("seed", values.seed, 0, defaultSeed);
+  const seeds = parseInteger("seeds", values.seeds, 1, defaultRuns);
   const { keep, says } = values;
   if (typeof keep === "string") {
     if (target === undefined || names.length > 0)
@@ -67,7 +67,7 @@ export async function command(args: string[]): Promise<number> {
   }
   const answers = chosen(target, names);
   // Before any is graded: a changed line of a solution may spoil many, and their author mends them in one go.
-  together(answers, ({ slug, name }) => answerLayers(chaptersRoot, slug, name));
+  mapCollectingErrors(answers, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
   return await withGrader((grader) => tryAll(grader, answers, seed, seeds), values.forks === true);
 }
 
@@ -102,9 +102,9 @@ async function tryAll(
 }
 
 /** The answers with these names, wherever in the chapter they are; all of the chapter or part if none is named. */
-function chosen(target: Target | undefined, names: readonly string[]): Variant[] {
-  const slugs = target ? [target.slug] : chaptersIn(chaptersRoot);
-  const answers = together(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
+function chosen(target: ChapterTarget | undefined, names: readonly string[]): Variant[] {
+  const slugs = target ? [target.slug] : listChapters(chaptersRoot);
+  const answers = mapCollectingErrors(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
   if (names.length === 0)
     return answers.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
   return names.flatMap((name) => {

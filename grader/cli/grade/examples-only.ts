@@ -5,8 +5,8 @@ import { bundleText } from "../../build/bundle-cache.mjs";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
-import { type Target, UsageError } from "../../course/chapters.ts";
-import { type DocExample, examplesIn } from "../../course/doc-example.ts";
+import { type ChapterTarget, UsageError } from "../../course/chapters.ts";
+import { type DocExample, findDocExamples } from "../../course/doc-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
@@ -15,7 +15,7 @@ import { onTerminationSignal } from "../on-signal.ts";
 /** What `grade` does where the suites are with an instructor: everything that can be said about work without them. */
 export async function runExamplesOnly(
   root: string,
-  targets: readonly Target[],
+  targets: readonly ChapterTarget[],
   against: string | undefined,
 ): Promise<number> {
   const grader = await Grader.open({ root });
@@ -32,7 +32,7 @@ export async function runExamplesOnly(
         grader,
         slug,
         resolveOverlay(root, slug, against),
-        examplesIn(path, text),
+        findDocExamples(path, text),
       );
       console.log(`\n${/^# (.*)$/m.exec(text)?.[1] ?? slug}\n`);
       for (const line of tryoutLines(tryout)) console.log(line);
@@ -59,10 +59,10 @@ async function tryChapter(
   layers: Overlay,
   examples: readonly DocExample[],
 ): Promise<Tryout> {
-  const tests = ["load", ...examples.map(({ place }) => place)];
+  const tests = ["load", ...examples.map(({ location: place }) => place)];
   const scripts = await Promise.all(examples.map(({ code }) => bundleText(code)));
   const settings = (folder: string) => {
-    const written = examples.map(({ place, prints }, i) => {
+    const written = examples.map(({ location: place, expectedOutput: prints }, i) => {
       const file = join(folder, `example-${i}.cjs`);
       writeFileSync(file, scripts[i] as string);
       return { place, prints, file };

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { chaptersIn, type Target } from "../../course/chapters.ts";
+import { type ChapterTarget, listChapters } from "../../course/chapters.ts";
 import { statePath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { annotateGitHub } from "../../report/github.ts";
@@ -15,7 +15,7 @@ import { defaultRuns } from "../../runner/worker/settings.ts";
 
 export interface GradeRequest {
   readonly root: string;
-  readonly targets: readonly Target[];
+  readonly targets: readonly ChapterTarget[];
   readonly against: string | undefined;
   readonly seed: number;
   readonly seeds: number;
@@ -38,7 +38,7 @@ export async function gradeAll(grader: Grader, request: GradeRequest): Promise<n
 /** What the grader is to do for one target of a request. */
 export function optionsFor(
   { root, against, seed, seeds }: GradeRequest,
-  { slug, part }: Target,
+  { slug, part }: ChapterTarget,
 ): GradeOptions & { readonly overlay: Overlay } {
   return {
     chapter: slug,
@@ -84,7 +84,7 @@ export function terminalContextFor({
     ...(against === undefined ? {} : { against }),
     hintsLeft: (part) => memory.left(part),
     tellsAccounts: seeds !== defaultRuns,
-    ...nextOf(chaptersIn(root), slug),
+    ...nextOf(listChapters(root), slug),
   });
 }
 

@@ -1,6 +1,6 @@
 import { emitKeypressEvents } from "node:readline";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { loadRubric, partOf, type Target } from "../../course/chapters.ts";
+import { type ChapterTarget, findPart, loadRubric } from "../../course/chapters.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { readReport } from "../../report/json.ts";
 import { chapterLines } from "../../report/terminal.ts";
@@ -11,7 +11,7 @@ import { finishGrading, type GradeRequest, optionsFor, print, statusOf, terminal
 import { type FileChange, watchFolders } from "./watch-files.ts";
 
 /** Grades again on every save, the changed file's parts first, on one warm vitest. */
-export async function watchChapter(request: GradeRequest, target: Target): Promise<number> {
+export async function watchChapter(request: GradeRequest, target: ChapterTarget): Promise<number> {
   const session = new Session(
     await Grader.open({ root: request.root }),
     { ...request, targets: [target] },
@@ -23,13 +23,13 @@ export async function watchChapter(request: GradeRequest, target: Target): Promi
 class Session {
   readonly #grader: Grader;
   readonly #request: GradeRequest;
-  readonly #target: Target;
+  readonly #target: ChapterTarget;
   #status = 1;
   #isRunning = false;
   #waiting: FileChange | undefined;
   #finish: (status: number) => void = () => {};
 
-  constructor(grader: Grader, request: GradeRequest, target: Target) {
+  constructor(grader: Grader, request: GradeRequest, target: ChapterTarget) {
     this.#grader = grader;
     this.#request = request;
     this.#target = target;
@@ -136,7 +136,7 @@ class Session {
     const { root } = this.#request;
     const rubric = await loadRubric(root, this.#target.slug);
     const open = this.#target.part ?? openPart(root) ?? rubric.parts[0]?.part;
-    if (open !== undefined) print(["", ...nextHint(root, partOf(rubric, open))]);
+    if (open !== undefined) print(["", ...nextHint(root, findPart(rubric, open))]);
   }
 }
 

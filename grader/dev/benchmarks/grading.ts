@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
@@ -15,7 +15,7 @@ export async function* verdictRows(): AsyncGenerator<Row> {
     return processorSeconds([vitest, "run", "--root", folder]);
   });
   const baseline = { value: smallest, source: "the smallest run of vitest, just before" };
-  for (const slug of chaptersIn(projectRoot)) {
+  for (const slug of listChapters(projectRoot)) {
     for (const against of ["exercises", "solutions"]) {
       const command = [join(projectRoot, "grader/cli.mjs"), "grade", slug, "--against", against];
       const value = processorSeconds(command);

@@ -4,7 +4,7 @@ import { projectRoot } from "../../course/paths.ts";
 import type { Bar, ViewerData } from "../../replay/viewer/data.ts";
 import { runPicture } from "../../replay/viewer/from-run.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
-import { answerLayers } from "../../variants/variants.ts";
+import { buildVariantOverlay } from "../../variants/variants.ts";
 import { StoreNode, storeScenario } from "./simulator.ts";
 
 /** What pictures are tried on: real runs of wrong answers, by name. */
@@ -30,7 +30,7 @@ export async function buildSampleRun(name: SampleName, isShrunk = false): Promis
   const { slug, answer, scenario: asked } = samples[name];
   const found = Object.values(await loadScenarios(slug)).find((it) => it.name === asked);
   if (!found) throw new Error(`there is no scenario ${asked}`);
-  const work = await loadInProcess(answerLayers(projectRoot, slug, answer));
+  const work = await loadInProcess(buildVariantOverlay(projectRoot, slug, answer));
   for (let seed = 1; seed <= 300; seed++) {
     const first = run(found, work, { seed, recorder: new Trace() });
     if (!first.failure) continue;

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { stubsOf } from "../../cli/commands/stubs.ts";
-import { pristineStubs } from "../../course/chapters.ts";
+import { readStubs } from "../../cli/commands/stubs.ts";
+import { readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { drift, missingPlaces, slugs, type Trees, treesOf } from "./chapter-consistency.ts";
 
@@ -21,7 +21,7 @@ test.each(slugs())(
  * works, in CI, it means that the author of a stub forgot `npm run stubs`.
  */
 test.each(slugs())("stubs.json of %s is what exercises/ holds", (slug) => {
-  const [stubs, there] = [pristineStubs(projectRoot, slug), stubsOf(projectRoot, slug)];
+  const [stubs, there] = [readPristineStubs(projectRoot, slug), readStubs(projectRoot, slug)];
   const names = [...new Set([...Object.keys(stubs), ...Object.keys(there)])];
   const different = names
     .filter((name) => stubs[name] !== there[name])

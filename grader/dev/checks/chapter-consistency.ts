@@ -1,7 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { getChild, getChildren, parse } from "../../compiler/ast.ts";
-import { loadRubric, pristineStubs } from "../../course/chapters.ts";
+import { loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot, solutionPath, suitePath } from "../../course/paths.ts";
 import type { Rubric } from "../../course/rubric.ts";
 
@@ -37,7 +37,7 @@ export function missingPlaces(slug: string): string[] {
 export async function treesOf(slug: string): Promise<Trees> {
   return {
     rubric: await loadRubric(projectRoot, slug),
-    stubs: pristineStubs(projectRoot, slug),
+    stubs: readPristineStubs(projectRoot, slug),
     solution: filesIn(solutionPath(projectRoot, slug)),
     suites: readdirSync(suitePath(projectRoot, slug)).filter((name) => name.endsWith(".test.ts")),
   };

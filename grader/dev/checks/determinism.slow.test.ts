@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
 import { type RunResult, run, type Scenario } from "#lib/nemesis";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 import { seedsOf } from "../../testkit/campaign.ts";
 
 const seeds = seedsOf(0, inject("thorough") ? 200 : 8);
 
-for (const slug of chaptersIn(projectRoot)) {
+for (const slug of listChapters(projectRoot)) {
   const work = await loadInProcess([join(projectRoot, "solutions", slug)]);
   const campaigns = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { explore } from "#lib/explore";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { loadExplorations, loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import { listVariants } from "../../variants/variants.ts";
@@ -8,7 +8,7 @@ import { listVariants } from "../../variants/variants.ts";
 /** A chapter's explorations on every right answer. A quick run has those of the solution too, because the chapter's suites run them. */
 async function cases(): Promise<[name: string, slug: string, work: string][]> {
   const found: [string, string, string][] = [];
-  for (const slug of chaptersIn(projectRoot)) {
+  for (const slug of listChapters(projectRoot)) {
     const others = listVariants(projectRoot, slug).filter(({ kind }) => kind === "right");
     for (const name of Object.keys(await loadExplorations(slug))) {
       for (const work of [

@@ -5,15 +5,15 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
-import { chaptersIn, loadRubric } from "../../course/chapters.ts";
+import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
-import { answerLayers, listVariants } from "../../variants/variants.ts";
+import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import { firstFailure } from "../check-variant.ts";
 import { CachingPool } from "./caching-pool.ts";
 
-const answers = chaptersIn(projectRoot).flatMap((slug) => listVariants(projectRoot, slug));
+const answers = listChapters(projectRoot).flatMap((slug) => listVariants(projectRoot, slug));
 let host: CachingPool;
 let grader: Grader;
 
@@ -26,7 +26,7 @@ afterAll(() => grader.close());
 test.each(answers.filter(({ kind }) => kind === "right"))(
   "$slug/right/$name keeps every part",
   async ({ slug, name }) => {
-    const layers = answerLayers(projectRoot, slug, name);
+    const layers = buildVariantOverlay(projectRoot, slug, name);
     const work = compile(slug, layers);
     const all = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
     // Most answers change a single file, and share all others with the answer before them.

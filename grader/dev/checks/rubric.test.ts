@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
-import { chaptersIn, loadRubric, testFileOf } from "../../course/chapters.ts";
+import { findTestFile, listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseMarkdown } from "../../docgen/markdown.ts";
 
@@ -32,13 +32,13 @@ beforeAll(async () => {
 });
 afterAll(() => vitest.close());
 
-test.each(chaptersIn(projectRoot))(
+test.each(listChapters(projectRoot))(
   "the rubric of %s lists the tests of its suites, in their order",
   async (slug) => {
     const listed = new Map<string, readonly string[]>();
     const found = new Map<string, readonly string[]>();
     for (const { part, tests } of (await loadRubric(projectRoot, slug)).parts) {
-      const file = testFileOf(projectRoot, slug, part) ?? part;
+      const file = findTestFile(projectRoot, slug, part) ?? part;
       const module = modules.find(({ moduleId }) => moduleId === file);
       expect(module?.errors() ?? [], `${basename(file)} does not load`).toEqual([]);
       listed.set(part, tests);
@@ -51,7 +51,7 @@ test.each(chaptersIn(projectRoot))(
   },
 );
 
-test.each(chaptersIn(projectRoot))(
+test.each(listChapters(projectRoot))(
   "a hint of %s is words: a question, an idea, a step, and none is the code",
   async (slug) => {
     for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
@@ -63,7 +63,7 @@ test.each(chaptersIn(projectRoot))(
   },
 );
 
-test.each(chaptersIn(projectRoot))(
+test.each(listChapters(projectRoot))(
   "a hint of %s sends the learner to a section that exists",
   async (slug) => {
     const { headings } = parseMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));

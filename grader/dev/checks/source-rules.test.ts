@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { sourceOf } from "../../course/chapters.ts";
+import { readProjectSource } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { extractModuleComment, listLibModules } from "../../docgen/doc-examples.ts";
 import { listDocuments } from "../../docgen/snippets.ts";
@@ -11,12 +11,14 @@ import { aboutWords, lintSource, sourceFiles } from "./source-rules.ts";
 test("the source files keep the rules of the house", () => {
   const paths = sourceFiles();
   expect(paths.length).toBeGreaterThan(60);
-  expect(paths.flatMap((path) => lintSource(path, sourceOf(path)))).toEqual([]);
+  expect(paths.flatMap((path) => lintSource(path, readProjectSource(path)))).toEqual([]);
 });
 
 test("documents and settings speak of the project, and not of how or where it was made", () => {
   const settings = ["package.json", "biome.json", "tsconfig.json", "grader/tsconfig.json", ".ci/run"];
-  expect([...listDocuments(), ...settings].flatMap((path) => aboutWords(path, sourceOf(path)))).toEqual([]);
+  expect(
+    [...listDocuments(), ...settings].flatMap((path) => aboutWords(path, readProjectSource(path))),
+  ).toEqual([]);
 });
 
 test.each(listLibModules())("lib/%s has an index with a module comment", (name) => {

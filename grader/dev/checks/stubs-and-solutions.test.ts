@@ -6,7 +6,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { chaptersIn, pristineStubs } from "../../course/chapters.ts";
+import { listChapters, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
@@ -20,11 +20,11 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-const chapters = chaptersIn(projectRoot);
+const chapters = listChapters(projectRoot);
 
 test.each(chapters)("the stubs of %s score nothing, and every part is not started", async (slug) => {
   const verdict = await withTempFolder(async (folder) => {
-    for (const [file, text] of Object.entries(pristineStubs(projectRoot, slug)))
+    for (const [file, text] of Object.entries(readPristineStubs(projectRoot, slug)))
       writeFileSync(join(folder, file), text);
     return await grader.grade({ chapter: slug, overlay: [folder] });
   });

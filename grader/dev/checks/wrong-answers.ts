@@ -4,14 +4,14 @@
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultSeed } from "../../runner/worker/settings.ts";
 import { listVariants } from "../../variants/variants.ts";
 import { checkVariant } from "../check-variant.ts";
 
-const chapters = chaptersIn(projectRoot);
+const chapters = listChapters(projectRoot);
 const all = chapters
   .flatMap((slug) => listVariants(projectRoot, slug))
   .filter(({ kind }) => kind === "wrong");

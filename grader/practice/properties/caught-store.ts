@@ -5,20 +5,20 @@ import { writeFileAtomic } from "../../report/json.ts";
 type Names = { readonly [part: string]: readonly string[] };
 
 /** Remembers which wrong answers a learner's claims have caught, whatever has become of the claims since. */
-export class CaughtMemory {
+export class CaughtVariantStore {
   readonly #path: string;
 
   constructor(root: string) {
     this.#path = statePath(root, "caught.json");
   }
 
-  of(part: string): readonly string[] {
+  get(part: string): readonly string[] {
     const names = this.#read()[part];
     return Array.isArray(names) ? names : [];
   }
 
   add(part: string, names: readonly string[]): void {
-    const all = [...new Set([...this.of(part), ...names])].sort();
+    const all = [...new Set([...this.get(part), ...names])].sort();
     writeFileAtomic(this.#path, `${JSON.stringify({ ...this.#read(), [part]: all }, null, 2)}\n`);
   }
 

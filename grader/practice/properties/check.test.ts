@@ -3,13 +3,13 @@ import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { compileFiles } from "../../compiler/compile-files.ts";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { checkProperties } from "./check.ts";
-import { firstClaims } from "./starter.ts";
-import { ranges, summarizeCheck } from "./summary.ts";
-import { trialLines } from "./terminal.ts";
+import { buildStarterText } from "./starter.ts";
+import { formatRanges, summarizeCheck } from "./summary.ts";
+import { formatCheckSummary } from "./terminal.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const shelf = join(projectRoot, ".workbook/tests", `${process.pid}-claims`);
@@ -33,7 +33,7 @@ async function said(claims: string, before: readonly string[] = []): Promise<str
   );
   const lines: string[] = [];
   for await (const trial of checkProperties(grader, "90-counter", ["90.1"], path))
-    lines.push(...trialLines("90.1 Add", summarizeCheck(trial, before)));
+    lines.push(...formatCheckSummary("90.1 Add", summarizeCheck(trial, before)));
   return stripVTControlCharacters(lines.join("\n"));
 }
 
@@ -77,8 +77,8 @@ test.each([
 });
 
 test("a learner begins with a claim that can be tried", () => {
-  for (const slug of chaptersIn(projectRoot)) {
-    const files = [{ file: "claims.ts", path, text: firstClaims(projectRoot, slug) }];
+  for (const slug of listChapters(projectRoot)) {
+    const files = [{ file: "claims.ts", path, text: buildStarterText(projectRoot, slug) }];
     const [file] = compileFiles({
       slug,
       files,
@@ -91,5 +91,5 @@ test("a learner begins with a claim that can be tried", () => {
 });
 
 test("numbers beside each other are told together", () => {
-  expect(ranges([1, 2, 3, 5, 6, 8])).toBe("1–3, 5, 6, 8");
+  expect(formatRanges([1, 2, 3, 5, 6, 8])).toBe("1–3, 5, 6, 8");
 });

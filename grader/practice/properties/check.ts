@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { type CompiledSubmission, compileFiles } from "../../compiler/compile-files.ts";
 import { compile } from "../../compiler/compile-folder.ts";
 import { displayPath, type Overlay } from "../../compiler/overlay.ts";
-import { testFileOf, UsageError } from "../../course/chapters.ts";
+import { findTestFile, UsageError } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
 import { type ChosenRuns, type ClaimSettings, defaultRuns } from "../../runner/worker/settings.ts";
-import { answerLayers, listVariants, type Variant } from "../../variants/variants.ts";
+import { buildVariantOverlay, listVariants, type Variant } from "../../variants/variants.ts";
 import type { PropertyResult } from "./result.ts";
 
 /** A wrong answer of a part. */
@@ -51,7 +51,7 @@ export async function* checkProperties(
   const { root } = grader;
   const answers = listVariants(root, slug);
   const layersOf = (some: readonly Variant[]) =>
-    new Map(some.map(({ name }) => [name, answerLayers(root, slug, name)]));
+    new Map(some.map(({ name }) => [name, buildVariantOverlay(root, slug, name)]));
   const file = readClaims(slug, path);
   const right = layersOf(answers.filter(({ kind }) => kind === "right"));
   const designs = new Map([["solution", [solutionPath(root, slug)]], ...right]);
@@ -97,7 +97,7 @@ function readClaims(slug: string, path: string): CompiledSubmission {
 /** The scenarios that the parts' own tests use. */
 function runsFor(root: string, slug: string, parts: readonly string[]): ChosenRuns {
   const own = parts.map((part) => {
-    const path = testFileOf(root, slug, part);
+    const path = findTestFile(root, slug, part);
     const text = path === undefined ? "" : readFileSync(path, "utf8");
     return [...text.matchAll(/\bscenarios\.(?!ts\b)(\w+)/g)].map(([, name]) => name as string);
   });

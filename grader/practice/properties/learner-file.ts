@@ -5,19 +5,19 @@ import { exercisePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
-import { CaughtMemory } from "./caught-store.ts";
+import { CaughtVariantStore } from "./caught-store.ts";
 import { checkProperties } from "./check.ts";
-import { firstClaims } from "./starter.ts";
-import { summarizeCheck, type ToldTrial } from "./summary.ts";
+import { buildStarterText } from "./starter.ts";
+import { type CheckSummary, summarizeCheck } from "./summary.ts";
 
 /** Where a learner's claims about a chapter are, for `npm run claim` and for the book. */
-export const ownClaims = (root: string, slug: string) => exercisePath(root, slug, "claims.ts");
+export const learnerPropertiesPath = (root: string, slug: string) => exercisePath(root, slug, "claims.ts");
 
 /** Writes the file that a learner begins with, if there is none. Gives back whether there was none. */
-export function beginClaims(root: string, slug: string): boolean {
-  const path = ownClaims(root, slug);
+export function createStarterFile(root: string, slug: string): boolean {
+  const path = learnerPropertiesPath(root, slug);
   if (existsSync(path)) return false;
-  writeFileAtomic(path, firstClaims(root, slug));
+  writeFileAtomic(path, buildStarterText(root, slug));
   return true;
 }
 
@@ -25,18 +25,18 @@ export function beginClaims(root: string, slug: string): boolean {
  * Tries the claims of a file on parts of a chapter, and remembers what they catch. At the end come the types that don't fit, a sentence
  * each.
  */
-export async function* triedClaims(
+export async function* checkLearnerFile(
   grader: Grader,
   slug: string,
   parts: readonly string[],
   path: string,
-): AsyncGenerator<ToldTrial | string> {
+): AsyncGenerator<CheckSummary | string> {
   const { root } = grader;
   const types = withTempFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
-  const memory = new CaughtMemory(root);
+  const memory = new CaughtVariantStore(root);
   for await (const trial of checkProperties(grader, slug, parts, path)) {
     const { part, claims } = trial;
-    yield summarizeCheck(trial, memory.of(part));
+    yield summarizeCheck(trial, memory.get(part));
     memory.add(
       part,
       claims.flatMap(({ caught }) => caught.map(({ name }) => name)),

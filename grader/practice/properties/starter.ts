@@ -11,7 +11,7 @@ const head = `/*
 `;
 
 /** What a learner begins with: the head of the course's own claims, and the first of them. */
-export function firstClaims(root: string, slug: string): string {
+export function buildStarterText(root: string, slug: string): string {
   const text = readFileSync(suitePath(root, slug, "properties.ts"), "utf8");
   const list = text.indexOf("PropertyList => [");
   const end = text.indexOf("\n\n", list);

@@ -1,15 +1,18 @@
 import colors from "picocolors";
 import { hanging, wrap } from "../../report/wrap.ts";
-import type { ToldClaim, ToldTrial } from "./summary.ts";
+import type { CheckSummary, PropertySummary } from "./summary.ts";
 
 const { bold, dim, green, red } = colors;
 
 /** What is printed about the claims of a part. */
-export function trialLines(title: string, { claims, caught, soFar }: ToldTrial): string[] {
+export function formatCheckSummary(
+  title: string,
+  { properties: claims, caught, progress: soFar }: CheckSummary,
+): string[] {
   return [
     bold(title),
     "",
-    ...claims.flatMap((claim) => [...claimLines(claim), ""]),
+    ...claims.flatMap((claim) => [...formatProperty(claim), ""]),
     ...caught.flatMap(({ number, name, deeds }) => [
       `  ${String(number).padStart(3)}  ${name}`,
       ...deeds.flatMap((line) => wrap(line, 7).map(dim)),
@@ -19,12 +22,12 @@ export function trialLines(title: string, { claims, caught, soFar }: ToldTrial):
   ];
 }
 
-function claimLines({ claim, catches, isUseful, refusal }: ToldClaim): string[] {
+function formatProperty({ name: claim, catches, isUseful, rejection: refusal }: PropertySummary): string[] {
   if (!refusal) return [...hanging(`  ${isUseful ? green("✓") : dim("·")} `, claim), `    ${catches}`];
-  const story = refusal.story.map((line) => `        ${line}`);
+  const story = refusal.trace.map((line) => `        ${line}`);
   return [
     ...hanging(`  ${red("✗")} `, claim),
-    ...refusal.says.flatMap((text) => ["", ...wrap(text, 6)]),
+    ...refusal.messages.flatMap((text) => ["", ...wrap(text, 6)]),
     ...(story.length > 0 ? ["", ...story] : []),
   ];
 }

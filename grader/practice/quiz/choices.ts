@@ -1,18 +1,18 @@
 /** "n1, n2", or "none". */
-export function listed(names: readonly string[]): string {
+export function formatList(names: readonly string[]): string {
   return names.length === 0 ? "none" : names.join(", ");
 }
 
 /** All ways to choose so many of these, each in their order. */
-export function choices<T>(from: readonly T[], count: number): T[][] {
+export function combinations<T>(from: readonly T[], count: number): T[][] {
   if (count === 0) return [[]];
   return from.flatMap((first, i) =>
-    choices(from.slice(i + 1), count - 1).map((others) => [first, ...others]),
+    combinations(from.slice(i + 1), count - 1).map((others) => [first, ...others]),
   );
 }
 
 /** All orders of these. */
-export function orders<T>(items: readonly T[]): T[][] {
+export function permutations<T>(items: readonly T[]): T[][] {
   if (items.length === 0) return [[]];
-  return items.flatMap((first, i) => orders(items.toSpliced(i, 1)).map((others) => [first, ...others]));
+  return items.flatMap((first, i) => permutations(items.toSpliced(i, 1)).map((others) => [first, ...others]));
 }

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { suitesOf } from "../../course/chapters.ts";
+import { getSuiteMode } from "../../course/chapters.ts";
 import { exercisePath } from "../../course/paths.ts";
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { readReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 
@@ -19,9 +19,9 @@ export function passedParts(root: string): ReadonlySet<string> {
 export async function onOwnCode(
   root: string,
   slug: string,
-  questions: readonly Question[],
-): Promise<Question[]> {
-  if (questions.length === 0 || suitesOf(root, slug) === "none") return [];
+  questions: readonly QuizQuestion[],
+): Promise<QuizQuestion[]> {
+  if (questions.length === 0 || getSuiteMode(root, slug) === "none") return [];
   const grader = await Grader.open({ root });
   const picked = questions.map(({ id, missed, choices }) => ({ id, missed, wrong: choices }));
   const task = {
@@ -36,7 +36,7 @@ export async function onOwnCode(
       questions.flatMap((question, i) => {
         const path = join(folder, `${i}.json`);
         if (!existsSync(path)) return [];
-        const own = JSON.parse(readFileSync(path, "utf8")) as Question;
+        const own = JSON.parse(readFileSync(path, "utf8")) as QuizQuestion;
         const isSame =
           own.question === question.question && own.choices[own.answer] === question.choices[question.answer];
         return isSame ? [{ ...own, choices: question.choices, answer: question.answer }] : [];

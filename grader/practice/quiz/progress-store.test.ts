@@ -12,18 +12,18 @@ beforeEach(() => {
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
 test("an answer is remembered", () => {
-  new QuizProgress(root).answered("12.1/vote:1", true, "2026-12-30");
-  expect(new QuizProgress(root).all).toEqual({ "12.1/vote:1": { right: 1, due: "2026-12-31" } });
+  new QuizProgress(root).recordAnswer("12.1/vote:1", true, "2026-12-30");
+  expect(new QuizProgress(root).reviews).toEqual({ "12.1/vote:1": { right: 1, due: "2026-12-31" } });
 });
 
 test("a memory that can't be read is put aside, with a sentence, and isn't lost", () => {
   mkdirSync(join(root, ".workbook"));
   writeFileSync(join(root, ".workbook", "foreseen.json"), '{ "12.1/vote:1": ');
   const memory = new QuizProgress(root);
-  expect(memory.trouble).toMatch(
+  expect(memory.warning).toMatch(
     /foreseen\.json can't be read, so all questions are new again\. The file is now /,
   );
-  memory.answered("12.1/vote:2", false, "2026-12-30");
+  memory.recordAnswer("12.1/vote:2", false, "2026-12-30");
   expect(readdirSync(join(root, ".workbook"))).toHaveLength(2);
-  expect(new QuizProgress(root).trouble).toBeUndefined();
+  expect(new QuizProgress(root).warning).toBeUndefined();
 });

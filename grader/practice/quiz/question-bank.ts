@@ -1,31 +1,31 @@
 import { existsSync, readFileSync } from "node:fs";
 import { suitePath } from "../../course/paths.ts";
-import type { Question, QuestionBankEntry } from "../../course/question.ts";
-import { ChapterWorks, templatesOf } from "./chapter-variants.ts";
+import type { QuestionBankEntry, QuizQuestion } from "../../course/question.ts";
+import { ChapterImplementations, loadTemplates } from "./chapter-variants.ts";
 import { generateQuestion } from "./generate.ts";
 
-export const pickedPath = (root: string, slug: string) => suitePath(root, slug, "questions.json");
+export const questionBankPath = (root: string, slug: string) => suitePath(root, slug, "questions.json");
 
 /** The questions of a chapter that were picked, the easiest first; none if it has none. */
 export function readQuestionBank(root: string, slug: string): readonly QuestionBankEntry[] {
-  const path = pickedPath(root, slug);
+  const path = questionBankPath(root, slug);
   return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : [];
 }
 
 /** How often the wrong answers of a part may at most be asked: more would take long, and tell little. */
-const mostWrong = 24;
+const maxWrongAnswers = 24;
 
 /** Makes questions of every kind that a chapter has until there are so many, and picks those that have one answer. */
-export async function pick(
+export async function buildQuestionBank(
   root: string,
   slug: string,
   count: number,
 ): Promise<{ picked: QuestionBankEntry[]; refused: Map<string, number> }> {
-  const works = new ChapterWorks(root, slug);
+  const works = new ChapterImplementations(root, slug);
   const refused = new Map<string, number>();
   const picked: QuestionBankEntry[] = [];
   const texts = new Set<string>();
-  const kinds = (await templatesOf(root, slug)).map((template) => ({
+  const kinds = (await loadTemplates(root, slug)).map((template) => ({
     template,
     seed: 0,
     answers: [] as string[],
@@ -33,11 +33,11 @@ export async function pick(
   while (picked.length < count && kinds.length > 0) {
     for (const kind of [...kinds]) {
       const { template } = kind;
-      const all = await works.for(template);
-      const found = next(
+      const all = await works.loadFor(template);
+      const found = findNextQuestion(
         kind,
         texts,
-        (seed) => generateQuestion(template, seed, { ...all, wrong: all.wrong.slice(0, mostWrong) }),
+        (seed) => generateQuestion(template, seed, { ...all, wrong: all.wrong.slice(0, maxWrongAnswers) }),
         (why) => {
           refused.set(`${template.name}: ${why}`, (refused.get(`${template.name}: ${why}`) ?? 0) + 1);
         },
@@ -50,15 +50,15 @@ export async function pick(
   return { picked: picked.sort((a, b) => a.missed - b.missed || (a.id < b.id ? -1 : 1)), refused };
 }
 
-const mostTries = 60;
+const maxAttempts = 60;
 
-function next(
+function findNextQuestion(
   kind: { seed: number; readonly answers: string[] },
   texts: Set<string>,
-  make: (seed: number) => Question | string,
+  make: (seed: number) => QuizQuestion | string,
   refuse: (why: string) => void,
 ): QuestionBankEntry | undefined {
-  for (let tries = 0; tries < mostTries; tries++) {
+  for (let tries = 0; tries < maxAttempts; tries++) {
     const question = make(++kind.seed);
     if (typeof question === "string") {
       refuse(question.includes("depends on") ? question.replace(/^.*: /, "") : question);

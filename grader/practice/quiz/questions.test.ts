@@ -1,19 +1,19 @@
 import { expect, inject, test } from "vitest";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import type { QuestionBankEntry } from "../../course/question.ts";
-import { ChapterWorks, hasTemplates, templatesOf } from "./chapter-variants.ts";
+import { ChapterImplementations, hasTemplates, loadTemplates } from "./chapter-variants.ts";
 import { generateQuestion } from "./generate.ts";
 import { readQuestionBank } from "./question-bank.ts";
 
-const chapters = chaptersIn(projectRoot).filter((slug) => hasTemplates(projectRoot, slug));
+const chapters = listChapters(projectRoot).filter((slug) => hasTemplates(projectRoot, slug));
 /** So many of its questions are made again. `npm run questions` has tried them all, also with wrong answers. */
 const count = inject("thorough") ? 6 : 1;
 
 test.each(chapters)("the questions of %s have one answer, whatever the network does", async (slug) => {
-  const [picked, templates] = [readQuestionBank(projectRoot, slug), await templatesOf(projectRoot, slug)];
+  const [picked, templates] = [readQuestionBank(projectRoot, slug), await loadTemplates(projectRoot, slug)];
   expect(picked.length).toBeGreaterThanOrEqual(200);
-  const works = new ChapterWorks(projectRoot, slug);
+  const works = new ChapterImplementations(projectRoot, slug);
   for (let i = 0; i < count; i++) {
     const { id, wrong } = picked[Math.floor((picked.length * (i + 0.5)) / count)] as QuestionBankEntry;
     const [name, seed] = id.split(":");
@@ -23,9 +23,9 @@ test.each(chapters)("the questions of %s have one answer, whatever the network d
       `grader/suites/${slug}/questions.ts has no ${name} any more: npm run questions`,
     ).toBeDefined();
     if (!template) continue;
-    const right = inject("thorough") ? (await works.for(template)).right : [];
+    const right = inject("thorough") ? (await works.loadFor(template)).right : [];
     const question = generateQuestion(template, Number(seed), {
-      shown: await works.solution(),
+      reference: await works.loadSolution(),
       right,
       wrong: [],
     });

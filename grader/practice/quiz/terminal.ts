@@ -1,8 +1,8 @@
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { hanging, wrap } from "../../report/wrap.ts";
 
 /** A question as a terminal shows it, with its choices numbered from 1. */
-export function questionLines({ setting, run, question, choices }: Question): string[] {
+export function formatQuestion({ setting, run, question, choices }: QuizQuestion): string[] {
   return [
     ...wrap(setting, 2),
     ...(run.length > 0 ? ["", ...run.map((line) => `  ${line}`)] : []),
@@ -14,7 +14,7 @@ export function questionLines({ setting, run, question, choices }: Question): st
 }
 
 /** How the run went on, and why. */
-export function answerLines(slug: string, { part, next, because }: Question): string[] {
+export function formatAnswer(slug: string, { part, next, explanation: because }: QuizQuestion): string[] {
   return [
     ...next.map((line) => `  ${line}`),
     ...(next.length > 0 ? [""] : []),

@@ -9,7 +9,7 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseMarkdown } from "../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
-import { answerLayers } from "../../variants/variants.ts";
+import { buildVariantOverlay } from "../../variants/variants.ts";
 import { bindWork } from "../postgres/two-phase-commit/load-coordinator.ts";
 import { sceneLines } from "../suite/report.ts";
 import type { SceneResult } from "../suite/result.ts";
@@ -48,7 +48,7 @@ describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
     ["a-long-line-wins-deleted", 2],
   ])("%s fails in scene %i", async (name, number) => {
     const [result] = await played(
-      answerLayers(projectRoot, chapter, name),
+      buildVariantOverlay(projectRoot, chapter, name),
       pouchScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining("(invariant") });

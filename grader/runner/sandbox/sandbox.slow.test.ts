@@ -1,8 +1,8 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { answerLayers } from "../../variants/variants.ts";
+import { buildVariantOverlay } from "../../variants/variants.ts";
 import { type GradeOptions, Grader } from "../grader.ts";
 import { WorkerPool } from "../worker-pool.ts";
 import { checkSandbox } from "./doctor.ts";
@@ -61,8 +61,9 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     }
   }
 
-  test.each(chaptersIn(projectRoot))("the solution of %s gets the verdict that it gets at home", (chapter) =>
-    isJudgedAlike({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs: seeds }),
+  test.each(listChapters(projectRoot))(
+    "the solution of %s gets the verdict that it gets at home",
+    (chapter) => isJudgedAlike({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs: seeds }),
   );
 
   // Two read too much from a disk, which no effect tells. The third sends to a node that only the fork knows to be missing.
@@ -71,6 +72,11 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     ["16-nosql-models", "16.6", "no-filter"],
     ["18-from-one-node-to-many", "18.3", "stores-by-the-names-of-phases"],
   ])("the wrong answer %s, %s, %s gets the verdict that it gets at home", (chapter, part, name) =>
-    isJudgedAlike({ chapter, parts: [part], overlay: answerLayers(projectRoot, chapter, name), runs: seeds }),
+    isJudgedAlike({
+      chapter,
+      parts: [part],
+      overlay: buildVariantOverlay(projectRoot, chapter, name),
+      runs: seeds,
+    }),
   );
 });

@@ -1,6 +1,6 @@
 import type { NamedExploration } from "#lib/explore";
 import type { Scenario } from "#lib/nemesis";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 
 /** What a chapter's scenarios.ts has. */
 export interface ScenariosModule {
@@ -35,8 +35,8 @@ export async function importScenarios(_slug: string): Promise<ScenariosModule> {
 /** The kinds of questions of the same chapter. */
 export async function importQuestions(
   _slug: string,
-): Promise<{ readonly templates: readonly Template<unknown>[] }> {
-  return ((await load("questions")) ?? { templates: [] }) as { templates: Template<unknown>[] };
+): Promise<{ readonly templates: readonly QuestionTemplate<unknown>[] }> {
+  return ((await load("questions")) ?? { templates: [] }) as { templates: QuestionTemplate<unknown>[] };
 }
 
 /** Brings a built script to life: an example, say. */

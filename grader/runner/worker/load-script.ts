@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { Script } from "node:vm";
-import { sealedEnding, unseal } from "../../course/sealed-suites.ts";
+import { sealedExtension, unseal } from "../../course/sealed-suites.ts";
 
 type Body = (exports: object, require: (id: string) => unknown) => void;
 
@@ -16,6 +16,6 @@ export function loadBundle(path: string, given: (id: string) => unknown): object
 }
 
 function read(path: string): Script {
-  const text = path.endsWith(sealedEnding) ? unseal(path) : readFileSync(path, "utf8");
+  const text = path.endsWith(sealedExtension) ? unseal(path) : readFileSync(path, "utf8");
   return new Script(`(function (exports, require) { ${text}\n})`, { filename: path });
 }

@@ -1,11 +1,11 @@
 import type { AnyNode } from "#lib/sim";
 import type { ClientMessage, Exercise, FrontMessage, Observed, ServerMessage } from "#protocol/01-first-node";
-import type { Template } from "../../course/question.ts";
-import { orders } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { permutations } from "../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../practice/quiz/question-run.ts";
 
 /** What some clients saw. Could one machine have answered so? */
-const oneMachine: Template<Exercise> = {
+const oneMachine: QuestionTemplate<Exercise> = {
   name: "01.1/one-machine",
   make(work, { random }) {
     const count = random.between(3, 4);
@@ -38,7 +38,7 @@ const oneMachine: Template<Exercise> = {
       history.some(({ answer }) => (answer ?? 0) < 0)
     )
       return undefined;
-    const all = orders(history.map(({ name }) => name));
+    const all = permutations(history.map(({ name }) => name));
     const order = all.find((it) => work.explains(history, it));
     const atOnce = history.map((it) => ({ ...it, beganMs: 0, endedMs: 1 }));
     return {
@@ -54,11 +54,11 @@ const oneMachine: Template<Exercise> = {
       }),
       question: "Could a single machine have given all these answers, if it did one operation after another?",
       answer: order ? "yes" : "no",
-      others: ["yes", "no"],
+      distractors: ["yes", "no"],
       next: [
         order ? `Yes, in the order ${order.join(", ")}.` : "No order fits both the answers and the times.",
       ],
-      because: all.some((it) => work.explains(atOnce, it))
+      explanation: all.some((it) => work.explains(atOnce, it))
         ? "Operations that overlap in time may have happened in either order. The others may not."
         : "The times don't matter here, because a counter that starts at 0 can't give these answers in any order.",
     };
@@ -77,7 +77,7 @@ function addSeats(request: number, amount: number): ServerMessage {
 }
 
 /** Requests, repeated requests, and crashes. */
-function repeats(part: "01.2" | "01.4"): Template<Exercise> {
+function repeats(part: "01.2" | "01.4"): QuestionTemplate<Exercise> {
   return {
     name: `${part}/repeats`,
     make(work, draw) {
@@ -96,35 +96,37 @@ function repeats(part: "01.2" | "01.4"): Template<Exercise> {
         const message = isAgain && known ? known : addSeats(counts[client], random.between(1, 9));
         if (message !== known) counts[client]++;
         last.set(client, message);
-        play.say(client, message, "s1");
+        play.send(client, message, "s1");
       };
       for (let i = random.between(1, 3); i >= 0; i--) {
         const isLost = random.chance(0.35);
         play.loses = (from) => isLost && from === "s1";
         ask(random.pick(["c1", "c2"]), random.chance(0.35));
-        play.pass(30);
+        play.advance(30);
         if (!random.chance(0.3)) continue;
         play.sim.crash("s1");
-        play.pass(10);
+        play.advance(10);
         play.sim.restart("s1");
-        play.pass(5);
+        play.advance(5);
       }
       play.loses = undefined;
       const client = random.pick([...last.keys()]);
       const isAgain = random.chance(0.7);
-      const before = play.heard(client).length;
+      const before = play.received(client).length;
       play.stop();
       ask(client, isAgain);
-      if (!play.until(() => play.heard(client).length > before, 200)) return undefined;
-      const reply = play.heard(client).at(-1)?.message;
+      if (!play.runUntil(() => play.received(client).length > before, 200)) return undefined;
+      const reply = play.received(client).at(-1)?.message;
       const asked = last.get(client);
       if (reply?.type !== "Counted" || asked?.type !== "Add") return undefined;
       // If the run has shown this very repeat and its reply, a reader could copy the answer.
-      const copies = play.arrived.filter(
+      const copies = play.delivered.filter(
         ({ from, message }) => from === client && message.type === "Add" && message.request === asked.request,
       );
       if (isOnce && copies.length > 2) return undefined;
-      const amounts = play.arrived.flatMap(({ message }) => (message.type === "Add" ? [message.amount] : []));
+      const amounts = play.delivered.flatMap(({ message }) =>
+        message.type === "Add" ? [message.amount] : [],
+      );
       const all = amounts.reduce((sum, amount) => sum + amount, 0);
       return {
         setting: `s1 counts seats, starting at 0. ${isOnce ? "It recognizes a request that it has done before." : "It doesn't look at request numbers."}`,
@@ -133,18 +135,18 @@ function repeats(part: "01.2" | "01.4"): Template<Exercise> {
           ? `${client} sends its request ${asked.request} again, with amount = ${asked.amount}. Which value does s1 answer?`
           : `Now ${client} sends request ${asked.request}, with amount = ${asked.amount}. Which value does s1 answer?`,
         answer: String(reply.value),
-        others: [reply.value + asked.amount, reply.value - asked.amount, all, asked.amount]
+        distractors: [reply.value + asked.amount, reply.value - asked.amount, all, asked.amount]
           .filter((it) => it > 0)
           .map(String),
         next: play.next(2),
-        because: !isAgain ? added : isOnce ? copied : countedAgain,
+        explanation: !isAgain ? added : isOnce ? copied : countedAgain,
       };
     },
   };
 }
 
 /** A client, a deadline, and a bad network. */
-const deadline: Template<Exercise> = {
+const deadline: QuestionTemplate<Exercise> = {
   name: "01.3/deadline",
   make(work, draw) {
     const { random } = draw;
@@ -168,7 +170,7 @@ const deadline: Template<Exercise> = {
       "none",
     ] as const);
     let count = 0;
-    play.pass(10);
+    play.advance(10);
     play.stop();
     play.loses = (from, _to, { type }) => {
       const isReply = from === "s1";
@@ -178,14 +180,14 @@ const deadline: Template<Exercise> = {
       return isReply === (trouble === "first reply") && count++ === 0;
     };
     if (trouble === "server") play.sim.crash("s1");
-    play.say("c1", {
+    play.send("c1", {
       type: "Call",
       call: "a",
       operation: { type: "Add", counter: "seats", amount },
       withinMs,
     });
-    play.pass(withinMs + 100);
-    const done = play.heard("c1")[0]?.message;
+    play.advance(withinMs + 100);
+    const done = play.received("c1")[0]?.message;
     if (done?.type !== "Done") return undefined;
     const said = {
       ok: "ok: it happened",
@@ -205,9 +207,9 @@ const deadline: Template<Exercise> = {
       run: [],
       question: "What is the program told?",
       answer: said[done.outcome],
-      others: Object.values(said),
+      distractors: Object.values(said),
       next: play.next(6),
-      because:
+      explanation:
         done.outcome === "info"
           ? "c1 hears nothing, whether the request got lost or the reply. So c1 can't know what has happened."
           : done.outcome === "ok"
@@ -218,7 +220,7 @@ const deadline: Template<Exercise> = {
 };
 
 /** A node that passes a question on. */
-const chain: Template<Exercise> = {
+const chain: QuestionTemplate<Exercise> = {
   name: "01.5/chain",
   make(work, draw) {
     const { random } = draw;
@@ -232,19 +234,19 @@ const chain: Template<Exercise> = {
     const withinMs = random.pick([100, 200, 300, 400]);
     const workMs = random.pick([20, 80, 120, 280, 500]); // No answer may arrive just at the deadline.
     const end = random.pick(["ok", "fail"] as const);
-    play.pass(10);
-    play.say("c1", { type: "Ask", client: "c1", request: 0, counter: "seats", amount: 1, withinMs }, "f");
-    if (!play.until(() => play.heard("b").length > 0, 100)) return undefined;
+    play.advance(10);
+    play.send("c1", { type: "Ask", client: "c1", request: 0, counter: "seats", amount: 1, withinMs }, "f");
+    if (!play.runUntil(() => play.received("b").length > 0, 100)) return undefined;
     play.stop();
-    play.pass(workMs - 5); // b speaks at its next look, 5 ms later.
-    const isTold = play.heard("c1").length > 0;
-    play.say(
+    play.advance(workMs - 5); // b speaks at its next look, 5 ms later.
+    const isTold = play.received("c1").length > 0;
+    play.send(
       "b",
       { type: "Answer", client: "c1", request: 0, outcome: end, value: end === "ok" ? 1 : null },
       "f",
     );
-    play.pass(1_000);
-    const answer = play.heard("c1")[0]?.message;
+    play.advance(1_000);
+    const answer = play.received("c1")[0]?.message;
     if (answer?.type !== "Answer") return undefined;
     return {
       setting:
@@ -252,9 +254,9 @@ const chain: Template<Exercise> = {
       run: play.run,
       question: `b takes ${workMs} ms, and then answers ${end}. Which answer does c1 get first?`,
       answer: answer.outcome,
-      others: ["ok", "fail", "info"],
+      distractors: ["ok", "fail", "info"],
       next: play.next(4),
-      because:
+      explanation:
         isTold || answer.outcome === "info"
           ? "f had no answer when its time was over. So it said that it can't know."
           : "b's answer came in time, and f passed it on.",
@@ -262,7 +264,7 @@ const chain: Template<Exercise> = {
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [
+export const templates: readonly QuestionTemplate<Exercise>[] = [
   oneMachine,
   repeats("01.2"),
   deadline,

@@ -1,5 +1,5 @@
 import { type Demand, type Exercise, type Layout, machines, roundTrips } from "#protocol/02-why-distribute";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 
 const minutes = (up: number, work: Exercise) => {
   const all = work.minutesDown(up);
@@ -13,7 +13,7 @@ const minutes = (up: number, work: Exercise) => {
 };
 
 /** More copies, or more parts that are all needed? */
-const together: Template<Exercise> = {
+const together: QuestionTemplate<Exercise> = {
   name: "02.4/together",
   make(work, { random }) {
     const down = random.pick([0.01, 0.005, 0.02, 0.05]);
@@ -29,14 +29,14 @@ const together: Template<Exercise> = {
         ? "For how long in a year can no machine answer?"
         : "For how long in a year is at least one of the parts missing?",
       answer: minutes(up, work),
-      others: [
+      distractors: [
         minutes(upOf(areCopies ? count : 1), work),
         minutes(1 - down, work),
         minutes(1 - down / count, work),
         minutes(1 - down * down, work),
       ],
       next: [`One machine alone is down for ${minutes(1 - down, work)} in a year.`],
-      because: areCopies
+      explanation: areCopies
         ? "All copies would have to be down at the same time, and that is much rarer with each copy."
         : "A part is missing as soon as any one machine is down. So the more parts there are, the more often data is missing.",
     };
@@ -46,7 +46,7 @@ const together: Template<Exercise> = {
 const regions = ["virginia", "ireland", "tokyo", "sydney"];
 
 /** A leader on one continent, and users on others. */
-const closer: Template<Exercise> = {
+const closer: QuestionTemplate<Exercise> = {
   name: "02.5/closer",
   make(work, { random }) {
     const [leader = "", ...others] = random.shuffle(regions);
@@ -71,20 +71,20 @@ const closer: Template<Exercise> = {
       ],
       question: `A user in ${user} ${isWrite ? "writes" : "reads"}. How long does it take?`,
       answer: `${isWrite ? writeMs : readMs} ms`,
-      others: [isWrite ? readMs : writeMs, toLeaderMs, ...random.shuffle(trips)].map((it) => `${it} ms`),
+      distractors: [isWrite ? readMs : writeMs, toLeaderMs, ...random.shuffle(trips)].map((it) => `${it} ms`),
       next: [
         isWrite
           ? `The way to the leader and back takes ${toLeaderMs} ms, and the leader waits ${writeMs - toLeaderMs} ms for followers.`
           : `The way to the nearest copy and back takes ${readMs} ms.`,
       ],
-      because:
+      explanation:
         "A write goes to the leader, and from there to the followers that it waits for. A read only goes to the nearest copy.",
     };
   },
 };
 
 /** How busy is a machine, and how many requests are waiting there? */
-const load: Template<Exercise> = {
+const load: QuestionTemplate<Exercise> = {
   name: "02.1/load",
   make(work, { random }) {
     const perS = 10 * random.between(2, 40);
@@ -106,12 +106,12 @@ const load: Template<Exercise> = {
       run: [],
       question: asksBusy ? "How busy is the machine?" : "How many requests are under way at the same time?",
       answer: text(asksBusy ? share : inside),
-      others: (asksBusy
+      distractors: (asksBusy
         ? [share / 2, serviceMs / 100, 2, Math.min(1, perS / 1_000)]
         : [inside / 10, inside * 10, perS, latencyMs]
       ).map(text),
       next: [],
-      because: asksBusy
+      explanation: asksBusy
         ? `Each second brings ${perS} × ${serviceMs} ms = ${perS * serviceMs} ms of work, and the machine has 1,000 ms to do it.`
         : `This is Little's law: ${perS} requests arrive in a second, and each stays for ${latencyMs / 1_000} s. Multiply the two.`,
     };
@@ -119,7 +119,7 @@ const load: Template<Exercise> = {
 };
 
 /** Do more machines help? */
-const scaling: Template<Exercise> = {
+const scaling: QuestionTemplate<Exercise> = {
   name: "02.3/scaling",
   make(work, { random }) {
     const law = {
@@ -144,13 +144,13 @@ const scaling: Template<Exercise> = {
       question: `The cluster grows from ${from} to ${to} nodes. How much does it carry then?`,
       answer: text(times),
       // Choices that are nearly alike would ask for a calculator.
-      others: [to / from, (to / from) * 0.75, 1.1, 0.5, 1.8]
+      distractors: [to / from, (to / from) * 0.75, 1.1, 0.5, 1.8]
         .filter((it) => Math.abs(it - times) > 0.4)
         .map(text),
       next: [
         `${to} nodes carry ${Math.round(work.throughput(law, to))} requests a second. The cluster carries the most with ${work.mostUseful(law)} nodes.`,
       ],
-      because:
+      explanation:
         "The more nodes there are, the more they wait for each other, and the more they have to tell each other. At some point, another node makes it worse.",
     };
   },
@@ -166,7 +166,7 @@ const reasons: { readonly [demand in keyof Demand]: string } = {
 };
 
 /** Which stage does an application need? */
-const stage: Template<Exercise> = {
+const stage: QuestionTemplate<Exercise> = {
   name: "02.6/stage",
   make(work, { random }) {
     const demand = {
@@ -195,15 +195,15 @@ const stage: Template<Exercise> = {
       ),
       question: "A machine is down for 0.5 % of the time. What is the simplest design that is good enough?",
       answer: said[found.plan.stage] as string,
-      others: said.slice(1),
+      distractors: said.slice(1),
       next: [
         `For example: ${shards > 1 ? `${shards} shards, each on ` : ""}${copies} ${machine} ${copies === 1 ? "machine" : "machines"}.`,
         ...found.because.map((it) => `A simpler design fails because of ${reasons[it]}.`),
       ],
-      because:
+      explanation:
         "Followers help with reads, failures and distance. Only shards help if the data or the writes are too much for the largest machine.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [load, scaling, together, closer, stage];
+export const templates: readonly QuestionTemplate<Exercise>[] = [load, scaling, together, closer, stage];

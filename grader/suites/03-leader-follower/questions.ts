@@ -1,10 +1,10 @@
 import type { Random } from "#lib/random";
 import type { Change, Exercise, Log, Rule, Statement } from "#protocol/03-leader-follower";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { burns, session } from "./questions/runs.ts";
 
 /** A statement that each copy runs for itself. */
-const repeatable: Template<Exercise> = {
+const repeatable: QuestionTemplate<Exercise> = {
   name: "03.1/repeatable",
   make(work, { random }) {
     const statement = someStatement(random);
@@ -15,9 +15,9 @@ const repeatable: Template<Exercise> = {
       run: [sqlOf(statement)],
       question: "Is it certain that all copies have the same rows afterwards?",
       answer: isSame ? "yes" : "no",
-      others: ["yes", "no"],
+      distractors: ["yes", "no"],
       next: [],
-      because: isSame
+      explanation: isSame
         ? "Nothing in the statement depends on the machine: no clock, no random number, and not the order in which the rows lie on its disk."
         : JSON.stringify(statement).includes('"call"')
           ? "Each machine has its own clock and its own random numbers, so each copy stores another value."
@@ -71,7 +71,7 @@ function sqlOf(statement: Statement): string {
 }
 
 /** How long a client waits. */
-const waits: Template<Exercise> = {
+const waits: QuestionTemplate<Exercise> = {
   name: "03.2/waits",
   make(work, { random }) {
     const of = ["n2", "n3", "n4"];
@@ -93,11 +93,11 @@ const waits: Template<Exercise> = {
       run: of.map((id) => `${id} answers after ${trips[id]} ms`),
       question: "After how many ms is a write acknowledged?",
       answer: `${ms} ms`,
-      others: [...all.map((it) => it + ownMs), ownMs, ownMs + all.reduce((sum, it) => sum + it, 0)].map(
+      distractors: [...all.map((it) => it + ownMs), ownMs, ownMs + all.reduce((sum, it) => sum + it, 0)].map(
         (it) => `${it} ms`,
       ),
       next: [],
-      because:
+      explanation:
         rule.wait === "none"
           ? "Nothing but the leader's own disk counts. A write that only this disk has can be lost with it."
           : rule.wait === "first"
@@ -135,7 +135,7 @@ function someTrunk(random: Random): Log {
 }
 
 /** The leader is gone. Who has the most? */
-const next: Template<Exercise> = {
+const next: QuestionTemplate<Exercise> = {
   name: "03.6/next",
   make(work, { random }) {
     const trunk = someTrunk(random);
@@ -156,16 +156,16 @@ const next: Template<Exercise> = {
       run: Object.entries(logs).map(([id, log]) => `${id}  ${entries(log)}`),
       question: "Which server should lead next?",
       answer,
-      others: [longest, ...Object.keys(logs)],
+      distractors: [longest, ...Object.keys(logs)],
       next: [],
-      because:
+      explanation:
         "The server whose last entry has the newest epoch leads, even if another log is longer. Only if these epochs are equal does the longer log win.",
     };
   },
 };
 
 /** An old leader comes back with entries that no other server has. */
-const fork: Template<Exercise> = {
+const fork: QuestionTemplate<Exercise> = {
   name: "03.6/fork",
   make(work, { random }) {
     const trunk = someTrunk(random);
@@ -180,12 +180,19 @@ const fork: Template<Exercise> = {
       run: [`n1  ${entries(mine)}`, `n2  ${entries(leaders)}`],
       question: "How many entries does n1 cut off at the end of its log?",
       answer: String(length - at),
-      others: [0, 1, 2, 3, length].map(String),
+      distractors: [0, 1, 2, 3, length].map(String),
       next: [`Both logs are equal up to entry ${at}.`],
-      because:
+      explanation:
         "The logs are equal until one of them ends, or until their entries come from different leaders. n1 cuts off what it has after that.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [burns, session, repeatable, waits, next, fork];
+export const templates: readonly QuestionTemplate<Exercise>[] = [
+  burns,
+  session,
+  repeatable,
+  waits,
+  next,
+  fork,
+];

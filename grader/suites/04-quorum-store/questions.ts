@@ -2,8 +2,8 @@ import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
-import type { Template } from "../../course/question.ts";
-import { choices } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { combinations } from "../../practice/quiz/choices.ts";
 import { plain, row, versionText } from "./cluster/rows.ts";
 import { thenOld, told } from "./questions/runs.ts";
 import { bring, names, type Rows, read, store } from "./questions/store.ts";
@@ -30,7 +30,7 @@ function someRows(random: Random, ids: readonly NodeId[]): Rows {
 }
 
 /** What can a client read, whichever replicas are quick? */
-const canRead: Template<Exercise> = {
+const canRead: QuestionTemplate<Exercise> = {
   name: "04.2/can-read",
   make(work, draw) {
     const { random } = draw;
@@ -41,7 +41,7 @@ const canRead: Template<Exercise> = {
     const up = replicas.filter((id) => !down.includes(id));
     const config = { ...plain, replicas, r, w: replicas.length };
     const found = new Map<string, string>();
-    for (const answering of choices(up, Math.min(r, up.length))) {
+    for (const answering of combinations(up, Math.min(r, up.length))) {
       const play = store(work, draw, config);
       bring(play, rows);
       for (const id of down) play.sim.crash(id);
@@ -55,9 +55,9 @@ const canRead: Template<Exercise> = {
       run: table(rows, down),
       question: "The replicas may answer in any order. What can k's client get?",
       answer: either(new Set(found.keys())),
-      others: [either(values), "fail", ...values],
+      distractors: [either(values), "fail", ...values],
       next: [...found].map(([value, who]) => `If k hears ${who || "no replica"}, it answers ${value}.`),
-      because: found.has("fail")
+      explanation: found.has("fail")
         ? `k needs ${r} answers, and ${up.length === 0 ? "no replica is" : `only ${up.length} can be`} up.`
         : found.size === 1
           ? "k takes the newest row that it hears, and here any R answers have the same newest row."
@@ -67,7 +67,7 @@ const canRead: Template<Exercise> = {
 };
 
 /** A replica was away, and someone reads. */
-const repaired: Template<Exercise> = {
+const repaired: QuestionTemplate<Exercise> = {
   name: "04.3/repaired",
   make(work, draw) {
     const { random } = draw;
@@ -83,12 +83,12 @@ const repaired: Template<Exercise> = {
     bring(play, rows);
     play.stop();
     const value = read(play, 1, replicas);
-    play.pass(300);
+    play.advance(300);
     const now = new Map(
       replicas.map((id) => {
-        play.say("old", { type: "Fetch", op: id, key: "x" }, id);
-        play.pass(40);
-        const reply = play.heard("old").at(-1)?.message;
+        play.send("old", { type: "Fetch", op: id, key: "x" }, id);
+        play.advance(40);
+        const reply = play.received("old").at(-1)?.message;
         return [id, reply?.type === "FetchReply" ? reply.row : null] as const;
       }),
     );
@@ -102,9 +102,9 @@ const repaired: Template<Exercise> = {
       run: table(rows),
       question: "On which replicas does the row change?",
       answer: listed(changed),
-      others: [listed(without), listed(replicas), "none", listed(changed.slice(1))],
+      distractors: [listed(without), listed(replicas), "none", listed(changed.slice(1))],
       next: [`k's client gets ${value}.`, ...table(now)],
-      because: readRepair
+      explanation: readRepair
         ? "Each replica with an older row than the newest one, or with none, is sent the newest row. A deletion is a row, too."
         : "Without read repair, only a write changes a row.",
     };
@@ -112,7 +112,7 @@ const repaired: Template<Exercise> = {
 };
 
 /** What N, W and R promise. */
-const sizes: Template<Exercise> = {
+const sizes: QuestionTemplate<Exercise> = {
   name: "04.1/sizes",
   make(work, { random }) {
     const n = random.between(3, 7);
@@ -140,14 +140,14 @@ const sizes: Template<Exercise> = {
       run: [],
       question: asked,
       answer: String(answer),
-      others:
+      distractors:
         typeof answer === "string"
           ? ["yes", "no"]
           : [n - w, n - r, w - 1, w, r, 0, 1].filter((it) => it >= 0).map(String),
       next: [],
-      because,
+      explanation: because,
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [sizes, canRead, told, repaired, thenOld];
+export const templates: readonly QuestionTemplate<Exercise>[] = [sizes, canRead, told, repaired, thenOld];

@@ -1,13 +1,13 @@
 import type { NodeId } from "#lib/sim";
 import { type Exercise, slotCount } from "#protocol/05-partitioning";
-import type { Template } from "../../course/question.ts";
-import { listed } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { formatList } from "../../practice/quiz/choices.ts";
 import { cached, moving, repeated } from "./questions/runs.ts";
 
 const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `n${i + 1}`);
 
 /** A node joins, and keys move. */
-const moves: Template<Exercise> = {
+const moves: QuestionTemplate<Exercise> = {
   name: "05.1/moves",
   make(work, { random }) {
     const count = random.between(2, 9);
@@ -34,9 +34,9 @@ const moves: Template<Exercise> = {
       run: [],
       question: "A node joins. How many of the keys have to move?",
       answer: share(moved / keyCount),
-      others: [share(1 / (count + 1)), share(count / (count + 1)), share(1 / 2), share(1)],
+      distractors: [share(1 / (count + 1)), share(count / (count + 1)), share(1 / 2), share(1)],
       next: [`${moved} of ${keyCount} keys moved.`],
-      because:
+      explanation:
         way === "modulo"
           ? `With a different divisor, most keys get a different remainder: only one key in ${count + 1} keeps its node.`
           : "Only the slots that the new node takes over move, and that is its fair share.",
@@ -45,7 +45,7 @@ const moves: Template<Exercise> = {
 };
 
 /** A node leaves a ring. */
-const leaves: Template<Exercise> = {
+const leaves: QuestionTemplate<Exercise> = {
   name: "05.2/leaves",
   make(work, { random }) {
     const ring = work.createRing(1);
@@ -61,8 +61,8 @@ const leaves: Template<Exercise> = {
       setting: `Each of ${ids.length} nodes has one point on a ring. ${copies === 1 ? "A key is on the first node" : `Copies of a key are on the first ${copies} nodes`} after the key's position.`,
       run: [`clockwise from ${key}:  ${order.join("  ")}`],
       question: `${gone.join(" and ")} ${gone.length > 1 ? "leave" : "leaves"}. Which ${copies === 1 ? "node has" : "nodes have"} the key then?`,
-      answer: listed(now),
-      others: [
+      answer: formatList(now),
+      distractors: [
         order.slice(0, copies),
         order.slice(1, copies + 1),
         order.slice(0, copies).filter((id) => !gone.includes(id)),
@@ -70,9 +70,9 @@ const leaves: Template<Exercise> = {
         order.slice(2, copies + 2),
       ]
         .filter((some) => some.length > 0)
-        .map(listed),
+        .map(formatList),
       next: [`On the ring there are now:  ${ring.preferred(key, ids.length).join("  ")}`],
-      because: order.slice(0, copies).some((id) => gone.includes(id))
+      explanation: order.slice(0, copies).some((id) => gone.includes(id))
         ? "A node that had the key has left. The next node clockwise that lacks the key takes its place, if there is one."
         : "The key stays where it is, because no node that had it has left.",
     };
@@ -80,7 +80,7 @@ const leaves: Template<Exercise> = {
 };
 
 /** Ranges, and where they are cut. */
-const ranges: Template<Exercise> = {
+const ranges: QuestionTemplate<Exercise> = {
   name: "05.3/ranges",
   make(work, { random }) {
     const store = work.createRangeStore();
@@ -106,11 +106,18 @@ const ranges: Template<Exercise> = {
       run: shards.map((it, i) => `shard ${i + 1}  ${text(it)}`),
       question: `A scan starts at ${from} and stops before ${to}. How many shards does it have to read?`,
       answer: String(scan.shards.length),
-      others: [1, 2, 3, 4].filter((it) => it <= shards.length).map(String),
+      distractors: [1, 2, 3, 4].filter((it) => it <= shards.length).map(String),
       next: [`It finds ${scan.rows.length === 0 ? "no rows" : scan.rows.map(([key]) => key).join(" ")}.`],
-      because: `The scan reads each shard whose range overlaps its own, even if it finds no row there.${shards.some((it) => it.from === to) ? ` It doesn't read the shard that begins at ${to}, because it stops before ${to}.` : ""}`,
+      explanation: `The scan reads each shard whose range overlaps its own, even if it finds no row there.${shards.some((it) => it.from === to) ? ` It doesn't read the shard that begins at ${to}, because it stops before ${to}.` : ""}`,
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [moves, leaves, ranges, cached, moving, repeated];
+export const templates: readonly QuestionTemplate<Exercise>[] = [
+  moves,
+  leaves,
+  ranges,
+  cached,
+  moving,
+  repeated,
+];

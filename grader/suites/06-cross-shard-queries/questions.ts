@@ -2,8 +2,8 @@ import { type Aggregate, type Query, type Row, select, sqlOf } from "#lib/query"
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, type Side, shardOf, type Table } from "#protocol/06-cross-shard-queries";
-import type { Template } from "../../course/question.ts";
-import { listed } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { formatList } from "../../practice/quiz/choices.ts";
 import { halfSaved, missing } from "./questions/runs.ts";
 
 const orders: Table = { name: "orders", shardKey: "customer" };
@@ -27,7 +27,7 @@ function someConditions(random: Random): Query {
 }
 
 /** Which shards can have rows for a query? */
-const route: Template<Exercise> = {
+const route: QuestionTemplate<Exercise> = {
   name: "06.1/route",
   make(work, { random }) {
     const ids = shards(random.between(3, 4));
@@ -40,15 +40,20 @@ const route: Template<Exercise> = {
       setting:
         "The table orders is sharded by the hash of the customer. For example, these customers are on these shards:",
       run: [
-        ...ids.map((id) => `${id}  ${listed(people.filter((it) => shardOf(it, ids) === id))}`),
+        ...ids.map((id) => `${id}  ${formatList(people.filter((it) => shardOf(it, ids) === id))}`),
         "",
         sqlOf(query),
       ],
       question: "Which shards does the router have to ask?",
-      answer: listed(asked),
-      others: [listed(ids), listed(named), listed(asked.slice(1)), listed(ids.slice(0, 1))],
+      answer: formatList(asked),
+      distractors: [
+        formatList(ids),
+        formatList(named),
+        formatList(asked.slice(1)),
+        formatList(ids.slice(0, 1)),
+      ],
       next: [],
-      because: query.where?.some(({ column, is }) => column === "customer" && (is === "=" || is === "in"))
+      explanation: query.where?.some(({ column, is }) => column === "customer" && (is === "=" || is === "in"))
         ? "A row has to meet all conditions. So the router asks only the shards of the customers that every = and IN allows."
         : "The router has to ask every shard, because no = or IN names the customers, and a hash keeps no order.",
     };
@@ -56,7 +61,7 @@ const route: Template<Exercise> = {
 };
 
 /** How many rows must a shard send? */
-const limit: Template<Exercise> = {
+const limit: QuestionTemplate<Exercise> = {
   name: "06.2/limit",
   make(work, { random }) {
     const query: Query = {
@@ -75,17 +80,17 @@ const limit: Template<Exercise> = {
       run: [sqlOf(query)],
       question: "How many rows does the router need from each shard?",
       answer: String(part.limit),
-      others: [most, offset, Math.ceil(most / count), Math.ceil((most + offset) / count), most + offset]
+      distractors: [most, offset, Math.ceil(most / count), Math.ceil((most + offset) / count), most + offset]
         .filter((it) => it > 0)
         .map(String),
       next: [`Each shard gets: ${sqlOf(part)}`],
-      because: "All rows of the answer, and all that are skipped before them, may be on the same shard.",
+      explanation: "All rows of the answer, and all that are skipped before them, may be on the same shard.",
     };
   },
 };
 
 /** A sum of sums is a sum. What about the others? */
-const together: Template<Exercise> = {
+const together: QuestionTemplate<Exercise> = {
   name: "06.3/together",
   make(work, { random }) {
     const parts = shards(random.between(2, 3)).map((_, i) =>
@@ -120,12 +125,12 @@ const together: Template<Exercise> = {
       ],
       question: "What is the result?",
       answer: short(answer),
-      others: [sum / each.length, sum, Math.max(...each), Math.min(...each)].map(short),
+      distractors: [sum / each.length, sum, Math.max(...each), Math.min(...each)].map(short),
       next: [
         `Each shard is asked: ${sqlOf(part)}`,
         ...(take === "max" ? [] : [`Alone, the shards would say ${each.map(short).join(", ")}.`]),
       ],
-      because:
+      explanation:
         take === "max"
           ? "The largest of the largest is the largest of all, so each shard needs to send one number."
           : take === "avg"
@@ -136,7 +141,7 @@ const together: Template<Exercise> = {
 };
 
 /** Two tables, and the rows that have to travel. */
-const join: Template<Exercise> = {
+const join: QuestionTemplate<Exercise> = {
   name: "06.5/join",
   make(work, { random }) {
     const side = (keys: readonly [string, string]): Side => ({
@@ -165,7 +170,7 @@ const join: Template<Exercise> = {
       ],
       question: "What is the best plan?",
       answer: said(first, second),
-      others: [
+      distractors: [
         said("stay", "stay"),
         said("by join key", "by join key"),
         said("stay", "to all"),
@@ -174,10 +179,17 @@ const join: Template<Exercise> = {
         said("stay", "by join key"),
       ],
       next: [`${Math.round(rowsMoved)} rows travel.`],
-      because:
+      explanation:
         "If a table is cut by the customer, its rows are already in the right place. Copying a table to every shard pays only if it is much smaller than the other table.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [missing, halfSaved, route, limit, together, join];
+export const templates: readonly QuestionTemplate<Exercise>[] = [
+  missing,
+  halfSaved,
+  route,
+  limit,
+  together,
+  join,
+];

@@ -1,12 +1,12 @@
 import type { Random } from "#lib/random";
 import type { Json, NodeId } from "#lib/sim";
 import type { Exercise, Setting } from "#protocol/07-cap";
-import type { Template } from "../../course/question.ts";
-import { listed } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { formatList } from "../../practice/quiz/choices.ts";
 import { answer, refuse } from "./questions/runs.ts";
 
 /** Two copies of a cart, and what is left of them. */
-const carts: Template<Exercise> = {
+const carts: QuestionTemplate<Exercise> = {
   name: "07.4/carts",
   make(work, { random }) {
     const items = ["book", "lamp", "tea"];
@@ -40,12 +40,12 @@ const carts: Template<Exercise> = {
         "A shopper's cart has copies on n1 and n2. At first, both copies get every change. Then the network is cut, and each copy gets changes that the other one doesn't hear of.",
       run,
       question: "The network is whole again, and the copies are merged. What is in the cart?",
-      answer: listed(merged),
-      others: [union, both[0].filter((it) => both[1].includes(it)), both[0], both[1], items].map((it) =>
-        listed([...it].sort()),
+      answer: formatList(merged),
+      distractors: [union, both[0].filter((it) => both[1].includes(it)), both[0], both[1], items].map((it) =>
+        formatList([...it].sort()),
       ),
-      next: [`Before the merge, n1 had ${listed(both[0])}, and n2 had ${listed(both[1])}.`],
-      because:
+      next: [`Before the merge, n1 had ${formatList(both[0])}, and n2 had ${formatList(both[1])}.`],
+      explanation:
         taken.length > 0
           ? `Taking an item out undoes the puts that this copy has heard of, and no others. ${taken.map(fateOf).join(" ")}`
           : "No copy took anything out, so everything that was put in is there.",
@@ -87,7 +87,7 @@ function whyItTakes(setting: Setting, isWrite: boolean): string {
 }
 
 /** What consistency costs when nothing is broken. */
-const price: Template<Exercise> = {
+const price: QuestionTemplate<Exercise> = {
   name: "07.5/price",
   make(work, { random }) {
     const ms = {
@@ -116,11 +116,13 @@ const price: Template<Exercise> = {
       ),
       question: `A client in ${placeOf[from]} ${isWrite ? "writes" : "reads"}. How long does it wait?`,
       answer: `${isWrite ? writeMs : readMs} ms`,
-      others: [isWrite ? readMs : writeMs, 0, ...all, (all[0] ?? 0) + (all[1] ?? 0)].map((it) => `${it} ms`),
+      distractors: [isWrite ? readMs : writeMs, 0, ...all, (all[0] ?? 0) + (all[1] ?? 0)].map(
+        (it) => `${it} ms`,
+      ),
       next: [`A read takes ${readMs} ms here, and a write ${writeMs} ms.`],
-      because: whyItTakes(setting, isWrite),
+      explanation: whyItTakes(setting, isWrite),
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [refuse, answer, carts, price];
+export const templates: readonly QuestionTemplate<Exercise>[] = [refuse, answer, carts, price];

@@ -1,7 +1,7 @@
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, TransactionMessage, Vector } from "#protocol/08-clocks";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { QuestionRun } from "../../practice/quiz/question-run.ts";
 import { lastWriter, siblings } from "./questions/runs.ts";
 
@@ -57,7 +57,7 @@ const lines = (events: readonly Happening<unknown>[]) =>
   events.map(({ name, node, text }) => `${name}  ${node}  ${text}`);
 
 /** Which of two events has the smaller number, however the clocks count? */
-const lamport: Template<Exercise> = {
+const lamport: QuestionTemplate<Exercise> = {
   name: "08.1/lamport",
   make(work, { random }) {
     const events = execution<readonly [number, Vector]>(random, (id) => {
@@ -81,9 +81,9 @@ const lamport: Template<Exercise> = {
       run: lines(events),
       question: `Which event has the smaller timestamp, ${one.name} or ${other.name}?`,
       answer: isCertain ? sure : open,
-      others: [sure, `${other.name}, always`, open],
+      distractors: [sure, `${other.name}, always`, open],
       next: [],
-      because: isCertain
+      explanation: isCertain
         ? "A chain of messages leads from the one to the other, and each step on the way has a larger number."
         : "No message leads from the one to the other. So nothing keeps the clock of a busy node from being far ahead.",
     };
@@ -91,7 +91,7 @@ const lamport: Template<Exercise> = {
 };
 
 /** Could one event have led to the other? */
-const relation: Template<Exercise> = {
+const relation: QuestionTemplate<Exercise> = {
   name: "08.2/relation",
   make(work, { random }) {
     const events = execution<Vector>(random, (id) => work.createVectorClock(id));
@@ -116,9 +116,9 @@ const relation: Template<Exercise> = {
       run: lines(events),
       question: `What do the vector clocks say about ${one.name} and ${other.name}?`,
       answer: found === "before" ? before : found === "after" ? after : neither,
-      others: [before, after, neither],
+      distractors: [before, after, neither],
       next: [one, other].map(({ name, time }) => `${name} has { ${text(time)} }`),
-      because:
+      explanation:
         found === "concurrent"
           ? "No chain of messages leads from one to the other, whatever the time was."
           : "A chain of events and messages leads from the one to the other.",
@@ -127,7 +127,7 @@ const relation: Template<Exercise> = {
 };
 
 /** A clock that looks at the time, and at what it hears. */
-const hybrid: Template<Exercise> = {
+const hybrid: QuestionTemplate<Exercise> = {
   name: "08.4/hybrid",
   make(work, { random }) {
     const clock = work.createHlc(100);
@@ -160,12 +160,12 @@ const hybrid: Template<Exercise> = {
       run,
       question: "Which timestamp does the last event get?",
       answer: said(text(last)),
-      others: (Number.isNaN(whole)
+      distractors: (Number.isNaN(whole)
         ? [wall, `${ms + 1}.0`]
         : [wall, `${whole}.${counter + 1}`, `${whole + 1}.0`, "none: it is refused"]
       ).map(said),
       next: [],
-      because:
+      explanation:
         last === null
           ? "The message is more than 100 ms ahead of the node's own clock."
           : "The node takes the largest ms from its clock, its last timestamp and the message, if there is one. If the clock alone has this ms, the counter starts at 0. Otherwise, the counter goes up by 1.",
@@ -174,7 +174,7 @@ const hybrid: Template<Exercise> = {
 };
 
 /** A server that doesn't trust its clock more than it may. */
-const wait: Template<Exercise> = {
+const wait: QuestionTemplate<Exercise> = {
   name: "08.5/wait",
   make(work, draw) {
     const { random } = draw;
@@ -189,15 +189,15 @@ const wait: Template<Exercise> = {
       show: ["timestamp"],
       hide: /timer/,
     });
-    play.pass(200);
+    play.advance(200);
     for (let i = 0; i < count; i++)
-      play.say("c", { type: "Transact", txn: `t${i}`, writes: { [isSameKey ? "x" : `x${i}`]: "1" } }, "s1");
-    play.pass(15);
+      play.send("c", { type: "Transact", txn: `t${i}`, writes: { [isSameKey ? "x" : `x${i}`]: "1" } }, "s1");
+    play.advance(15);
     const startMs = play.sim.now;
     play.stop();
     let endMs = 0;
-    play.until(() => {
-      const isOver = play.arrived.filter(({ to }) => to === "c").length === count;
+    play.runUntil(() => {
+      const isOver = play.delivered.filter(({ to }) => to === "c").length === count;
       if (isOver) endMs = play.sim.now;
       return isOver;
     }, 2_000);
@@ -210,9 +210,9 @@ const wait: Template<Exercise> = {
       run: [],
       question: `How long does the server wait before it gives the ${count === 1 ? "answer" : "last answer"}?`,
       answer: said(2 * rounds),
-      others: [0, 1, 2, count, 2 * count].map(said),
+      distractors: [0, 1, 2, count, 2 * count].map(said),
       next: play.next(2 * count + 1),
-      because:
+      explanation:
         count > 1 && isSameKey
           ? "A timestamp must be past on every clock before anyone sees the value. So the transactions on one key wait one after another."
           : `The server takes the latest possible time as the timestamp, and waits until even the earliest possible time is past it. These two times are 2 × ${uncertaintyMs} ms apart, because the clock may be wrong in either direction.${count > 1 ? " The transactions wait side by side, because they share no key." : ""}`,
@@ -220,7 +220,7 @@ const wait: Template<Exercise> = {
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [
+export const templates: readonly QuestionTemplate<Exercise>[] = [
   siblings,
   lastWriter,
   lamport,

@@ -1,6 +1,6 @@
 import type { Random } from "#lib/random";
 import type { Call, Exercise, Trip } from "#protocol/09-consistency-models";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { shows, waitsFor } from "./questions/runs.ts";
 
 function someCalls(random: Random): Call[] {
@@ -22,7 +22,7 @@ function someCalls(random: Random): Call[] {
 }
 
 /** Could one register have given these answers? */
-const order: Template<Exercise> = {
+const order: QuestionTemplate<Exercise> = {
   name: "09.4/order",
   make(work, { random }) {
     const calls = someCalls(random).map((call, i, all) => {
@@ -40,20 +40,20 @@ const order: Template<Exercise> = {
       ),
       question: "Is this linearizable?",
       answer: found ? "yes" : "no",
-      others: ["yes", "no"],
+      distractors: ["yes", "no"],
       next: [
         found
           ? `One order is ${found.join(", ")}.`
           : "In each order that keeps to the times, a read returns something else.",
       ],
-      because:
+      explanation:
         "Each call must have happened at one moment between its beginning and its end. Only calls that overlap may change places.",
     };
   },
 };
 
 /** Does a read meet the write? */
-const stale: Template<Exercise> = {
+const stale: QuestionTemplate<Exercise> = {
   name: "09.5/stale",
   make(work, { random }) {
     const trips = Array.from(
@@ -87,11 +87,11 @@ const stale: Template<Exercise> = {
       ],
       question: "Does the read get the new value?",
       answer: staleCount === 0 ? "yes" : "no",
-      others: ["yes", "no"],
+      distractors: ["yes", "no"],
       next: [`The write is acknowledged after ${acks[w - 1]} ms, so the read begins after ${readMs} ms.`],
-      because: `${first.id}'s answer comes back first. The write reaches ${first.id} after ${first.write} ms, and the read after ${readMs + first.ask} ms.`,
+      explanation: `${first.id}'s answer comes back first. The write reaches ${first.id} after ${first.write} ms, and the read after ${readMs + first.ask} ms.`,
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [waitsFor, shows, order, stale];
+export const templates: readonly QuestionTemplate<Exercise>[] = [waitsFor, shows, order, stale];

@@ -1,8 +1,8 @@
 import type { Random } from "#lib/random";
 import { type AnyNode, app, type Json, type NodeId } from "#lib/sim";
 import type { Action, Exercise } from "#protocol/10-two-phase-commit";
-import type { Draw, Template } from "../../course/question.ts";
-import { type PlayOptions, QuestionRun } from "../../practice/quiz/question-run.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../course/question.ts";
+import { QuestionRun, type QuestionRunOptions } from "../../practice/quiz/question-run.ts";
 import { opening, times } from "./cluster/bank.ts";
 import type { Message } from "./cluster/invariants.ts";
 import { serial } from "./questions/serial.ts";
@@ -15,9 +15,9 @@ const accounts: { readonly [participant: NodeId]: string } = { p1: "ann", p2: "b
 /** c coordinates, and each participant keeps an account with 100. */
 function bank(
   work: Exercise,
-  draw: Draw,
+  draw: QuestionDraw,
   participants: readonly NodeId[],
-  options: Partial<PlayOptions> & { asksOthers?: boolean } = {},
+  options: Partial<QuestionRunOptions> & { asksOthers?: boolean } = {},
 ): Bank {
   const { asksOthers = false } = options;
   const participant = (id: NodeId) => {
@@ -48,19 +48,19 @@ function transfer(participants: readonly NodeId[], share = 20): { readonly [part
 /** What each participant has heard of its transaction. */
 function outcomes(play: Bank, participants: readonly NodeId[]): string[] {
   return participants.map((id) => {
-    const decided = play.heard(id).find(({ message }) => message.type === "Decided")?.message;
+    const decided = play.received(id).find(({ message }) => message.type === "Decided")?.message;
     return decided?.type === "Decided" ? decided.outcome : "in doubt";
   });
 }
 
 const some = (random: Random) => Object.keys(accounts).slice(0, random.between(2, 4));
 const countOf = (play: Bank, type: Message["type"], to?: NodeId) =>
-  play.arrived.filter((it) => it.message.type === type && (to === undefined || it.to === to)).length;
+  play.delivered.filter((it) => it.message.type === type && (to === undefined || it.to === to)).length;
 const listed = (ids: readonly NodeId[]) =>
   ids.length < 2 ? ids.join("") : `${ids.slice(0, -1).join(", ")} and ${ids.at(-1)}`;
 
 /** The coordinator crashes when some votes have arrived, and comes back. */
-const comesBack: Template<Exercise> = {
+const comesBack: QuestionTemplate<Exercise> = {
   name: "10.4/comes-back",
   make(work, draw) {
     const { random } = draw;
@@ -69,9 +69,9 @@ const comesBack: Template<Exercise> = {
     const play = bank(work, draw, participants);
     const late = random.shuffle(participants).slice(votes);
     play.loses = (from, _to, message) => message.type === "Vote" && late.includes(from);
-    play.say("c", { type: "Submit", request: "r", work: transfer(participants) });
+    play.send("c", { type: "Submit", request: "r", work: transfer(participants) });
     if (
-      !play.until(
+      !play.runUntil(
         () => countOf(play, "Vote", "c") >= votes && countOf(play, "Prepare") === participants.length,
         200,
       )
@@ -82,11 +82,11 @@ const comesBack: Template<Exercise> = {
     // What c has sent is lost with it: the question is what c still knows.
     play.loses = (from) => from === "c" && !play.sim.isUp("c");
     for (const id of participants) play.sim.cut("c", id);
-    play.pass(500);
+    play.advance(500);
     for (const id of participants) play.sim.mend("c", id);
     play.loses = undefined;
     play.sim.restart("c");
-    play.pass(3_000);
+    play.advance(3_000);
     const ends = new Set(outcomes(play, participants));
     const [commit, abort, doubt] = ["All of them commit.", "All of them abort.", "They stay in doubt."];
     const answer =
@@ -102,9 +102,9 @@ const comesBack: Template<Exercise> = {
       run: play.run,
       question: `Now c crashes, and all of its messages that are on their way get lost. After 500 ms, c is back. How does the transaction end?`,
       answer,
-      others: [commit, abort, doubt],
+      distractors: [commit, abort, doubt],
       next: [`${listed(participants)} hear: ${outcomes(play, participants).join(", ")}.`],
-      because:
+      explanation:
         answer === commit
           ? "With the last yes, c has decided, and the commit was on c's disk before any message left. c sends it again."
           : "c had not decided, so c remembers nothing. What a coordinator doesn't remember was aborted.",
@@ -113,7 +113,7 @@ const comesBack: Template<Exercise> = {
 };
 
 /** The coordinator is gone for good. What can its participants find out? */
-const alone: Template<Exercise> = {
+const alone: QuestionTemplate<Exercise> = {
   name: "10.5/alone",
   make(work, draw) {
     const { random } = draw;
@@ -125,14 +125,14 @@ const alone: Template<Exercise> = {
     play.loses = (from, to, { type }) =>
       (end === "no vote" && type === "Prepare" && to === one) ||
       (from === "c" && type === "Commit" && (end === "no commit" || to !== one));
-    play.say("c", { type: "Submit", request: "r", work: transfer(participants) });
+    play.send("c", { type: "Submit", request: "r", work: transfer(participants) });
     const votes = participants.length - (end === "no vote" ? 1 : 0);
-    if (!play.until(() => countOf(play, "Vote", "c") === votes, 200)) return undefined;
-    if (end === "one commit" && !play.until(() => countOf(play, "Commit") === 1, 100)) return undefined;
-    if (end === "no commit") play.pass(1);
+    if (!play.runUntil(() => countOf(play, "Vote", "c") === votes, 200)) return undefined;
+    if (end === "one commit" && !play.runUntil(() => countOf(play, "Commit") === 1, 100)) return undefined;
+    if (end === "no commit") play.advance(1);
     play.stop();
     play.sim.crash("c");
-    play.pass(3_000);
+    play.advance(3_000);
     const asked = others.sort()[0] as NodeId;
     const [outcome] = outcomes(play, [asked]);
     const said = {
@@ -145,9 +145,9 @@ const alone: Template<Exercise> = {
       run: play.run,
       question: `Now c crashes and never comes back. What does ${asked} do within the next seconds?`,
       answer: said[outcome as keyof typeof said],
-      others: Object.values(said),
+      distractors: Object.values(said),
       next: play.next(6, asked),
-      because: !asksOthers
+      explanation: !asksOthers
         ? `${asked} has voted yes, so it may not decide alone, and it asks only c.`
         : end === "no vote"
           ? `${one} hasn't voted yet, so it can still refuse for good, and then the transaction can't have been committed.`
@@ -159,7 +159,7 @@ const alone: Template<Exercise> = {
 };
 
 /** A participant that has promised something is asked for more. */
-const locked: Template<Exercise> = {
+const locked: QuestionTemplate<Exercise> = {
   name: "10.2/locked",
   make(work, draw) {
     const { random } = draw;
@@ -171,19 +171,19 @@ const locked: Template<Exercise> = {
       hide: /timer|'s app/,
     });
     const prepare = (from: NodeId, id: string, action: Action) =>
-      play.say(from, { type: "Prepare", id, work: [action], participants: ["p1", "p2"] }, "p1");
+      play.send(from, { type: "Prepare", id, work: [action], participants: ["p1", "p2"] }, "p1");
     const amount = -10 * random.between(1, 10);
     prepare("c", "t1", { op: "add", account: "ann", amount, ref: "t1" });
-    play.pass(30);
+    play.advance(30);
     const end = random.pick(["Commit", "Abort", "none", "none"] as const);
-    if (end !== "none") play.say("c", { type: end, id: "t1" }, "p1");
-    play.pass(30);
+    if (end !== "none") play.send("c", { type: end, id: "t1" }, "p1");
+    play.advance(30);
     // An abort need not be synced, so a crash may or may not undo it.
     if (random.chance(0.4) && end !== "Abort") {
       play.sim.crash("p1");
-      play.pass(20);
+      play.advance(20);
       play.sim.restart("p1");
-      play.pass(10);
+      play.advance(10);
     }
     const account = random.chance(0.8) ? "ann" : "bob";
     const more = random.chance(0.5) ? -10 * random.between(1, 10) : 0;
@@ -193,8 +193,8 @@ const locked: Template<Exercise> = {
       "t2",
       more === 0 ? { op: "read", account } : { op: "add", account, amount: more, ref: "t2" },
     );
-    if (!play.until(() => play.heard("d").length > 0, 200)) return undefined;
-    const vote = play.heard("d")[0]?.message;
+    if (!play.runUntil(() => play.received("d").length > 0, 200)) return undefined;
+    const vote = play.received("d")[0]?.message;
     if (vote?.type !== "Vote") return undefined;
     const yes = (balance: number) => `Yes, and ${account} has ${balance}.`;
     const seen = (vote.result as { readonly balance: number }[] | null)?.[0]?.balance;
@@ -204,9 +204,9 @@ const locked: Template<Exercise> = {
       run: play.run,
       question: `Now d asks p1 to ${more === 0 ? `read ${account}` : `take ${-more} from ${account}`} in another transaction. What does p1 vote?`,
       answer: seen === undefined ? "No." : yes(seen),
-      others: ["No.", yes(100), yes(100 + amount)],
+      distractors: ["No.", yes(100), yes(100 + amount)],
       next: play.next(2),
-      because:
+      explanation:
         seen !== undefined
           ? account === "bob"
             ? "p1 votes yes, because c's transaction has neither locked nor changed bob."
@@ -219,7 +219,7 @@ const locked: Template<Exercise> = {
 };
 
 /** What agreement costs. */
-const cost: Template<Exercise> = {
+const cost: QuestionTemplate<Exercise> = {
   name: "10.6/cost",
   make(work, draw) {
     const { random } = draw;
@@ -228,27 +228,27 @@ const cost: Template<Exercise> = {
     const play = bank(work, draw, participants);
     play.stop();
     // p1 votes no if ann hasn't got so much.
-    play.say("c", { type: "Submit", request: "r", work: transfer(participants, isAbort ? 200 : 10) });
-    play.pass(1_000);
-    const told = play.heard("c").find(({ message }) => message.type === "Told")?.message;
+    play.send("c", { type: "Submit", request: "r", work: transfer(participants, isAbort ? 200 : 10) });
+    play.advance(1_000);
+    const told = play.received("c").find(({ message }) => message.type === "Told")?.message;
     if (told?.type !== "Told" || told.outcome !== (isAbort ? "abort" : "commit")) return undefined;
-    const between = play.arrived.filter(({ from, to }) => to !== app && from !== app && from !== to);
+    const between = play.delivered.filter(({ from, to }) => to !== app && from !== app && from !== to);
     const n = participants.length;
     return {
       setting: `A coordinator runs a transaction with ${n} participant${n === 1 ? "" : "s"}. ${isAbort ? "p1 votes no, and the others vote yes" : "All vote yes"}. Nothing goes wrong.`,
       run: [],
       question: "How many messages travel between the machines in all?",
       answer: String(between.length),
-      others: [2 * n, 3 * n, 4 * n, 4 * n + 1, 3 * n - 1].map(String),
+      distractors: [2 * n, 3 * n, 4 * n, 4 * n + 1, 3 * n - 1].map(String),
       next: (["Prepare", "Vote", "Commit", "Abort", "Ack"] as const).map(
         (type) =>
           `${String(between.filter(({ message }) => message.type === type).length).padStart(3)} × ${type}`,
       ),
-      because: isAbort
+      explanation: isAbort
         ? "A participant that has voted no knows the outcome already, and an abort isn't acknowledged."
         : "For each participant there are a Prepare, a Vote, a Commit and an Ack.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [serial, locked, comesBack, alone, cost];
+export const templates: readonly QuestionTemplate<Exercise>[] = [serial, locked, comesBack, alone, cost];

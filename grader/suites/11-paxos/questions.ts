@@ -7,8 +7,8 @@ import type {
   Promised,
   ProposerMessage,
 } from "#protocol/11-paxos";
-import type { Template } from "../../course/question.ts";
-import { listed } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { formatList } from "../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../practice/quiz/question-run.ts";
 
 const names = (count: number): NodeId[] => Array.from({ length: count }, (_, i) => `a${i + 1}`);
@@ -28,7 +28,7 @@ function mayBeProposed(
 }
 
 /** Who has accepted what, at some time. */
-const chosen: Template<Exercise> = {
+const chosen: QuestionTemplate<Exercise> = {
   name: "11.1/chosen",
   make(work, { random }) {
     const ids = names(random.chance(0.5) ? 3 : 5);
@@ -50,7 +50,7 @@ const chosen: Template<Exercise> = {
     );
     const found = work.chosenValues(ids, acceptances).map(String);
     if (!acceptances.every((it) => mayBeProposed(it, acceptances, ids))) return undefined;
-    const said = (it: readonly string[]) => (it.length === 0 ? "no value yet" : listed(it));
+    const said = (it: readonly string[]) => (it.length === 0 ? "no value yet" : formatList(it));
     return {
       setting: `Each line has what an acceptor has accepted so far, one after another. A ballot such as 2.p2 is round 2 of p2.`,
       run: ids.map((id) => {
@@ -61,16 +61,16 @@ const chosen: Template<Exercise> = {
       }),
       question: "Which value has been chosen?",
       answer: said(found),
-      others: ["no value yet", "x", "y", "z"],
+      distractors: ["no value yet", "x", "y", "z"],
       next: [],
-      because:
+      explanation:
         "A value is chosen when a majority has accepted it in the same ballot. Equal values of different ballots don't add up, and what is chosen stays chosen.",
     };
   },
 };
 
 /** An acceptor and two proposers. */
-const acceptor: Template<Exercise> = {
+const acceptor: QuestionTemplate<Exercise> = {
   name: "11.2/acceptor",
   make(work, draw) {
     const { random } = draw;
@@ -85,7 +85,7 @@ const acceptor: Template<Exercise> = {
       const ballot = { round: random.between(1, 4), proposer };
       const isPrepare = random.chance(0.5);
       const value = { p1: "x", p2: "y" }[proposer] as string;
-      play.say(
+      play.send(
         proposer,
         isPrepare ? { type: "Prepare", ballot, from: 1 } : { type: "Accept", slot: 1, ballot, value },
         "a1",
@@ -97,19 +97,19 @@ const acceptor: Template<Exercise> = {
     };
     for (let i = random.between(2, 3); i > 0; i--) {
       ask();
-      play.pass(25);
+      play.advance(25);
     }
     if (random.chance(0.3)) {
       play.sim.crash("a1");
-      play.pass(10);
+      play.advance(10);
       play.sim.restart("a1");
-      play.pass(5);
+      play.advance(5);
     }
     play.stop();
     const { proposer, what } = ask();
-    const before = play.heard(proposer).length;
-    if (!play.until(() => play.heard(proposer).length > before, 200)) return undefined;
-    const reply = play.heard(proposer).at(-1)?.message;
+    const before = play.received(proposer).length;
+    if (!play.runUntil(() => play.received(proposer).length > before, 200)) return undefined;
+    const reply = play.received(proposer).at(-1)?.message;
     const promise = (value: string | undefined) =>
       `It promises, and says that it has accepted ${value ?? "nothing"}.`;
     const [refuses, accepts] = ["It refuses.", "It accepts."];
@@ -126,9 +126,9 @@ const acceptor: Template<Exercise> = {
       run: play.run,
       question: `Now ${proposer} sends a1: ${what}. What does a1 do?`,
       answer,
-      others: isPrepare ? [refuses, promise(undefined), promise("x"), promise("y")] : [refuses, accepts],
+      distractors: isPrepare ? [refuses, promise(undefined), promise("x"), promise("y")] : [refuses, accepts],
       next: play.next(2),
-      because:
+      explanation:
         answer === refuses
           ? "a1 has promised a newer ballot, and refuses all older ones, even after a crash."
           : isPrepare
@@ -139,7 +139,7 @@ const acceptor: Template<Exercise> = {
 };
 
 /** What a proposer may propose. */
-const bound: Template<Exercise> = {
+const bound: QuestionTemplate<Exercise> = {
   name: "11.3/bound",
   make(work, { random }) {
     const ids = names(random.chance(0.5) ? 3 : 5);
@@ -174,9 +174,9 @@ const bound: Template<Exercise> = {
       ),
       question: "Which value does p3 propose?",
       answer: value,
-      others: ["v", ...told, "w"],
+      distractors: ["v", ...told, "w"],
       next: [],
-      because:
+      explanation:
         value === "v"
           ? "These acceptors are a majority, and none of them has accepted anything, so nothing can have been chosen before."
           : `If any value has been chosen already, it is ${value}, because ${value} has the newest ballot among the promises.`,
@@ -185,7 +185,7 @@ const bound: Template<Exercise> = {
 };
 
 /** One proposer dies in the middle, and another one begins. */
-const second: Template<Exercise> = {
+const second: QuestionTemplate<Exercise> = {
   name: "11.3/second",
   make(work, draw) {
     const { random } = draw;
@@ -207,33 +207,33 @@ const second: Template<Exercise> = {
       .sort();
     const heard = random.shuffle(ids).slice(0, count).sort();
     play.loses = (_from, to, { type }) => type === "Accept" && !reached.includes(to);
-    play.say("p1", { type: "Propose", value: "x" });
-    play.pass(60);
+    play.send("p1", { type: "Propose", value: "x" });
+    play.advance(60);
     play.stop();
     play.sim.crash("p1");
     play.loses = (from, to) => [from, to].some((id) => ids.includes(id) && !heard.includes(id));
-    play.say("p2", { type: "Propose", value: "y" });
-    play.until(() => play.heard("p2").length > 0, 4_000);
-    const end = play.heard("p2")[0]?.message;
+    play.send("p2", { type: "Propose", value: "y" });
+    play.runUntil(() => play.received("p2").length > 0, 4_000);
+    const end = play.received("p2")[0]?.message;
     if (end?.type !== "Chosen") return undefined;
     const meets = reached.filter((id) => heard.includes(id));
     return {
-      setting: `p1 proposes x to ${ids.length} acceptors, and all have promised. ${reached.length === 0 ? "No Accept arrives" : `Only ${listed(reached)} ${reached.length > 1 ? "get" : "gets"} its Accept`}.`,
+      setting: `p1 proposes x to ${ids.length} acceptors, and all have promised. ${reached.length === 0 ? "No Accept arrives" : `Only ${formatList(reached)} ${reached.length > 1 ? "get" : "gets"} its Accept`}.`,
       run: play.run,
-      question: `Now p1 crashes for good. p2 wants y, and can reach only ${listed(heard)}. Which value is chosen in the end?`,
+      question: `Now p1 crashes for good. p2 wants y, and can reach only ${formatList(heard)}. Which value is chosen in the end?`,
       answer: String(end.value),
-      others: ["x", "y"],
+      distractors: ["x", "y"],
       next: play.next(8, "p2"),
-      because:
+      explanation:
         meets.length > 0
-          ? `${listed(meets)} ${meets.length > 1 ? "tell" : "tells"} p2 of x. x may have been chosen, so p2 has to propose x.`
+          ? `${formatList(meets)} ${meets.length > 1 ? "tell" : "tells"} p2 of x. x may have been chosen, so p2 has to propose x.`
           : "None of the acceptors that p2 hears has accepted x, so x can't have been chosen.",
     };
   },
 };
 
 /** Other quorums than majorities. */
-const quorums: Template<Exercise> = {
+const quorums: QuestionTemplate<Exercise> = {
   name: "11.6/quorums",
   make(work, { random }) {
     const count = random.between(3, 12);
@@ -244,13 +244,13 @@ const quorums: Template<Exercise> = {
       run: [],
       question: "How many acceptors have to promise before a proposer may go on?",
       answer: String(phase1),
-      others: [Math.floor(count / 2) + 1, count - phase2, phase2, count, 1]
+      distractors: [Math.floor(count / 2) + 1, count - phase2, phase2, count, 1]
         .filter((it) => it > 0)
         .map(String),
       next: [`${phase1} and ${phase2} are more than ${count} together.`],
-      because: `The proposer must hear from an acceptor that has accepted the chosen value, if there is one. ${count - phase2} of the acceptors may know nothing of that value, so the proposer needs one promise more.`,
+      explanation: `The proposer must hear from an acceptor that has accepted the chosen value, if there is one. ${count - phase2} of the acceptors may know nothing of that value, so the proposer needs one promise more.`,
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [chosen, acceptor, bound, second, quorums];
+export const templates: readonly QuestionTemplate<Exercise>[] = [chosen, acceptor, bound, second, quorums];

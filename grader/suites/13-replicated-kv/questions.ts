@@ -1,12 +1,12 @@
 import type { Json } from "#lib/sim";
 import type { Command, Entry, Exercise, Operation } from "#protocol/13-replicated-kv";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { moves, reads, retry } from "./questions/runs.ts";
 
 const valueText = (value: Json) => (value === null ? "nothing" : String(value));
 
 /** Values that are gone after a while. */
-const expires: Template<Exercise> = {
+const expires: QuestionTemplate<Exercise> = {
   name: "13.5/expires",
   make(work, { random }) {
     const store = work.newStore();
@@ -39,9 +39,9 @@ const expires: Template<Exercise> = {
       run: [...run, `the time is up for revision ${revision}`],
       question: "What is the value of x in the end?",
       answer: after,
-      others: [before, "nothing", value],
+      distractors: [before, "nothing", value],
       next: [`Before the last entry, x was ${before}.`],
-      because:
+      explanation:
         after === "nothing"
           ? `x still had the value of revision ${revision}, so the server deletes the value.`
           : `x has a newer value than that of revision ${revision}, and the newer value stays.`,
@@ -50,7 +50,7 @@ const expires: Template<Exercise> = {
 };
 
 /** Who is told which changes? */
-const watches: Template<Exercise> = {
+const watches: QuestionTemplate<Exercise> = {
   name: "13.5/watches",
   make(work, { random }) {
     const store = work.newStore();
@@ -79,14 +79,14 @@ const watches: Template<Exercise> = {
       ),
       question: `A client watches all keys from revision ${from} on. How many changes does the client hear about?`,
       answer: said(told.length),
-      others: [entries.length, entries.length - from + 1, changes.length, told.length + 1, 0]
+      distractors: [entries.length, entries.length - from + 1, changes.length, told.length + 1, 0]
         .filter((it) => it >= 0)
         .map(said),
       next: changes.map(({ revision, key, value }) => `revision ${revision}:  ${key} is ${valueText(value)}`),
-      because:
+      explanation:
         "Only what changes the store gets a revision: neither a get, nor the deletion of a key that has no value.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [retry, reads, expires, watches, moves];
+export const templates: readonly QuestionTemplate<Exercise>[] = [retry, reads, expires, watches, moves];

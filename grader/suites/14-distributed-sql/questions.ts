@@ -1,6 +1,6 @@
 import type { Random } from "#lib/random";
 import type { Command, Exercise, Reply, Shard } from "#protocol/14-distributed-sql";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { circle, dead, late, snapshot } from "./questions/runs.ts";
 
 type Told = { readonly command: Command; readonly reply: Reply };
@@ -80,7 +80,7 @@ function someCommands(random: Random, shard: Shard): Told[] {
 }
 
 /** Two transactions want the same row. */
-const conflict: Template<Exercise> = {
+const conflict: QuestionTemplate<Exercise> = {
   name: "14.2/conflict",
   make(work, { random }) {
     const shard = work.newShard();
@@ -105,9 +105,9 @@ const conflict: Template<Exercise> = {
       run: lines(told),
       question: `Now T${startTs} sends a Prewrite for A. What is the reply?`,
       answer: replyText(reply),
-      others: ["Prewritten", `Locked by T${holder}`, "WriteConflict"],
+      distractors: ["Prewritten", `Locked by T${holder}`, "WriteConflict"],
       next: [],
-      because:
+      explanation:
         reply.type === "Locked"
           ? "A key holds at most one intent, and this one's transaction has neither committed nor aborted."
           : reply.type === "WriteConflict"
@@ -117,4 +117,4 @@ const conflict: Template<Exercise> = {
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [conflict, late, snapshot, dead, circle];
+export const templates: readonly QuestionTemplate<Exercise>[] = [conflict, late, snapshot, dead, circle];

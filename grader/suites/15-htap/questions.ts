@@ -1,8 +1,8 @@
 import { type Cell, type Condition, type Query, sqlOf } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Chunk, Exercise } from "#protocol/15-htap";
-import type { Template } from "../../course/question.ts";
-import { listed } from "../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
+import { formatList } from "../../practice/quiz/choices.ts";
 import { fresh, gaps } from "./questions/runs.ts";
 
 const kinds = {
@@ -37,7 +37,7 @@ function someCells(random: Random): Cell[] {
 }
 
 /** Which form of a column is the smallest? */
-const smallest: Template<Exercise> = {
+const smallest: QuestionTemplate<Exercise> = {
   name: "15.1/smallest",
   make(work, { random }) {
     const cells = someCells(random);
@@ -48,9 +48,9 @@ const smallest: Template<Exercise> = {
       run: [cells.slice(0, 6).join("  "), ...(cells.length > 6 ? [cells.slice(6).join("  ")] : [])],
       question: "How does it keep these cells?",
       answer: kinds[column.as],
-      others: Object.values(kinds),
+      distractors: Object.values(kinds),
       next: [JSON.stringify(column)],
-      because: {
+      explanation: {
         plain: "The values are short, so no other form would save anything.",
         dictionary: "There are few values, which are long, and come again and again in any order.",
         runs: "Equal values stand together.",
@@ -61,7 +61,7 @@ const smallest: Template<Exercise> = {
 };
 
 /** What a query needn't read. */
-const chunks: Template<Exercise> = {
+const chunks: QuestionTemplate<Exercise> = {
   name: "15.2/chunks",
   make(work, { random }) {
     const count = random.between(3, 5);
@@ -96,17 +96,19 @@ const chunks: Template<Exercise> = {
         sqlOf(query),
       ],
       question: "Which chunks does the store have to read?",
-      answer: listed(found),
-      others: [alone, all.map((_, i) => String(i + 1)), found.slice(1), found.slice(0, -1)].map(listed),
+      answer: formatList(found),
+      distractors: [alone, all.map((_, i) => String(i + 1)), found.slice(1), found.slice(0, -1)].map(
+        formatList,
+      ),
       next: [],
-      because:
+      explanation:
         "A chunk can be left out if one condition can't hold for any value between its least and its greatest one.",
     };
   },
 };
 
 /** Rows or columns? */
-const engine: Template<Exercise> = {
+const engine: QuestionTemplate<Exercise> = {
   name: "15.5/engine",
   make(work, { random }) {
     const rowCount = 1_000 * random.between(1, 50);
@@ -136,12 +138,12 @@ const engine: Template<Exercise> = {
       run: [sqlOf(query)],
       question: "Which copy has to read fewer cells?",
       answer: said[choice.engine],
-      others: Object.values(said),
+      distractors: Object.values(said),
       next: [`This copy reads ${choice.cells} cells.`],
-      because:
+      explanation:
         "By rows, a query reads all columns, but with an index only the rows that it needs. By columns, it reads all rows, but only the columns that it names.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [smallest, chunks, gaps, fresh, engine];
+export const templates: readonly QuestionTemplate<Exercise>[] = [smallest, chunks, gaps, fresh, engine];

@@ -1,6 +1,6 @@
 import type { Random } from "#lib/random";
 import type { Cell, Condition, Document, Exercise, Revision, Segment } from "#protocol/16-nosql-models";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { leaves, outdated } from "./questions/runs.ts";
 
 function conditionText(condition: Condition): string {
@@ -11,7 +11,7 @@ function conditionText(condition: Condition): string {
 }
 
 /** Lists in documents, and conditions about them. */
-const matches: Template<Exercise> = {
+const matches: QuestionTemplate<Exercise> = {
   name: "16.1/matches",
   make(work, { random }) {
     const item = () => ({ kind: random.pick(["book", "lamp"]), price: random.between(1, 9) * 10 });
@@ -41,9 +41,9 @@ const matches: Template<Exercise> = {
       ],
       question: "Does the order match?",
       answer: isFound ? "yes" : "no",
-      others: ["yes", "no"],
+      distractors: ["yes", "no"],
       next: [],
-      because: isSome
+      explanation: isSome
         ? "“One of” means that a single element has to meet all of the conditions."
         : "Each condition has to be met by some item, but it needn't be the same item for both.",
     };
@@ -64,7 +64,7 @@ function someLeaves(random: Random): Revision[] {
 }
 
 /** Two devices have changed a document. */
-const winner: Template<Exercise> = {
+const winner: QuestionTemplate<Exercise> = {
   name: "16.2/winner",
   make(work, { random }) {
     const leaves = someLeaves(random);
@@ -79,16 +79,16 @@ const winner: Template<Exercise> = {
       ),
       question: "Which revision do all devices show?",
       answer: name(found),
-      others: [...leaves.map(name), "none: it is deleted"],
+      distractors: [...leaves.map(name), "none: it is deleted"],
       next: [],
-      because:
+      explanation:
         "A deletion loses against every other edit. Then the larger number wins, as a number, and between equal numbers the larger hash. So all devices agree without a word.",
     };
   },
 };
 
 /** What is left of a row after deletions. */
-const slice: Template<Exercise> = {
+const slice: QuestionTemplate<Exercise> = {
   name: "16.4/slice",
   make(work, { random }) {
     const times = random.shuffle([1, 2, 3, 4, 5, 6, 7, 8, 9]);
@@ -134,7 +134,7 @@ const slice: Template<Exercise> = {
       ),
       question: "What does a client read if it asks for the newest value of each column?",
       answer: text(found),
-      others: [
+      distractors: [
         text(newestOf(written)),
         text(columnsOnly),
         "nothing",
@@ -142,14 +142,14 @@ const slice: Template<Exercise> = {
         text(newestOf(written).slice(1)),
       ],
       next: [],
-      because:
+      explanation:
         "The times decide, and not the order of arrival. A deletion hides all that is as old or older, and a family's deletion hides it in all of its columns.",
     };
   },
 };
 
 /** Segments become one. */
-const merge: Template<Exercise> = {
+const merge: QuestionTemplate<Exercise> = {
   name: "16.6/merge",
   make(work, { random }) {
     const keys = [..."abcd"];
@@ -183,13 +183,20 @@ const merge: Template<Exercise> = {
       ),
       question: "What is in the new segment?",
       answer: text(merged),
-      others: [text(other), text(reversed), text(merged.slice(1))],
+      distractors: [text(other), text(reversed), text(merged.slice(1))],
       next: [],
-      because: hasOlder
+      explanation: hasOlder
         ? "The newest value of each key stays. A deletion has to stay, too, because it still hides values in older segments."
         : "The newest value of each key stays. A deletion can go, because nothing older is left that it would have to hide.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [leaves, outdated, matches, winner, slice, merge];
+export const templates: readonly QuestionTemplate<Exercise>[] = [
+  leaves,
+  outdated,
+  matches,
+  winner,
+  slice,
+  merge,
+];

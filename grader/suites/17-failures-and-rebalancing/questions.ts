@@ -1,10 +1,10 @@
 import type { Random } from "#lib/random";
 import type { Centers, Exercise, Level, Operation } from "#protocol/17-failures-and-rebalancing";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { around, rumors } from "./questions/runs.ts";
 
 /** How patient should a detector be? */
-const alarms: Template<Exercise> = {
+const alarms: QuestionTemplate<Exercise> = {
   name: "17.1/alarms",
   make(work, { random }) {
     const gaps = Array.from(
@@ -24,11 +24,11 @@ const alarms: Template<Exercise> = {
         ? `What is the shortest timeout that would have given ${most === 0 ? "no false alarm" : `at most ${most} false ${most === 1 ? "alarm" : "alarms"}`}?`
         : `A detector declares the node dead if it is silent for more than ${timeout} ms. How many false alarms does it give?`,
       answer: asksTimeout ? `${answer} ms` : String(answer),
-      others: asksTimeout
+      distractors: asksTimeout
         ? [...sorted.slice(0, 5), 100].map((it) => `${it} ms`)
         : [0, 1, 2, 3, 4, alarmsAt(timeout)].map(String),
       next: [`The longest first: ${sorted.slice(0, 6).join("  ")} …`],
-      because: asksTimeout
+      explanation: asksTimeout
         ? "The longest gaps are the alarms that we accept. The timeout has to be as long as the longest of the other gaps."
         : "Each gap that is longer than the timeout is an alarm, although the node is alive. Slow and dead look alike.",
     };
@@ -50,7 +50,7 @@ const copiesText = (copies: Centers) =>
   );
 
 /** A whole data center is gone. */
-const lost: Template<Exercise> = {
+const lost: QuestionTemplate<Exercise> = {
   name: "17.6/lost",
   make(work, { random }) {
     const copies = someCopies(random);
@@ -63,7 +63,7 @@ const lost: Template<Exercise> = {
       run: copiesText(copies),
       question: `The whole data center in ${gone} is lost. At which levels can a client in ${at} still write?`,
       answer: list(working),
-      others: [
+      distractors: [
         list(["ONE"]),
         list(["ONE", "LOCAL_QUORUM"]),
         list(["ONE", "QUORUM"]),
@@ -71,13 +71,13 @@ const lost: Template<Exercise> = {
         "none",
       ],
       next: [],
-      because: `The copies in ${at} are enough for ONE and LOCAL_QUORUM, but EACH_QUORUM and ALL need ${gone}. ${working.includes("QUORUM") ? "More than half of all copies are left, so QUORUM works" : "At least half of all copies are gone, so QUORUM fails"}.`,
+      explanation: `The copies in ${at} are enough for ONE and LOCAL_QUORUM, but EACH_QUORUM and ALL need ${gone}. ${working.includes("QUORUM") ? "More than half of all copies are left, so QUORUM works" : "At least half of all copies are gone, so QUORUM fails"}.`,
     };
   },
 };
 
 /** Does a read always find what was written? */
-const finds: Template<Exercise> = {
+const finds: QuestionTemplate<Exercise> = {
   name: "17.6/finds",
   make(work, { random }) {
     const copies = someCopies(random);
@@ -92,13 +92,13 @@ const finds: Template<Exercise> = {
       run: copiesText(copies),
       question: `A client in ${write.at} writes with ${write.level}, and is told that it is done. Then a client in ${read.at} reads with ${read.level}. Does the read always find this write?`,
       answer: always ? "always" : "not always",
-      others: ["always", "not always"],
+      distractors: ["always", "not always"],
       next: [],
-      because: always
+      explanation: always
         ? "Whichever copies answer, at least one of them has the write."
         : "The copies that the write has not reached can be enough for the read.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [alarms, around, rumors, lost, finds];
+export const templates: readonly QuestionTemplate<Exercise>[] = [alarms, around, rumors, lost, finds];

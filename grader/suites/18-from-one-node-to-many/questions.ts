@@ -1,9 +1,9 @@
 import type { Exercise, Offer, Row, Seen } from "#protocol/18-from-one-node-to-many";
-import type { Template } from "../../course/question.ts";
+import type { QuestionTemplate } from "../../course/question.ts";
 import { again, bridge, close, fill } from "./questions/runs.ts";
 
 /** A failure, seen from the log of the application. */
-const cost: Template<Exercise> = {
+const cost: QuestionTemplate<Exercise> = {
   name: "18.1/cost",
   make(work, { random }) {
     const failedMs = 1_000;
@@ -42,7 +42,7 @@ const cost: Template<Exercise> = {
         rto: "How many ms after the failure was a new write acknowledged?",
       }[asked],
       answer: String({ lost: lostWrites, rpo: rpoMs, rto: rtoMs }[asked]),
-      others: (asked === "lost"
+      distractors: (asked === "lost"
         ? [0, 1, 2, okBefore.length]
         : [
             0,
@@ -51,7 +51,7 @@ const cost: Template<Exercise> = {
           ]
       ).map(String),
       next: [],
-      because:
+      explanation:
         asked === "rto"
           ? `The first “ok” after the failure came at ${failedMs + (rtoMs ?? 0)} ms. A write that fails, or whose outcome is unknown, doesn't count.`
           : `A write is lost if its client was told “ok” before the failure, and the new leader has neither this value nor a later one of the key. ${lostWrites === 0 ? "There is no such write here" : `The oldest such write was acknowledged at ${failedMs - rpoMs} ms`}.`,
@@ -60,7 +60,7 @@ const cost: Template<Exercise> = {
 };
 
 /** Managed, or your own? */
-const offers: Template<Exercise> = {
+const offers: QuestionTemplate<Exercise> = {
   name: "18.2/offers",
   make(work, { random }) {
     const own: Offer = {
@@ -104,12 +104,12 @@ const offers: Template<Exercise> = {
       ],
       question: "Which one is the cheapest in a month?",
       answer: best.offer.name,
-      others: all.map(({ offer }) => offer.name),
+      distractors: all.map(({ offer }) => offer.name),
       next: all.map(({ offer, dollars }) => `${offer.name.padEnd(29)}$${Math.round(dollars)}`),
-      because:
+      explanation:
         "With few requests, people and idle machines cost the most. With many, the price of each request does.",
     };
   },
 };
 
-export const templates: readonly Template<Exercise>[] = [cost, offers, again, bridge, fill, close];
+export const templates: readonly QuestionTemplate<Exercise>[] = [cost, offers, again, bridge, fill, close];

@@ -1,8 +1,8 @@
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import {
   chooseQuestions,
-  dayOf,
-  foreseenIn,
+  countAnswers,
+  formatDay,
   nextReview,
   type ReviewState,
 } from "../../practice/quiz/spaced-repetition.ts";
@@ -20,7 +20,7 @@ async function readMemory(): Promise<Memory> {
 }
 
 async function keep(memory: Memory, id: string, isRight: boolean): Promise<void> {
-  memory[id] = nextReview(memory[id], isRight, dayOf(new Date()));
+  memory[id] = nextReview(memory[id], isRight, formatDay(new Date()));
   if (isLocalServer)
     await fetch("./foreseen.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
   else localStorage.setItem("foreseen", JSON.stringify(memory));
@@ -32,7 +32,7 @@ export async function showForeseen(): Promise<void> {
   if (places.length === 0) return;
   const memory = await readMemory();
   for (const place of places) {
-    const { asked, foreseen } = foreseenIn(memory, (place.dataset.chapter ?? "").slice(0, 2));
+    const { asked, foreseen } = countAnswers(memory, (place.dataset.chapter ?? "").slice(0, 2));
     place.textContent = asked === 0 ? "" : `${foreseen} of ${asked} foreseen`;
   }
 }
@@ -41,18 +41,18 @@ export async function showForeseen(): Promise<void> {
 export async function askIn(place: HTMLElement): Promise<void> {
   const chapter = place.dataset.chapter ?? "";
   const [questions, memory] = await Promise.all([
-    fetch(`./questions/${chapter}.json`).then((it) => it.json() as Promise<Question[]>),
+    fetch(`./questions/${chapter}.json`).then((it) => it.json() as Promise<QuizQuestion[]>),
     readMemory(),
   ]);
   const box = place.appendChild(document.createElement("div"));
   box.tabIndex = -1;
   const next = async () => {
-    const [question] = chooseQuestions(questions, memory, dayOf(new Date()), 1);
+    const [question] = chooseQuestions(questions, memory, formatDay(new Date()), 1);
     if (!question)
       return box.replaceChildren(
         paragraph("You have answered all of them today. They come back in some days."),
       );
-    let own: Question | null = null;
+    let own: QuizQuestion | null = null;
     if (isLocalServer && hasFullMarks(chapter, question.part)) {
       const waiting = paragraph("Your code is running …");
       waiting.className = "running";
@@ -69,7 +69,7 @@ export async function askIn(place: HTMLElement): Promise<void> {
 const patienceMs = 5_000;
 
 /** The same question about a run of the reader's code. It's null if this code is broken by now, or if the server is slow or gone. */
-async function ownQuestion(chapter: string, question: Question): Promise<Question | null> {
+async function ownQuestion(chapter: string, question: QuizQuestion): Promise<QuizQuestion | null> {
   try {
     const response = await fetch(`./own-question/${chapter}.json`, {
       method: "POST",
@@ -85,7 +85,7 @@ async function ownQuestion(chapter: string, question: Question): Promise<Questio
 /** Shows one question, and when a choice is made, how the run went on. */
 function show(
   box: HTMLElement,
-  question: Question,
+  question: QuizQuestion,
   answered: (isRight: boolean) => Promise<void>,
   next: () => void,
 ): void {
@@ -124,7 +124,7 @@ function show(
 }
 
 /** Why the answer is right, with a link to the section that explains it: "05.2 Ring" has the id 052-ring. */
-function reason({ because, part }: Question): HTMLElement {
+function reason({ explanation: because, part }: QuizQuestion): HTMLElement {
   const link = document.createElement("a");
   link.href = `#${document.querySelector(`h2[id^="${part.replace(".", "")}-"]`)?.id ?? ""}`;
   link.textContent = part;

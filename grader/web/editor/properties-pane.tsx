@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { PartRubric } from "../../course/rubric.ts";
-import type { ClaimsToTry, PropertyResponse } from "../../practice/properties/endpoint.ts";
-import type { ToldClaim, ToldTrial } from "../../practice/properties/summary.ts";
+import type { PropertyRequest, PropertyResponse } from "../../practice/properties/endpoint.ts";
+import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
 import { runText } from "../../replay/trace-text.ts";
 import { gradeKeys, type Note } from "./code-mirror.ts";
 import { Placed, Story } from "./results-pane.tsx";
@@ -17,7 +17,7 @@ export async function firstClaims(slug: string): Promise<{ readonly [file: strin
 }
 
 /** Has the server keep the claims and try them, as `npm run claim` does. */
-async function* tried(slug: string, asked: ClaimsToTry): AsyncGenerator<PropertyResponse> {
+async function* tried(slug: string, asked: PropertyRequest): AsyncGenerator<PropertyResponse> {
   const answer = await fetch(`./claims/${slug}.json`, { method: "POST", body: JSON.stringify(asked) });
   if (!answer.ok || !answer.body) throw new Error(await answer.text());
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -38,10 +38,10 @@ export interface ClaimsState {
 }
 
 /** The claims of a chapter, and a function that tries them on some parts. */
-export function useClaims(slug: string): [ClaimsState, (asked: ClaimsToTry) => void] {
+export function useClaims(slug: string): [ClaimsState, (asked: PropertyRequest) => void] {
   const [state, setState] = useState<ClaimsState>({ kind: "idle", said: [] });
   const isBusy = useRef(false);
-  const run = async (asked: ClaimsToTry) => {
+  const run = async (asked: PropertyRequest) => {
     if (isBusy.current) return;
     isBusy.current = true;
     const said: PropertyResponse[] = [];
@@ -127,8 +127,8 @@ export function ClaimsPane({ state, parts, part, onPart, onTry, onPlace }: PaneP
   );
 }
 
-function TrialView({ trial, title }: { trial: ToldTrial; title: string }) {
-  const { part, claims, caught, isCaught, soFar } = trial;
+function TrialView({ trial, title }: { trial: CheckSummary; title: string }) {
+  const { part, properties: claims, caught, isCaught, progress: soFar } = trial;
   return (
     <div class="part">
       <h3>
@@ -141,7 +141,7 @@ function TrialView({ trial, title }: { trial: ToldTrial; title: string }) {
       </div>
       <p>{soFar}</p>
       {claims.map((claim) => (
-        <ClaimView key={claim.claim} claim={claim} />
+        <ClaimView key={claim.name} claim={claim} />
       ))}
       {caught.length > 0 && (
         <>
@@ -160,7 +160,11 @@ function TrialView({ trial, title }: { trial: ToldTrial; title: string }) {
   );
 }
 
-function ClaimView({ claim: { claim, catches, isUseful, refusal } }: { claim: ToldClaim }) {
+function ClaimView({
+  claim: { name: claim, catches, isUseful, rejection: refusal },
+}: {
+  claim: PropertySummary;
+}) {
   if (!refusal)
     return (
       <p class={isUseful ? "holds useful" : "holds"}>
@@ -171,10 +175,10 @@ function ClaimView({ claim: { claim, catches, isUseful, refusal } }: { claim: To
   return (
     <article>
       <h4>✗ {claim}</h4>
-      {refusal.says.map((text) => (
+      {refusal.messages.map((text) => (
         <p key={text}>{text}</p>
       ))}
-      <Deeds lines={refusal.story} of={claim} />
+      <Deeds lines={refusal.trace} of={claim} />
     </article>
   );
 }

@@ -4,18 +4,18 @@ import { join } from "node:path";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
-import { answerLayers, listVariants } from "../../variants/variants.ts";
+import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import { type BookServer, buildAndServe } from "../test-server.ts";
 
 type Texts = { readonly [file: string]: string };
 
-const slugs = chaptersIn(projectRoot);
+const slugs = listChapters(projectRoot);
 const solutionOf = (slug: string) => textsIn([join(projectRoot, "solutions", slug)]);
 
 function textsIn(layers: Overlay): Texts {
@@ -100,7 +100,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
   test.each(slugs)("%s: the solution, and a wrong answer with its story", async (slug) => {
     expect(await same(slug, `${slug.slice(0, 2)}.1`, solutionOf(slug))).not.toContain('"failed"');
     const answer = listVariants(projectRoot, slug).findLast(({ expect: wanted }) => wanted !== undefined);
-    const texts = textsIn(answerLayers(projectRoot, slug, answer?.name ?? ""));
+    const texts = textsIn(buildVariantOverlay(projectRoot, slug, answer?.name ?? ""));
     expect(await same(slug, answer?.expect?.part ?? "", texts)).toContain('"failed"');
   });
 
@@ -114,7 +114,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
 
   test("a failing run is a link that others can look at, and keep their own work", async () => {
     const slug = "05-partitioning";
-    const texts = textsIn(answerLayers(projectRoot, slug, "done-before-safe"));
+    const texts = textsIn(buildVariantOverlay(projectRoot, slug, "done-before-safe"));
     const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
     const page = await context.newPage();
     const kept = { [`work/${slug}`]: JSON.stringify(texts), [`file/${slug}`]: "server.ts", bench: "open" };

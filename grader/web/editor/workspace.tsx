@@ -1,6 +1,6 @@
 import { render } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { filesOf, type PartRubric, type Rubric } from "../../course/rubric.ts";
+import { listPartFiles, type PartRubric, type Rubric } from "../../course/rubric.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { Editor, gradeKeys, type Note } from "./code-mirror.ts";
 import { Menu } from "./menu.tsx";
@@ -72,13 +72,13 @@ interface BenchProps {
 }
 
 function Bench({ work, rubric, first, sent }: BenchProps) {
-  const files = [...new Set(rubric.parts.flatMap(filesOf))];
+  const files = [...new Set(rubric.parts.flatMap(listPartFiles))];
   for (const other of work.files) if (!files.includes(other)) files.push(other);
   const partCalled = (name: string | undefined) => rubric.parts.find(({ part }) => part === name);
   const fileOf = (wanted: string | undefined) => {
     if (claimedIn(wanted)) return claimsFile;
     const part = partCalled(wanted);
-    return part ? filesOf(part)[0] : wanted;
+    return part ? listPartFiles(part)[0] : wanted;
   };
   const [file, setFile] = useState(
     fileOf(first) ?? localStorage.getItem(`file/${work.slug}`) ?? files[0] ?? "",
@@ -92,7 +92,7 @@ function Bench({ work, rubric, first, sent }: BenchProps) {
   const editor = useRef<Editor>(undefined);
   const current = useRef(file);
   current.current = file;
-  const partsOf = (name: string) => rubric.parts.filter((part) => filesOf(part).includes(name));
+  const partsOf = (name: string) => rubric.parts.filter((part) => listPartFiles(part).includes(name));
 
   const run = async (parts: readonly PartRubric[]) => {
     const start = performance.now();

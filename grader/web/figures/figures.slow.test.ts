@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
 import { answerWith, instantiate } from "./compute.ts";
 import type { Question, Run } from "./worker-protocol.ts";
@@ -68,7 +68,7 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
   }
   const replayOf = (place: Locator) => place.getByRole("textbox", { name: "replay" });
 
-  test.each(chaptersIn(root))(
+  test.each(listChapters(root))(
     "%s: every figure shows itself, on a phone and in the dark, too",
     async (slug) => {
       await open(slug, { viewport: { width: 390, height: 844 }, colorScheme: "dark" });

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { layersOf } from "../server/local-api.ts";
 import { answerWith, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
@@ -19,7 +19,7 @@ async function answer(question: Question): Promise<unknown> {
   return await answerWith(await instantiate(compile(slug, layers)), question);
 }
 
-describe.each(chaptersIn(root))("%s", async (slug) => {
+describe.each(listChapters(root))("%s", async (slug) => {
   const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
 
   test("the text has a place for each figure, and no other", () => {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { chaptersIn, loadRubric } from "../../course/chapters.ts";
+import { listChapters, loadRubric } from "../../course/chapters.ts";
 import { chapterPath } from "../../course/paths.ts";
 
 /** A part as the page shows it. */
@@ -24,7 +24,7 @@ export interface CourseChapter {
 /** The pages with these names as chapters, with what can be earned in them. */
 export async function courseOf(root: string, names: readonly string[]): Promise<CourseChapter[]> {
   const readme = readFileSync(join(root, "README.md"), "utf8");
-  const graded = new Set(chaptersIn(root));
+  const graded = new Set(listChapters(root));
   return await Promise.all(
     names.map(async (name) => {
       const text = readFileSync(chapterPath(root, `${name}.md`), "utf8");

@@ -4,14 +4,14 @@ import { text } from "node:stream/consumers";
 import type { Connect, HtmlTagDescriptor, Plugin } from "vite";
 import { compile } from "../../compiler/compile-folder.ts";
 import { isFolder, type Overlay } from "../../compiler/overlay.ts";
-import { chaptersIn } from "../../course/chapters.ts";
+import { listChapters } from "../../course/chapters.ts";
 import { exercisePath, statePath } from "../../course/paths.ts";
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { onOwnCode } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
-import { dayOf } from "../../practice/quiz/spaced-repetition.ts";
+import { formatDay } from "../../practice/quiz/spaced-repetition.ts";
 import { readReport, writeFileAtomic } from "../../report/json.ts";
-import { answerLayers } from "../../variants/variants.ts";
+import { buildVariantOverlay } from "../../variants/variants.ts";
 import { type Reading, type ReadSection, withSection } from "./reading-progress.ts";
 
 /** What the page is told: a file that was saved, or a new report of `npm run grade`. */
@@ -99,9 +99,9 @@ function files(root: string): Connect.NextHandleFunction {
         const memory = new QuizProgress(root);
         if (method === "POST") {
           const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
-          memory.answered(id, isRight, dayOf(new Date()));
+          memory.recordAnswer(id, isRight, formatDay(new Date()));
         }
-        return answer(memory.all);
+        return answer(memory.reviews);
       }
       if (url === "/reading.json") {
         if (method !== "POST") return answer(readingIn(root));
@@ -136,9 +136,9 @@ function ownQuestions(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
     const [, slug] = /^\/own-question\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
     const isFromPage = request.method === "POST" && request.headers.origin !== undefined;
-    if (!slug || !isFromPage || !chaptersIn(root).includes(slug)) return next();
+    if (!slug || !isFromPage || !listChapters(root).includes(slug)) return next();
     try {
-      const [own = null] = await onOwnCode(root, slug, [JSON.parse(await text(request)) as Question]);
+      const [own = null] = await onOwnCode(root, slug, [JSON.parse(await text(request)) as QuizQuestion]);
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(own));
     } catch (error) {
@@ -153,7 +153,7 @@ function ownQuestions(root: string): Connect.NextHandleFunction {
 export function layersOf(root: string, slug: string, whose: string): Overlay | undefined {
   const [kind = "", name] = whose.split("/");
   if (!isFolder(join(root, name ? "solutions" : kind, slug))) return undefined;
-  return name ? answerLayers(root, slug, name) : [join(root, kind, slug)];
+  return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
 }
 
 const readingPath = (root: string) => statePath(root, "reading.json");

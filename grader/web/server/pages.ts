@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Connect, ViteDevServer } from "vite";
 import { chapterPath } from "../../course/paths.ts";
-import type { Question } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import type { Pages } from "../pages/pages.ts";
 
 /** Pages, the search's index, and images. */
@@ -38,7 +38,7 @@ export function served(server: ViteDevServer, pages: Pages, root: string): Conne
 }
 
 /** Questions come from the chapter's own TypeScript. What reads it loads here, because no page needs it before its reader has come to the end. */
-async function questionsOf(root: string, slug: string): Promise<Question[]> {
+async function questionsOf(root: string, slug: string): Promise<QuizQuestion[]> {
   const { register } = await import("tsx/esm/api");
   register();
   const path = pathToFileURL(join(root, "grader/practice/quiz/for-web.ts")).href;

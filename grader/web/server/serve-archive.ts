@@ -2,18 +2,18 @@ import { createHash } from "node:crypto";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { InlineConfig, Plugin } from "vite";
-import { packedBook, unpack } from "../../course/book-archive.ts";
+import { bookArchiveFile, extractArchive } from "../../course/book-archive.ts";
 import { statePath } from "../../course/paths.ts";
 import { localApiPlugin } from "./local-api.ts";
 
 /** How Vite serves the book of a handout: its files as they were built, and beside them what the reader writes. */
 export function servesPacked(root: string): InlineConfig {
-  const packed = readFileSync(join(root, packedBook));
+  const packed = readFileSync(join(root, bookArchiveFile));
   const books = statePath(root, "books");
   const folder = join(books, createHash("sha256").update(packed).digest("hex").slice(0, 12));
   if (!existsSync(folder)) {
     rmSync(books, { recursive: true, force: true });
-    unpack(packed, folder);
+    extractArchive(packed, folder);
   }
   return {
     configFile: false,

@@ -9,7 +9,7 @@ import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
-import { answerLayers } from "../../../variants/variants.ts";
+import { buildVariantOverlay } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
 import { whyNoServer } from "../binaries.ts";
@@ -55,7 +55,7 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
     ["both-tables-to-all", 2, "PostgreSQL finds 4000"],
   ])("%s fails in scene %i", async (name, number, sentence) => {
     const [result] = await played(
-      answerLayers(projectRoot, chapter, name),
+      buildVariantOverlay(projectRoot, chapter, name),
       shardScenes.slice(number, number + 1),
     );
     expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });

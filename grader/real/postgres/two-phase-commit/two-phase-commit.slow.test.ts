@@ -8,10 +8,10 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
-import { pristineStubs } from "../../../course/chapters.ts";
+import { readPristineStubs } from "../../../course/chapters.ts";
 import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
-import { answerLayers } from "../../../variants/variants.ts";
+import { buildVariantOverlay } from "../../../variants/variants.ts";
 import { sceneLines } from "../../suite/report.ts";
 import type { SceneResult } from "../../suite/result.ts";
 import { play, playAll } from "../../suite/run.ts";
@@ -86,8 +86,8 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
 
   test.each([
     ["the solution", resolveOverlay(projectRoot, chapter, "solutions")],
-    ["a log with forced and unforced entries", answerLayers(projectRoot, chapter, "begin-logged")],
-    ["one table", answerLayers(projectRoot, chapter, "one-table-and-batches")],
+    ["a log with forced and unforced entries", buildVariantOverlay(projectRoot, chapter, "begin-logged")],
+    ["one table", buildVariantOverlay(projectRoot, chapter, "one-table-and-batches")],
   ])("all scenes end as they should: %s", async (_name, layers) => {
     const failed = (await playedBy(layers)).filter(({ status }) => status !== "passed");
     expect(failed).toEqual([]);
@@ -106,7 +106,9 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ["forgets-at-first-ack", "a server that is killed", "cat on p2 has 100 and should have 160"],
   ])("%s fails in: %s", async (name, title, sentence) => {
     const scene = scenes.find((candidate) => candidate.title.includes(title));
-    const newCoordinator = await coordinatorOf(await compiled(answerLayers(projectRoot, chapter, name)));
+    const newCoordinator = await coordinatorOf(
+      await compiled(buildVariantOverlay(projectRoot, chapter, name)),
+    );
     const rig = new TwoPhaseHarness({ servers, newCoordinator, voteMs: scene?.voteMs });
     const { status, sentence: said, story } = await play(scene as RealScenario, rig);
     expect(said).toContain(sentence);
@@ -120,7 +122,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
       text.slice(text.indexOf("## On a real database"), text.indexOf("## In the field")),
     );
     const shown = fences.flatMap((fence) => fence.text.split("\n")).map((line) => line.trim());
-    const wrong = answerLayers(projectRoot, chapter, "announced-before-logged");
+    const wrong = buildVariantOverlay(projectRoot, chapter, "announced-before-logged");
     const results = [
       ...(await playedBy(resolveOverlay(projectRoot, chapter, "solutions"))),
       ...(await playedBy(wrong)),
@@ -139,7 +141,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
   test("what is not written yet is told once", async () => {
     const stubs = join(servers.folder, "stubs");
     mkdirSync(stubs);
-    for (const [file, text] of Object.entries(pristineStubs(projectRoot, chapter)))
+    for (const [file, text] of Object.entries(readPristineStubs(projectRoot, chapter)))
       writeFileSync(join(stubs, file), text);
     const results = await playedBy([stubs]);
     expect(results.map(({ status, sentence }) => [status, sentence])).toEqual([

@@ -1,13 +1,13 @@
 import type { AnyNode } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, ReaderMessage, StreamMessage } from "#protocol/03-leader-follower";
-import type { Draw, Template } from "../../../course/question.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const followers = ["n2", "n3"];
 
 /** A leader, a reader, and two followers that don't ask again before the run is over. */
-function cluster(work: Exercise, draw: Draw, waitFor: number, hide: RegExp) {
+function cluster(work: Exercise, draw: QuestionDraw, waitFor: number, hide: RegExp) {
   const follower = () => new work.Follower({ leader: "n1", retryMs: 5_000 }) as AnyNode;
   const play = new QuestionRun<StreamMessage | ReaderMessage>(draw, {
     nodes: {
@@ -20,12 +20,12 @@ function cluster(work: Exercise, draw: Draw, waitFor: number, hide: RegExp) {
     show: ["value", "flushed", "behind"],
     hide: new RegExp(`timer|StartReplication|Entries$|${hide.source}`),
   });
-  play.pass(50);
+  play.advance(50);
   return play;
 }
 
 /** Some writes, some lost messages, and the end of the leader. */
-export const burns: Template<Exercise> = {
+export const burns: QuestionTemplate<Exercise> = {
   name: "03.3/burns",
   make(work, draw) {
     const { random } = draw;
@@ -36,17 +36,17 @@ export const burns: Template<Exercise> = {
       const unlucky = followers.filter(() => random.chance(0.15 + 0.3 * id));
       const lost = random.pick(["Entries", "Entries", "Status"]);
       play.loses = (from, to, { type }) => type === lost && unlucky.includes(from === "n1" ? to : from);
-      play.say("w", { type: "Write", id, key: "x", value }, "n1");
-      play.pass(60);
+      play.send("w", { type: "Write", id, key: "x", value }, "n1");
+      play.advance(60);
     }
     play.stop();
-    if (draw.isTold && (play.run.length > 12 || !play.run.join().includes("✗"))) return undefined;
-    const told = play.heard("w").length;
+    if (draw.isTraced && (play.run.length > 12 || !play.run.join().includes("✗"))) return undefined;
+    const told = play.received("w").length;
     const heir = random.pick(followers);
     play.sim.crash("n1");
-    play.say("w", { type: "Read", id: 9, key: "x", after: 0 }, heir);
-    play.pass(60);
-    const reply = play.heard("w").at(-1)?.message;
+    play.send("w", { type: "Read", id: 9, key: "x", after: 0 }, heir);
+    play.advance(60);
+    const reply = play.received("w").at(-1)?.message;
     if (reply?.type !== "ReadReply") return undefined;
     const [less, same, more] = [
       `${heir} lacks a write that n1 has acknowledged.`,
@@ -67,22 +67,22 @@ export const burns: Template<Exercise> = {
       run: play.run,
       question: `Now n1's machine burns, and ${heir} is to take over. What is true of ${heir}?`,
       answer,
-      others: [less, same, more],
+      distractors: [less, same, more],
       next: play.next(),
-      because: `n1 has acknowledged ${pluralize(told, "write")}, and ${heir} has ${reply.at}. ${why}`,
+      explanation: `n1 has acknowledged ${pluralize(told, "write")}, and ${heir} has ${reply.at}. ${why}`,
     };
   },
 };
 
 /** Followers miss writes. Which server is far enough for the reader? */
-export const session: Template<Exercise> = {
+export const session: QuestionTemplate<Exercise> = {
   name: "03.5/session",
   make(work, draw) {
     const { random } = draw;
     const play = cluster(work, draw, 0, /Status|→ w|app.*Writ|→ n\d {2}Read|Get/);
     const get = (id: number) => {
-      play.say("r", { type: "Get", id, key: "x", mostBehind: null });
-      play.pass(200);
+      play.send("r", { type: "Get", id, key: "x", mostBehind: null });
+      play.advance(200);
     };
     const values = ["a", "b", "c"];
     const [n2Has, n3Has, readsAfter] = [random.between(1, 2), random.between(1, 3), random.between(1, 3)];
@@ -90,17 +90,17 @@ export const session: Template<Exercise> = {
       play.loses = (_from, to, { type }) =>
         type === "Entries" ? id >= (to === "n2" ? n2Has : n3Has) : type === "Read" && to === "n2";
       const writer = random.pick(["r", "w", "w"]);
-      play.say(writer, { type: "Write", id, key: "x", value }, writer === "r" ? "r" : "n1");
-      play.pass(50);
+      play.send(writer, { type: "Write", id, key: "x", value }, writer === "r" ? "r" : "n1");
+      play.advance(50);
       if (id === readsAfter) get(8);
     }
     play.loses = (_from, _to, { type }) => type === "Entries";
     play.stop();
     if (play.run.length > 12) return undefined;
-    const seen = Math.max(0, ...play.heard("r").map(({ message }) => ("at" in message ? message.at : 0)));
+    const seen = Math.max(0, ...play.received("r").map(({ message }) => ("at" in message ? message.at : 0)));
     get(9);
-    const got = play.heard("r").at(-1)?.message;
-    const server = play.arrived.findLast(({ message }) => message.type === "ReadReply")?.from;
+    const got = play.received("r").at(-1)?.message;
+    const server = play.delivered.findLast(({ message }) => message.type === "ReadReply")?.from;
     if (got?.type !== "Got" || got.id !== 9) return undefined;
     return {
       setting:
@@ -109,9 +109,9 @@ export const session: Template<Exercise> = {
       question:
         "Now r's application reads x, before a follower catches up. Each Read arrives. What does the application get?",
       answer: `${got.value} from ${server}`,
-      others: [`${values[n2Has - 1]} from n2`, `${values[n3Has - 1]} from n3`, "c from n1"],
+      distractors: [`${values[n2Has - 1]} from n2`, `${values[n3Has - 1]} from n3`, "c from n1"],
       next: play.next(),
-      because:
+      explanation:
         seen === 0
           ? "The application has neither written nor read anything, so even n2's old table is good enough."
           : `The newest value that the application has written or read is ${values[seen - 1]}. So r asks for position ${seen} or later, and ${server} is the first server that is far enough.`,

@@ -1,12 +1,12 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/04-quorum-store";
-import type { Template } from "../../../course/question.ts";
-import { listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
+import { formatList } from "../../../practice/quiz/choices.ts";
 import { plain, row } from "../cluster/rows.ts";
 import { bring, names, read, store } from "./store.ts";
 
 /** A write has lost some messages, and then replicas crash. */
-export const told: Template<Exercise> = {
+export const told: QuestionTemplate<Exercise> = {
   name: "04.2/told",
   make(work, draw) {
     const { random } = draw;
@@ -15,9 +15,9 @@ export const told: Template<Exercise> = {
     const play = store(work, draw, { ...plain, w, r }, { hide: /timer|→ n\d {2}Fetch/ });
     const lost = new Map(replicas.map((id) => [id, random.pick(["Fetch", "Store", "StoreReply", null])]));
     play.loses = (from, to, { type }) => type === lost.get(from === "k" ? to : from);
-    play.say("k", { type: "Put", id: 1, key: "x", value: "b" });
-    play.pass(50);
-    if (play.heard("k").length > 0) return undefined;
+    play.send("k", { type: "Put", id: 1, key: "x", value: "b" });
+    play.advance(50);
+    if (play.received("k").length > 0) return undefined;
     play.stop();
     play.loses = undefined;
     const down = random
@@ -25,24 +25,26 @@ export const told: Template<Exercise> = {
       .slice(0, w === 2 ? 2 : random.between(1, 2))
       .sort();
     for (const id of down) play.sim.crash(id);
-    play.pass(1_000);
-    const reply = play.heard("k")[0]?.message;
+    play.advance(1_000);
+    const reply = play.received("k")[0]?.message;
     if (reply?.type !== "WriteReply") return undefined;
     const sent = (type: string) =>
-      listed(replicas.filter((id) => play.arrived.some((it) => it.from === id && it.message.type === type)));
+      formatList(
+        replicas.filter((id) => play.delivered.some((it) => it.from === id && it.message.type === type)),
+      );
     const said = {
       ok: "ok: it is written",
       info: "info: it may be written, or not",
       fail: "fail: it isn't written, and never will be",
     };
     return {
-      setting: `The coordinator k writes x = b to the replicas ${listed(replicas)}. First k needs the versions of R = ${r} replicas, and then the confirmations of W = ${w}. k asks silent replicas again until its deadline.`,
+      setting: `The coordinator k writes x = b to the replicas ${formatList(replicas)}. First k needs the versions of R = ${r} replicas, and then the confirmations of W = ${w}. k asks silent replicas again until its deadline.`,
       run: play.run,
       question: `Now ${down.join(" and ")} ${down.length > 1 ? "crash" : "crashes"} for good, and the network loses nothing more. What is k's client told?`,
       answer: said[reply.outcome],
-      others: Object.values(said),
+      distractors: Object.values(said),
       next: play.next(6),
-      because: {
+      explanation: {
         ok: `In the end, k has confirmations from ${sent("StoreReply")}. A confirmation still counts after a crash, because the row is on the replica's disk.`,
         info: `k gets versions from ${sent("FetchReply")}, so k sends b, and a later read may find b. But k needs ${w} confirmations, and the replicas that confirm are too few: ${sent("StoreReply")}.`,
         fail: `k needs ${r} versions, and hears only ${sent("FetchReply")}. So k never sends b to any replica.`,
@@ -52,7 +54,7 @@ export const told: Template<Exercise> = {
 };
 
 /** A write stops halfway. Can a client read the new value, and then the old one? */
-export const thenOld: Template<Exercise> = {
+export const thenOld: QuestionTemplate<Exercise> = {
   name: "04.7/then-old",
   make(work, draw) {
     const { random } = draw;
@@ -68,22 +70,25 @@ export const thenOld: Template<Exercise> = {
     const [reached, first, second] = [some(random.between(1, majority - 1)), some(majority), some(majority)];
     const meets = (heard: readonly NodeId[]) => heard.some((id) => reached.includes(id));
     // If both reads meet the write, there is little to think about.
-    if (listed(first) === listed(second) || (meets(second) && random.chance(meets(first) ? 0.9 : 0.5)))
+    if (
+      formatList(first) === formatList(second) ||
+      (meets(second) && random.chance(meets(first) ? 0.9 : 0.5))
+    )
       return undefined;
     play.loses = (_from, to, { type }) => type === "Store" && !reached.includes(to);
-    play.say("j", { type: "Put", id: 1, key: "x", value: "b" });
-    play.pass(50);
+    play.send("j", { type: "Put", id: 1, key: "x", value: "b" });
+    play.advance(50);
     play.sim.crash("j");
     play.stop();
     const said = (one: string, other: string) => `first ${one} and then ${other}`;
     return {
       setting: `All ${replicas.length} replicas have x = a, and W = R = ${majority}. j and k only coordinate. Read repair is off, and write-back is ${writeBack ? "on" : "off"}.`,
       run: play.run,
-      question: `Now k reads x, and hears ${listed(first)}. Then k reads again, and hears ${listed(second)}. What does k's client get?`,
+      question: `Now k reads x, and hears ${formatList(first)}. Then k reads again, and hears ${formatList(second)}. What does k's client get?`,
       answer: said(read(play, 1, first), read(play, 2, second)),
-      others: [said("a", "a"), said("a", "b"), said("b", "a"), said("b", "b")],
+      distractors: [said("a", "a"), said("a", "b"), said("b", "a"), said("b", "b")],
       next: play.next(20),
-      because: `The write has reached only ${listed(reached)}. ${
+      explanation: `The write has reached only ${formatList(reached)}. ${
         !meets(first)
           ? `The first read doesn't hear of b, so it can't spread b. The second read ${meets(second) ? "hears b, which is newer than a" : "misses b, too"}.`
           : writeBack

@@ -1,7 +1,7 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
-import type { Draw } from "../../../course/question.ts";
-import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import type { QuestionDraw } from "../../../course/question.ts";
+import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
 
 type Store = QuestionRun<Message>;
 
@@ -10,9 +10,9 @@ export const names = (count: number): NodeId[] => Array.from({ length: count }, 
 /** Replicas, and j and k, which only coordinate. `old` brings rows from before. */
 export function store(
   work: Exercise,
-  draw: Draw,
+  draw: QuestionDraw,
   config: ReplicaConfig,
-  options: Partial<PlayOptions> = {},
+  options: Partial<QuestionRunOptions> = {},
 ): Store {
   const node = () => new work.Replica(config) as AnyNode;
   return new QuestionRun<Message>(draw, {
@@ -27,17 +27,17 @@ export function store(
 export type Rows = ReadonlyMap<NodeId, Row | null>;
 
 export function bring(play: Store, rows: Rows): void {
-  for (const [id, it] of rows) if (it) play.say("old", { type: "Store", ...it }, id);
-  play.pass(30);
+  for (const [id, it] of rows) if (it) play.send("old", { type: "Store", ...it }, id);
+  play.advance(30);
 }
 
 /** What k's client reads if only these replicas answer in time. */
 export function read(play: Store, id: number, answering: readonly NodeId[]): string {
   play.loses = (_from, to, { type }) => type === "Fetch" && !answering.includes(to);
-  play.say("k", { type: "Get", id, key: "x" });
+  play.send("k", { type: "Get", id, key: "x" });
   const answer = () =>
-    play.heard("k").find(({ message }) => message.type === "ReadReply" && message.id === id)?.message;
-  play.until(() => answer() !== undefined, 1_000);
+    play.received("k").find(({ message }) => message.type === "ReadReply" && message.id === id)?.message;
+  play.runUntil(() => answer() !== undefined, 1_000);
   play.loses = undefined;
   const reply = answer();
   if (reply?.type !== "ReadReply" || reply.outcome === "fail") return "fail";

@@ -7,7 +7,7 @@ import {
   type ServerMessage,
   shardOf,
 } from "#protocol/05-partitioning";
-import type { Draw, Template } from "../../../course/question.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const key = "k7";
@@ -15,7 +15,7 @@ const shard = shardOf(key);
 const map = { version: 1, owners: { [shard]: "n1" } };
 
 /** Administrators race for a shard, while a router keeps a map. */
-export const cached: Template<Exercise> = {
+export const cached: QuestionTemplate<Exercise> = {
   name: "05.4/cached",
   make(work, draw) {
     const { random } = draw;
@@ -47,13 +47,13 @@ export const cached: Template<Exercise> = {
         continue;
       }
       const to = random.pick(["n1", "n2", "n3"].filter((id) => id !== owner));
-      play.say(
+      play.send(
         step,
         { type: "Assign", shard, to, expectedVersion: Math.max(1, version - random.int(2)) },
         "d",
       );
-      play.pass(30);
-      const reply = play.heard(step).at(-1)?.message;
+      play.advance(30);
+      const reply = play.received(step).at(-1)?.message;
       if (reply?.type === "AssignReply" && reply.done) [owner, version] = [to, reply.version];
     }
     const crashed = random.pick(["d", "r", null, null]);
@@ -66,14 +66,14 @@ export const cached: Template<Exercise> = {
       run: play.run,
       question: "Now r reads from the shard again. Which nodes does r ask, in order?",
       answer: ask(play, 2).join(" then "),
-      others: [
+      distractors: [
         `${known}`,
         `d then ${owner}`,
         `${known} then d then ${other}`,
         known === owner ? `d then ${other}` : `${known} then d then ${owner}`,
       ],
       next: play.next(),
-      because: `d obeys an Assign only if the map has the expected version, so ${owner} owns the shard, in version ${version}. ${
+      explanation: `d obeys an Assign only if the map has the expected version, so ${owner} owns the shard, in version ${version}. ${
         crashed === "r"
           ? "r lost its map in the crash, and has to ask d first."
           : `r's map names ${known}, and r asks d only after a WrongShard.`
@@ -84,25 +84,25 @@ export const cached: Template<Exercise> = {
 
 /** r reads the key. Returns the nodes that r asks. */
 function ask(play: QuestionRun<DirectoryMessage | RouterMessage>, seq: number): NodeId[] {
-  const before = play.arrived.length;
+  const before = play.delivered.length;
   play.loses = undefined;
-  play.say("r", { type: "Ask", seq, op: "get", key, value: null });
-  play.pass(300);
+  play.send("r", { type: "Ask", seq, op: "get", key, value: null });
+  play.advance(300);
   // Some directories tell of each new map unasked. r doesn't hear that, so its map gets old with every design.
   play.loses = (_from, to) => to === "r";
-  const asked = play.arrived.slice(before).filter(({ from, to }) => from === "r" && /^[dn]/.test(to));
+  const asked = play.delivered.slice(before).filter(({ from, to }) => from === "r" && /^[dn]/.test(to));
   return [...new Set(asked.map(({ to }) => to))];
 }
 
 function restart<Message extends object>(play: QuestionRun<Message>, id: NodeId): void {
   play.sim.crash(id);
-  play.pass(10);
+  play.advance(10);
   play.sim.restart(id);
-  play.pass(10);
+  play.advance(10);
 }
 
 /** n1 has the shard, and m can move it to n2. */
-function cluster(work: Exercise, draw: Draw, show: readonly string[], hide: RegExp) {
+function cluster(work: Exercise, draw: QuestionDraw, show: readonly string[], hide: RegExp) {
   const config = { mover: "m", rowsPerMessage: 10, retryMs: 200 };
   const play = new QuestionRun<ServerMessage | MoverMessage>(draw, {
     nodes: {
@@ -116,21 +116,21 @@ function cluster(work: Exercise, draw: Draw, show: readonly string[], hide: RegE
   });
   /** Puts the value, or gets the key if there is none. Returns the reply. */
   const request = (client: NodeId, seq: number, to: NodeId, value: string | null = null) => {
-    const before = play.heard(client).length;
+    const before = play.received(client).length;
     const [op, version] = [value === null ? "get" : "put", to === "n1" ? 1 : 2] as const;
-    play.say(client, { type: "Request", client, seq, version, op, key, value }, to);
-    play.pass(50);
-    return play.heard(client)[before]?.message;
+    play.send(client, { type: "Request", client, seq, version, op, key, value }, to);
+    play.advance(50);
+    return play.received(client)[before]?.message;
   };
   const move = () => {
-    play.say("m", { type: "Move", shard, to: "n2" });
-    play.pass(150);
+    play.send("m", { type: "Move", shard, to: "n2" });
+    play.advance(150);
   };
   return { play, request, move };
 }
 
 /** A move loses a message, and then machines crash. */
-export const moving: Template<Exercise> = {
+export const moving: QuestionTemplate<Exercise> = {
   name: "05.5/moving",
   make(work, draw) {
     const { random } = draw;
@@ -146,7 +146,7 @@ export const moving: Template<Exercise> = {
     const back = random.pick(["m", "n1", "n2", null].filter((id) => id !== gone));
     if (gone) play.sim.crash(gone);
     if (back) restart(play, back);
-    play.pass(1_000);
+    play.advance(1_000);
     const next = play.next(8);
     const serving = ["n1", "n2"].filter((id, i) => request("c2", i + 1, id)?.type === "Done");
     const answer = serving.join(" and ") || "neither";
@@ -171,15 +171,15 @@ export const moving: Template<Exercise> = {
       run: play.run,
       question: `Now ${faults.join(", and ")}. The network loses nothing more. Which server serves the shard a second later?`,
       answer,
-      others: ["n1", "n2", "n1 and n2", "neither"],
+      distractors: ["n1", "n2", "n1 and n2", "neither"],
       next: [...next, `A second later, a client asks both servers, and gets the value from ${answer}.`],
-      because: `${why}${back ? ` ${back}'s restart changes nothing, because a node saves each step before it tells another node.` : ""}`,
+      explanation: `${why}${back ? ` ${back}'s restart changes nothing, because a node saves each step before it tells another node.` : ""}`,
     };
   },
 };
 
 /** A client repeats a put at the shard's new server. */
-export const repeated: Template<Exercise> = {
+export const repeated: QuestionTemplate<Exercise> = {
   name: "05.5/repeated",
   make(work, draw) {
     const { random } = draw;
@@ -212,9 +212,9 @@ export const repeated: Template<Exercise> = {
       run: play.run,
       question: `${again} has heard no Done, and now sends the same request to n2. What is ${key} afterwards?`,
       answer: reply.value ?? "no value",
-      others: ["a", "b", "no value"],
+      distractors: ["a", "b", "no value"],
       next: [...next, `A get at n2 now finds ${reply.value}.`],
-      because: isDone
+      explanation: isDone
         ? `${again}'s put was done the first time, and only the answer got lost. ${steps[0] === "move" ? `n2 has ${again}'s session on its disk` : `${again}'s session came to n2 with the Handover`}, so n2 answers again and changes nothing.${reply.value === values[again] ? " The other put was refused." : ""}`
         : `No server has done ${again}'s put yet, so no session knows the request. n2 does the put now.`,
     };

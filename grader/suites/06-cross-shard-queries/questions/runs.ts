@@ -1,7 +1,7 @@
 import { type Query, type Row, select, sqlOf } from "#lib/query";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, IndexMessage, RouterMessage } from "#protocol/06-cross-shard-queries";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { shards } from "../cluster/orders.ts";
 import { Store } from "../cluster/store.ts";
@@ -19,7 +19,7 @@ function replying<Message>(
 }
 
 /** A query has lost some messages, and then a shard crashes. */
-export const missing: Template<Exercise> = {
+export const missing: QuestionTemplate<Exercise> = {
   name: "06.2/missing",
   make(work, draw) {
     const { random } = draw;
@@ -51,14 +51,14 @@ export const missing: Template<Exercise> = {
     };
     const silent = random.shuffle(ids).slice(0, random.between(1, 2));
     play.loses = (from) => silent.includes(from);
-    play.say("r", { type: "Ask", seq: 1, query, shards: ids });
-    play.pass(50);
+    play.send("r", { type: "Ask", seq: 1, query, shards: ids });
+    play.advance(50);
     play.stop();
     play.loses = undefined;
     const down = random.pick(ids);
     play.sim.crash(down);
-    play.pass(600);
-    const end = play.heard("r")[0]?.message;
+    play.advance(600);
+    const end = play.received("r")[0]?.message;
     if (end?.type !== "Answer" && end?.type !== "Failed") return undefined;
     const said = (rows: readonly Row[]) => rows.map(({ amount }) => amount).join(" and ");
     const without = (some: readonly NodeId[]) =>
@@ -69,9 +69,9 @@ export const missing: Template<Exercise> = {
       run: play.run,
       question: `Now ${down} crashes for good, and the network loses nothing more. What does the application hear?`,
       answer: end.type === "Answer" ? said(end.rows) : failed,
-      others: [failed, without([]), without([down]), without(silent)],
+      distractors: [failed, without([]), without([down]), without(silent)],
       next: play.next(6),
-      because:
+      explanation:
         end.type === "Answer"
           ? `r already has the rows of ${down}, and gets the lost rows when it asks again. Then r takes the two largest of all.`
           : `r never gets the rows of ${down}, so r can't know whether they belong in the answer. An answer without them might be wrong, and the application couldn't tell.`,
@@ -80,7 +80,7 @@ export const missing: Template<Exercise> = {
 };
 
 /** Two indexers change an email, and neither may come to the end. */
-export const halfSaved: Template<Exercise> = {
+export const halfSaved: QuestionTemplate<Exercise> = {
   name: "06.4/half-saved",
   make(work, draw) {
     const { random } = draw;
@@ -101,17 +101,17 @@ export const halfSaved: Template<Exercise> = {
     for (const [i, email] of emails.entries()) {
       const lost = random.pick(["Enter", "Entered", "Write", "Written", "Remove", null]);
       play.loses = (_from, _to, { type }) => type === lost;
-      play.say(`n${i + 1}`, { type: "Save", seq: 1, user: "ann", email });
+      play.send(`n${i + 1}`, { type: "Save", seq: 1, user: "ann", email });
       if (store.rows.get("ann")?.email === email || (i === 0 && !lost)) return undefined;
-      play.pass(100);
+      play.advance(100);
       if (lost) play.sim.crash(`n${i + 1}`);
     }
     play.loses = undefined;
     play.stop();
     const email = random.pick(["a@x", ...emails]);
-    play.say("n3", { type: "Find", seq: 1, email });
-    play.pass(200);
-    const found = play.heard("n3")[0]?.message;
+    play.send("n3", { type: "Find", seq: 1, email });
+    play.advance(200);
+    const found = play.received("n3")[0]?.message;
     if (found?.type !== "Found") return undefined;
     const [finds, inVain, unknown] = [
       "The index names ann, and the Find returns ann.",
@@ -120,11 +120,11 @@ export const halfSaved: Template<Exercise> = {
     ];
     const wasEntered =
       email === "a@x" ||
-      play.arrived.some(({ message }) => message.type === "Enter" && message.email === email);
+      play.delivered.some(({ message }) => message.type === "Enter" && message.email === email);
     const [answer, why] =
       found.users.length > 0
         ? [finds, "An indexer enters an email before it writes the row, so no crash can hide ann."]
-        : play.arrived.some(({ message }) => message.type === "Entries" && message.users.length > 0)
+        : play.delivered.some(({ message }) => message.type === "Entries" && message.users.length > 0)
           ? [inVain, `The entry for ${email} is left over, but does no harm, because a Find checks the row.`]
           : [
               unknown,
@@ -138,9 +138,9 @@ export const halfSaved: Template<Exercise> = {
       run: play.run,
       question: `Now the indexer n3 gets a Find for ${email}. What happens?`,
       answer,
-      others: [finds, inVain, unknown],
+      distractors: [finds, inVain, unknown],
       next: play.next(),
-      because: `ann's row says ${store.rows.get("ann")?.email}. ${why}`,
+      explanation: `ann's row says ${store.rows.get("ann")?.email}. ${why}`,
     };
   },
 };

@@ -1,11 +1,11 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { AnsweringMessage, Exercise, RefusingMessage, Sibling } from "#protocol/07-cap";
-import type { Template } from "../../../course/question.ts";
-import { listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
+import { formatList } from "../../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 /** The network is cut in the middle of a write. */
-export const refuse: Template<Exercise> = {
+export const refuse: QuestionTemplate<Exercise> = {
   name: "07.2/refuse",
   make(work, draw) {
     const { random } = draw;
@@ -19,36 +19,36 @@ export const refuse: Template<Exercise> = {
       hide: /timer|→ n\d {2}Fetch$|(n\d) → \1 /,
       trustsClocks: true,
     });
-    play.say("n1", { type: "Write", id: 1, value: "b" });
-    play.pass(2 + 5 * random.between(5, 18));
+    play.send("n1", { type: "Write", id: 1, value: "b" });
+    play.advance(2 + 5 * random.between(5, 18));
     play.stop();
-    if (play.heard("n1").length > 0 || play.run.length > 12) return undefined;
+    if (play.received("n1").length > 0 || play.run.length > 12) return undefined;
     // The larger side is a bare majority, so a read there has to hear all of its nodes.
     const others = random.shuffle(nodes.slice(1));
     const few = (random.chance(0.95) ? ["n1", ...others] : others).slice(0, (nodes.length - 1) / 2).sort();
     const reader = random.pick(others.filter((id) => few.includes(id) !== few.includes("n1")));
-    play.part(few);
-    play.pass(700);
+    play.partition(few);
+    play.advance(700);
     const next = play.next(4);
-    play.say(reader, { type: "Read", id: 2 });
-    play.pass(700);
-    const [wrote, read] = ["n1", reader].map((id) => play.heard(id)[0]?.message);
+    play.send(reader, { type: "Read", id: 2 });
+    play.advance(700);
+    const [wrote, read] = ["n1", reader].map((id) => play.received(id)[0]?.message);
     if (wrote?.type !== "Reply" || read?.type !== "Reply") return undefined;
     const found = read.outcome === "ok" ? `finds ${read.value ?? "no value"}` : "is refused";
     const said = (outcome: string, it: string) => `The write ends with ${outcome}, and the read ${it}.`;
     return {
-      setting: `${listed(nodes)} keep a register, which has no value yet. Each request needs a majority. n1 counts itself, but the run leaves out its messages to itself.`,
+      setting: `${formatList(nodes)} keep a register, which has no value yet. Each request needs a majority. n1 counts itself, but the run leaves out its messages to itself.`,
       run: play.run,
       question: `Now ${few.join(" and ")} ${few.length > 1 ? "are" : "is"} cut off from the rest for good, and messages on their way across the cut are lost. After the write's deadline, a client reads at ${reader}. What happens?`,
       answer: said(wrote.outcome, found),
-      others: [
+      distractors: [
         said("info", "finds b"),
         said("info", "finds no value"),
         said("fail", "finds no value"),
         said("ok", "is refused"),
       ],
       next: [...next, `Later, the read at ${reader} ${found}.`],
-      because: `${
+      explanation: `${
         {
           ok: "n1 gets confirmations from a majority.",
           info: "n1 sends Stores, but no majority confirms them, so n1 can't know what becomes of b.",
@@ -64,7 +64,7 @@ export const refuse: Template<Exercise> = {
 };
 
 /** Both nodes answer at once, and some of what they tell each other is lost. */
-export const answer: Template<Exercise> = {
+export const answer: QuestionTemplate<Exercise> = {
   name: "07.3/answer",
   make(work, draw) {
     const { random } = draw;
@@ -77,22 +77,22 @@ export const answer: Template<Exercise> = {
     });
     let id = 0;
     const read = (at: NodeId) => {
-      play.say(at, { type: "Read", id: ++id });
-      play.pass(20);
-      const reply = play.heard(at).at(-1)?.message;
+      play.send(at, { type: "Read", id: ++id });
+      play.advance(20);
+      const reply = play.received(at).at(-1)?.message;
       return reply?.type === "Values" ? reply.values : [];
     };
-    const text = (some: readonly Sibling[]) => listed(some.map(({ value }) => String(value)).sort());
+    const text = (some: readonly Sibling[]) => formatList(some.map(({ value }) => String(value)).sort());
     const written = [..."abcd"].slice(0, random.between(3, 4));
     const writers = random.shuffle([...nodes, ...nodes]);
     const replaced = written.map((value, i) => {
-      play.pass(i === 0 ? 20 : 70);
+      play.advance(i === 0 ? 20 : 70);
       const at = writers[i] as NodeId;
       const seen = read(at);
       const deaf = nodes.filter(() => random.chance(0.55));
       play.loses = (_from, to) => deaf.includes(to);
-      play.say(at, { type: "Update", id: ++id, value, replaces: seen.map(({ name }) => name) });
-      play.pass(10);
+      play.send(at, { type: "Update", id: ++id, value, replaces: seen.map(({ name }) => name) });
+      play.advance(10);
       return `${value} replaced ${
         seen
           .map((it) => it.value)
@@ -102,7 +102,7 @@ export const answer: Template<Exercise> = {
     });
     play.stop();
     play.loses = undefined;
-    play.pass(400);
+    play.advance(400);
     const left = text(read("n1"));
     const last = written.at(-1) as string;
     return {
@@ -111,16 +111,16 @@ export const answer: Template<Exercise> = {
       run: play.run,
       question: "From now on, every Share arrives. Which values does a client read in the end?",
       answer: left,
-      others: [
+      distractors: [
         last,
         ...written
           .slice(0, -1)
           .reverse()
-          .map((it) => listed([it, last])),
-        listed(written),
+          .map((it) => formatList([it, last])),
+        formatList(written),
       ],
       next: play.next(2),
-      because: `A value stays until a client has seen and replaced it. Here ${listed(replaced.slice(1, -1))}, and ${replaced.at(-1)}.`,
+      explanation: `A value stays until a client has seen and replaced it. Here ${formatList(replaced.slice(1, -1))}, and ${replaced.at(-1)}.`,
     };
   },
 };

@@ -1,12 +1,12 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, StoreMessage } from "#protocol/08-clocks";
-import type { Template } from "../../../course/question.ts";
-import { listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
+import { formatList } from "../../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { byHlc, byTheClock, LastWriter, type RegisterMessage } from "../cluster/last-writer.ts";
 
 /** Two clients read and write at two servers, which don't always hear of each other. */
-export const siblings: Template<Exercise> = {
+export const siblings: QuestionTemplate<Exercise> = {
   name: "08.3/siblings",
   make(work, draw) {
     const { random } = draw;
@@ -20,21 +20,21 @@ export const siblings: Template<Exercise> = {
     let request = 0;
     const lastRead = (client: NodeId) =>
       play
-        .heard(client)
+        .received(client)
         .map(({ message }) => message)
         .findLast((it) => it.type === "GetReply");
     const get = (client: NodeId, at: NodeId) => {
-      play.say(client, { type: "Get", request: ++request, key: "x" }, at);
-      play.pass(40);
+      play.send(client, { type: "Get", request: ++request, key: "x" }, at);
+      play.advance(40);
     };
     const reads: string[] = [];
     const put = (client: NodeId, at: NodeId, value: string) => {
       const { context = {}, values = [] } = lastRead(client) ?? {};
       reads.push(
-        `When ${client} put ${value}, it had ${values.length > 0 ? `last read ${listed(values.toSorted())}` : "read no value"}.`,
+        `When ${client} put ${value}, it had ${values.length > 0 ? `last read ${formatList(values.toSorted())}` : "read no value"}.`,
       );
-      play.say(client, { type: "Put", request: ++request, key: "x", value, context }, at);
-      play.pass(40);
+      play.send(client, { type: "Put", request: ++request, key: "x", value, context }, at);
+      play.advance(40);
     };
     const some = () => [random.pick(["c1", "c2"]), random.pick(["n1", "n2"])] as const;
     for (const value of "abc") {
@@ -48,24 +48,24 @@ export const siblings: Template<Exercise> = {
     const [client, at] = some();
     if (!lastRead(client)?.values.length) return undefined;
     put(client, at, "d");
-    play.pass(800);
+    play.advance(800);
     get(client, at);
-    const left = listed(lastRead(client)?.values.toSorted() ?? []);
+    const left = formatList(lastRead(client)?.values.toSorted() ?? []);
     return {
       setting:
         "n1 and n2 keep the key x. With each Put, a client sends the context of its own last GetReply, or an empty context if it hasn't read yet.",
       run: play.run,
       question: `Now ${client} puts d at ${at}, and then the servers tell each other everything. Which values are left?`,
       answer: left,
-      others: ["d", "c, d", "b, c, d", "a, b, c, d"],
+      distractors: ["d", "c, d", "b, c, d", "a, b, c, d"],
       next: [...play.next(4), `In the end, a Get finds ${left}.`],
-      because: `A write replaces only what its client has read, on whichever server. ${reads.slice(1).join(" ")}`,
+      explanation: `A write replaces only what its client has read, on whichever server. ${reads.slice(1).join(" ")}`,
     };
   },
 };
 
 /** One clock is ahead. Does the later write win? */
-export const lastWriter: Template<Exercise> = {
+export const lastWriter: QuestionTemplate<Exercise> = {
   name: "08.4/last-writer",
   make(work, draw) {
     const { random } = draw;
@@ -83,10 +83,10 @@ export const lastWriter: Template<Exercise> = {
     play.sim.clock("n1").jump(0, aheadMs);
     play.sim.note("n1", `the clock of n1 is ${aheadMs} ms ahead`);
     const read = (at: NodeId) => {
-      play.say("c2", { type: "Read" }, at);
-      play.pass(50);
+      play.send("c2", { type: "Read" }, at);
+      play.advance(50);
       return play
-        .heard("c2")
+        .received("c2")
         .map(({ message }) => message)
         .findLast((it) => it.type === "Value");
     };
@@ -96,28 +96,28 @@ export const lastWriter: Template<Exercise> = {
     for (const value of "ab") {
       const isLost = random.chance(0.4);
       play.loses = (_from, _to, { type }) => isLost && type === "Copy";
-      play.say("c1", { type: "Write", value, known: null }, "n1");
-      play.until(() =>
-        play.arrived.some(({ message }) => message.type === "Write" && message.value === value),
+      play.send("c1", { type: "Write", value, known: null }, "n1");
+      play.runUntil(() =>
+        play.delivered.some(({ message }) => message.type === "Write" && message.value === value),
       );
       stampMs = play.sim.now + aheadMs;
-      play.pass(35);
+      play.advance(35);
       if (value === readsAfter) seen = read(random.pick(["n1", "n2", "n2"]));
     }
     play.stop();
     play.loses = undefined;
     const nowMs = play.sim.now + 15;
-    play.say("c2", { type: "Write", value: "c", known: seen?.stamp ?? null }, "n2");
-    play.pass(50);
+    play.send("c2", { type: "Write", value: "c", known: seen?.stamp ?? null }, "n2");
+    play.advance(50);
     const answer = read("n1")?.value ?? "no value";
     return {
       setting: `Of two writes, the larger timestamp wins. ${isHybrid ? "Each server has a hybrid clock, which accepts timestamps up to a second ahead. This clock learns only from clients, and not from a Copy. With a Write, c2 sends the timestamp of what it has read." : "A server takes the timestamp from its machine's clock."} n2's clock is right.`,
       run: play.run,
       question: `At ${nowMs} ms, n2 gets c2's write of c, and copies it to n1. What does c2 then read at n1?`,
       answer,
-      others: ["a", "b", "c"],
+      distractors: ["a", "b", "c"],
       next: play.next(),
-      because:
+      explanation:
         isHybrid && seen?.value === "b"
           ? "c2 has read b, and tells n2 the timestamp of b. So the hybrid clock gives c a larger one, whatever n2's machine shows."
           : isHybrid && seen?.value === "a" && answer === "b"

@@ -8,8 +8,8 @@ import type {
   ReplicaMessage,
   Vector,
 } from "#protocol/09-consistency-models";
-import type { Draw, Template } from "../../../course/question.ts";
-import { listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
+import { formatList } from "../../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { LaggingReplica } from "../cluster/store.ts";
 
@@ -21,7 +21,7 @@ const guarantees: readonly Guarantee[] = [
 ];
 
 /** Two replicas, each with a gateway, and Ann's browser, which reads x or writes a value. */
-function site(work: Exercise, draw: Draw, promised: readonly Guarantee[]) {
+function site(work: Exercise, draw: QuestionDraw, promised: readonly Guarantee[]) {
   const replica = () => new LaggingReplica(["n1", "n2"], 1) as AnyNode;
   const gateway = (id: NodeId) => () =>
     new work.Gateway({ replicas: [id], guarantees: promised, retryMs: 150, deadlineMs: 200 }) as AnyNode;
@@ -35,13 +35,13 @@ function site(work: Exercise, draw: Draw, promised: readonly Guarantee[]) {
   let [id, token]: [number, Json] = [0, null];
   const ask = (at: NodeId, value?: string) => {
     const request = { id: ++id, key: "x", token };
-    play.say(at, value ? { type: "Write", value, ...request } : { type: "Read", ...request });
+    play.send(at, value ? { type: "Write", value, ...request } : { type: "Read", ...request });
     const answer = () =>
       play
-        .heard(at)
+        .received(at)
         .map(({ message }) => message)
         .find((it): it is Answer => it.type === "Answer" && it.id === id);
-    play.until(() => answer() !== undefined, 400);
+    play.runUntil(() => answer() !== undefined, 400);
     token = answer()?.token ?? null;
     return answer();
   };
@@ -49,7 +49,7 @@ function site(work: Exercise, draw: Draw, promised: readonly Guarantee[]) {
 }
 
 /** A session goes on at a replica that is cut off. Does the replica have enough? */
-export const waitsFor: Template<Exercise> = {
+export const waitsFor: QuestionTemplate<Exercise> = {
   name: "09.2/waits-for",
   make(work, draw) {
     const { random } = draw;
@@ -60,7 +60,7 @@ export const waitsFor: Template<Exercise> = {
     for (const step of steps) {
       if (step === "bob" || step === "write") count++;
       const value = "abc".charAt(count - 1);
-      if (step === "bob") play.say("bob", { type: "Put", op: value, key: "x", value, after: {} }, "n1");
+      if (step === "bob") play.send("bob", { type: "Put", op: value, key: "x", value, after: {} }, "n1");
       if (step === "write" && ask("g1", value)) wrote = value;
       if (step === "read") read = String(ask("g1")?.value);
       if (step === "cut") {
@@ -69,7 +69,7 @@ export const waitsFor: Template<Exercise> = {
         play.sim.note("n2", "is cut off from n1");
         copied = value;
       }
-      play.pass(50);
+      play.advance(50);
     }
     play.stop();
     const isWrite = random.chance(0.4);
@@ -90,19 +90,19 @@ export const waitsFor: Template<Exercise> = {
     const waits = "n2 waits, and g2 gives up at its deadline.";
     const done = (value: Json) => (isWrite ? "n2 takes the write at once." : `Ann reads ${value}.`);
     return {
-      setting: `Ann uses the key x through the gateway g1, and Bob writes x, too. The gateways promise only this: ${listed(promised)}.`,
+      setting: `Ann uses the key x through the gateway g1, and Bob writes x, too. The gateways promise only this: ${formatList(promised)}.`,
       run: play.run,
       question: `Now Ann ${isWrite ? "writes" : "reads"} x through g2, which reaches only n2. What happens?`,
       answer: isServed ? done(reply.value) : waits,
-      others: [waits, ...[..."abc"].map(done)],
+      distractors: [waits, ...[..."abc"].map(done)],
       next: play.next(),
-      because: `${needs.join(" ")} The last write that reached n2 before the cut is ${copied}, so n2 ${isServed ? "doesn't have" : "has"} to wait.`,
+      explanation: `${needs.join(" ")} The last write that reached n2 before the cut is ${copied}, so n2 ${isServed ? "doesn't have" : "has"} to wait.`,
     };
   },
 };
 
 /** Some posts are lost on their way, and one of them comes late. */
-export const shows: Template<Exercise> = {
+export const shows: QuestionTemplate<Exercise> = {
   name: "09.3/shows",
   make(work, draw) {
     const { random } = draw;
@@ -123,8 +123,8 @@ export const shows: Template<Exercise> = {
     });
     const send = (post: Post, isLost: boolean) => {
       play.loses = () => isLost;
-      play.say(post.name.node, { type: "Posts", shown: {}, posts: [post] }, "n3");
-      play.pass(30);
+      play.send(post.name.node, { type: "Posts", shown: {}, posts: [post] }, "n3");
+      play.advance(30);
     };
     const [late, lost] = random.shuffle(posts.slice(0, 4)) as [Post, Post];
     if (late.name.node === lost.name.node) return undefined;
@@ -132,12 +132,12 @@ export const shows: Template<Exercise> = {
     play.stop();
     for (const post of posts) send(post, post === lost);
     const shown = posts.filter(({ key }, id) => {
-      play.say("n3", { type: "Look", id, key });
-      play.pass(15);
-      const reply = play.heard("n3").at(-1)?.message;
+      play.send("n3", { type: "Look", id, key });
+      play.advance(15);
+      const reply = play.received("n3").at(-1)?.message;
       return reply?.type === "Told" && reply.value !== null;
     });
-    const keys = (some: readonly Post[]) => listed(some.map(({ key }) => key));
+    const keys = (some: readonly Post[]) => formatList(some.map(({ key }) => key));
     const arrived = posts.filter((it) => it !== lost);
     const held = arrived.filter((it) => !shown.includes(it));
     return {
@@ -146,7 +146,7 @@ export const shows: Template<Exercise> = {
       run: play.run,
       question: `Now n1 and n2 send all posts again, and only ${lost.key} is lost this time. Which posts does n3 show then?`,
       answer: keys(shown),
-      others: [
+      distractors: [
         arrived,
         posts.slice(0, lost.time - 1),
         arrived.filter(({ time }) => time <= late.time),
@@ -154,7 +154,7 @@ export const shows: Template<Exercise> = {
         posts,
       ].map(keys),
       next: [...play.next(), `n3 shows ${keys(shown)}.`],
-      because: `n3 still lacks ${lost.key}, which is post ${lost.name.count} of ${lost.name.node}. ${held.length === 0 ? `But no other post comes after ${lost.key}, so n3 holds nothing back.` : `So n3 holds back what may be an answer to ${lost.key}: ${keys(held)}.`}`,
+      explanation: `n3 still lacks ${lost.key}, which is post ${lost.name.count} of ${lost.name.node}. ${held.length === 0 ? `But no other post comes after ${lost.key}, so n3 holds nothing back.` : `So n3 holds back what may be an answer to ${lost.key}: ${keys(held)}.`}`,
     };
   },
 };

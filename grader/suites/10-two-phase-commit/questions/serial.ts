@@ -1,8 +1,8 @@
 import type { Exercise, Step } from "#protocol/10-two-phase-commit";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 
 /** Transactions that ran at the same time. */
-export const serial: Template<Exercise> = {
+export const serial: QuestionTemplate<Exercise> = {
   name: "10.1/serial",
   make(work, { random }) {
     const before = { x: random.between(1, 9), y: random.between(1, 9) };
@@ -51,13 +51,13 @@ export const serial: Template<Exercise> = {
       run,
       question: "Could each read have found the same value if they had run one at a time?",
       answer: order ? "Yes." : "No.",
-      others: ["Yes.", "No."],
+      distractors: ["Yes.", "No."],
       next: [
         order
           ? `One such order is ${order.join(", ")}.`
           : "No order gives each transaction what it has read.",
       ],
-      because: order
+      explanation: order
         ? "What counts is what each transaction has read, and not when."
         : "Try each transaction as the first one: at least one of the others then reads something else.",
     };

@@ -1,12 +1,12 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
-import type { Template } from "../../../course/question.ts";
-import { listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
+import { formatList } from "../../../practice/quiz/choices.ts";
 import { numbered } from "../cluster/config.ts";
 import { alone, cluster, hurry, leave, type Raft, someTerms } from "./servers.ts";
 
 /** A server that has seen a few requests is asked for its vote. It may have crashed in between. */
-export function vote(part: string, crashes: boolean): Template<Exercise> {
+export function vote(part: string, crashes: boolean): QuestionTemplate<Exercise> {
   return {
     name: `${part}/vote`,
     make(work, draw) {
@@ -15,25 +15,25 @@ export function vote(part: string, crashes: boolean): Template<Exercise> {
       const others = crashes ? ["n1", "n3"] : ["n1", "n3", "n4"];
       let term = random.between(2, 6);
       const ask = (from: NodeId, of: number) =>
-        play.say(from, { type: "RequestVote", term: of, lastLogIndex: 0, lastLogTerm: 0 }, "n2");
+        play.send(from, { type: "RequestVote", term: of, lastLogIndex: 0, lastLogTerm: 0 }, "n2");
       for (let i = random.between(1, 2); i >= 0; i--) {
         ask(random.pick(others), term);
-        play.pass(25);
+        play.advance(25);
         if (random.chance(0.3)) term++;
       }
       if (crashes) {
         play.sim.crash("n2");
-        play.pass(20);
+        play.advance(20);
         play.sim.restart("n2");
-        play.pass(10);
+        play.advance(10);
       }
       const candidate = random.pick(others);
       const asked = Math.max(1, term - (random.chance(0.2) ? 1 : 0));
       play.stop();
-      const before = play.heard(candidate).length;
+      const before = play.received(candidate).length;
       ask(candidate, asked);
-      if (!play.until(() => play.heard(candidate).length > before, 100)) return undefined;
-      const reply = play.heard(candidate).at(-1)?.message;
+      if (!play.runUntil(() => play.received(candidate).length > before, 100)) return undefined;
+      const reply = play.received(candidate).at(-1)?.message;
       if (reply?.type !== "RequestVoteReply") return undefined;
       const said = (yes: boolean, of: number) => `${yes ? "yes" : "no"}, and it is in term ${of}`;
       return {
@@ -41,9 +41,9 @@ export function vote(part: string, crashes: boolean): Template<Exercise> {
         run: play.run,
         question: `Now ${candidate} asks n2 for its vote in term ${asked}. What does n2 answer?`,
         answer: said(reply.voteGranted, reply.term),
-        others: [said(!reply.voteGranted, reply.term), said(false, reply.term + 1), said(true, asked)],
+        distractors: [said(!reply.voteGranted, reply.term), said(false, reply.term + 1), said(true, asked)],
         next: play.next(2),
-        because: reply.voteGranted
+        explanation: reply.voteGranted
           ? `n2 has not voted for another server in term ${asked}${crashes ? ", and its disk says so" : ""}.`
           : asked < reply.term
             ? `Term ${asked} is over: n2 has seen term ${reply.term}.`
@@ -54,7 +54,7 @@ export function vote(part: string, crashes: boolean): Template<Exercise> {
 }
 
 /** Servers with different logs. Which of them can lead? */
-export const whoCanWin: Template<Exercise> = {
+export const whoCanWin: QuestionTemplate<Exercise> = {
   name: "12.2/who-can-win",
   make(work, draw) {
     const { random } = draw;
@@ -84,18 +84,18 @@ export const whoCanWin: Template<Exercise> = {
       setting: `Each line is the log of a server: the terms of its entries. ${down ? `${down} is down. ` : ""}There is no leader, and the next term is ${term + 1}.`,
       run: ids.map((id, i) => `${id}  ${logs[i]?.join(" ")}${id === down ? "   (down)" : ""}`),
       question: "Which servers can win the next election, if they are the first to ask for votes?",
-      answer: listed(winners),
-      others: [
-        listed(alike),
-        listed(up),
-        listed(winners.slice(1)),
-        listed([...winners, ...up.filter((id) => !winners.includes(id)).slice(0, 1)].sort()),
+      answer: formatList(winners),
+      distractors: [
+        formatList(alike),
+        formatList(up),
+        formatList(winners.slice(1)),
+        formatList([...winners, ...up.filter((id) => !winners.includes(id)).slice(0, 1)].sort()),
       ],
       next: tries.map(
         ({ candidate, voters, isLeader }) =>
-          `${candidate} gets the votes of ${listed([candidate, ...voters].sort())}: ${isLeader ? "it leads" : "no majority"}`,
+          `${candidate} gets the votes of ${formatList([candidate, ...voters].sort())}: ${isLeader ? "it leads" : "no majority"}`,
       ),
-      because:
+      explanation:
         "A server votes only for a log that is at least as up to date as its own: first the last terms count, then the lengths.",
     };
   },
@@ -111,20 +111,20 @@ function candidacy(
   down: NodeId | undefined,
 ) {
   for (const [i, id] of ids.entries()) leave(play, "old", id, term, logs[i] ?? []);
-  play.pass(20);
+  play.advance(20);
   if (down) play.sim.crash(down);
   play.stop();
   hurry(play, candidate, ids, term);
-  const isLeader = () => play.heard(candidate).some(({ message }) => message.type === "BecameLeader");
-  play.until(isLeader, 150);
-  const voters = play.arrived.flatMap(({ from, to, message }) =>
+  const isLeader = () => play.received(candidate).some(({ message }) => message.type === "BecameLeader");
+  play.runUntil(isLeader, 150);
+  const voters = play.delivered.flatMap(({ from, to, message }) =>
     to === candidate && message.type === "RequestVoteReply" && message.voteGranted ? [from] : [],
   );
   return { isLeader: isLeader(), voters: [...new Set(voters)] };
 }
 
 /** A server comes back after it has heard nothing for a while. */
-export const comesBack: Template<Exercise> = {
+export const comesBack: QuestionTemplate<Exercise> = {
   name: "12.7/comes-back",
   make(work, draw) {
     const { random } = draw;
@@ -137,18 +137,18 @@ export const comesBack: Template<Exercise> = {
     const led = () =>
       ids.flatMap((id) =>
         play
-          .heard(id)
+          .received(id)
           .flatMap(({ message }) => (message.type === "BecameLeader" ? [`${id} ${message.term}`] : [])),
       );
     hurry(play, leader, ids, 0);
-    if (!play.until(() => led().length > 0, 160)) return undefined;
+    if (!play.runUntil(() => led().length > 0, 160)) return undefined;
     play.sim.clock(leader).correct(play.sim.now);
-    play.pass(200);
-    play.part([away]);
+    play.advance(200);
+    play.partition([away]);
     play.stop();
-    play.pass(awayMs);
-    play.part([away], false);
-    play.pass(1_000);
+    play.advance(awayMs);
+    play.partition([away], false);
+    play.advance(1_000);
     const isSame = led().length === 1;
     const [stays, falls] = [`${leader} leads on in term 1.`, "There is a new election, in a later term."];
     return {
@@ -156,13 +156,13 @@ export const comesBack: Template<Exercise> = {
       run: [],
       question: `${away} is cut off from all others for ${awayMs} ms, and then comes back. What happens within the next second?`,
       answer: isSame ? stays : falls,
-      others: [stays, falls],
+      distractors: [stays, falls],
       next: isSame
         ? [`${leader} is still the leader of term 1`]
         : led()
             .filter((it) => it !== `${leader} 1`)
             .map((it) => it.replace(" ", " becomes the leader of term ")),
-      because: isSame
+      explanation: isSame
         ? preVote && awayMs > 300
           ? `${away} may not begin a term without a majority of PreVotes, so it comes back with term 1.`
           : `${away} was away for less than an election timeout.`

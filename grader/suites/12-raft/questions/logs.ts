@@ -1,11 +1,11 @@
 import type { NodeId } from "#lib/sim";
 import type { Exercise } from "#protocol/12-raft";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 import { numbered } from "../cluster/config.ts";
 import { alone, cluster, command, hurry, leave, logOf, type Raft, someTerms } from "./servers.ts";
 
 /** A leader crashes when some servers have its newest command. */
-export const survives: Template<Exercise> = {
+export const survives: QuestionTemplate<Exercise> = {
   name: "12.2/survives",
   make(work, draw) {
     const { random } = draw;
@@ -48,9 +48,9 @@ export const survives: Template<Exercise> = {
       run: told.run,
       question: `Now ${crashed.join(" and ")} ${crashed.length > 1 ? "crash" : "crashes"} for good, before n1 hears another answer. What becomes of x = ${value}?`,
       answer,
-      others: [all, none, some],
+      distractors: [all, none, some],
       next: told.next,
-      because:
+      explanation:
         answer === some
           ? "Only some of the servers that can win have the entry. A leader without it overwrites it."
           : answer === all
@@ -73,41 +73,41 @@ function succession(
   ids: readonly NodeId[],
   { next, reached, alsoDown, text }: Succession,
 ): "kept" | "lost" | undefined {
-  const leads = (id: NodeId) => play.heard(id).some(({ message }) => message.type === "BecameLeader");
+  const leads = (id: NodeId) => play.received(id).some(({ message }) => message.type === "BecameLeader");
   hurry(play, "n1", ids, 0);
-  if (!play.until(() => leads("n1"), 160)) return undefined;
+  if (!play.runUntil(() => leads("n1"), 160)) return undefined;
   play.sim.clock("n1").correct(play.sim.now);
-  play.pass(40);
+  play.advance(40);
   play.loses = (from, to, message) =>
     (message.type === "AppendEntries" && message.entries.length > 0 && !reached.includes(to)) ||
     (from !== "n1" && to === "n1");
-  play.say("n1", { type: "Propose", command: text });
-  play.pass(20);
+  play.send("n1", { type: "Propose", command: text });
+  play.advance(20);
   play.stop();
   for (const id of ["n1", ...alsoDown]) play.sim.crash(id);
   play.loses = undefined;
-  play.pass(20);
+  play.advance(20);
   hurry(play, next, ids, 1);
-  if (!play.until(() => leads(next), 160)) return undefined;
+  if (!play.runUntil(() => leads(next), 160)) return undefined;
   play.sim.clock(next).correct(play.sim.now);
-  play.say(next, { type: "Propose", command: "put y 1" });
-  play.pass(300);
+  play.send(next, { type: "Propose", command: "put y 1" });
+  play.advance(300);
   const applied = play
-    .heard(next)
+    .received(next)
     .flatMap(({ message }) => (message.type === "Apply" ? [message.command] : []));
   if (!applied.includes("put y 1")) return undefined;
   return applied.includes(text) ? "kept" : "lost";
 }
 
 /** A follower's log meets the entries of a new leader. */
-export const overwritten: Template<Exercise> = {
+export const overwritten: QuestionTemplate<Exercise> = {
   name: "12.2/overwritten",
   make(work, draw) {
     const { random } = draw;
     const play = alone(work, draw, "n2", numbered(3), { show: ["none"] });
     const own = someTerms(random, random.between(2, 6), 3);
     leave(play, "n1", "n2", 4, own);
-    play.pass(25);
+    play.advance(25);
     const prevLogIndex = random.between(0, Math.min(own.length + 1, 5));
     const isMatch = random.chance(0.75);
     const prevLogTerm = prevLogIndex === 0 ? 0 : (own[prevLogIndex - 1] ?? 3) + (isMatch ? 0 : 1);
@@ -118,28 +118,28 @@ export const overwritten: Template<Exercise> = {
     if (terms.length === 0 || terms.some((term) => term < prevLogTerm)) return undefined;
     const entries = terms.map((term, i) => command(term, `put x ${prevLogIndex + i + 1}`));
     play.stop();
-    play.say(
+    play.send(
       "n3",
       { type: "AppendEntries", term: 5, prevLogIndex, prevLogTerm, entries, leaderCommit: 0 },
       "n2",
     );
-    play.pass(60);
+    play.advance(60);
     const log = (its: readonly number[]) => (its.length === 0 ? "empty" : its.join(" "));
     const after = logOf(play, "n2").map(({ term }) => term);
     const where =
       prevLogIndex === 0 ? "at the start of the log" : `after entry ${prevLogIndex} of term ${prevLogTerm}`;
-    const reply = play.heard("n3").at(-1)?.message;
+    const reply = play.received("n3").at(-1)?.message;
     if (reply?.type !== "AppendEntriesReply") return undefined;
     return {
       setting: `The log of n2 has entries of these terms: ${log(own)}. Now n3 leads term 5.`,
       run: [],
       question: `n3 sends n2 ${terms.length === 1 ? "an entry of term" : "entries of the terms"} ${log(terms)}, to go ${where}. What are the terms in n2's log then?`,
       answer: log(after),
-      others: [log([...own.slice(0, prevLogIndex), ...terms]), log(own), log([...own, ...terms])],
+      distractors: [log([...own.slice(0, prevLogIndex), ...terms]), log(own), log([...own, ...terms])],
       next: [
         `n2 answers: ${reply.success ? `success, equal up to entry ${reply.matchIndex}` : "no success"}. Its log is ${log(after)}.`,
       ],
-      because: !reply.success
+      explanation: !reply.success
         ? "n2 has no such entry before the new ones, so it refuses them all."
         : log(after) === log(own)
           ? "n2 has these entries already. A follower removes entries only where they differ from the leader's."
@@ -149,7 +149,7 @@ export const overwritten: Template<Exercise> = {
 };
 
 /** A leader hears how far the other logs are. What is committed? */
-export const committed: Template<Exercise> = {
+export const committed: QuestionTemplate<Exercise> = {
   name: "12.2/committed",
   make(work, draw) {
     const { random } = draw;
@@ -158,30 +158,30 @@ export const committed: Template<Exercise> = {
     const old = someTerms(random, random.between(2, 4), 2);
     play.sim.clock("n1").drift(0, 6);
     leave(play, "n5", "n1", 2, old);
-    const isAsked = () => play.heard("n2").some(({ message }) => message.type === "RequestVote");
-    if (!play.until(isAsked, 60)) return undefined;
+    const isAsked = () => play.received("n2").some(({ message }) => message.type === "RequestVote");
+    if (!play.runUntil(isAsked, 60)) return undefined;
     play.sim.clock("n1").correct(play.sim.now);
     for (const id of ["n2", "n3"])
-      play.say(id, { type: "RequestVoteReply", term: 3, voteGranted: true }, "n1");
-    if (!play.until(() => play.heard("n1").some(({ message }) => message.type === "BecameLeader"), 60))
+      play.send(id, { type: "RequestVoteReply", term: 3, voteGranted: true }, "n1");
+    if (!play.runUntil(() => play.received("n1").some(({ message }) => message.type === "BecameLeader"), 60))
       return undefined;
     const own = random.between(1, 3);
-    for (let i = 0; i < own; i++) play.say("n1", { type: "Propose", command: `put y ${i}` });
-    play.pass(30);
+    for (let i = 0; i < own; i++) play.send("n1", { type: "Propose", command: `put y ${i}` });
+    play.advance(30);
     const terms = logOf(play, "n1").map(({ term }) => term);
     // A no-op of a design's own would be one more entry.
     if (terms.length !== old.length + own) return undefined;
     const matches = ids.slice(1).map(() => random.between(1, terms.length));
     play.stop();
     for (const [i, matchIndex] of matches.entries())
-      play.say(
+      play.send(
         ids[i + 1] as NodeId,
         { type: "AppendEntriesReply", term: 3, success: true, matchIndex, hintIndex: 0 },
         "n1",
       );
-    play.pass(60);
+    play.advance(60);
     const applied = play
-      .heard("n1")
+      .received("n1")
       .flatMap(({ message }) => (message.type === "Apply" ? [message.index] : []));
     const upTo = Math.max(0, ...applied);
     const said = (index: number) =>
@@ -192,7 +192,7 @@ export const committed: Template<Exercise> = {
       run: matches.map((match, i) => `${ids[i + 1]} → n1  my log is equal to yours up to entry ${match}`),
       question: "Which entries does n1 commit?",
       answer: said(upTo),
-      others: [
+      distractors: [
         said(counted),
         said(Math.max(...matches)),
         said(Math.min(...matches)),
@@ -202,7 +202,7 @@ export const committed: Template<Exercise> = {
       next: [
         upTo === 0 ? "n1 tells its application nothing." : `n1 lets its application apply ${said(upTo)}.`,
       ],
-      because:
+      explanation:
         upTo === counted
           ? `A majority has entry ${upTo}, which is of n1's own term. So it is committed, and all before it.`
           : `A majority has entry ${counted}, but that is of term ${terms[counted - 1]}. A leader counts copies only for entries of its own term.`,

@@ -1,8 +1,8 @@
 import type { Random } from "#lib/random";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Entry, Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
-import type { Draw } from "../../../course/question.ts";
-import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import type { QuestionDraw } from "../../../course/question.ts";
+import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
 import { config } from "../cluster/config.ts";
 
 export type Raft = QuestionRun<RaftMessage>;
@@ -12,9 +12,9 @@ const quiet = { hide: /'s app/ };
 
 export function cluster(
   work: Exercise,
-  draw: Draw,
+  draw: QuestionDraw,
   members: readonly NodeId[],
-  options: Partial<PlayOptions & RaftConfig> = {},
+  options: Partial<QuestionRunOptions & RaftConfig> = {},
 ) {
   const node = () => new work.Raft({ ...config, ...options, members }) as AnyNode;
   return new QuestionRun<RaftMessage>(draw, {
@@ -30,10 +30,10 @@ export function cluster(
 /** One real server. The others are played. */
 export function alone(
   work: Exercise,
-  draw: Draw,
+  draw: QuestionDraw,
   self: NodeId,
   members: readonly NodeId[],
-  options: Partial<PlayOptions> = {},
+  options: Partial<QuestionRunOptions> = {},
 ): Raft {
   return new QuestionRun<RaftMessage>(draw, {
     nodes: { [self]: () => new work.Raft({ ...config, members }) as AnyNode },
@@ -53,7 +53,7 @@ export function someTerms(random: Random, length: number, latest: number): numbe
 /** What a leader of an earlier term left in a server's log. */
 export function leave(play: Raft, from: NodeId, to: NodeId, term: number, terms: readonly number[]): void {
   const entries = terms.map((it, i) => command(it, `put x ${i + 1}`));
-  play.say(
+  play.send(
     from,
     { type: "AppendEntries", term, prevLogIndex: 0, prevLogTerm: 0, entries, leaderCommit: 0 },
     to,
@@ -76,5 +76,5 @@ export function hurry(play: Raft, id: NodeId, ids: readonly NodeId[], term: numb
     entries: [],
     leaderCommit: 0,
   } as const;
-  for (const to of ids) play.say("old", heartbeat, to);
+  for (const to of ids) play.send("old", heartbeat, to);
 }

@@ -6,7 +6,7 @@ import {
   type ShardMessage,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 type Message = ServerMessage | ShardMessage;
@@ -16,11 +16,11 @@ const put = (value: number): Operation => ({ op: "put", key: "x", value });
 const digits = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 
 function request(play: QuestionRun<Message>, client: NodeId, server: NodeId, operation: Operation): void {
-  play.say(client, { type: "Request", client, seq: 1, operation }, server);
+  play.send(client, { type: "Request", client, seq: 1, operation }, server);
 }
 
 function resultOf(play: QuestionRun<Message>, client: NodeId): string | undefined {
-  const last = play.heard(client).at(-1)?.message;
+  const last = play.received(client).at(-1)?.message;
   return last?.type === "Reply" ? String(last.result ?? "nothing") : undefined;
 }
 
@@ -29,21 +29,21 @@ function logsOf(play: QuestionRun<Message>, groups: readonly (readonly NodeId[])
   let seenCount = 0;
   let index = 0;
   for (const group of groups)
-    for (const id of group) play.say(id, { type: "Leads", term: 1, leader: group[0]! });
+    for (const id of group) play.send(id, { type: "Leads", term: 1, leader: group[0]! });
   return (ms) => {
-    for (const endMs = play.sim.now + ms; play.sim.now < endMs; play.pass(5)) {
-      for (const { from, message } of play.arrived.slice(seenCount)) {
+    for (const endMs = play.sim.now + ms; play.sim.now < endMs; play.advance(5)) {
+      for (const { from, message } of play.delivered.slice(seenCount)) {
         if (message.type !== "Propose") continue;
         const apply = { type: "Apply", index: ++index, entry: message.entry } as Message;
-        for (const id of groups.find((it) => it.includes(from)) ?? []) play.say(id, apply);
+        for (const id of groups.find((it) => it.includes(from)) ?? []) play.send(id, apply);
       }
-      seenCount = play.arrived.length;
+      seenCount = play.delivered.length;
     }
   };
 }
 
 /** A client without a reply asks the next leader. */
-export const retry: Template<Exercise> = {
+export const retry: QuestionTemplate<Exercise> = {
   name: "13.3/retry",
   make(work, draw) {
     const { random } = draw;
@@ -73,7 +73,7 @@ export const retry: Template<Exercise> = {
     play.sim.crash("n1");
     play.stop();
     play.loses = undefined;
-    play.say("n2", { type: "Leads", term: 2, leader: "n2" });
+    play.send("n2", { type: "Leads", term: 2, leader: "n2" });
     ask("c1", "n2", own);
     ask("c4", "n2", get);
     const [result, value] = [resultOf(play, "c1"), resultOf(play, "c4")];
@@ -86,12 +86,12 @@ export const retry: Template<Exercise> = {
       question:
         "n2 becomes the leader, and c1 sends its request again, to n2. Then c4 reads x. What happens?",
       answer: said(result, value),
-      others: [
+      distractors: [
         said(true, b),
         ...[value, c, a].filter((x) => Number(x) !== b).flatMap((x) => [said(false, x), said(true, x)]),
       ],
       next: play.next(),
-      because: hasArrived
+      explanation: hasArrived
         ? "c1's request was in the log, and only the reply got lost. So n2's store has c1's session, too. It gives the first result again, and changes nothing."
         : "c1's request never reached the log, so no session knows it. n2 carries it out now, after c3's put.",
     };
@@ -99,7 +99,7 @@ export const retry: Template<Exercise> = {
 };
 
 /** Two reads race with the log's answers. */
-export const reads: Template<Exercise> = {
+export const reads: QuestionTemplate<Exercise> = {
   name: "13.4/reads",
   make(work, draw) {
     const { random } = draw;
@@ -112,28 +112,28 @@ export const reads: Template<Exercise> = {
     const values = random.shuffle(digits).map((it) => 10 * it);
     const apply = (index: number) => {
       const operation = put(values[index]!);
-      play.say("n1", {
+      play.send("n1", {
         type: "Apply",
         index,
         entry: { type: "Command", client: "writer", seq: index, operation },
       });
-      play.pass(30);
+      play.advance(30);
     };
-    play.say("n1", { type: "Leads", term: 2, leader: "n1" });
+    play.send("n1", { type: "Leads", term: 2, leader: "n1" });
     apply(1);
     const clients = random.shuffle(["c1", "c2"]);
     for (const client of clients) {
       request(play, client, "n1", get);
-      play.pass(20);
+      play.advance(20);
     }
     const asked = play
-      .heard("n1")
+      .received("n1")
       .flatMap(({ message }) => (message.type === "ReadIndex" ? [message.read] : []));
     if (asked.length !== 2) return undefined;
     const indexes = random.pick([[2], [3], [2, 2], [2, 3], [3, 3]]);
     for (const [i, index] of indexes.entries())
-      play.say("n1", { type: "ReadState", read: asked[i]!, index, leaseMs: 0 });
-    play.pass(10);
+      play.send("n1", { type: "ReadState", read: asked[i]!, index, leaseMs: 0 });
+    play.advance(10);
     play.stop();
     apply(2);
     apply(3);
@@ -145,9 +145,9 @@ export const reads: Template<Exercise> = {
       run: play.run,
       question: `The log still brings entry 2, which puts ${values[2]}, and a little later entry 3, which puts ${values[3]}. Then n1 hears nothing more from its log. What does ${client} get from n1?`,
       answer: resultOf(play, client) ?? "no reply",
-      others: ["no reply", ...values.slice(1, 4).map(String)],
+      distractors: ["no reply", ...values.slice(1, 4).map(String)],
       next: play.next(),
-      because:
+      explanation:
         place < indexes.length
           ? `The ReadState for ${client}'s read names index ${indexes[place]}. So n1 replies as soon as it has applied this entry.`
           : `The log has answered only a question that n1 asked before ${client}'s read arrived. Another server may have become the leader in between, so n1 must not reply.`,
@@ -159,7 +159,7 @@ export const reads: Template<Exercise> = {
 const withoutState = (line: string) => line.replace("Handover result = null", "Handover");
 
 /** Two puts race with the move of their shard, and a message of the move gets lost. */
-export const moves: Template<Exercise> = {
+export const moves: QuestionTemplate<Exercise> = {
   name: "13.6/moves",
   make(work, draw) {
     const { random } = draw;
@@ -180,7 +180,7 @@ export const moves: Template<Exercise> = {
       random.pick(["a1", "b1", "b1"]),
     ];
     const lost = random.pick(["Handover", "HandoverOk", "HandoverOk"]);
-    const order = () => play.say("d", { type: "Move", move }, "a1");
+    const order = () => play.send("d", { type: "Move", move }, "a1");
     const race = [() => request(play, "c1", "a1", put(one)), order];
     play.loses = (_from, _to, { type }) => type === lost;
     for (const step of isEarly ? race : race.toReversed()) {
@@ -206,9 +206,9 @@ export const moves: Template<Exercise> = {
       run: play.run.map(withoutState),
       question: `d repeats Move, and the move ends. ${asksAgain ? "c1 sends its request again, to b1, but c2 doesn't ask again" : "Neither client asks again"}. What does c3 then read at b1?`,
       answer,
-      others: [String(one), String(two), "nothing"],
+      distractors: [String(one), String(two), "nothing"],
       next: play.next().map(withoutState),
-      because: [
+      explanation: [
         isEarly
           ? "c1's put came before the Freeze, so it travels with the shard."
           : "c1's put came after the Freeze, and got WrongGroup.",

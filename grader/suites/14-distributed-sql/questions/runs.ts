@@ -1,8 +1,8 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import type { Draw, Template } from "../../../course/question.ts";
-import { type PlayOptions, QuestionRun } from "../../../practice/quiz/question-run.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
+import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
 import { accounts, opening, shards, store } from "../cluster/reference-nodes.ts";
 
 type Bank = QuestionRun<GatewayMessage>;
@@ -14,7 +14,7 @@ const ids = Object.keys(shardOf);
 const config = { shards, oracle: "oracle", retryMs: 300, lockTtlMs: 1_000 };
 
 /** The oracle, the shards, and the gateways g1 and g2. If `options` has clients of these names, the template speaks for the gateways. */
-function bank(work: Exercise, draw: Draw, options: Omit<PlayOptions, "nodes">): Bank {
+function bank(work: Exercise, draw: QuestionDraw, options: Omit<QuestionRunOptions, "nodes">): Bank {
   const given = Object.entries(store(accounts(ids))).map(([id, make]) => [id, () => make(work)]);
   const gateway = () => new work.Gateway(config) as AnyNode;
   const gateways = options.clients ? {} : { g1: gateway, g2: gateway };
@@ -27,7 +27,7 @@ const transfer = (from: string, to: string, amount: number) =>
 const select = (id: string) => `SELECT * FROM accounts WHERE id = '${id}';`;
 
 function execute(play: Bank, gateway: NodeId, sql: string): void {
-  play.say(gateway, {
+  play.send(gateway, {
     type: "Execute",
     requestId: `${gateway}.${play.sim.now}`,
     sql: `BEGIN; ${sql} COMMIT;`,
@@ -37,15 +37,15 @@ function execute(play: Bank, gateway: NodeId, sql: string): void {
 /** Goes on without faults until g2 has read its rows, and gives their balances. */
 function balances(play: Bank): number[] | undefined {
   play.loses = undefined;
-  play.until(() => play.heard("g2").length > 0);
-  const told = play.heard("g2")[0]?.message;
+  play.runUntil(() => play.received("g2").length > 0);
+  const told = play.received("g2")[0]?.message;
   return told?.type === "Executed"
     ? told.results.map((rows) => Number((rows as Row[])[0]?.balance))
     : undefined;
 }
 
 /** The commands of one transaction arrive late, twice, or never. */
-export const late: Template<Exercise> = {
+export const late: QuestionTemplate<Exercise> = {
   name: "14.3/late",
   make(work, draw) {
     const { random } = draw;
@@ -71,22 +71,22 @@ export const late: Template<Exercise> = {
     const lost = ["Commit", "Rollback"].filter(() => random.chance(0.3));
     play.loses = (_from, _to, { type }) => lost.includes(type);
     for (const command of commands) {
-      play.say(command === rollback ? "g2" : "g1", command, "s1");
-      play.pass(30);
+      play.send(command === rollback ? "g2" : "g1", command, "s1");
+      play.advance(30);
     }
     play.stop();
-    play.say("g2", { type: "Get", startTs: 9, key }, "s1");
-    play.pass(50);
-    const reply = play.heard("g2").at(-1)?.message;
+    play.send("g2", { type: "Get", startTs: 9, key }, "s1");
+    play.advance(50);
+    const reply = play.received("g2").at(-1)?.message;
     const end = commands.find((it) => it !== prewrite && !lost.includes(it.type));
     return {
       setting: `A holds ${opening}, and is the primary of g1's transaction 5. g2 was blocked by one of that transaction's secondaries until the lock TTL expired. The network delays and duplicates messages. Every command below is for A, and replies aren't shown.`,
       run: play.run,
       question: "Now g2 reads A with timestamp 9. What does s1 reply?",
       answer: reply?.type === "Value" ? `Value ${reply.row?.balance}` : "Locked",
-      others: [`Value ${opening}`, `Value ${balance}`, "Locked"],
+      distractors: [`Value ${opening}`, `Value ${balance}`, "Locked"],
       next: play.next(),
-      because: end
+      explanation: end
         ? `The ${end.type} fixed transaction 5's outcome at A. s1 records that outcome, so the transaction's later commands have no effect.`
         : "Neither a Commit nor a Rollback has arrived, so the intent is still there. It could commit before 9, so s1 can't tell yet which version belongs in the snapshot.",
     };
@@ -94,7 +94,7 @@ export const late: Template<Exercise> = {
 };
 
 /** A reader begins somewhere in the middle of two deposits, and its Get is late. */
-export const snapshot: Template<Exercise> = {
+export const snapshot: QuestionTemplate<Exercise> = {
   name: "14.4/snapshot",
   make(work, draw) {
     const { random } = draw;
@@ -109,31 +109,31 @@ export const snapshot: Template<Exercise> = {
     play.sim.at(random.pick([12, 52, 67, 127, 172, 187, 202]), () => execute(play, "g2", select("A")));
     for (const amount of amounts) {
       execute(play, "g1", change("A", `+ ${amount}`));
-      play.pass(120);
+      play.advance(120);
     }
     play.stop();
     balances(play);
     // The first row, because a gateway that locks what it reads may begin again.
-    const found = play.arrived.find(({ to, message }) => to === "g2" && message.type === "Value")?.message;
+    const found = play.delivered.find(({ to, message }) => to === "g2" && message.type === "Value")?.message;
     if (found?.type !== "Value") return undefined;
-    const [ts] = play.arrived.flatMap(({ to, message }) =>
+    const [ts] = play.delivered.flatMap(({ to, message }) =>
       to === "g2" && "ts" in message ? [message.ts] : [],
     );
-    const hasWaited = play.arrived.some(({ message }) => message.type === "Locked");
+    const hasWaited = play.delivered.some(({ message }) => message.type === "Locked");
     return {
       setting: `A holds ${opening}. g1 makes two deposits into A, one after the other, while g2 tries to read it. g1's reads and s1's replies to g1 aren't shown.`,
       run: play.run,
       question: "The gateways retransmit what was lost. Which balance does s1 return for g2's Get?",
       answer: String(found.row?.balance),
-      others: [0, amounts[0], amounts[0] + amounts[1]].map((it) => String(opening + it)),
+      distractors: [0, amounts[0], amounts[0] + amounts[1]].map((it) => String(opening + it)),
       next: play.next(),
-      because: `g2 reads from the snapshot at ${ts}, however late its Get arrives, so it sees the deposits whose commitTs is below ${ts}.${hasWaited ? " The intent only makes g2 wait until s1 learns that commitTs." : ""}`,
+      explanation: `g2 reads from the snapshot at ${ts}, however late its Get arrives, so it sees the deposits whose commitTs is below ${ts}.${hasWaited ? " The intent only makes g2 wait until s1 learns that commitTs." : ""}`,
     };
   },
 };
 
 /** A gateway breaks down in the middle of a commit. */
-export const dead: Template<Exercise> = {
+export const dead: QuestionTemplate<Exercise> = {
   name: "14.5/dead",
   make(work, draw) {
     const { random } = draw;
@@ -153,7 +153,7 @@ export const dead: Template<Exercise> = {
     let count = 0;
     play.loses = (_from, _to, { type }) => type === lost && ++count === place;
     execute(play, "g1", transfer(payer, payee, amount));
-    play.pass(120);
+    play.advance(120);
     play.sim.crash("g1");
     play.stop();
     execute(play, "g2", select(payer) + select(payee));
@@ -165,14 +165,14 @@ export const dead: Template<Exercise> = {
       run: play.run,
       question: "g1 never comes back. Now g2 reads both accounts. What does g2 find?",
       answer: said(found),
-      others: [
+      distractors: [
         [opening, opening],
         [opening - amount, opening + amount],
         [opening - amount, opening],
         undefined,
       ].map(said),
       next: play.next(),
-      because:
+      explanation:
         found?.[0] === opening
           ? "No Commit reached the primary. When the lock TTL expires, g2 sends the primary a Rollback, which aborts the whole transfer, and then rolls back the lock that was in its way."
           : "The Commit reached the primary, so the transfer passed its commit point. g2's Rollback there is answered with Committed, and g2 rolls the secondary forward.",
@@ -181,7 +181,7 @@ export const dead: Template<Exercise> = {
 };
 
 /** Two transfers have locked one row each. */
-export const circle: Template<Exercise> = {
+export const circle: QuestionTemplate<Exercise> = {
   name: "14.6/circle",
   make(work, draw) {
     const { random } = draw;
@@ -198,14 +198,14 @@ export const circle: Template<Exercise> = {
     play.sim.slow(older, random.pick([0, 20]));
     for (const id of [older, younger]) {
       execute(play, id, id === "g1" ? transfer("A", "B", 10) : transfer("B", "A", 10));
-      play.pass(15);
+      play.advance(15);
     }
-    play.pass(100);
+    play.advance(100);
     if (gone) play.sim.crash(gone);
     play.stop();
     play.loses = undefined;
-    const rollback = () => play.arrived.find(({ message }) => message.type === "Rollback");
-    if (!play.until(() => rollback() !== undefined)) return undefined;
+    const rollback = () => play.delivered.find(({ message }) => message.type === "Rollback");
+    if (!play.runUntil(() => rollback() !== undefined)) return undefined;
     const said = (id: unknown, waits: boolean) =>
       `${id}, ${waits ? "when the lock TTL expires" : "as soon as it hits the lock"}`;
     return {
@@ -214,9 +214,9 @@ export const circle: Template<Exercise> = {
       run: play.run,
       question: "No more messages are lost. Which gateway aborts the other's transaction, and when?",
       answer: said(rollback()?.from, play.sim.now > config.lockTtlMs),
-      others: ["g1", "g2"].flatMap((id) => [said(id, true), said(id, false)]),
+      distractors: ["g1", "g2"].flatMap((id) => [said(id, true), said(id, false)]),
       next: play.next(12),
-      because:
+      explanation:
         gone === older
           ? `${younger}'s transaction is the younger one, and ${younger} can't know that ${older} is dead, so it waits for the lock TTL to expire.`
           : `${older}'s transaction is the older one, so it wounds the younger one instead of waiting. It doesn't matter which took its lock first.`,

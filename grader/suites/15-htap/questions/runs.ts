@@ -1,7 +1,7 @@
 import type { Query } from "#lib/query";
 import type { AnyNode } from "#lib/sim";
 import type { Exercise, ReaderMessage } from "#protocol/15-htap";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { Ledger } from "../cluster/answer-history.ts";
 import { type RowMessage, RowStore } from "../cluster/row-store.ts";
@@ -20,12 +20,12 @@ const columnStore = (work: Exercise) => () =>
   new work.ColumnStore({ rowStore: "db", fetchMs: 500, mergeAt: 10, rowsPerChunk: 4 }) as AnyNode;
 
 function totalOf(play: QuestionRun<Message>): string {
-  const told = play.heard("r1")[0]?.message;
+  const told = play.received("r1")[0]?.message;
   return told && "rows" in told ? String(told.rows[0]?.balance) : silence;
 }
 
 /** Entries get lost, or come twice. */
-export const gaps: Template<Exercise> = {
+export const gaps: QuestionTemplate<Exercise> = {
   name: "15.3/gaps",
   make(work, draw) {
     const { random } = draw;
@@ -43,19 +43,19 @@ export const gaps: Template<Exercise> = {
     const lost = random.between(1, 3);
     for (const [i, position] of sent.entries()) {
       play.loses = () => i === lost;
-      play.say("db", { type: "Entries", entries: [ledger.entries[position - 1]!] }, "col");
-      play.pass(5);
+      play.send("db", { type: "Entries", entries: [ledger.entries[position - 1]!] }, "col");
+      play.advance(5);
     }
     play.loses = undefined;
     play.stop();
-    play.pass(60);
+    play.advance(60);
     play.sim.crash("col");
     play.sim.restart("col");
     const after = random.between(1, 3);
-    play.say("r1", { type: "Select", seq: 1, query, after }, "col");
-    play.pass(150);
+    play.send("r1", { type: "Select", seq: 1, query, after }, "col");
+    play.advance(150);
     const position = Math.max(
-      ...play.heard("db").map(({ message }) => (message.type === "Fetch" ? message.after : 0)),
+      ...play.received("db").map(({ message }) => (message.type === "Fetch" ? message.after : 0)),
     );
     return {
       setting:
@@ -63,15 +63,18 @@ export const gaps: Template<Exercise> = {
       run: play.run,
       question: `The messages on their way arrive in this order, and db sends no more. Later, col crashes and starts again. Then r1 asks col for the sum of all balances, at position ${after} or later. What does r1 get?`,
       answer: totalOf(play),
-      others: [silence, ...[4, after, 3, 2, 1].map((it) => String(ledger.answer(query, it)[0]?.balance))],
+      distractors: [
+        silence,
+        ...[4, after, 3, 2, 1].map((it) => String(ledger.answer(query, it)[0]?.balance)),
+      ],
       next: play.next(10),
-      because: `col takes only the entry that follows its position, and saves it at once. So col is at position ${position}, also after the crash. ${position < after ? `col can't answer until it has entry ${after}.` : "That is far enough, so col adds up the newest balance that it has of each account."}`,
+      explanation: `col takes only the entry that follows its position, and saves it at once. So col is at position ${position}, also after the crash. ${position < after ? `col can't answer until it has entry ${after}.` : "That is far enough, so col adds up the newest balance that it has of each account."}`,
     };
   },
 };
 
 /** A question races with the writes, and the copy falls behind. */
-export const fresh: Template<Exercise> = {
+export const fresh: QuestionTemplate<Exercise> = {
   name: "15.4/fresh",
   make(work, draw) {
     const { random } = draw;
@@ -84,16 +87,16 @@ export const fresh: Template<Exercise> = {
       show: ["position", "balance"],
       hide: /timer|Fetch|db's app/,
     });
-    play.pass(20);
+    play.advance(20);
     const balances = random.shuffle(tens).slice(0, 3);
     const [copied, askedAt] = [random.between(1, 2), random.between(1, 3)];
     const lost = random.chance(0.15) ? "ReadState" : "Select";
     for (const [i, balance] of balances.entries()) {
       play.loses = (_from, _to, { type }) => type === lost || (type === "Entries" && i >= copied);
-      play.say("db", { type: "Write", changes: changes("ann", balance) });
-      play.pass(30);
-      if (i + 1 === askedAt) play.say("r1", { type: "Ask", seq: 1, query, engine: "columns" });
-      play.pass(30);
+      play.send("db", { type: "Write", changes: changes("ann", balance) });
+      play.advance(30);
+      if (i + 1 === askedAt) play.send("r1", { type: "Ask", seq: 1, query, engine: "columns" });
+      play.advance(30);
     }
     const isBehind = copied < askedAt;
     // If db stayed up beside a copy that is far enough, more than one answer would be fresh.
@@ -101,16 +104,16 @@ export const fresh: Template<Exercise> = {
     if (isDown) play.sim.crash("db");
     play.stop();
     play.loses = undefined;
-    play.until(() => totalOf(play) !== silence, 1_200);
+    play.runUntil(() => totalOf(play) !== silence, 1_200);
     return {
       setting:
         "The row store db has a single account, and changes its balance three times. Meanwhile, the office asks the reader r1 for the balance, from the column store col. From time to time, col sends a Fetch, and db replies with all missing entries in one message.",
       run: play.run,
       question: `${isDown ? "db stays down, but the" : "The"} network loses nothing more. What does the office get?`,
       answer: totalOf(play),
-      others: [silence, ...balances.map(String)],
+      distractors: [silence, ...balances.map(String)],
       next: play.next(6),
-      because:
+      explanation:
         lost === "ReadState"
           ? "r1 never learns db's position, and no other node knows which position is fresh. So r1 can only keep asking."
           : `A fresh answer needs position ${askedAt}, and col is at ${copied}. ${!isBehind ? "So col answers the repeated Select with all that it has, and doesn't need db." : isDown ? "Only db has what col lacks, so col waits rather than give an old answer." : "So col waits until its next Fetch has brought all that it lacks."}`,

@@ -1,7 +1,7 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision } from "#protocol/16-nosql-models";
-import type { Draw, Template } from "../../../course/question.ts";
-import { choices, listed } from "../../../practice/quiz/choices.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
+import { combinations, formatList } from "../../../practice/quiz/choices.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const devices = ["n1", "n2", "n3"];
@@ -17,7 +17,7 @@ class Card {
   readonly edits = new Map<string, string | undefined>();
   #seq = 0;
 
-  constructor(work: Exercise, draw: Draw) {
+  constructor(work: Exercise, draw: QuestionDraw) {
     const replica = (id: NodeId) => () =>
       new work.Replica({ peers: devices.filter((it) => it !== id), syncMs }) as AnyNode;
     this.play = new QuestionRun(draw, {
@@ -51,12 +51,12 @@ class Card {
     const { play } = this;
     play.loses = (from, to, { type }) =>
       type === "Changes" ? from !== device || !peers.includes(to) : isLost && type === "BulkDocs";
-    play.pass(1.5 * syncMs - (play.sim.now % syncMs));
+    play.advance(1.5 * syncMs - (play.sim.now % syncMs));
     play.loses = () => true;
   }
 
   /** Each writer edits the card, and offers it to a peer. False if a writer has met a conflict: a reader couldn't tell which leaf it edits. */
-  editAt(writers: readonly NodeId[], { random }: Draw): boolean {
+  editAt(writers: readonly NodeId[], { random }: QuestionDraw): boolean {
     return writers.every((device) => {
       const [leaf, second] = this.leaves(device);
       this.edit(device, leaf);
@@ -68,19 +68,19 @@ class Card {
   /** Lets all devices sync, and gives the numbers in the leaves of this one. */
   inTheEnd(device: NodeId): string[] {
     this.play.loses = undefined;
-    this.play.pass(5 * syncMs);
+    this.play.advance(5 * syncMs);
     return this.leaves(device).map(phoneOf).sort();
   }
 
   #ask(device: NodeId, message: ReplicaMessage): ReplicaMessage | undefined {
-    this.play.say(device, message);
-    this.play.pass(15);
-    return this.play.heard(device).at(-1)?.message;
+    this.play.send(device, message);
+    this.play.advance(15);
+    return this.play.received(device).at(-1)?.message;
   }
 }
 
 /** Which edits knew of each other? */
-export const leaves: Template<Exercise> = {
+export const leaves: QuestionTemplate<Exercise> = {
   name: "16.3/leaves",
   make(work, draw) {
     const card = new Card(work, draw);
@@ -91,24 +91,24 @@ export const leaves: Template<Exercise> = {
     if (second) return undefined;
     card.edit(last, leaf);
     card.play.stop();
-    const answer = listed(card.inTheEnd("n1"));
+    const answer = formatList(card.inTheEnd("n1"));
     const edits = [...card.edits].slice(1).map(([phone, old]) => `${phone} is an edit of ${old}`);
     return {
       setting,
       run: card.play.run,
       question: "Now all devices are online, and sync. Which numbers are in the card's leaves in the end?",
       answer,
-      others: [0, 1, 2]
-        .flatMap((count) => choices(["222", "333"], count))
-        .map((some) => listed([...some, "444"])),
+      distractors: [0, 1, 2]
+        .flatMap((count) => combinations(["222", "333"], count))
+        .map((some) => formatList([...some, "444"])),
       next: card.play.next(),
-      because: `${edits[0]}, ${edits[1]}, and ${edits[2]}. Each revision that no device has edited further stays a leaf, even if it isn't the winner.`,
+      explanation: `${edits[0]}, ${edits[1]}, and ${edits[2]}. Each revision that no device has edited further stays a leaf, even if it isn't the winner.`,
     };
   },
 };
 
 /** An edit races with the revisions of other devices. */
-export const outdated: Template<Exercise> = {
+export const outdated: QuestionTemplate<Exercise> = {
   name: "16.3/outdated",
   make(work, draw) {
     const { random } = draw;
@@ -130,9 +130,9 @@ export const outdated: Template<Exercise> = {
       run: card.play.run,
       question: `Alice opened the card on ${own} while it showed ${phone}. Only now does she save a new number there, as an edit of this revision. After that, all devices sync. What happens?`,
       answer: !isTaken ? refuses : left.length > 1 ? conflict : alone,
-      others: [refuses, conflict, alone],
+      distractors: [refuses, conflict, alone],
       next: card.play.next(isTaken ? 6 : 2),
-      because: isTaken
+      explanation: isTaken
         ? `No edit of ${phone} has reached ${own}, so ${phone} is still a leaf there. ${left.length > 1 ? `But Alice's edit doesn't come from ${left.slice(0, -1).join(" or ")}, so the card ends with ${left.length} leaves.` : "All other revisions are in the line of Alice's edit, so there is no conflict."}`
         : `A revision that comes from ${phone} has reached ${own} in the meantime. So ${phone} is no longer a leaf there, and Alice has to read the card again.`,
     };

@@ -1,6 +1,6 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, MemberMessage, News } from "#protocol/17-failures-and-rebalancing";
-import type { Template } from "../../../course/question.ts";
+import type { QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 
 const members = ["n1", "n2", "n3", "n4"];
@@ -15,7 +15,7 @@ const config = {
 };
 
 /** A member asks for help, and another member crashes in the middle of it. */
-export const around: Template<Exercise> = {
+export const around: QuestionTemplate<Exercise> = {
   name: "17.3/around",
   make(work, draw) {
     const { random } = draw;
@@ -32,21 +32,21 @@ export const around: Template<Exercise> = {
     play.loses = (from, to, message) =>
       ("asker" in message ? message.asker : from) === "n1" &&
       lost.includes(sent.push({ to, type: message.type }) - 1);
-    if (!play.until(() => sent.length > 0)) return undefined;
+    if (!play.runUntil(() => sent.length > 0)) return undefined;
     const [target, endMs] = [sent[0]!.to, play.sim.now + config.periodMs];
-    play.pass(config.ackMs + 10 * hopCount + 5);
+    play.advance(config.ackMs + 10 * hopCount + 5);
     play.sim.crash(gone);
     play.stop();
     play.loses = undefined;
     play.sim.runUntil(endMs);
     const helpers = members.filter((id) => id !== "n1" && id !== target);
     const through = helpers.filter((id) =>
-      play.arrived.some(
+      play.delivered.some(
         ({ from, to, message }) =>
           from === id && to === "n1" && message.type === "Ack" && message.asker === to,
       ),
     );
-    const isSilent = play.heard("n1").some(({ message }) => message.type === "Silent");
+    const isSilent = play.received("n1").some(({ message }) => message.type === "Silent");
     if (!isSilent && through.length === 0) return undefined;
     const said = (some: readonly NodeId[]) =>
       some.length === 0
@@ -58,9 +58,9 @@ export const around: Template<Exercise> = {
       run: play.run,
       question: `${gone} stays down, but the network delivers what is on its way, and loses nothing more. Does n1 call ${target} silent at the end of this period?`,
       answer: said(isSilent ? [] : through),
-      others: [[], helpers, helpers.slice(0, 1), helpers.slice(1)].map(said),
+      distractors: [[], helpers, helpers.slice(0, 1), helpers.slice(1)].map(said),
       next: play.next().filter((line) => !line.includes("on its way")),
-      because: isSilent
+      explanation: isSilent
         ? gone === target
           ? `${target} crashed before a Ping reached it, so the helpers have no Ack to pass on.`
           : `One helper has crashed, and the way through the other helper has lost a message. ${target} is alive, but n1 can't tell.`
@@ -74,7 +74,7 @@ export const around: Template<Exercise> = {
 const text = ({ status, incarnation }: News) => `${status}, incarnation ${incarnation}`;
 
 /** Rumors race with each other, and with the time that a suspect has. */
-export const rumors: Template<Exercise> = {
+export const rumors: QuestionTemplate<Exercise> = {
   name: "17.4/rumors",
   make(work, draw) {
     const { random } = draw;
@@ -97,20 +97,20 @@ export const rumors: Template<Exercise> = {
     const contradiction = about("alive", 1);
     const all = random.shuffle([about("alive", 0), about("suspect", 0), contradiction, last]);
     const lost = random.chance(0.5) ? contradiction : random.pick(all);
-    play.pass(85);
+    play.advance(85);
     for (const [seq, news] of all.entries()) {
       const asker = random.pick(["n2", "n4"]);
       play.loses = () => news === lost;
-      play.say(asker, { type: "Ping", seq, asker, news: [news] }, "n1");
-      play.pass(200);
+      play.send(asker, { type: "Ping", seq, asker, news: [news] }, "n1");
+      play.advance(200);
     }
     play.stop();
     play.loses = undefined;
     const atMs = 200 * random.between(5, 9);
     play.sim.runUntil(atMs - 15);
-    play.say("n5", { type: "Ping", seq: 0, asker: "n5", news: [] }, "n1");
-    play.pass(50);
-    const ack = play.heard("n5")[0]?.message;
+    play.send("n5", { type: "Ping", seq: 0, asker: "n5", news: [] }, "n1");
+    play.advance(50);
+    const ack = play.received("n5")[0]?.message;
     const belief = ack?.type === "Ack" && ack.news.find(({ node }) => node === "n3");
     if (!belief) return undefined;
     const line = 1 + all.findIndex((it) => it !== lost && text(it) === text(belief));
@@ -123,14 +123,14 @@ export const rumors: Template<Exercise> = {
       run: play.run,
       question: `No more news reaches n1. At ${atMs} ms, n1 answers a Ping of n5. What does n1 say about n3?`,
       answer: text(belief),
-      others: [
+      distractors: [
         about("alive", 1),
         { ...belief, status: "dead" as const },
         { ...belief, status: "suspect" as const },
         ...all,
       ].map(text),
       next: play.next(),
-      because: `The larger incarnation wins, and with equal incarnations the worse news. Of the rumors that have arrived, the winner is “${text(winner)}”.${winner.status === "suspect" ? ` n1 first heard this rumor at ${heardMs} ms, so n1 ${line ? "won't declare n3 dead before" : "declared n3 dead at"} ${heardMs + config.suspectMs} ms.` : ""}`,
+      explanation: `The larger incarnation wins, and with equal incarnations the worse news. Of the rumors that have arrived, the winner is “${text(winner)}”.${winner.status === "suspect" ? ` n1 first heard this rumor at ${heardMs} ms, so n1 ${line ? "won't declare n3 dead before" : "declared n3 dead at"} ${heardMs + config.suspectMs} ms.` : ""}`,
     };
   },
 };

@@ -1,6 +1,6 @@
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, GatewayMessage, Phase } from "#protocol/18-from-one-node-to-many";
-import type { Draw, Template } from "../../../course/question.ts";
+import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun } from "../../../practice/quiz/question-run.ts";
 import { Store } from "../cluster/stores.ts";
 
@@ -10,7 +10,7 @@ const gateways = ["g1", "g2", "g3"];
 
 /** Three gateways and two stores. The only key is y, and its first value is a. */
 class Shop extends QuestionRun<GatewayMessage> {
-  constructor(work: Exercise, draw: Draw, hide: RegExp, isFilled = false) {
+  constructor(work: Exercise, draw: QuestionDraw, hide: RegExp, isFilled = false) {
     const rows = [{ key: "y", value: "a", version: 1 }];
     super(draw, {
       nodes: {
@@ -27,31 +27,31 @@ class Shop extends QuestionRun<GatewayMessage> {
   /** Lets time pass, in which the network loses the messages of this type. */
   passLosing(ms: number, lost = ""): void {
     this.loses = (_from, _to, { type }) => type === lost;
-    this.pass(ms);
+    this.advance(ms);
     this.loses = undefined;
   }
 
   enter(gateway: NodeId, phase: Phase, lost = ""): void {
-    this.say("operator", { type: "Enter", step: phase === "new" ? 3 : 1, phase }, gateway);
+    this.send("operator", { type: "Enter", step: phase === "new" ? 3 : 1, phase }, gateway);
     this.passLosing(25, lost);
   }
 
   put(gateway: NodeId, value: string, lost = ""): void {
-    this.say(gateway, { type: "Put", seq: this.sim.now, key: "y", value });
+    this.send(gateway, { type: "Put", seq: this.sim.now, key: "y", value });
     this.passLosing(50, lost);
   }
 
   get(gateway: NodeId): string {
     const seq = this.sim.now;
-    this.say(gateway, { type: "Get", seq, key: "y" });
-    this.pass(100);
-    const told = this.heard(gateway).at(-1)?.message;
+    this.send(gateway, { type: "Get", seq, key: "y" });
+    this.advance(100);
+    const told = this.received(gateway).at(-1)?.message;
     return told?.type === "Done" && told.seq === seq ? (told.value ?? "no value") : "no answer";
   }
 }
 
 /** A gateway without a reply asks again, after other gateways have written. */
-export const again: Template<Exercise> = {
+export const again: QuestionTemplate<Exercise> = {
   name: "18.3/again",
   make(work, draw) {
     const { random } = draw;
@@ -61,7 +61,7 @@ export const again: Template<Exercise> = {
     const gone = random.pick([undefined, ...gateways]);
     if (gone) shop.sim.crash(gone);
     shop.stop();
-    shop.pass(2 * config.retryMs);
+    shop.advance(2 * config.retryMs);
     const unheard = gateways[faults.indexOf("Write")];
     return {
       setting:
@@ -69,15 +69,15 @@ export const again: Template<Exercise> = {
       run: shop.run,
       question: "No more messages get lost. Much later, a client reads y. What does it get?",
       answer: shop.get(gone === "g1" ? "g2" : "g1"),
-      others: [..."bcd"],
+      distractors: [..."bcd"],
       next: shop.next(),
-      because: `If only the reply was lost, a repeated Write changes nothing, because the store knows its id. ${!unheard ? "So the last of the three writes stays." : unheard === gone ? `${gone}'s Write never arrived, and ${gone} can't repeat it, so the last Write that did arrive stays.` : `But ${unheard}'s Write is new to the store when it comes again, so it is the last write.`}`,
+      explanation: `If only the reply was lost, a repeated Write changes nothing, because the store knows its id. ${!unheard ? "So the last of the three writes stays." : unheard === gone ? `${gone}'s Write never arrived, and ${gone} can't repeat it, so the last Write that did arrive stays.` : `But ${unheard}'s Write is new to the store when it comes again, so it is the last write.`}`,
     };
   },
 };
 
 /** A gateway breaks down between the two stores, while the others are a step apart. */
-export const bridge: Template<Exercise> = {
+export const bridge: QuestionTemplate<Exercise> = {
   name: "18.4/bridge",
   make(work, draw) {
     const { random } = draw;
@@ -96,7 +96,7 @@ export const bridge: Template<Exercise> = {
     ]);
     const found = readers.map((id) => shop.get(id));
     const newest = (type: string) =>
-      shop.arrived
+      shop.delivered
         .flatMap(({ from, message }) =>
           from === "g1" && message.type === type
             ? [("row" in message ? message.row : (message as { value: string })).value]
@@ -112,20 +112,20 @@ export const bridge: Template<Exercise> = {
       run: shop.run,
       question: `Before the operator repeats anything, clients read y at ${readers[0]}, then at ${readers[1]}, and then at ${readers[2]}. What do they get?`,
       answer: said(found),
-      others: [
+      distractors: [
         readers.map((id) => (id === ahead ? inNew : inOld)),
         [inOld, inOld, inOld],
         [inNew, inNew, inNew],
         [inNew, inOld, inOld],
       ].map(said),
       next: shop.next(),
-      because: `g1 has left ${inOld} in the old store, and ${inNew} in the new one. ${ahead} reads the new store. ${behind} is still in the bridge, so it reads ${inOld} from the old store, and installs this row before it answers. From then on, no client gets ${inNew}.`,
+      explanation: `g1 has left ${inOld} in the old store, and ${inNew} in the new one. ${ahead} reads the new store. ${behind} is still in the bridge, so it reads ${inOld} from the old store, and installs this row before it answers. From then on, no client gets ${inNew}.`,
     };
   },
 };
 
 /** The copy races with two writes, and the operator hasn't waited for the bridge. */
-export const fill: Template<Exercise> = {
+export const fill: QuestionTemplate<Exercise> = {
   name: "18.5/fill",
   make(work, draw) {
     const { random } = draw;
@@ -140,12 +140,12 @@ export const fill: Template<Exercise> = {
     for (const step of steps) {
       if (step === "enter") shop.enter(writer, "bridge");
       else if (step === "fill") {
-        shop.say("operator", { type: "Fill", step: 2 }, copier);
+        shop.send("operator", { type: "Fill", step: 2 }, copier);
         shop.passLosing(80, isLate ? "Install" : "");
       } else shop.put(writer, step);
     }
     shop.stop();
-    shop.pass(2 * config.retryMs);
+    shop.advance(2 * config.retryMs);
     for (const id of [writer, copier]) shop.enter(id, "new");
     const comesAfter = (step: string) => steps.indexOf("c") > steps.indexOf(step);
     return {
@@ -155,9 +155,9 @@ export const fill: Template<Exercise> = {
       question:
         "No more messages get lost. When the copy is done, both gateways enter the phase “new”, and a client reads y. What does it get?",
       answer: shop.get(writer),
-      others: [..."abc", "no value"],
+      distractors: [..."abc", "no value"],
       next: shop.next(),
-      because: comesAfter("enter")
+      explanation: comesAfter("enter")
         ? `${writer} wrote c in the bridge, so it has installed c itself. The new store keeps the highest version, whenever the copy arrives.`
         : comesAfter("fill")
           ? `${writer} wrote c in the phase “old”, after ${copier} had scanned y. So the new store gets only the scanned row, and an acknowledged write is lost. That's why all gateways must be in the bridge first.`
@@ -167,7 +167,7 @@ export const fill: Template<Exercise> = {
 };
 
 /** One gateway has missed the pause, so both stores give versions. */
-export const close: Template<Exercise> = {
+export const close: QuestionTemplate<Exercise> = {
   name: "18.6/close",
   make(work, draw) {
     const { random } = draw;
@@ -180,7 +180,7 @@ export const close: Template<Exercise> = {
       [ahead, 4, "pause"],
       [ahead, 5, "alone"],
     ] as const) {
-      shop.say("operator", { type: "Close", step, stage }, id);
+      shop.send("operator", { type: "Close", step, stage }, id);
       shop.passLosing(25, id === behind ? "Close" : "");
     }
     const values = [..."bcde"].slice(0, random.pick([2, 3, 4, 4]));
@@ -197,9 +197,9 @@ export const close: Template<Exercise> = {
       run: shop.run,
       question: `All writes of y are acknowledged. Now a client reads y at ${behind}. What does it get?`,
       answer,
-      others: [...values, "a"],
+      distractors: [...values, "a"],
       next: shop.next(),
-      because: `${behind} has missed the pause, so both stores give versions. A Write to the new store always gets the next version there, but an Install counts only if its version is higher than the store's. ${answer === values.at(-1) ? `By luck, ${answer} has got the highest version.` : `The new store had already reached version ${lastVersion} when the last Install came, so the acknowledged write of ${values.at(-1)} is lost.`}`,
+      explanation: `${behind} has missed the pause, so both stores give versions. A Write to the new store always gets the next version there, but an Install counts only if its version is higher than the store's. ${answer === values.at(-1) ? `By luck, ${answer} has got the highest version.` : `The new store had already reached version ${lastVersion} when the last Install came, so the acknowledged write of ${values.at(-1)} is lost.`}`,
     };
   },
 };
