@@ -1,4 +1,4 @@
-import { messageOf } from "../report/json.ts";
+import { formatTestMessage } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
 import type { ChapterVerdict } from "../runner/score.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
@@ -53,7 +53,7 @@ export function firstFailure(verdict: ChapterVerdict): Loss | undefined {
   for (const part of verdict.parts) {
     const failed = part.tests.find((test) => test.status === "failed" || test.status === "not-started");
     const lost = failed ?? part.tests.find((test) => test.status === "error");
-    if (lost) return { lostTest: lost.name, message: messageOf(lost), isOurs: lost.status === "error" };
+    if (lost) return { lostTest: lost.name, message: formatTestMessage(lost), isOurs: lost.status === "error" };
   }
   return undefined;
 }

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Rubric } from "../course/rubric.ts";
-import { widest } from "../replay/trace-text.ts";
-import { type MarkdownDocument, parseMarkdown, slugifyHeading } from "./markdown.ts";
+import { maxTraceWidth } from "../replay/trace-text.ts";
+import { parseMarkdown, slugifyHeading, type MarkdownDocument } from "./markdown.ts";
 
 /** What is wrong with a chapter's text, seen from its rubric: "a.md:12 …", one sentence for each. */
 export function lintChapterStructure(path: string, text: string, rubric: Rubric): string[] {
@@ -76,7 +76,7 @@ export function lintChapterLayout(path: string, text: string): string[] {
       fence.text
         .split("\n")
         .flatMap((row, i) =>
-          row.length > widest ? [`${fence.line + 1 + i} is wider than ${widest} columns`] : [],
+          row.length > maxTraceWidth ? [`${fence.line + 1 + i} is wider than ${maxTraceWidth} columns`] : [],
         ),
     );
   // A single letter in bold is no term: **W** replicas.

@@ -1,4 +1,4 @@
-import type { ToldLine } from "#lib/trace";
+import type { TraceLine } from "#lib/trace";
 import { crossPath, diamondPath, lostAt, trianglePath } from "../replay/viewer/client/shapes.ts";
 
 /** A machine's lane in the drawing of a run. */
@@ -11,7 +11,7 @@ export interface TraceLane {
 /** A line of a run, and which machines are down before and after it. */
 export interface TraceLayoutRow {
   /** Missing where lines are left out. */
-  readonly line: ToldLine | undefined;
+  readonly line: TraceLine | undefined;
   readonly downBefore: ReadonlySet<string>;
   readonly downAfter: ReadonlySet<string>;
 }
@@ -24,7 +24,7 @@ const appGap = 0.7;
 export const isApp = (name: string) => name.endsWith("'s app");
 
 /** Those who take part, in an order in which messages run to the right first: clients, what they ask, and what that asks. */
-export function layOutLanes(lines: readonly (ToldLine | undefined)[]): TraceLane[] {
+export function layOutLanes(lines: readonly (TraceLine | undefined)[]): TraceLane[] {
   const ends = lines.map((line) => parseEndpoints(line?.who ?? ""));
   // Nodes that send messages come before those that only get some.
   const names = new Set([...ends.filter(({ length }) => length === 2), ...ends].flat());
@@ -60,7 +60,7 @@ export function parseEndpoints(who: string): string[] {
   return who.split(/ [→⇢] /).filter((name) => name !== "");
 }
 
-export function layOutRows(lines: readonly (ToldLine | undefined)[]): TraceLayoutRow[] {
+export function layOutRows(lines: readonly (TraceLine | undefined)[]): TraceLayoutRow[] {
   // One that restarts before it crashes has been down from the start.
   const turns = new Map<string, boolean>();
   for (const line of lines)
@@ -81,7 +81,7 @@ export function layOutRows(lines: readonly (ToldLine | undefined)[]): TraceLayou
 }
 
 /** Whether this is the end of a machine's life, or the beginning of the next; undefined for all else. */
-function parseDownState({ what }: ToldLine): boolean | undefined {
+function parseDownState({ what }: TraceLine): boolean | undefined {
   return what.startsWith("✗ crashes") ? true : what === "restarts" ? false : undefined;
 }
 
@@ -99,7 +99,7 @@ export function renderRowMarks(
   return rails.join("") + (line ? renderEvent(line, lanes) : "");
 }
 
-function renderEvent({ who, what, note }: ToldLine, lanes: readonly TraceLane[]): string {
+function renderEvent({ who, what, note }: TraceLine, lanes: readonly TraceLane[]): string {
   const xOf = (name: string | undefined) => lanes.find((lane) => lane.name === name)?.at;
   const [from, to] = parseEndpoints(who).map(xOf);
   if (from === undefined) return "";
@@ -116,7 +116,7 @@ function renderEvent({ who, what, note }: ToldLine, lanes: readonly TraceLane[])
   const end = isLost ? from + (to - from) * lostAt : to;
   const way = to > from ? 1 : -1;
   const tip = (at: number) => `<path class="tip" d="M${at * way} 0l${-8 * way}-4v8z"/>`;
-  const isUnderway = note.includes("on its way at the end");
+  const isUnderway = note.includes("still in flight");
   const head = isUnderway ? tip(0) : isLost ? cross : tip(-5) + dot;
   return `<line class="arrow${isLost ? " lost" : ""}" x1="${from}%" x2="${end}%" y1="${arrowY}" y2="${arrowY}"/>${placeShape(end, head)}${disk}`;
 }

@@ -1,9 +1,9 @@
 import { parseReplay, run } from "#lib/nemesis";
-import { formatTraceLines, type TellOptions, type ToldLine, Trace } from "#lib/trace";
+import { formatTraceLines, type FormatTraceOptions, type TraceLine, Trace } from "#lib/trace";
 import { UsageError } from "../course/chapters.ts";
 import { explainFailures } from "../replay/explain-failures.ts";
-import { runText } from "../replay/trace-text.ts";
-import { chapterLines, nextStep } from "../report/terminal.ts";
+import { formatTraceText } from "../replay/trace-text.ts";
+import { formatChapter, formatNextStep } from "../report/terminal.ts";
 import type { Grader } from "../runner/grader.ts";
 import {
   findChapterSlug,
@@ -34,13 +34,13 @@ export async function renderTraceSnippet({ attributes: words }: MarkdownFence): 
   const { deviations } = replay;
   run(scenario, work, { seed: replay.seed, recorder: trace, ...(deviations ? { deviations } : {}) });
   const told = formatTraceLines(trace, tellOptions(words));
-  return runText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
+  return formatTraceText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
 }
 
-function tellOptions(words: MarkdownFence["attributes"]): TellOptions {
+function tellOptions(words: MarkdownFence["attributes"]): FormatTraceOptions {
   const [most, about, show] = [words.get("most"), words.get("about"), words.get("show")];
   return {
-    ...(most === undefined ? {} : { most: Number(most) }),
+    ...(most === undefined ? {} : { maxLines: Number(most) }),
     ...(about === undefined ? {} : { about: about.split(",") }),
     ...(show === undefined ? {} : { show: show.split(",") }),
     ...(words.has("past") ? { pastOnly: true } : {}),
@@ -48,7 +48,7 @@ function tellOptions(words: MarkdownFence["attributes"]): TellOptions {
 }
 
 /** The lines with the numbers from 3 to 9, for "3-9". */
-function linesFrom(told: readonly ToldLine[], range: string): ToldLine[] {
+function linesFrom(told: readonly TraceLine[], range: string): TraceLine[] {
   const wanted = range.split(",").flatMap((piece) => {
     const [first = "", last = first] = piece.split("-");
     const [from, to] = [Number(first), Number(last)];
@@ -79,7 +79,7 @@ export async function renderVerdictSnippet(
     layers,
   );
   const around = { folder: `exercises/${slug}`, isOwnWork: true, hintsLeft: () => 3 };
-  const lines = [...chapterLines(verdict, around), "", nextStep([verdict], () => around)];
+  const lines = [...formatChapter(verdict, around), "", formatNextStep([verdict], () => around)];
   // A learner who made this mistake would have made it in exercises/.
   const folders = new RegExp(
     `(solutions/${slug}|(grader/suites/${slug}/right|\\.workbook/answers/${slug})/[a-z0-9-]+)/`,

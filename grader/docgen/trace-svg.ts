@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../course/paths.ts";
-import { readRun } from "../replay/trace-text.ts";
+import { parseTraceText } from "../replay/trace-text.ts";
 import { look } from "../replay/viewer/assets.ts";
 import {
   layOutLanes,
@@ -26,7 +26,7 @@ const letterWidth = 7.1;
 
 /** A run as a picture, for pages that only show text and pictures: the same lanes and signs as in the book. */
 export function renderTraceSvg(text: string): string {
-  const lines = readRun(text);
+  const lines = parseTraceText(text);
   const lanes = layOutLanes(lines);
   const drawn = Math.min(42 * measureLanes(lanes), 330);
   const textFrom = lanesFrom + drawn + 10;

@@ -1,14 +1,14 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import type { ToldLine } from "#lib/trace";
+import type { TraceLine } from "#lib/trace";
 import { projectRoot } from "../course/paths.ts";
-import { readRun, runText } from "../replay/trace-text.ts";
+import { formatTraceText, parseTraceText } from "../replay/trace-text.ts";
 import { parseMarkdown } from "./markdown.ts";
 import { listDocuments } from "./snippets.ts";
 import { renderTraceSnippet } from "./trace-snippets.ts";
 
-const lines: ToldLine[] = [
+const lines: TraceLine[] = [
   { number: 3, ms: 10, who: "c1's app → c1", what: "Put value = 7", note: "" },
   { number: 4, ms: 20, who: "c1 → n1", what: "Put value = 7", note: "n1 writes x = 7, syncs" },
   { number: 5, ms: 20, who: "n1 ⇢ n2", what: "Store value = 7", note: "✗ lost by the network" },
@@ -30,7 +30,7 @@ const lines: ToldLine[] = [
 ];
 
 test("a run fits a page: notes go where there is room, and what is long goes on in the next line", () => {
-  expect(runText(lines)).toEqual([
+  expect(formatTraceText(lines)).toEqual([
     "  3     10 ms  c1's app → c1  Put value = 7",
     "  4     20 ms  c1 → n1        Put value = 7    n1 writes x = 7, syncs",
     "  5     20 ms  n1 ⇢ n2        Store value = 7  ✗ lost by the network",
@@ -47,17 +47,17 @@ test("a run fits a page: notes go where there is room, and what is long goes on 
 
 test("the numbers of a long run stand below each other", () => {
   const [first, last] = [lines[4], lines[5]].map((line, i) => ({
-    ...(line as ToldLine),
+    ...(line as TraceLine),
     number: i ? 1234 : 9,
   }));
-  const told = runText([first, last] as ToldLine[]);
+  const told = formatTraceText([first, last] as TraceLine[]);
   expect(told[0]).toBe("   9   1200 ms  n1  ✗ crashes");
   expect(told[2]).toMatch(/^1234 {3}1300 ms {2}✗ n1 acknowledged/);
-  expect(readRun(told.join("\n")).filter((line) => line !== undefined)).toEqual([first, last]);
+  expect(parseTraceText(told.join("\n")).filter((line) => line !== undefined)).toEqual([first, last]);
 });
 
 test("what was written can be taken apart again", () => {
-  const read = readRun(runText(lines).join("\n"));
+  const read = parseTraceText(formatTraceText(lines).join("\n"));
   expect(read.filter((line) => line !== undefined)).toEqual(lines);
   expect(read.flatMap((line, i) => (line ? [] : [i]))).toEqual([3, 6]);
 });
@@ -81,7 +81,7 @@ test("each run in a document can be taken apart", () => {
     return fences
       .filter(({ attributes: words }) => words.has("trace"))
       .filter(
-        ({ text }) => runText(readRun(text).filter((it) => it !== undefined)).join("\n") !== text.trimEnd(),
+        ({ text }) => formatTraceText(parseTraceText(text).filter((it) => it !== undefined)).join("\n") !== text.trimEnd(),
       )
       .map(({ line }) => `${path}:${line} is not read as it was written`);
   });

@@ -1,8 +1,8 @@
 import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
 import type { ChapterVerdict, TestVerdict } from "../runner/score.ts";
-import { failedRuns } from "./failed-runs.ts";
-import { attachViewer, removePictures, retoldIn } from "./viewer-files.ts";
+import { listFailedRuns } from "./failed-runs.ts";
+import { attachViewer, removeViewerFiles, retoldIn } from "./viewer-files.ts";
 
 /**
  * The verdict with each failing run made as short as it can be, told and drawn. What does not come to an end is left as it
@@ -16,8 +16,8 @@ export async function explainFailures(
   const { root } = grader;
   const slug = verdict.rubric.chapter;
   const parts = verdict.parts.map(({ rubric }) => rubric.part);
-  removePictures(root, parts);
-  const failed = failedRuns(verdict.parts);
+  removeViewerFiles(root, parts);
+  const failed = listFailedRuns(verdict.parts);
   if (failed.length === 0) return verdict;
   const runs = failed.map(({ replay }) => replay);
   const task = {

@@ -8,7 +8,7 @@ export interface FailedRun {
 }
 
 /** The failed runs of a verdict, those that are told in full first: the search for short ones may not get to all. */
-export function failedRuns(parts: readonly PartVerdict[]): FailedRun[] {
+export function listFailedRuns(parts: readonly PartVerdict[]): FailedRun[] {
   const found = parts.map((part) =>
     part.tests.flatMap((test) => {
       const { replay } = test.outcome;

@@ -1,10 +1,10 @@
-import { explorationIn } from "#lib/explore";
+import { parseExplorationReplay } from "#lib/explore";
 import { type RunResult, replayString, shrink } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
-import { buildFailureTrace, type StoryOptions, type Trace } from "#lib/trace";
+import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/trace";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { FailureReport } from "./failure-report.ts";
-import { type Found, foundAgain, foundFor, recorded, rerun } from "./rerun.ts";
+import { type CounterexampleRun, rerunExploration, findCounterexample, recordRun, rerun } from "./rerun.ts";
 import { type RunToShow, runPicture } from "./viewer/from-run.ts";
 
 /** How many events the searches for shorter runs may make, for all failing runs together and for one: two seconds and one, or so. */
@@ -18,9 +18,9 @@ let leftEvents = mostEvents;
  * shorter run is ended, the first is still there.
  */
 export async function* minimizeFailure(line: string, slug: string): AsyncGenerator<FailureReport> {
-  const exploration = explorationIn(line);
+  const exploration = parseExplorationReplay(line);
   if (exploration !== undefined) {
-    const found = await foundAgain(exploration, slug);
+    const found = await rerunExploration(exploration, slug);
     if (found) yield tellFound(found);
     return;
   }
@@ -28,11 +28,11 @@ export async function* minimizeFailure(line: string, slug: string): AsyncGenerat
   // What two runs disagree on, or a realm, shows nothing in one run.
   if (!first.result.failure) return;
   yield tellRun(first.result, first.trace);
-  const { scenario, work } = first;
+  const { scenario, submission: work } = first;
   const shrunk = shrink(scenario, work, first.result, { maxEvents: Math.min(leftEvents, mostEventsEach) });
   leftEvents -= shrunk.eventCount;
-  const { result, trace } = recorded(scenario, work, shrunk.result);
-  const found = await foundFor(first.result.failure.claim, slug);
+  const { result, trace } = recordRun(scenario, work, shrunk.result);
+  const found = await findCounterexample(first.result.failure.claim, slug);
   if (found && found.violation.steps.length < shrunk.result.eventCount && asksNoMore(found, trace)) {
     yield tellFound(found);
   } else yield tellRun(result, trace);
@@ -46,7 +46,7 @@ function tellRun(result: RunResult, trace: Trace): FailureReport {
 }
 
 /** A crash may be the shorter way to the same harm; but where nothing has crashed, a crash is beside the point. */
-function asksNoMore({ violation }: Found, trace: Trace): boolean {
+function asksNoMore({ violation }: CounterexampleRun, trace: Trace): boolean {
   const crashes = violation.steps.some(
     ({ kind, crashAfter }) => kind === "crash" || crashAfter !== undefined,
   );
@@ -56,16 +56,16 @@ function asksNoMore({ violation }: Found, trace: Trace): boolean {
 }
 
 /** A path that was found has no seed and no deviations: it is a run in which what happens is chosen. */
-function tellFound(found: Found): FailureReport {
-  const { line: replay, nodes, violation, trace } = found;
-  const { kind, claim, text: message, error } = violation;
+function tellFound(found: CounterexampleRun): FailureReport {
+  const { replay, nodes, violation, trace } = found;
+  const { kind, invariant: claim, message, error } = violation;
   const failure = { kind, claim, message, error, eventIndex: violation.steps.length, ms: 0 };
   // The path is a shortest one, so every event on it matters.
   const earlier = Array.from({ length: trace.length }, (_, i) => i);
   return tell({ trace, result: { nodes }, failure, replay }, { earlier });
 }
 
-function tell(run: Omit<RunToShow, "told">, options: StoryOptions): FailureReport {
+function tell(run: Omit<RunToShow, "told">, options: FailureTraceOptions): FailureReport {
   const { claim, message, error, about, earlier } = run.failure;
   const told = buildFailureTrace(run.trace, {
     ...options,
@@ -73,14 +73,14 @@ function tell(run: Omit<RunToShow, "told">, options: StoryOptions): FailureRepor
     ...(earlier && { earlier }),
   });
   const stack = error instanceof Error ? error.stack : undefined;
-  const { message: sentence, where } = explainError({ name: "Broken", message, stack });
+  const { message: sentence, where } = explainError({ name: "AssertionFailure", message, stack });
   return {
     invariant: claim,
     message: sentence,
     ...(where === undefined ? {} : { where }),
-    faults: told.deviations,
+    faults: told.faults,
     trace: told.lines,
-    finalStates: told.knew,
+    finalStates: told.finalStates,
     replay: run.replay,
     picture: runPicture({ ...run, told }),
   };

@@ -4,13 +4,13 @@
  */
 
 import { test } from "vitest";
-import { explorationIn } from "#lib/explore";
+import { parseExplorationReplay } from "#lib/explore";
 import type { Failure } from "#lib/sim";
-import { formatTrace, pluralize } from "#lib/trace";
+import { formatTrace, formatViolation, pluralize } from "#lib/trace";
 import { explainError } from "../runner/worker/explain-error.ts";
 import { JournalWriter } from "../runner/worker/journal.ts";
 import { getSettings } from "../runner/worker/settings.ts";
-import { foundAgain, rerun } from "./rerun.ts";
+import { rerun, rerunExploration } from "./rerun.ts";
 
 const { replay, journalFolder: journal } = getSettings();
 
@@ -21,17 +21,17 @@ test("replay", async () => {
   writer.write({ event: "told", lines });
   writer.close();
   // The caller has to know that a broken promise is no error of the replay.
-  if (failure) throw Object.assign(new Error(failure.message), { name: "Broken" });
+  if (failure) throw Object.assign(new Error(failure.message), { name: "AssertionFailure" });
 });
 
 type Fallen = Pick<Failure, "claim" | "message" | "error">;
 
 async function told(line: string, slug: string): Promise<{ lines: string[]; failure?: Fallen }> {
-  const name = explorationIn(line);
+  const name = parseExplorationReplay(line);
   if (name !== undefined) {
-    const found = await foundAgain(name, slug);
+    const found = await rerunExploration(name, slug);
     if (!found) return { lines: ["✓ no state was found in which a claim is broken."] };
-    const { claim, text: message, error } = found.violation;
+    const { invariant: claim, message, error } = found.violation;
     const failure = { claim, message, error };
     return { lines: [...formatTrace(found.trace), ...verdictLines(failure)], failure };
   }
@@ -46,6 +46,6 @@ async function told(line: string, slug: string): Promise<{ lines: string[]; fail
 
 function verdictLines({ claim, message, error }: Fallen): string[] {
   const stack = error instanceof Error ? error.stack : undefined;
-  const { message: sentence, where } = explainError({ name: "Broken", message, stack });
-  return ["", `Broken: ${claim}.`, `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];
+  const { message: sentence, where } = explainError({ name: "AssertionFailure", message, stack });
+  return ["", formatViolation(claim), `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];
 }

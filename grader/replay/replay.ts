@@ -27,7 +27,7 @@ export async function replay(
   return await grader.do(task, ({ told, outcomes, missing }) => {
     const outcome = outcomes.get("replay");
     // A broken claim is part of what was told, and so is a body that is still to be written.
-    const isBroken = outcome?.kind === "Broken" || outcome?.status === "not-started";
+    const isBroken = outcome?.kind === "AssertionFailure" || outcome?.status === "not-started";
     const failure = outcome?.status === "failed" && !isBroken ? outcome.message : "";
     return { lines: told, isBroken, failure: missing ?? failure };
   });

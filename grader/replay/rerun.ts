@@ -1,4 +1,4 @@
-import { type Counterexample, explore, exploredLine, type NamedExploration } from "#lib/explore";
+import { type Counterexample, explore, formatExplorationReplay, type NamedExploration } from "#lib/explore";
 import { parseReplay, type Replay, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
@@ -7,14 +7,14 @@ import { importScenarios, importSubmission } from "../runner/worker/chapter-modu
 /** A run that was made again, and everything about it. */
 export interface RerunResult {
   readonly scenario: Scenario<unknown>;
-  readonly work: unknown;
+  readonly submission: unknown;
   readonly result: RunResult;
   readonly trace: Trace;
 }
 
 /** The shortest path to a broken claim, as a run. */
-export interface Found {
-  readonly line: string;
+export interface CounterexampleRun {
+  readonly replay: string;
   readonly nodes: readonly NodeId[];
   readonly violation: Counterexample;
   readonly trace: Trace;
@@ -26,11 +26,11 @@ export async function rerun(line: string, slug: string): Promise<RerunResult> {
   const { scenarios } = await importScenarios(slug);
   const scenario = named(Object.values(scenarios), replay.scenario, "scenario");
   const work = await importSubmission(slug);
-  return { scenario, work, ...recorded(scenario, work, replay) };
+  return { scenario, submission: work, ...recordRun(scenario, work, replay) };
 }
 
 /** Explores again; undefined if no claim is broken. */
-export async function foundAgain(name: string, slug: string): Promise<Found | undefined> {
+export async function rerunExploration(name: string, slug: string): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
   const exploration = named(Object.values(explorations), name, "exploration");
   return foundBy(exploration, await importSubmission(slug));
@@ -40,29 +40,29 @@ export async function foundAgain(name: string, slug: string): Promise<Found | un
  * The shortest way to break a claim that an exploration of the chapter makes, if one does: it may be shorter than a run that was made
  * short.
  */
-export async function foundFor(claim: string, slug: string): Promise<Found | undefined> {
+export async function findCounterexample(claim: string, slug: string): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
   const work = await importSubmission(slug);
   for (const exploration of Object.values(explorations)) {
-    const { claims = [], holds = [] } = exploration.options(work);
+    const { invariants: claims = [], stateInvariants: holds = [] } = exploration.options(work);
     if (![...claims, ...holds].some(({ name }) => name === claim)) continue;
     const found = foundBy(exploration, work);
-    if (found?.violation.claim === claim) return found;
+    if (found?.violation.invariant === claim) return found;
   }
   return undefined;
 }
 
-function foundBy(exploration: NamedExploration<unknown>, work: unknown): Found | undefined {
+function foundBy(exploration: NamedExploration<unknown>, work: unknown): CounterexampleRun | undefined {
   const options = exploration.options(work);
   const { violation } = explore(options);
   if (!violation) return undefined;
   const trace = new Trace({ states: true });
   violation.record(trace);
-  return { line: exploredLine(exploration.name), nodes: Object.keys(options.nodes), violation, trace };
+  return { replay: formatExplorationReplay(exploration.name), nodes: Object.keys(options.nodes), violation, trace };
 }
 
 /** One run with everything that can be kept of it. */
-export function recorded(
+export function recordRun(
   scenario: Scenario<unknown>,
   work: unknown,
   { seed, deviations }: Pick<Replay, "seed" | "deviations">,

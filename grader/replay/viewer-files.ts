@@ -30,7 +30,7 @@ export async function attachViewer(
 }
 
 /** Removes the pictures of parts that are graded again: one of a test that passes now would mislead. */
-export function removePictures(root: string, parts: readonly string[]): void {
+export function removeViewerFiles(root: string, parts: readonly string[]): void {
   const folder = picturesOf(root);
   if (!existsSync(folder)) return;
   for (const name of readdirSync(folder)) {
@@ -39,7 +39,7 @@ export function removePictures(root: string, parts: readonly string[]): void {
 }
 
 function picturesOf(root: string): string {
-  const folder = statePath(root, "pictures");
+  const folder = statePath(root, "traces");
   mkdirSync(folder, { recursive: true });
   return folder;
 }

@@ -3,14 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { annotateGitHub } from "./github.ts";
-import type { Report } from "./json.ts";
+import type { GradeReport } from "./json.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const lost = (name: string, message: string) => ({ name, status: "failed", message }) as const;
 const part = { title: "Add, then count", maxPoints: 5, stretch: false } as const;
-const report: Report = {
+const report: GradeReport = {
   ...{ schema: 1, seed: 1, points: 7, maxPoints: 10 },
   chapters: [
     {

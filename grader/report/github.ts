@@ -1,8 +1,8 @@
 import { appendFileSync } from "node:fs";
-import type { PartReport, Report } from "./json.ts";
+import type { PartReport, GradeReport } from "./json.ts";
 
 /** In a workflow of GitHub, notes failures beside the code, and the points on the page of the run. Elsewhere it does nothing. */
-export function annotateGitHub(report: Report, env: NodeJS.ProcessEnv): string[] {
+export function annotateGitHub(report: GradeReport, env: NodeJS.ProcessEnv): string[] {
   if (env.GITHUB_ACTIONS !== "true") return [];
   if (env.GITHUB_STEP_SUMMARY) appendFileSync(env.GITHUB_STEP_SUMMARY, summary(report));
   return report.chapters.flatMap(({ parts }) => parts.flatMap(annotation));
@@ -29,7 +29,7 @@ function property(text: string): string {
 
 const signs = { passed: "✓", failed: "✗", "not-started": "○", error: "?" } as const;
 
-function summary({ points, maxPoints, chapters }: Report): string {
+function summary({ points, maxPoints, chapters }: GradeReport): string {
   const rows = chapters.flatMap(({ parts }) =>
     parts.map(
       ({ part, title, status, points, maxPoints, stretch }) =>

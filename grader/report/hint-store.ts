@@ -12,19 +12,19 @@ export class HintStore {
     this.#seen = existsSync(this.#path) ? readSeen(this.#path) : {};
   }
 
-  seen(part: string): number {
+  seenCount(part: string): number {
     return Math.min(3, Math.max(0, this.#seen[part] ?? 0));
   }
 
-  left(part: string): number {
-    return 3 - this.seen(part);
+  remaining(part: string): number {
+    return 3 - this.seenCount(part);
   }
 
   /** Notes that one hint more has been seen, and gives back how many that makes. */
   advance(part: string): number {
-    this.#seen[part] = Math.min(3, this.seen(part) + 1);
+    this.#seen[part] = Math.min(3, this.seenCount(part) + 1);
     writeFileAtomic(this.#path, `${JSON.stringify(this.#seen, null, 2)}\n`);
-    return this.seen(part);
+    return this.seenCount(part);
   }
 }
 

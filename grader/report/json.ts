@@ -4,7 +4,7 @@ import { statePath } from "../course/paths.ts";
 import { type ChapterVerdict, type PartVerdict, sum, type TestVerdict } from "../runner/score.ts";
 
 /** What other programs read; report.schema.json describes it. */
-export interface Report {
+export interface GradeReport {
   readonly schema: 1;
   readonly seed: number;
   readonly points: number;
@@ -36,12 +36,12 @@ export interface TestReport {
   readonly message: string;
   readonly replay?: string;
   /** The run, a line an event, if the test failed in one. */
-  readonly story?: readonly string[];
+  readonly trace?: readonly string[];
   /** The page that shows the run. */
-  readonly picture?: string;
+  readonly viewer?: string;
 }
 
-export function reportOf(seed: number, chapters: readonly ChapterVerdict[]): Report {
+export function buildReport(seed: number, chapters: readonly ChapterVerdict[]): GradeReport {
   return {
     schema: 1,
     seed,
@@ -74,15 +74,15 @@ function testReport(test: TestVerdict): TestReport {
   return {
     name: test.name,
     status: test.status,
-    message: messageOf(test),
+    message: formatTestMessage(test),
     ...(replay === undefined ? {} : { replay }),
-    ...(story === undefined ? {} : { story }),
-    ...(picture === undefined ? {} : { picture }),
+    ...(story === undefined ? {} : { trace: story }),
+    ...(picture === undefined ? {} : { viewer: picture }),
   };
 }
 
 /** What is said about a test, as one text: the claim, the sentence, the place. */
-export function messageOf({ status, outcome }: TestVerdict): string {
+export function formatTestMessage({ status, outcome }: TestVerdict): string {
   if (status === "passed") return "";
   const { message: sentence, invariant: claim, where } = outcome;
   const first = where === undefined ? sentence : `${sentence} (${where})`;
@@ -101,9 +101,9 @@ export function writeFileAtomic(path: string, text: string | Buffer): void {
 }
 
 /** The last report, if there is one that can be read. */
-export function readReport(root: string): Report | undefined {
+export function readReport(root: string): GradeReport | undefined {
   try {
-    return JSON.parse(readFileSync(statePath(root, "report.json"), "utf8")) as Report;
+    return JSON.parse(readFileSync(statePath(root, "report.json"), "utf8")) as GradeReport;
   } catch {
     return undefined;
   }

@@ -11,8 +11,8 @@ import {
   scorePart,
 } from "../runner/score.ts";
 import type { TestOutcome } from "../runner/worker/journal.ts";
-import { reportOf } from "./json.ts";
-import { chapterLines, nextStep, progress } from "./terminal.ts";
+import { buildReport } from "./json.ts";
+import { formatChapter, formatNextStep, formatProgress } from "./terminal.ts";
 
 const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.json"), "utf8"));
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);
@@ -36,7 +36,7 @@ const todo: TestOutcome = {
 };
 const broken: TestOutcome = {
   status: "failed",
-  kind: "Broken",
+  kind: "AssertionFailure",
   message: "c1 was told 5, and 2 + 2 is 4.",
   invariant: "sums are right (invariant 1)",
   faults: ["the 1st message from n1 to c1 is lost"],
@@ -44,7 +44,7 @@ const broken: TestOutcome = {
   finalStates: ["n1 knew: sum = 5"],
   where: "exercises/90-counter/add.ts:7",
   replay: "90/add:41",
-  viewer: ".workbook/pictures/90.1-0001.html",
+  viewer: ".workbook/traces/90.1-0001.html",
 };
 
 function verdictOf(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
@@ -66,10 +66,10 @@ const all = (outcome: TestOutcome) =>
 
 test("a report has the shape that its schema says", () => {
   for (const outcomes of [all(passed), all(todo), all(broken), {}]) {
-    const report = JSON.parse(JSON.stringify(reportOf(1, [verdictOf(outcomes)])));
+    const report = JSON.parse(JSON.stringify(buildReport(1, [verdictOf(outcomes)])));
     expect(isValid(report), JSON.stringify(isValid.errors)).toBe(true);
   }
-  expect(isValid({ ...reportOf(1, []), extra: 1 })).toBe(false);
+  expect(isValid({ ...buildReport(1, []), extra: 1 })).toBe(false);
 });
 
 test("points are shared out exactly, and stretch points counted beside", () => {
@@ -97,7 +97,7 @@ test("a part is not started if it has nothing but bodies to write", () => {
 test("a verdict tells the claim, what went wrong, the story, the place, the picture, the replay and the hint, in this order", () => {
   const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () => 2 };
   const verdict = verdictOf({ ...all(passed), two: broken });
-  expect(`${chapterLines(verdict, around).join("\n")}\n`).toBe(`
+  expect(`${formatChapter(verdict, around).join("\n")}\n`).toBe(`
 90 Counting                         9.6 of 13 points, and 4 of 4 stretch points
 
   ✗ 90.1 Add                                                   6.6 of 10 points
@@ -117,17 +117,17 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
         n1 knew: sum = 5
 
       where    exercises/90-counter/add.ts:7
-      picture  .workbook/pictures/90.1-0001.html
+      picture  .workbook/traces/90.1-0001.html
       again    npm run replay -- '90/add:41'
       hint     npm run hint 90.1        (2 left)
 
   ✓ 90.2 Add                                                             3 of 3
   ✓ 90.3 Add (stretch)                                                   4 of 4
 `);
-  expect(nextStep([verdict], () => around)).toBe(
+  expect(formatNextStep([verdict], () => around)).toBe(
     "Next: fix 90.1 in exercises/90-counter/add.ts, or ask: npm run hint 90.1.",
   );
-  expect(progress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
+  expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
 
 const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () => 0 };
@@ -152,7 +152,7 @@ test("of many deviations the last ones are told, and where the others are", () =
     (_, i) => `message ${i + 1} from n1 to c1 ${"is very ".repeat(6)}late`,
   );
   const text = (outcome: TestOutcome) =>
-    chapterLines(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
+    formatChapter(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
   const lines = text({ ...broken, faults: deviations }).split("\n");
   const head = lines.findIndex((line) => line.includes("63 deviations from a calm run:"));
   expect(lines[head + 1]).toBe("        … 56 before these: the picture shows all");
@@ -166,14 +166,14 @@ test("of many deviations the last ones are told, and where the others are", () =
 
 test("a part that waits for another one says which comes first", () => {
   const verdict = verdictOf({ ...all(todo), one: passed, two: passed, three: passed });
-  expect(chapterLines(verdict, around).join("\n")).toContain(
+  expect(formatChapter(verdict, around).join("\n")).toContain(
     'write 90.1 first: this part reached its todo("90.1")',
   );
 });
 
 test("a test that is not told in full has the end of its message, from the beginning of a sentence on, and its replay", () => {
   const long = `n1 said ${"this and that ".repeat(20)}and stopped. Then { a: 1 } came ${"once more ".repeat(10)}again: it should be 5, and it is 4`;
-  const lines = chapterLines(
+  const lines = formatChapter(
     verdictOf({
       ...all(passed),
       one: { ...broken, replay: "90/add:1" },
@@ -199,7 +199,7 @@ test("a test that is not told in full has the end of its message, from the begin
 test("a long sentence is told from its beginning, and cut if it has a very long value", () => {
   const linesOf = (sentence: string) => {
     const two = { ...broken, message: sentence, where: "add.ts:9" };
-    const lines = chapterLines(verdictOf({ ...all(passed), one: broken, two }), around);
+    const lines = formatChapter(verdictOf({ ...all(passed), one: broken, two }), around);
     const from = lines.indexOf("    ✗ two") + 1;
     return lines.slice(
       from,
@@ -226,7 +226,7 @@ test("tests that have the same to say share it, and a replay stays with its test
     two: same,
     three: { ...same, replay: "90/add:42" },
   });
-  expect(chapterLines(verdict, around).join("\n")).toContain(`
+  expect(formatChapter(verdict, around).join("\n")).toContain(`
     ✗ 2 more: for the same reason
         two
           again    npm run replay -- '90/add:41'
@@ -241,7 +241,7 @@ test("of a file that does not load there is one sentence, and a count", () => {
     kind: "NotLoaded",
     message: "add.ts:9 does not parse: no.",
   };
-  const text = chapterLines(
+  const text = formatChapter(
     verdictOf({ ...all(passed), one: refused, two: refused, three: refused }),
     around,
   ).join("\n");
@@ -253,7 +253,7 @@ test("full marks lead to the next part, and after the last one to the next chapt
   const whole = verdictOf(all(passed));
   const next = (count: number, nextChapter?: string) => {
     const verdict = scoreChapter(chapter, whole.parts.slice(0, count), []);
-    return nextStep([verdict], () => ({ ...around, ...(nextChapter ? { nextChapter } : {}) }));
+    return formatNextStep([verdict], () => ({ ...around, ...(nextChapter ? { nextChapter } : {}) }));
   };
   expect(next(1)).toBe("Full marks. Next: 90.2 Add, exercises/90-counter/add.ts.");
   expect(next(3, "91-more")).toBe("Full marks. Next: chapter 91, chapters/91-more.md.");
@@ -262,9 +262,9 @@ test("full marks lead to the next part, and after the last one to the next chapt
 
 test("a stretch part alone has a bar of its own", () => {
   const stretch = (outcome: TestOutcome) => scoreChapter(chapter, verdictOf(all(outcome)).parts.slice(2), []);
-  expect(chapterLines(stretch(passed), around)[1]).toMatch(/^90 Counting {2,}4 of 4 stretch points$/);
-  expect(progress([stretch(passed)])).toBe(`[${"#".repeat(40)}] 4 of 4 stretch points`);
-  expect(progress([stretch(broken)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
+  expect(formatChapter(stretch(passed), around)[1]).toMatch(/^90 Counting {2,}4 of 4 stretch points$/);
+  expect(formatProgress([stretch(passed)])).toBe(`[${"#".repeat(40)}] 4 of 4 stretch points`);
+  expect(formatProgress([stretch(broken)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
 });
 
 test("where a part is done in many files, the next step does not blame one", () => {
@@ -272,9 +272,9 @@ test("where a part is done in many files, the next step does not blame one", () 
   const step = (one: TestOutcome) => {
     const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], omittedLines: 0 };
     const judged = spreads.parts.map((it) =>
-      scorePart(it, { ...found, typeErrors: [], isNotStarted: false }),
+      scorePart(it, { ...found, typeErrors: [], isNotStarted: false })
     );
-    return nextStep([scoreChapter(spreads, judged, [])], () => around);
+    return formatNextStep([scoreChapter(spreads, judged, [])], () => around);
   };
   const { invariant: _, ...rule } = broken;
   expect(step(rule)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a file that works with it.");

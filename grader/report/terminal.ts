@@ -1,5 +1,5 @@
 import colors from "picocolors";
-import { pluralize } from "#lib/trace";
+import { formatViolation, pluralize } from "#lib/trace";
 import { displayPath } from "../compiler/overlay.ts";
 import {
   type ChapterVerdict,
@@ -9,39 +9,39 @@ import {
   sum,
   type TestVerdict,
 } from "../runner/score.ts";
-import { endOf, hanging, width, wrap } from "./wrap.ts";
+import { wrapTail, wrapHanging, terminalWidth, wrap } from "./wrap.ts";
 
 /** Where a learner stands besides the verdict itself. */
 export interface TerminalContext {
   /** The folder that was graded, and whether it is the learner's own. */
   readonly folder: string;
-  readonly isOwnWork: boolean;
+  readonly isOwnSubmission: boolean;
   /** Whose work it is otherwise, as on the command line. */
   readonly against?: string;
   hintsLeft(part: string): number;
   /** Whether campaigns that found nothing tell what they did. */
-  readonly tellsAccounts?: boolean;
+  readonly showTestNotes?: boolean;
   /** The chapter that comes after this one: "05-partitioning". */
   readonly nextChapter?: string;
 }
 
-const barWidth = Math.min(40, width - 28);
+const barWidth = Math.min(40, terminalWidth - 28);
 // Escapes only where a person looks: a pipe and NO_COLOR get the same words without them.
 const isForPeople =
   Boolean(process.env.FORCE_COLOR) || (process.stdout.isTTY === true && !process.env.NO_COLOR);
 const { bold, cyan, dim, green, red, yellow } = colors.createColors(isForPeople);
 
 /** A chapter's verdict: a quiet line for what is right, and for what is not the claim, the story, and where to look. */
-export function chapterLines(verdict: ChapterVerdict, around: TerminalContext): string[] {
+export function formatChapter(verdict: ChapterVerdict, around: TerminalContext): string[] {
   const { chapter, title } = verdict.rubric;
-  const lines = ["", bold(spread(`${chapter.slice(0, 2)} ${title}`, totals(verdict))), ""];
+  const lines = ["", bold(spread(`${chapter.slice(0, 2)} ${title}`, formatTotals(verdict))), ""];
   for (const part of verdict.parts) lines.push(...partLines(part, around));
   if (verdict.typeErrors.length > 0) lines.push("", ...typeLines(verdict.typeErrors));
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");
 }
 
 /** "6 of 10 points", with stretch points beside them, or alone if there are no others. */
-export function totals({ points, maxPoints, stretchPoints, maxStretchPoints }: ChapterVerdict): string {
+export function formatTotals({ points, maxPoints, stretchPoints, maxStretchPoints }: ChapterVerdict): string {
   if (maxPoints === 0)
     return `${formatPoints(stretchPoints)} of ${formatPoints(maxStretchPoints)} stretch points`;
   const beside =
@@ -57,7 +57,7 @@ function partLines(part: PartVerdict, around: TerminalContext): string[] {
   const score = `${formatPoints(points)} of ${formatPoints(maxPoints)}`;
   const extras = [...typeLines(part.typeErrors), ...outputLines(part)];
   if (status === "passed") {
-    const accounts = around.tellsAccounts ? part.tests.map((test) => test.outcome.message) : [];
+    const accounts = around.showTestNotes ? part.tests.map((test) => test.outcome.message) : [];
     const told = accounts.filter((text) => text !== "").flatMap((text) => wrap(text, 6));
     return [`  ${green("✓")} ${spread(name, score, 4)}`, ...told, ...extras];
   }
@@ -98,15 +98,15 @@ function testLines(test: TestVerdict, around: TerminalContext): string[] {
     trace: story = [],
     finalStates: knew = [],
     where,
-    viewer: picture,
+    viewer: picture
   } = test.outcome;
   const lines = [...crossed(formatTestHeading(test)), ""];
-  if (claim) lines.push(...wrap(`Broken: ${claim}.`, 6), "");
+  if (claim) lines.push(...wrap(formatViolation(claim), 6), "");
   lines.push(...wrap(sentence, 6), ...deviationLines(test), "");
   if (story.length > 0) lines.push(...story.map((line) => `        ${line}`), "");
   if (knew.length > 0) lines.push(...knew.map((line) => `        ${line}`), "");
   if (where) lines.push(`      where    ${cyan(where)}`);
-  if (picture) lines.push(`      picture  ${cyan(picture)}`);
+  if (picture) lines.push(`      viewer   ${cyan(picture)}`);
   return [...lines, ...againLines(test, around, 6)];
 }
 
@@ -116,8 +116,8 @@ const mostDeviationLines = 16;
 /** What had to go wrong: the explanation comes before what happened. */
 function deviationLines({ outcome: { faults: deviations, viewer: picture } }: TestVerdict): string[] {
   if (deviations === undefined || deviations.length === 0) return [];
-  const told = deviations.map((text, i) => hanging(`        ${i + 1}. `, text));
-  const head = ["", `      ${pluralize(deviations.length, "deviation")} from a calm run:`];
+  const told = deviations.map((text, i) => wrapHanging(`        ${i + 1}. `, text));
+  const head = ["", `      ${pluralize(deviations.length, "injected fault")}:`];
   if (told.flat().length <= mostDeviationLines) return [...head, ...told.flat()];
   // The last ones struck just before the claim fell. One line is for what is left out.
   const from = told.findIndex((_, i) => told.slice(i).flat().length < mostDeviationLines);
@@ -133,12 +133,12 @@ function againLines(
 ): string[] {
   if (replay === undefined) return [];
   const whose = against === undefined ? "" : ` --against ${against}`;
-  return [`${" ".repeat(indent)}again    npm run replay -- '${replay}'${whose}`];
+  return [`${" ".repeat(indent)}replay   npm run replay -- '${replay}'${whose}`];
 }
 
 function hintLines({ rubric }: PartVerdict, around: TerminalContext): string[] {
   const left = around.hintsLeft(rubric.part);
-  if (left === 0 || !around.isOwnWork) return [];
+  if (left === 0 || !around.isOwnSubmission) return [];
   return [`      hint     npm run hint ${rubric.part}        (${left} left)`];
 }
 
@@ -168,7 +168,7 @@ function otherLines(
       for (const one of [test, ...more])
         lines.push(...listed(formatTestHeading(one)), ...againLines(one, around, 10));
     }
-    if (!isShort) lines.push(...endOf("      why      ", why, mostReasonLines));
+    if (!isShort) lines.push(...wrapTail("      why      ", why, mostReasonLines));
     if (more.length === 0) lines.push(...againLines(test, around, 6));
   }
   return lines.length > 0 ? ["", ...lines] : [];
@@ -213,7 +213,7 @@ function outputLines({ output, omittedLines: moreOutput }: PartVerdict): string[
 }
 
 /** The one thing to do next. */
-export function nextStep(
+export function formatNextStep(
   verdicts: readonly ChapterVerdict[],
   around: (slug: string) => TerminalContext,
 ): string {
@@ -257,7 +257,7 @@ function afterFullMarks({ rubric, parts }: ChapterVerdict, { folder, nextChapter
 }
 
 /** What was got of all that could be: of the stretch points if nothing else was graded. */
-export function progress(verdicts: readonly ChapterVerdict[]): string {
+export function formatProgress(verdicts: readonly ChapterVerdict[]): string {
   const maxPoints = sum(verdicts.map((verdict) => verdict.maxPoints));
   if (maxPoints > 0) return progressBar(sum(verdicts.map(({ points }) => points)), maxPoints);
   const maxBeside = sum(verdicts.map(({ maxStretchPoints }) => maxStretchPoints));
@@ -271,7 +271,7 @@ function progressBar(points: number, maxPoints: number, what = "points"): string
 }
 
 function spread(left: string, right: string, indent = 0): string {
-  return `${left} ${" ".repeat(Math.max(1, width - indent - left.length - right.length))}${right}`;
+  return `${left} ${" ".repeat(Math.max(1, terminalWidth - indent - left.length - right.length))}${right}`;
 }
 
 function firstLine(text: string): string {

@@ -1,16 +1,16 @@
 // A pipe has no columns, and gets what most terminals get.
-export const width = Math.max(40, Math.min(78, (process.stdout.columns ?? 80) - 2));
+export const terminalWidth = Math.max(40, Math.min(78, (process.stdout.columns ?? 80) - 2));
 
 /** A text in lines that begin with so many spaces; a word that is longer than a line stays whole. */
 export function wrap(text: string, indent: number): string[] {
   const margin = " ".repeat(indent);
   return text.split("\n").flatMap((paragraph) => {
     const [step] = /^\d+\. /.exec(paragraph) ?? [];
-    if (step) return hanging(margin + step, paragraph.slice(step.length));
+    if (step) return wrapHanging(margin + step, paragraph.slice(step.length));
     const lines: string[] = [];
     let line = "";
     for (const word of paragraph.split(" ")) {
-      if (line !== "" && line.length + word.length + 1 > width - indent) {
+      if (line !== "" && line.length + word.length + 1 > terminalWidth - indent) {
         lines.push(margin + line);
         line = word;
       } else {
@@ -22,27 +22,27 @@ export function wrap(text: string, indent: number): string[] {
 }
 
 /** A paragraph whose lines stand below the first word. */
-export function hanging(head: string, text: string): string[] {
+export function wrapHanging(head: string, text: string): string[] {
   const [first = "", ...others] = wrap(text, head.length);
   return [head + first.trimStart(), ...others];
 }
 
 /** What says that something is wrong, and not only under which circumstances. */
-const point = /\bshould\b|\(invariants? /;
+const point = /\b(should|[Ee]xpected)\b|\(invariants? /;
 
 /**
  * The last sentences of a text, as many as fit into so many lines below a head: usually they have the point. If an earlier sentence has it, the
  * text is told from there. What is longer is told, too, and cut where it is twice as long.
  */
-export function endOf(head: string, text: string, mostLines: number): string[] {
+export function wrapTail(head: string, text: string, mostLines: number): string[] {
   const starts = [0, ...[...text.matchAll(/[.?] (?=[^\s(])/g)].map(({ index }) => index + 2)];
   const hasPoint = starts.findLast((start) => point.test(text.slice(start))) ?? Number.POSITIVE_INFINITY;
   const pieces = starts
     .filter((start) => start <= hasPoint)
-    .map((start) => hanging(head, `${start > 0 ? "… " : ""}${text.slice(start)}`));
+    .map((start) => wrapHanging(head, `${start > 0 ? "… " : ""}${text.slice(start)}`));
   const found = pieces.find((lines) => lines.length <= mostLines) ?? (pieces.at(-1) as string[]);
   if (found.length <= 2 * mostLines) return found;
   const lines = found.slice(0, 2 * mostLines);
   const last = lines.pop() as string;
-  return [...lines, `${last.slice(0, width - 2).trimEnd()} …`];
+  return [...lines, `${last.slice(0, terminalWidth - 2).trimEnd()} …`];
 }

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { messageOf } from "../report/json.ts";
+import { formatTestMessage } from "../report/json.ts";
 import { Grader } from "./grader.ts";
 import type { ResourceLimits } from "./limits.ts";
 import type { ChapterVerdict } from "./score.ts";
@@ -38,7 +38,7 @@ async function grade(files: { [name: string]: string }, limits = short): Promise
 }
 
 const statuses = (verdict: ChapterVerdict) => verdict.parts.map((part) => part.status);
-const messages = (verdict: ChapterVerdict, part = 0) => verdict.parts[part]?.tests.map(messageOf) ?? [];
+const messages = (verdict: ChapterVerdict, part = 0) => verdict.parts[part]?.tests.map(formatTestMessage) ?? [];
 const first = (verdict: ChapterVerdict) => messages(verdict).find((message) => message !== "");
 
 const words = `export function words(text: string): string[] { return text.split(" "); }\n`;
@@ -262,7 +262,7 @@ test("a todo that is caught", async () => {
   const [part] = (await grade({ "add.ts": text })).parts;
   expect(part?.tests.map((one) => one.status)).toEqual(["not-started", "not-started", "passed"]);
   expect(part?.status).toBe("failed");
-  expect(part && messageOf(part.tests[0] as never)).toMatch(/todo\("90\.1"\) was reached/);
+  expect(part && formatTestMessage(part.tests[0] as never)).toMatch(/todo\("90\.1"\) was reached/);
 });
 
 test.each([

@@ -1,7 +1,7 @@
 import type { Effect } from "#lib/sim";
 
 /** One way in which a node can crash in the middle of a handler. */
-export interface Crash {
+export interface CrashPoint {
   /** How many effects of the handler have happened. */
   readonly count: number;
   /** Which of the unsynced writes are on the disk: bit i is the i-th of them. */
@@ -14,8 +14,8 @@ export interface Crash {
 const mostForAll = 4;
 
 /** Every way in which a node can crash among these effects of a handler. */
-export function crashPoints(node: string, effects: readonly Effect[]): Crash[] {
-  const crashes: Crash[] = [];
+export function crashPoints(node: string, effects: readonly Effect[]): CrashPoint[] {
+  const crashes: CrashPoint[] = [];
   let unsynced = 0;
   for (let count = 0; count <= effects.length; count++) {
     const effect = effects[count - 1]?.effect;

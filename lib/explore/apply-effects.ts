@@ -58,11 +58,11 @@ export class Consequences {
       if (effect.effect === "setTimer") timers.add(this.#timer(effect.timer));
       else if (effect.effect === "cancelTimer") timers.delete(this.#timer(effect.timer));
       else if (effect.effect === "send" && effect.to === id) {
-        inbox.push(this.#catalogue.number({ kind: "ask", from: id, message: effect.message }));
+        inbox.push(this.#catalogue.number({ kind: "request", from: id, message: effect.message }));
       }
     }
     const thing = this.#catalogue.things[event];
-    const isAsked = thing?.kind === "ask" && thing.from === app;
+    const isAsked = thing?.kind === "request" && thing.from === app;
     const asked: NodeAction[] = isAsked ? [{ kind: "request", node: id, message: thing.message }] : [];
     const deeds = [...asked, ...applyEffects(id, disk, effects)];
     return { deeds, disk, timers: [...timers].sort((a, b) => a - b), inbox };

@@ -1,5 +1,5 @@
 import { canonical, MisuseError, type NodeId } from "#lib/sim";
-import type { Budget } from "./options.ts";
+import type { EventBudget } from "./options.ts";
 
 /** Where in the number of what is spent a budget stands. */
 export interface Cost {
@@ -12,11 +12,11 @@ export interface Cost {
  * node may be asked once is a budget of 1.
  */
 export class Budgets {
-  readonly #budgets: readonly Budget[];
+  readonly #budgets: readonly EventBudget[];
   readonly #costs: readonly Cost[];
   readonly #asks: readonly (readonly Cost[])[];
 
-  constructor(budgets: readonly Budget[], askCount: number) {
+  constructor(budgets: readonly EventBudget[], askCount: number) {
     let weight = 1;
     const costOf = (most: number): Cost => {
       const cost = { weight, most };
@@ -56,7 +56,7 @@ export class Budgets {
   /** Undefined if this node never crashes. */
   crash(node: NodeId): readonly Cost[] | undefined {
     const costs = this.#costs.filter((_, i) => {
-      const budget = this.#budgets[i] as Budget;
+      const budget = this.#budgets[i] as EventBudget;
       return "crashes" in budget && (budget.node ?? node) === node;
     });
     return costs.length > 0 && costs.every(({ most }) => most > 0) ? costs : undefined;
@@ -65,7 +65,7 @@ export class Budgets {
   timer(node: NodeId, timer: unknown): readonly Cost[] {
     const kind = kindOf(timer);
     return this.#costs.filter((_, i) => {
-      const budget = this.#budgets[i] as Budget;
+      const budget = this.#budgets[i] as EventBudget;
       return "timers" in budget && (budget.node ?? node) === node && (budget.kind ?? kind) === kind;
     });
   }
@@ -82,7 +82,7 @@ function kindOf(timer: unknown): string {
 }
 
 /** The budgets in words: "1 crash, 2 timers of kind election on n1". */
-export function inWords(budgets: readonly Budget[]): string {
+export function inWords(budgets: readonly EventBudget[]): string {
   const words = budgets.map((budget) => {
     const on = budget.node === undefined ? "" : ` on ${budget.node}`;
     if ("crashes" in budget) return `${count(budget.crashes, "crash", "crashes")}${on}`;

@@ -14,7 +14,7 @@ function all(
   options: Partial<ExploreOptions> = {},
 ) {
   const make = Object.entries(nodes).map(([id, Class]) => [id, () => new Class()]);
-  return explore({ nodes: Object.fromEntries(make), asks, ...options });
+  return explore({ nodes: Object.fromEntries(make), requests: asks, ...options });
 }
 
 class Adder implements Node<Message, string> {
@@ -46,8 +46,8 @@ class Secretive implements Node<Message, string> {
 test("private state is found, merged by history, and no failure", () => {
   const found = all({ n1: Secretive });
   expect(found).toMatchObject({ stopped: "complete", merging: "by history" });
-  expect(found.hidden).toContain("Secretive keeps state where it cannot be compared");
-  expect(all({ n1: Secretive }, { claims: [neverTold(7)] }).violation?.steps.length).toBe(3);
+  expect(found.hiddenState).toContain("Secretive keeps state where it cannot be compared");
+  expect(all({ n1: Secretive }, { invariants: [neverTold(7)] }).violation?.steps.length).toBe(3);
 });
 
 test("private state that any message may change ends at the budget", () => {
@@ -59,7 +59,7 @@ test("private state that any message may change ends at the budget", () => {
       ctx.setTimer("tick", 1);
     }
   }
-  const found = all({ n1: Chatty, n2: Chatty }, { states: 3000 });
+  const found = all({ n1: Chatty, n2: Chatty }, { maxStates: 3000 });
   expect(found).toMatchObject({ stopped: "state budget", merging: "by history" });
 });
 
@@ -69,7 +69,7 @@ test("a class that holds functions is merged by history", () => {
   }
   const found = all({ n1: Holder });
   expect(found).toMatchObject({ stopped: "complete", merging: "by history" });
-  expect(found.hidden).toContain("an object of Holder holds what cannot be compared");
+  expect(found.hiddenState).toContain("an object of Holder holds what cannot be compared");
 });
 
 let outside = 0;
@@ -81,7 +81,7 @@ test("state outside of the objects is said to be there, and nothing else is", ()
   }
   const found = all({ n1: Leaky });
   expect(found.stopped).toBe("hidden state");
-  expect(found.why).toContain("Leaky did not do the same twice");
+  expect(found.summary).toContain("Leaky did not do the same twice");
 });
 
 test("a class whose fields show everything is merged by state", () => {
@@ -107,5 +107,5 @@ test("so is one that shows its private fields, as those do that the grader loads
     }
   }
   expect(all({ n1: Open })).toMatchObject({ stopped: "complete", merging: "by state" });
-  expect(all({ n1: Open }, { claims: [neverTold(7)] }).violation?.steps.length).toBe(3);
+  expect(all({ n1: Open }, { invariants: [neverTold(7)] }).violation?.steps.length).toBe(3);
 });

@@ -9,7 +9,7 @@ import { NodeStateTable } from "./node-states.ts";
 import type { ExploreOptions } from "./options.ts";
 import { PathFacts } from "./path-facts.ts";
 import { takePrefix } from "./prefix.ts";
-import { conclusion, type Exploration, unrepeatable } from "./result.ts";
+import { conclusion, type ExplorationResult, unrepeatable } from "./result.ts";
 import { Search } from "./search.ts";
 import { Space } from "./state-space.ts";
 import { Renaming } from "./symmetry.ts";
@@ -23,7 +23,7 @@ import { Renaming } from "./symmetry.ts";
  *
  * A handler that throws or misuses the library is a violation; a `todo` that is reached is thrown.
  */
-export function explore(options: ExploreOptions): Exploration {
+export function explore(options: ExploreOptions): ExplorationResult {
   installTraps();
   const hidden = new Map<string, string>();
   for (;;) {
@@ -39,7 +39,7 @@ export function explore(options: ExploreOptions): Exploration {
 }
 
 function spaceOf(options: ExploreOptions, byHistory: ReadonlySet<string>): Space {
-  const { nodes, clients = {}, asks = {}, budgets = [], claims = [] } = options;
+  const { nodes, clients = {}, requests: asks = {}, budgets = [], invariants: claims = [] } = options;
   const ids = [...Object.keys(nodes), ...Object.keys(clients)];
   checkNames(options, ids);
   const known = new Set(ids);
@@ -52,7 +52,7 @@ function spaceOf(options: ExploreOptions, byHistory: ReadonlySet<string>): Space
       id,
       number,
       make: make as Machine["make"],
-      canCrash: isNode && (options.from !== undefined || purse.crash(id) !== undefined),
+      canCrash: isNode && (options.prefix !== undefined || purse.crash(id) !== undefined),
       knows: (to) => known.has(to) || (to === app && isNode),
     };
   });
@@ -61,19 +61,19 @@ function spaceOf(options: ExploreOptions, byHistory: ReadonlySet<string>): Space
   const consequences = new Consequences(catalogue, happened, claims, options.survivors === "any");
   const locals = new NodeStateTable(catalogue, consequences, byHistory);
   const askedOf = ids.map((id) =>
-    (asks[id] ?? []).map((message) => catalogue.number({ kind: "ask", from: app, message })),
+    (asks[id] ?? []).map((message) => catalogue.number({ kind: "request", from: app, message })),
   );
   return new Space(machines, catalogue, happened, locals, purse, askedOf);
 }
 
 function checkNames(
-  { clients, asks = {}, budgets = [], symmetry, nodes }: ExploreOptions,
+  { clients, requests: asks = {}, budgets = [], symmetry, nodes }: ExploreOptions,
   ids: readonly NodeId[],
 ): void {
   const named = [
     ...Object.keys(asks),
     ...budgets.flatMap(({ node }) => node ?? []),
-    ...(symmetry?.alike ?? []),
+    ...(symmetry?.nodes ?? []),
   ];
   const stranger = named.find((id) => !ids.includes(id));
   if (stranger !== undefined)
@@ -81,21 +81,21 @@ function checkNames(
   const twice = Object.keys(clients ?? {}).find((id) => id in nodes);
   if (twice !== undefined)
     throw new MisuseError(`"${twice}" is a node and a client: give the client an id of its own`);
-  const special = symmetry?.alike.find((id) => id in asks || budgets.some(({ node }) => node === id));
+  const special = symmetry?.nodes.find((id) => id in asks || budgets.some(({ node }) => node === id));
   if (special === undefined) return;
   throw new MisuseError(
     `${special} is not like the others in symmetry.alike: it has a budget or asks of its own`,
   );
 }
 
-function attempt(options: ExploreOptions, space: Space, hidden: readonly string[]): Exploration {
+function attempt(options: ExploreOptions, space: Space, hidden: readonly string[]): ExplorationResult {
   const origin = space.origin;
-  const prefix = takePrefix(space, origin, options.from);
+  const prefix = takePrefix(space, origin, options.prefix);
   const search = new Search({
     space,
     root: prefix.row,
-    holds: options.holds ?? [],
-    most: options.states ?? 200_000,
+    holds: options.stateInvariants ?? [],
+    most: options.maxStates ?? 200_000,
     symmetry: options.symmetry && new Renaming(space, options.symmetry),
     onProgress: options.onProgress,
   });
@@ -107,7 +107,7 @@ function attempt(options: ExploreOptions, space: Space, hidden: readonly string[
     handlerRuns: space.locals.handlerRuns,
     depth: search.depth,
     merging: hidden.length > 0 ? "by history" : "by state",
-    ...(hidden.length > 0 && { hidden: hidden.join("; ") }),
+    ...(hidden.length > 0 && { hiddenState: hidden.join("; ") }),
     ...conclusion({ options, space, origin, prefix, ending, states: search.stateCount }),
   };
 }

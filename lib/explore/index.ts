@@ -36,24 +36,24 @@
  * for (const line of tell(trace)) console.log(line);
  * // →   1     10 ms  c1 → n1        Deposit amount = 5
  * // →   2     10 ms  n1 → n1's app  Balance amount = 5
- * // →   3     20 ms  c1 → n1        Deposit amount = 5 (again: a copy)
+ * // →   3     20 ms  c1 → n1        Deposit amount = 5 (duplicate)
  * // →   4     20 ms  n1 → n1's app  Balance amount = 10
  * // →   5     20 ms                 ✗ n1 has 10.
  * ```
  */
 
 export { explore } from "./explore.ts";
-export { exploreModel, type Model, type ModelExploration } from "./model.ts";
+export { exploreModel, type StateModel, type StateModelResult } from "./model.ts";
 export type {
-  Budget,
+  EventBudget,
   ExploreOptions,
   NamedExploration,
-  Prefix,
-  Progress,
-  StateClaim,
-  Step,
-  Symmetry,
-  View,
+  SearchPrefix,
+  SearchProgress,
+  StateInvariant,
+  PathStep,
+  SymmetryOptions,
+  GlobalStateView,
 } from "./options.ts";
-export { explorationIn, exploredLine } from "./replay-string.ts";
-export type { Counterexample, Exploration } from "./result.ts";
+export { parseExplorationReplay, formatExplorationReplay } from "./replay-string.ts";
+export type { Counterexample, ExplorationResult } from "./result.ts";

@@ -8,7 +8,7 @@ export type InternedItem =
   /** On the network; to `app`: told. */
   | { readonly kind: "message"; readonly from: NodeId; readonly to: NodeId; readonly message: unknown }
   /** Inside the machine: from its application, or from the node to itself. */
-  | { readonly kind: "ask"; readonly from: NodeId; readonly message: unknown }
+  | { readonly kind: "request"; readonly from: NodeId; readonly message: unknown }
   | { readonly kind: "timer"; readonly timer: unknown }
   | { readonly kind: "fact"; readonly claim: number; readonly fact: Fact };
 
@@ -48,7 +48,7 @@ function keyOf(thing: InternedItem): string {
   switch (thing.kind) {
     case "message":
       return `message ${thing.from} ${thing.to} ${canonical(thing.message)}`;
-    case "ask":
+    case "request":
       return `ask ${thing.from} ${canonical(thing.message)}`;
     case "timer":
       return `timer ${canonical(thing.timer)}`;

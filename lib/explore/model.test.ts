@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
-import { exploreModel, type Model } from "#lib/explore";
+import { exploreModel, type StateModel } from "#lib/explore";
 
 /** Two jugs of 3 and 5 litres, to be filled, emptied, and poured into one another. */
-const jugs: Model<readonly [number, number]> = {
+const jugs: StateModel<readonly [number, number]> = {
   initial: [[0, 0]],
   key: ([small, big]) => 10 * small + big,
   *next([small, big]) {
@@ -26,13 +26,13 @@ test("every state is visited once", () => {
 test("the path to a state that must not be is the shortest", () => {
   const invariant = ([, big]: readonly [number, number]) => (big === 4 ? "4 litres" : undefined);
   const { violation, depth } = exploreModel({ ...jugs, invariant });
-  expect(violation?.text).toBe("4 litres");
+  expect(violation?.message).toBe("4 litres");
   expect(depth).toBe(6);
   expect(violation?.path.length).toBe(7);
   expect(violation?.path.at(-1)).toEqual([3, 4]);
 });
 
 test("a model without end stops at its budget", () => {
-  const count: Model<number> = { initial: [0], key: (n) => n, next: (n) => [n + 1], states: 100 };
+  const count: StateModel<number> = { initial: [0], key: (n) => n, next: (n) => [n + 1], maxStates: 100 };
   expect(exploreModel(count)).toMatchObject({ states: 100, stopped: "state budget" });
 });

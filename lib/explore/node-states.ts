@@ -134,7 +134,7 @@ export class NodeStateTable {
         ? { ...nothing, kind: "timer", node, timer: thing.timer }
         : {
             ...nothing,
-            ...(thing as Extract<InternedItem, { kind: "message" | "ask" }>),
+            ...(thing as Extract<InternedItem, { kind: "message" | "request" }>),
             kind: "message",
             node,
           };

@@ -8,54 +8,54 @@ export interface ExploreOptions {
   /** Programs at ids of their own that never crash: clients. */
   readonly clients?: { readonly [id: NodeId]: () => AnyNode };
   /** What a node's application asks of it: each once or never, at any time, in any order. */
-  readonly asks?: { readonly [id: NodeId]: readonly unknown[] };
+  readonly requests?: { readonly [id: NodeId]: readonly unknown[] };
   /** How often something may happen on one path. Nothing crashes unless a budget says so; timers run out as often as they are set. */
-  readonly budgets?: readonly Budget[];
+  readonly budgets?: readonly EventBudget[];
   /** What a crash leaves of writes that are not synced: nothing, or any of them, which makes a state for each choice. */
   readonly survivors?: "none" | "any";
-  readonly claims?: readonly SafetyProperty[];
-  readonly holds?: readonly StateClaim[];
+  readonly invariants?: readonly SafetyProperty[];
+  readonly stateInvariants?: readonly StateInvariant[];
   /** How many states are visited at most; 200,000 unless told. */
-  readonly states?: number;
+  readonly maxStates?: number;
   /** Explores from where some steps lead to. */
-  readonly from?: Prefix;
+  readonly prefix?: SearchPrefix;
   /** Nodes that may change places. */
-  readonly symmetry?: Symmetry;
+  readonly symmetry?: SymmetryOptions;
   /** Called now and then on a long search. */
-  onProgress?(progress: Progress): void;
+  onProgress?(progress: SearchProgress): void;
 }
 
 /**
  * How many crashes, or how many timers that run out, there may be on one path: in all, or on one node, or of one kind (the timer
  * itself, or its `type`). All budgets that speak of an event must have something left.
  */
-export type Budget =
+export type EventBudget =
   | { readonly crashes: number; readonly node?: NodeId }
   | { readonly timers: number; readonly node?: NodeId; readonly kind?: string };
 
 /** A claim about every state. It is asked at each new one, so it costs more than a claim over deeds. */
-export interface StateClaim {
+export interface StateInvariant {
   readonly name: string;
   /** Why this state must not be, as a sentence; undefined if it may be. */
-  broken(view: View): string | undefined;
+  check(view: GlobalStateView): string | undefined;
 }
 
 /** A state, as a claim sees it. */
-export interface View {
+export interface GlobalStateView {
   readonly ids: readonly NodeId[];
   isUp(id: NodeId): boolean;
   /** What is safe on the disk. */
   disk(id: NodeId): DiskImage;
   /** What the node has ever told its application, each message once. */
-  told(id: NodeId): readonly unknown[];
+  sentToApp(id: NodeId): readonly unknown[];
   /** Every message that was ever sent from one node to another. */
   sent(): readonly { readonly from: NodeId; readonly to: NodeId; readonly message: unknown }[];
 }
 
 /** One event of a path. */
-export interface Step {
+export interface PathStep {
   /** `ask`: a message from its own application. */
-  readonly kind: "start" | "message" | "ask" | "timer" | "crash";
+  readonly kind: "start" | "message" | "request" | "timer" | "crash";
   readonly node: NodeId;
   readonly from?: NodeId;
   readonly message?: unknown;
@@ -67,11 +67,11 @@ export interface Step {
 }
 
 /** Steps that are taken before the search begins; budgets count from there. */
-export interface Prefix {
+export interface SearchPrefix {
   /** One of the steps that are possible now, or undefined: here the search begins. All nodes have started; no budget counts. */
-  choose(possible: readonly Step[], taken: number): Step | undefined;
+  choose(possible: readonly PathStep[], taken: number): PathStep | undefined;
   /** Messages that were sent before are lost. */
-  readonly forgetsMessages?: boolean;
+  readonly dropMessages?: boolean;
 }
 
 /**
@@ -79,13 +79,13 @@ export interface Prefix {
  * verification through symmetry", 1996). Sound only if the class treats ids alike: it compares them for being equal, and
  * nothing else. One that breaks ties by the smaller id does not.
  */
-export interface Symmetry {
-  readonly alike: readonly NodeId[];
+export interface SymmetryOptions {
+  readonly nodes: readonly NodeId[];
   /** Renames the ids in a text; unless told, each id that stands in it as a whole word. */
   rename?(text: string, names: ReadonlyMap<NodeId, NodeId>): string;
 }
 
-export interface Progress {
+export interface SearchProgress {
   readonly states: number;
   /** How many steps the path to the newest state has. */
   readonly depth: number;
@@ -96,5 +96,5 @@ export interface Progress {
 /** An exploration of a piece of work that has a name, so that it can be made again from a line: "10/crashes". */
 export interface NamedExploration<Exercise> {
   readonly name: string;
-  options(work: Exercise): ExploreOptions;
+  options(impl: Exercise): ExploreOptions;
 }

@@ -1,6 +1,6 @@
 import { app, canonical, DurableDisk, type Effect, type NodeId, type Recorder, timerKey } from "#lib/sim";
 import { type Machine, NodeInstance } from "./node-instance.ts";
-import type { Step } from "./options.ts";
+import type { PathStep } from "./options.ts";
 
 /** How far steps are apart in what is recorded: a path has an order, and no times. */
 const msPerStep = 10;
@@ -35,7 +35,7 @@ export class PathRecorder {
     }
   }
 
-  tell(steps: readonly Step[], violation: string): void {
+  tell(steps: readonly PathStep[], violation: string): void {
     for (const step of steps) {
       // Time begins when all have started.
       if (step.kind !== "start" || this.#travellers.get(step.node)?.hasLived) this.#ms += msPerStep;
@@ -44,7 +44,7 @@ export class PathRecorder {
     this.#add("violation", "", this.#row, undefined, undefined, violation);
   }
 
-  #take(step: Step, traveller: Traveller): void {
+  #take(step: PathStep, traveller: Traveller): void {
     const { kind, node, crashAfter } = step;
     this.#row = this.#open(step, traveller);
     if (kind === "crash") {
@@ -70,7 +70,7 @@ export class PathRecorder {
   }
 
   /** The row of the event itself. */
-  #open({ kind, node, from, message, timer }: Step, traveller: Traveller): number {
+  #open({ kind, node, from, message, timer }: PathStep, traveller: Traveller): number {
     switch (kind) {
       case "start": {
         const row = this.#add(traveller.hasLived ? "restart" : "start", node, -1);
@@ -81,7 +81,7 @@ export class PathRecorder {
         const cause = this.#sent.get(keyOf(from as NodeId, node, message)) ?? -1;
         return this.#add("message", node, cause, from, message);
       }
-      case "ask": {
+      case "request": {
         const isAsked = from === app;
         const peer = isAsked ? `${node}'s app` : node;
         const sent = isAsked ? this.#add("send", peer, -1, node, message) : (traveller.inbox.shift() ?? -1);

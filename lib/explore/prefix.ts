@@ -1,5 +1,5 @@
 import { MisuseError } from "#lib/sim";
-import type { Prefix } from "./options.ts";
+import type { SearchPrefix } from "./options.ts";
 import type { Move } from "./search.ts";
 import { type Space, stepOf } from "./state-space.ts";
 
@@ -10,7 +10,7 @@ export interface Prefixed {
 }
 
 /** Takes the steps that are chosen. All nodes start first; steps that are wrong by themselves are not offered. */
-export function takePrefix(space: Space, origin: Int32Array, prefix: Prefix | undefined): Prefixed {
+export function takePrefix(space: Space, origin: Int32Array, prefix: SearchPrefix | undefined): Prefixed {
   const path: Move[] = [];
   if (!prefix) return { row: origin, path };
   let row = origin;
@@ -33,7 +33,7 @@ export function takePrefix(space: Space, origin: Int32Array, prefix: Prefix | un
   }
   space.isOnBudget = true;
   space.stepCount = 0;
-  return { row: space.refreshed(row, prefix.forgetsMessages ?? false), path };
+  return { row: space.refreshed(row, prefix.dropMessages ?? false), path };
 }
 
 function hasAllStarted({ machines, locals }: Space, row: Int32Array): boolean {

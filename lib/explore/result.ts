@@ -3,7 +3,7 @@ import type { Failure, Fault, Recorder } from "#lib/sim";
 import { inWords } from "./budgets.ts";
 import { retrace } from "./determinism-audit.ts";
 import type { HiddenState } from "./hidden-state.ts";
-import type { ExploreOptions, Step } from "./options.ts";
+import type { ExploreOptions, PathStep } from "./options.ts";
 import { PathRecorder } from "./path-to-trace.ts";
 import type { Prefixed } from "./prefix.ts";
 import type { Ending, Move } from "./search.ts";
@@ -14,19 +14,19 @@ import { brokenIn, type Refusal } from "./view.ts";
 export interface Counterexample {
   /** `invariant`: a claim was broken. `exception`, `misuse`: a handler threw, or used the library as it is not meant. */
   readonly kind: Failure["kind"];
-  readonly claim: string;
+  readonly invariant: string;
   /** What happened instead, as a sentence. */
-  readonly text: string;
+  readonly message: string;
   /** What was thrown, if something was. */
   readonly error?: unknown;
   /** The events that led there, without the first starts. What was sent and is not delivered in them was lost, or is late. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathStep[];
   /** Tells a recorder of the path, as a run of the simulator would: `record(trace)`, then `tell(trace)`. */
   record(recorder: Recorder): void;
 }
 
 /** What a search found. */
-export interface Exploration {
+export interface ExplorationResult {
   readonly violation?: Counterexample;
   /** How many different states were visited. */
   readonly states: number;
@@ -42,11 +42,11 @@ export interface Exploration {
    */
   readonly stopped: "complete" | "state budget" | "violation" | "hidden state";
   /** The same as a sentence, with the budgets. */
-  readonly why: string;
+  readonly summary: string;
   /** `by history`: some class has state that cannot be seen, so that two of its objects are equal only if the same happened to them. */
   readonly merging: "by state" | "by history";
   /** Which class that is, and how it showed. */
-  readonly hidden?: string;
+  readonly hiddenState?: string;
 }
 
 /** What is known when a search has ended. */
@@ -60,18 +60,18 @@ interface Ended {
 }
 
 /** Why the search ended, in words, and what it found. */
-export function conclusion(ended: Ended): Pick<Exploration, "stopped" | "why" | "violation"> {
+export function conclusion(ended: Ended): Pick<ExplorationResult, "stopped" | "why" | "violation"> {
   const { options, space, ending, states } = ended;
   const within = inWords(options.budgets ?? []);
   switch (ending.ended) {
     case "complete": {
       const once = space.locals.mergesByHistory ? ", but none twice by an object with hidden state" : "";
       const how = `with ${within}, and messages lost, late, repeated and overtaken in every way${once}`;
-      return { stopped: "complete", why: `Every state was visited that can be reached ${how}.` };
+      return { stopped: "complete", summary: `Every state was visited that can be reached ${how}.` };
     }
     case "refused": {
       const violation = counterexample(ended, ending.path);
-      return { stopped: "violation", why: `This does not hold: ${violation.claim}.`, violation };
+      return { stopped: "violation", summary: `This does not hold: ${violation.invariant}.`, violation };
     }
     default: {
       const limit = {
@@ -80,17 +80,17 @@ export function conclusion(ended: Ended): Pick<Exploration, "stopped" | "why" | 
         replays: "and to rebuild what single nodes remember took too many handlers",
       }[ending.ended];
       const why = `${states} states were visited with ${within}, ${limit}. ${busiestNode(space)}`;
-      return { stopped: "state budget", why };
+      return { stopped: "state budget", summary: why };
     }
   }
 }
 
 /** The end of a search through nodes that never do the same again. */
-export function unrepeatable(space: Space, { className, message }: HiddenState): Exploration {
+export function unrepeatable(space: Space, { className, message }: HiddenState): ExplorationResult {
   const why = `${className} did not do the same twice after the same events: does it keep state outside of its objects, in a module variable or a static field?`;
   const { stepCount: transitions, locals } = space;
   const counts = { states: 0, transitions, handlerRuns: locals.handlerRuns, depth: 0 };
-  return { ...counts, stopped: "hidden state", why, merging: "by history", hidden: message };
+  return { ...counts, stopped: "hidden state", summary: why, merging: "by history", hiddenState: message };
 }
 
 function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
@@ -101,8 +101,8 @@ function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
   const text = "text" in refusal ? refusal.text : refusal.message;
   return {
     kind: "kind" in refusal ? refusal.kind : "invariant",
-    claim: refusal.claim,
-    text,
+    invariant: refusal.claim,
+    message: text,
     ...("error" in refusal && { error: refusal.error }),
     steps: withoutFirstStarts(steps),
     record: (recorder) => new PathRecorder(space.machines, recorder).tell(steps, text),
@@ -110,7 +110,7 @@ function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
 }
 
 /** A first start needs no words, unless the node crashes in it. */
-function withoutFirstStarts(steps: readonly Step[]): Step[] {
+function withoutFirstStarts(steps: readonly PathStep[]): PathStep[] {
   const started = new Set<string>();
   return steps.filter(({ kind, node, crashAfter }) => {
     if (kind !== "start" || started.has(node)) return true;
@@ -125,7 +125,7 @@ function withoutFirstStarts(steps: readonly Step[]): Step[] {
  */
 function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Refusal | Fault {
   const deeds = retrace(space, origin, path);
-  for (const claim of options.claims ?? []) {
+  for (const claim of options.invariants ?? []) {
     const judge = new PropertyMonitor(claim);
     for (const deed of deeds) {
       const text = judge.observe(deed);
@@ -139,7 +139,7 @@ function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Re
     row[node] = outcome.local;
     row[width - 2] = happened.add(row[width - 2] as number, outcome.addition);
   }
-  return brokenIn(space, row, options.holds ?? []) as Refusal;
+  return brokenIn(space, row, options.stateInvariants ?? []) as Refusal;
 }
 
 /** A counter that never stops shows here. */

@@ -1,5 +1,5 @@
 import type { Outcome } from "./node-state.ts";
-import type { Progress, StateClaim } from "./options.ts";
+import type { SearchProgress, StateInvariant } from "./options.ts";
 import type { Space, Visitor } from "./state-space.ts";
 import type { Renaming } from "./symmetry.ts";
 import { grown, RowTable } from "./tables.ts";
@@ -20,11 +20,11 @@ export type Ending =
 export interface SearchOptions {
   readonly space: Space;
   readonly root: Int32Array;
-  readonly holds: readonly StateClaim[];
+  readonly holds: readonly StateInvariant[];
   /** How many states are visited at most. */
   readonly most: number;
   readonly symmetry: Renaming | undefined;
-  readonly onProgress: ((progress: Progress) => void) | undefined;
+  readonly onProgress: ((progress: SearchProgress) => void) | undefined;
 }
 
 interface Refused {

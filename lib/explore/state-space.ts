@@ -3,7 +3,7 @@ import { crash, type InternTable, start } from "./intern-table.ts";
 import type { Machine } from "./node-instance.ts";
 import type { NodeState, Outcome, Transition } from "./node-state.ts";
 import type { NodeStateTable } from "./node-states.ts";
-import type { Step } from "./options.ts";
+import type { PathStep } from "./options.ts";
 import type { PathFacts } from "./path-facts.ts";
 
 /** Told of each step from a state that leads to another one. */
@@ -175,7 +175,7 @@ export class Space {
 }
 
 /** A step, for people and for replaying it. */
-export function stepOf({ machines, catalogue }: Space, node: number, event: number, outcome?: Outcome): Step {
+export function stepOf({ machines, catalogue }: Space, node: number, event: number, outcome?: Outcome): PathStep {
   const { id } = machines[node] as Machine;
   const thing = catalogue.things[event];
   const crashes =
@@ -185,8 +185,8 @@ export function stepOf({ machines, catalogue }: Space, node: number, event: numb
   switch (thing?.kind) {
     case "message":
       return { kind: "message", node: id, from: thing.from, message: thing.message, ...crashes };
-    case "ask":
-      return { kind: "ask", node: id, from: thing.from, message: thing.message, ...crashes };
+    case "request":
+      return { kind: "request", node: id, from: thing.from, message: thing.message, ...crashes };
     case "timer":
       return { kind: "timer", node: id, timer: thing.timer, ...crashes };
     default:

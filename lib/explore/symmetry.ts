@@ -2,7 +2,7 @@ import { MisuseError, type NodeId } from "#lib/sim";
 import type { InternedItem } from "./intern-table.ts";
 import type { Machine } from "./node-instance.ts";
 import type { NodeState, Outcome } from "./node-state.ts";
-import type { Symmetry } from "./options.ts";
+import type { SymmetryOptions } from "./options.ts";
 import type { Move } from "./search.ts";
 import type { Space } from "./state-space.ts";
 import { PairTable } from "./tables.ts";
@@ -22,7 +22,7 @@ export class Renaming {
   readonly #space: Space;
   /** The numbers of the nodes that are alike. */
   readonly #alike: readonly number[];
-  readonly #rename: NonNullable<Symmetry["rename"]>;
+  readonly #rename: NonNullable<SymmetryOptions["rename"]>;
   readonly #ids: RegExp;
   readonly #permutations = new Map<string, Permutation>();
   /** What each permutation makes of local states, things and sets. */
@@ -34,7 +34,7 @@ export class Renaming {
   readonly #candidatesOf = new Map<string, readonly Permutation[]>();
   readonly #rows: readonly [Int32Array, Int32Array];
 
-  constructor(space: Space, { alike, rename }: Symmetry) {
+  constructor(space: Space, { nodes: alike, rename }: SymmetryOptions) {
     this.#space = space;
     const ids = space.machines.map(({ id }) => id);
     this.#alike = alike.map((id) => ids.indexOf(id));
@@ -203,7 +203,7 @@ export class Renaming {
     switch (thing.kind) {
       case "message":
         return { ...thing, from: id(thing.from), to: id(thing.to), message: renamedIn(thing.message, text) };
-      case "ask":
+      case "request":
         return { ...thing, from: id(thing.from), message: renamedIn(thing.message, text) };
       case "timer":
         return { ...thing, timer: renamedIn(thing.timer, text) };

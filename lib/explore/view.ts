@@ -1,10 +1,10 @@
 import { app, type DiskImage, MisuseError, type NodeId } from "#lib/sim";
 import type { NodeState } from "./node-state.ts";
-import type { StateClaim, View } from "./options.ts";
+import type { StateInvariant, GlobalStateView } from "./options.ts";
 import type { Space } from "./state-space.ts";
 
 /** A row of a space, as a claim sees it. */
-export class StateView implements View {
+export class StateView implements GlobalStateView {
   readonly #space: Space;
   readonly #row: Int32Array;
 
@@ -25,7 +25,7 @@ export class StateView implements View {
     return this.#local(id).safe;
   }
 
-  told(id: NodeId): readonly unknown[] {
+  sentToApp(id: NodeId): readonly unknown[] {
     return this.#messages()
       .filter(({ from, to }) => from === id && to === app)
       .map(({ message }) => message);
@@ -57,10 +57,10 @@ export interface Refusal {
 }
 
 /** The first claim that does not hold in a state, and why. */
-export function brokenIn(space: Space, row: Int32Array, claims: readonly StateClaim[]): Refusal | undefined {
+export function brokenIn(space: Space, row: Int32Array, claims: readonly StateInvariant[]): Refusal | undefined {
   const view = new StateView(space, row);
   for (const claim of claims) {
-    const text = claim.broken(view);
+    const text = claim.check(view);
     if (text !== undefined) return { claim: claim.name, text };
   }
   return undefined;

@@ -112,7 +112,7 @@ test("a crash between two effects finds the torn write, and its deviations alone
   const trace = new Trace();
   const recorded = run(counting(faultKinds), { Counter: Torn }, { seed: failed.seed, recorder: trace });
   expect(recorded.hash).toBe(failed.hash);
-  expect(formatTrace(trace, { most: 3 }).at(-1)).toContain("✗ total = ");
+  expect(formatTrace(trace, { maxLines: 3 }).at(-1)).toContain("✗ total = ");
   const line = replayString(recorded);
   const { seed, deviations } = parseReplay(line);
   const replayed = run(counting(faultKinds), { Counter: Torn }, { seed, deviations: deviations ?? [] });

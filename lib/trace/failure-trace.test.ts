@@ -84,7 +84,7 @@ const fault = (kind: string, entity: string, count: number, value = 1): Injected
 test("what struck is told with its effect, what led to the end in the order of time, and what nodes knew", () => {
   // n1's handlers: its start, the Put of x, the Put of y.
   const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  expect(buildFailureTrace(trace, { about: ["x"], deviations })).toEqual({
+  expect(buildFailureTrace(trace, { about: ["x"], faults: deviations })).toEqual({
     deviations: [
       "n1 crashes at 10 ms, after 2 of the 3 effects of its handler of Put, when it had sent PutReply key = x to c1, and is back at 210 ms",
     ],
@@ -97,8 +97,8 @@ test("what struck is told with its effect, what led to the end in the order of t
       "  6    210 ms  n1       restarts",
       "  7   1000 ms  c1 → n1  Get key = x",
       "  8   1000 ms  c2 → n2  Get key = x",
-      "  9   1000 ms  n2 ⇢ c2  GetReply key = x, value = 7  on its way at the end",
-      " 10   1010 ms  n1 → c1  GetReply key = x, value = null  ← promise broken",
+      "  9   1000 ms  n2 ⇢ c2  GetReply key = x, value = 7  still in flight",
+      " 10   1010 ms  n1 → c1  GetReply key = x, value = null  ← invariant violated",
     ],
     knew: ["n1 knew: count = 0", "n2 knew: count = 2; on disk: row/x = { key: x, value: 7 }"],
   });
@@ -112,7 +112,7 @@ test("a story goes forward in time, and has the order of the replay, also if mes
     fault("skew", "n1", 0, 70),
     fault("jump", "n2", 1, -200),
   ]);
-  const { lines } = buildFailureTrace(trace, { about: ["x", "y"], deviations });
+  const { lines } = buildFailureTrace(trace, { about: ["x", "y"], faults: deviations });
   const times = lines.map((line) => Number(/^ *\d+ +(\d+) ms/.exec(line)?.[1]));
   expect(times.length).toBeGreaterThan(10);
   expect(times).toEqual(times.toSorted((a, b) => a - b));
@@ -126,14 +126,14 @@ test("a story goes forward in time, and has the order of the replay, also if mes
 
 test("without a subject only what led to the end is told", () => {
   const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  const { lines } = buildFailureTrace(trace, { deviations });
+  const { lines } = buildFailureTrace(trace, { faults: deviations });
   expect(lines.length).toBeGreaterThan(4);
   expect(lines.join("\n")).not.toContain("c2");
 });
 
 test("what was sent on the way to the end is told where it arrived, because that may be the harm", () => {
   const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  expect(buildFailureTrace(trace, { deviations }).lines.join("\n")).toContain("n1 → n2  PutReply key = z");
+  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).toContain("n1 → n2  PutReply key = z");
 });
 
 test("what led to an earlier event that shows the broken claim is told too", () => {
@@ -142,8 +142,8 @@ test("what led to an earlier event that shows the broken claim is told too", () 
     ["start", "restart", "crash", "message", "timer"].includes(kind),
   );
   const stored = rows.findIndex(({ kind, actor }) => kind === "message" && actor === "n2");
-  const { lines } = buildFailureTrace(trace, { deviations, earlier: [stored] });
-  expect(buildFailureTrace(trace, { deviations }).lines.join("\n")).not.toContain("c2 → n2");
+  const { lines } = buildFailureTrace(trace, { faults: deviations, earlier: [stored] });
+  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).not.toContain("c2 → n2");
   expect(lines.join("\n")).toContain("c2 → n2  Put key = x, value = 7");
 });
 
@@ -152,9 +152,9 @@ test("where something never came, everybody's last line is told", () => {
   trace.add("message", 1, "n2", -1, "c1", { type: "Get", key: "x" });
   for (let i = 0; i < 50; i++) trace.add("message", 2 + i, "n1", -1, "c1", { type: "Put", key: `k${i}` });
   trace.add("violation", 60, "", -1, undefined, undefined, "c1 has no answer");
-  const { lines } = buildFailureTrace(trace, { isMissing: true, most: 4 });
+  const { lines } = buildFailureTrace(trace, { isLiveness: true, maxLines: 4 });
   expect(lines.map((line) => line.slice(0, 34))).toEqual([
-    "     … 48 of 52 lines are left out",
+    "     … 48 of 52 lines omitted",
     "  1      1 ms  c1 → n2  Get key = ",
     "  2     50 ms  c1 → n1  Put key = ",
     "  3     51 ms  c1 → n1  Put key = ",
@@ -174,7 +174,7 @@ test.each([
   ],
 ])("a message: %s", (kind, text) => {
   const { trace, deviations } = traced([fault(kind, "c1>n1", 1, 40)]);
-  expect(buildFailureTrace(trace, { deviations }).deviations).toEqual([text]);
+  expect(buildFailureTrace(trace, { faults: deviations }).faults).toEqual([text]);
 });
 
 test("the losses of a link are told together", () => {
@@ -184,7 +184,7 @@ test("the losses of a link are told together", () => {
     fault("drop", "c2>n2", 1),
     fault("drop", "c1>n1", 1),
   ]);
-  expect(buildFailureTrace(trace, { deviations }).deviations).toEqual([
+  expect(buildFailureTrace(trace, { faults: deviations }).faults).toEqual([
     "the 1st message from c1 to n1, Put key = x, value = 7, …, takes 40 ms longer and arrives at 50 ms",
     "the 2nd and 3rd message from c1 to n1 are lost",
     "the 2nd message from c2 to n2, Put key = y, value = 8, …, is lost",
@@ -203,7 +203,7 @@ test("cuts that go on are one, and all is told in the order in which it struck",
     fault("skew", "n1", 0, 7),
     fault("skip", "c1", 0),
   ]);
-  expect(buildFailureTrace(trace, { deviations, isMissing: true }).deviations).toEqual([
+  expect(buildFailureTrace(trace, { faults: deviations, isLiveness: true }).faults).toEqual([
     "the clock of n1 is 7 ms off",
     "n1 | n2, c1, c2 cannot reach each other from 0 to 500 ms",
     "n2 stands still for 30 ms, at 250 ms",
@@ -220,7 +220,7 @@ test("what had not been synced and survived is told", () => {
     fault("survive", "n1", 0),
     fault("down", "n1", 0, 30),
   ]);
-  expect(buildFailureTrace(trace, { deviations, isMissing: true }).deviations).toEqual([
+  expect(buildFailureTrace(trace, { faults: deviations, isLiveness: true }).faults).toEqual([
     "n1 crashes at 10 ms, after 2 of the 3 effects of its handler of Put, when it had sent PutReply key = x to c1, of what it had not synced, row/x, … survives, and is back at 40 ms",
   ]);
 });
@@ -229,7 +229,7 @@ test("a story of what never came ends with that, and does not tell everything ag
   const trace = new Trace();
   for (let i = 0; i < 50; i++) trace.add("lost", i, "n1", -1, "c1", { type: "Get", key: "x" }, "n1 is down");
   trace.add("violation", 50, "", -1, undefined, undefined, "c1 has no answer");
-  expect(buildFailureTrace(trace, { isMissing: true }).lines).toEqual([
+  expect(buildFailureTrace(trace, { isLiveness: true }).lines).toEqual([
     "  1      0 ms  c1 ⇢ n1  Get key = x  ✗ n1 is down",
     "  2      1 ms  c1 ⇢ n1  Get key = x  ✗ n1 is down",
     "  3     50 ms           ✗ c1 has no answer",
@@ -238,11 +238,11 @@ test("a story of what never came ends with that, and does not tell everything ag
 
 test("of a long story the last lines are told, and where the faults struck", () => {
   const { trace, deviations } = traced([fault("crash", "n1", 0, 0)]);
-  const { lines } = buildFailureTrace(trace, { deviations, most: 6 });
+  const { lines } = buildFailureTrace(trace, { faults: deviations, maxLines: 6 });
   expect(lines.length).toBe(7);
-  expect(lines[0]).toMatch(/^ {5}… \d+ of \d+ lines are left out$/);
+  expect(lines[0]).toMatch(/^ {5}… \d+ of \d+ lines omitted$/);
   expect(lines.join("\n")).toContain("n1       ✗ crashes");
-  expect(lines.at(-1)).toContain("← promise broken");
+  expect(lines.at(-1)).toContain("← invariant violated");
 });
 
 test("where there is no room, what the message names is told, and of everything else the last two of each kind", () => {
@@ -265,9 +265,9 @@ test("where something never came, the last tries of each kind are told", () => {
   trace.add("message", 2, "c1", first, "n2", { type: "GetReply", key: "x" });
   for (let i = 0; i < 50; i++) trace.add("message", 3 + i, "n1", -1, "c1", { type: "Put", key: `k${i}` });
   trace.add("violation", 60, "", -1, undefined, undefined, "c1 has no answer");
-  const { lines } = buildFailureTrace(trace, { isMissing: true });
+  const { lines } = buildFailureTrace(trace, { isLiveness: true });
   expect(lines.map((line) => line.slice(0, 38).trimEnd())).toEqual([
-    "     … 47 of 53 lines are left out",
+    "     … 47 of 53 lines omitted",
     "  1      1 ms  c1 → n2  Get key = x",
     "  2      2 ms  n2 → c1  GetReply key =",
     "  3     50 ms  c1 → n1  Put key = k47",
@@ -281,9 +281,9 @@ test("if a claim was judged at the end, the story ends with the last moment that
   const trace = new Trace();
   for (let i = 0; i < 50; i++) trace.add("message", i, "n1", -1, "c1", { type: "Put", key: `k${i}` });
   trace.add("violation", 60, "", -1, undefined, undefined, "c1 read more at 9 ms, and then less at 20 ms");
-  const { lines } = buildFailureTrace(trace, { most: 5 });
+  const { lines } = buildFailureTrace(trace, { maxLines: 5 });
   expect(lines.map((line) => line.slice(0, 38).trimEnd())).toEqual([
-    "     … 46 of 51 lines are left out",
+    "     … 46 of 51 lines omitted",
     "  1      9 ms  c1 → n1  Put key = k9",
     "  2     18 ms  c1 → n1  Put key = k18",
     "  3     19 ms  c1 → n1  Put key = k19",
@@ -294,6 +294,6 @@ test("if a claim was judged at the end, the story ends with the last moment that
 
 test("no line is wider than 110 columns", () => {
   const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  for (const line of buildFailureTrace(trace, { deviations, isMissing: true }).lines)
+  for (const line of buildFailureTrace(trace, { faults: deviations, isLiveness: true }).lines)
     expect(line.length).toBeLessThanOrEqual(110);
 });

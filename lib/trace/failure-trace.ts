@@ -8,30 +8,30 @@ import { momentsIn, namedIn } from "./mentions.ts";
 import { knowledgeOf } from "./state-summary.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 
-export interface StoryOptions {
+export interface FailureTraceOptions {
   /** The keys, numbers and names that the broken promise is about. */
   readonly about?: readonly string[];
   /** Earlier events that also belong to the failure. 0 is the first event of the run. */
   readonly earlier?: readonly number[];
   /** At most so many lines; 24 unless told. */
-  readonly most?: number;
+  readonly maxLines?: number;
   /** The faults of the run. */
-  readonly deviations?: readonly InjectedFault[];
+  readonly faults?: readonly InjectedFault[];
   /** True if something never came: then nothing led to the end, and of what happened again and again the first two times are told. */
-  readonly isMissing?: boolean;
+  readonly isLiveness?: boolean;
 }
 
 /** A run, retold so that a reader sees why it broke a promise. */
 export interface FailureTrace {
   /** The faults in their order, one sentence each, without a full stop. */
-  readonly deviations: readonly string[];
+  readonly faults: readonly string[];
   /**
    * The events in the order in which they happened, numbered, as `tell` tells them. So time never goes backwards, and no line stands before
    * one that led to it. The time is that of the run, and not what a node's clock showed.
    */
   readonly lines: readonly string[];
   /** The memory of each node at the end, if the trace has recorded it and it matters. */
-  readonly knew: readonly string[];
+  readonly finalStates: readonly string[];
 }
 
 const mostLines = 24;
@@ -40,8 +40,8 @@ const mostLines = 24;
  * Tells a run that was recorded up to its failure. Of everything that happened it tells what led to the end, what the claim is about, and
  * where the faults struck; if that is too much, the last of it.
  */
-export function buildFailureTrace(trace: Trace, options: StoryOptions = {}): FailureTrace {
-  const { about, deviations = [], isMissing = false } = options;
+export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {}): FailureTrace {
+  const { about, faults: deviations = [], isLiveness: isMissing = false } = options;
   const fall = isMissing ? -1 : fallOf(trace);
   const { kind, note = "" } = lastOf(trace) ?? {};
   const message = kind === "violation" ? note : "";
@@ -65,7 +65,7 @@ export function buildFailureTrace(trace: Trace, options: StoryOptions = {}): Fai
   // Where something never came, the node that is stuck may have been silent for long.
   if (fall < 0) for (const row of lastRows(fitting)) must.add(row);
   const named = namedIn(message, fitting);
-  const { most = mostLines } = options;
+  const { maxLines: most = mostLines } = options;
   const chosen = choose(fitting, most, [
     { share: 1, isKept: ({ row }) => must.has(row.number) },
     // A run that could not be made small has many faults, and most of them don't matter.
@@ -75,12 +75,12 @@ export function buildFailureTrace(trace: Trace, options: StoryOptions = {}): Fai
   const actors = new Set(chosen.flatMap(({ row }) => [row.actor, row.peer ?? row.actor]));
   const hidden = all.length - chosen.length;
   return {
-    deviations: strikes.map(({ text }) => text),
+    faults: strikes.map(({ text }) => text),
     lines: [
-      ...(hidden > 0 ? [`     … ${hidden} of ${all.length} lines are left out`] : []),
+      ...(hidden > 0 ? [`     … ${hidden} of ${all.length} lines omitted`] : []),
       ...layOut(chosen, fall, subjects, new Set([...subjects, ...named.texts])),
     ],
-    knew: knowledgeOf(trace, [...actors], subjects),
+    finalStates: knowledgeOf(trace, [...actors], subjects),
   };
 }
 

@@ -3,16 +3,16 @@ import { ShownFields } from "./field-filter.ts";
 import { type Line, linesOf, noteOf } from "./lines.ts";
 import type { Trace } from "./trace.ts";
 
-export interface TellOptions {
+export interface FormatTraceOptions {
   /** Only so many lines, the last ones. All unless told. */
-  readonly most?: number;
+  readonly maxLines?: number;
   /**
    * Only what mentions one of these texts as a whole value or name, and what befell the machines. For a story about one key or one
    * request.
    */
   readonly about?: readonly string[];
   /** How often the same line may be told, at its first times: for a story that ends in endless retries. */
-  readonly repeats?: number;
+  readonly maxRepeats?: number;
   /** Only what can have led to the last row: its causal past. */
   readonly pastOnly?: boolean;
   /** Of messages, timers and writes only the fields with these names, however deep they lie; all unless told. */
@@ -20,7 +20,7 @@ export interface TellOptions {
 }
 
 /** The parts of one line. */
-export interface ToldLine {
+export interface TraceLine {
   /** Its number among all lines. A shortened story keeps these numbers. */
   readonly number: number;
   readonly ms: number;
@@ -32,7 +32,7 @@ export interface ToldLine {
 }
 
 interface Told {
-  readonly lines: readonly ToldLine[];
+  readonly lines: readonly TraceLine[];
   /** The number of all lines. */
   readonly count: number;
   readonly idleCount: number;
@@ -42,20 +42,20 @@ interface Told {
  * The run as numbered lines. Sends that arrived are told when they arrive, lost ones when they are lost. An application looks often
  * whether there is something to do: its timers of which nothing came are left out.
  */
-export function formatTrace(trace: Trace, options: TellOptions = {}): string[] {
+export function formatTrace(trace: Trace, options: FormatTraceOptions = {}): string[] {
   return layOut(toldIn(trace, options));
 }
 
 /** The lines that `tell` prints, for those who lay them out themselves. */
-export function formatTraceLines(trace: Trace, options: TellOptions = {}): readonly ToldLine[] {
+export function formatTraceLines(trace: Trace, options: FormatTraceOptions = {}): readonly TraceLine[] {
   return toldIn(trace, options).lines;
 }
 
-function toldIn(trace: Trace, options: TellOptions): Told {
+function toldIn(trace: Trace, options: FormatTraceOptions): Told {
   const past = options.pastOnly ? causalPast(trace) : undefined;
   const causes = causesIn(trace);
   const shown = options.show && new ShownFields(options.show);
-  const lines: ToldLine[] = [];
+  const lines: TraceLine[] = [];
   const times = new Map<string, number>();
   let number = 0;
   let idleCount = 0;
@@ -68,13 +68,13 @@ function toldIn(trace: Trace, options: TellOptions): Told {
       idleCount++;
       continue;
     }
-    if (isRepeated(who + what, times, options.repeats)) continue;
+    if (isRepeated(who + what, times, options.maxRepeats)) continue;
     const told = shown ? shown.in(line) : line;
     lines.push({ number, ms: row.ms, who, what: told.what, note: noteOf(told) });
   }
   const [unmet] = shown?.unmet ?? [];
   if (unmet !== undefined) throw new RangeError(`no line that is told has a field "${unmet}" to show`);
-  return { lines: lines.slice(-(options.most ?? lines.length)), count: number, idleCount };
+  return { lines: lines.slice(-(options.maxLines ?? lines.length)), count: number, idleCount };
 }
 
 /** The rows that led to others. That a timer leads to the next one is nothing yet. */
@@ -107,7 +107,7 @@ function layOut({ lines: shown, count, idleCount }: Told): string[] {
     return row.trimEnd();
   });
   const why = hidden === idleCount ? ": timers of applications, of which nothing came" : "";
-  return hidden > 0 ? [`     … ${hidden} of ${count} lines are left out${why}`, ...text] : text;
+  return hidden > 0 ? [`     … ${hidden} of ${count} lines omitted${why}`, ...text] : text;
 }
 
 /** Wide enough for most; a few long ones may stick out. */

@@ -39,3 +39,15 @@ export function pluralize(count: number, singular: string, plural = `${singular}
   const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ",");
   return `${digits} ${count === 1 ? singular : plural}`;
 }
+
+/**
+ * Returns the headline for a violated invariant. A trailing "(invariant N)" in the description moves to the front.
+ *
+ * @example
+ * formatViolation("an acknowledged write is never lost (invariant 7)");
+ * // "Invariant 7 violated: an acknowledged write is never lost."
+ */
+export function formatViolation(description: string): string {
+  const [, text = description, rest = ""] = /^(.*) \(invariant(s? \d[^)]*)\)$/s.exec(description) ?? [];
+  return `Invariant${rest} violated: ${text}.`;
+}

@@ -30,8 +30,8 @@
  * ```
  */
 
-export { buildFailureTrace, type FailureTrace, type StoryOptions } from "./failure-trace.ts";
-export { formatMessage, formatValue, pluralize } from "./format.ts";
-export { formatTrace, formatTraceLines, type TellOptions, type ToldLine } from "./format-trace.ts";
+export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
+export { formatMessage, formatValue, formatViolation, pluralize } from "./format.ts";
+export { formatTrace, formatTraceLines, type FormatTraceOptions, type TraceLine } from "./format-trace.ts";
 export type { StateChange } from "./states.ts";
 export { Trace, type TraceRow } from "./trace.ts";

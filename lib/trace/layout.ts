@@ -7,7 +7,7 @@ import { fitMessage, fitWrite, isAboutWrite, type Subjects } from "./truncate.ts
 /** The width of a line, as long as something can be left out. */
 const widest = 110;
 /** Marks the event that broke the promise. */
-const fallMark = "← promise broken";
+const fallMark = "← invariant violated";
 /** What a note is content with: a write can do without its values, which the message mostly has. */
 const narrowNote = 30;
 /** The number and the time. */

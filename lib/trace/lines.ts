@@ -66,7 +66,7 @@ function lineOf(
       return {
         who: `${actor} ⇢ ${row.peer}`,
         what: formatMessage(row.payload),
-        fate: "on its way at the end",
+        fate: "still in flight",
       };
     }
     case "message": {
@@ -92,7 +92,7 @@ function lineOf(
 }
 
 /** Marks a message that had arrived before. */
-export const copyMark = "(again: a copy)";
+export const copyMark = "(duplicate)";
 
 /** One effect of a handler: "writes x = 7". */
 export function doneText(row: TraceRow): string {

@@ -62,8 +62,8 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
   const sim = traced(trace);
   sim.runUntil(35);
   sim.violate("claim", "z = 9 was lost");
-  expect(formatTrace(trace, { most: 1 })).toEqual([
-    "     … 5 of 6 lines are left out",
+  expect(formatTrace(trace, { maxLines: 1 })).toEqual([
+    "     … 5 of 6 lines omitted",
     expect.stringContaining("  6  "),
   ]);
   expect(formatTrace(trace, { about: ["z"] }).length).toBe(3);
@@ -75,8 +75,8 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
 test("of lines that come again and again, the first ones are enough", () => {
   const trace = new Trace();
   for (let i = 0; i < 10; i++) trace.add("timer", i, "n1", -1, undefined, "tick");
-  expect(formatTrace(trace, { repeats: 2 })).toEqual([
-    "     … 8 of 10 lines are left out",
+  expect(formatTrace(trace, { maxRepeats: 2 })).toEqual([
+    "     … 8 of 10 lines omitted",
     "  1      0 ms  n1  timer tick",
     "  2      1 ms  n1  timer tick",
   ]);
@@ -93,7 +93,7 @@ test("an application's timer of which nothing came is left out, and the others k
   tick(25, "n1");
   const last = tick(30, "n1's app", second);
   expect(formatTrace(trace)).toEqual([
-    "     … 2 of 5 lines are left out: timers of applications, of which nothing came",
+    "     … 2 of 5 lines omitted: timers of applications, of which nothing came",
     "  2     20 ms  n1's app       timer next",
     "  3     20 ms  n1's app → n1  Propose",
     "  4     25 ms  n1             timer next",

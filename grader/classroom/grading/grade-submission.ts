@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { displayPath } from "../../compiler/overlay.ts";
 import { readPristineStubs } from "../../course/chapters.ts";
 import { exercisePath, statePath } from "../../course/paths.ts";
-import { reportOf } from "../../report/json.ts";
+import { buildReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 import { removeStaleRunFolders } from "../../runner/pool.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
@@ -53,7 +53,7 @@ export async function gradeSubmission(
       .find((test) => test.status === "error");
     if (fault)
       return { ungradedReason: `The grader could not judge "${fault.name}": ${fault.outcome.message}` };
-    return { report: reportOf(exam.seed, inOrder) };
+    return { report: buildReport(exam.seed, inOrder) };
   } catch (error) {
     return { ungradedReason: `The grader failed: ${(error as Error).message}` };
   }

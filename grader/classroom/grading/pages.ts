@@ -56,7 +56,7 @@ function partOfPage({ part, title, points, maxPoints, stretch, status, tests }: 
   const head = `${part} ${escapeMarkup(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
   if (lost.length === 0) return `<p>✓ ${head}</p>`;
   if (status === "not-started") return `<p>○ ${head}, not started</p>`;
-  const items = lost.map(({ name, message, story = [] }) => {
+  const items = lost.map(({ name, message, trace: story = [] }) => {
     const told = story.length === 0 ? "" : `<pre>${escapeMarkup(story.join("\n"))}</pre>`;
     return `<li><strong>${escapeMarkup(name)}</strong><br>${escapeMarkup(message).replaceAll("\n", "<br>")}${told}</li>`;
   });

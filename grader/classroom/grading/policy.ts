@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Ajv } from "ajv";
-import { listChapters, UsageError } from "../../course/chapters.ts";
-import type { ChapterReport, Report } from "../../report/json.ts";
+import { UsageError, listChapters } from "../../course/chapters.ts";
+import { type ChapterReport, type GradeReport } from "../../report/json.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
 /** What an instructor decides about a class. class.schema.json says what each field means. */
@@ -71,7 +71,7 @@ export function applyPolicy(record: SubmissionRecord, policy: ClassPolicy | unde
   const chapters = report.chapters.map((chapter) => scaled(chapter, policy, daysLate[chapter.chapter] ?? 0));
   const total = (of: (chapter: ChapterReport) => number) =>
     hundredths(chapters.reduce((sum, chapter) => sum + of(chapter), 0));
-  const marked: Report = {
+  const marked: GradeReport = {
     ...report,
     chapters,
     points: total(({ points }) => points),

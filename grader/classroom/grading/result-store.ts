@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { type Report, writeFileAtomic } from "../../report/json.ts";
+import { type GradeReport, writeFileAtomic } from "../../report/json.ts";
 
 /** What is known of one submission when it is done. */
 export interface SubmissionRecord {
@@ -12,7 +12,7 @@ export interface SubmissionRecord {
   /** When each chapter was last committed, if the submission is a git checkout. */
   readonly commitTimes?: { readonly [chapter: string]: string };
   /** The marks. Without them the submission is ungraded, which is neither a pass nor 0 points. */
-  readonly report?: Report;
+  readonly report?: GradeReport;
   /** Why it is ungraded, as a sentence. */
   readonly ungradedReason?: string;
 }

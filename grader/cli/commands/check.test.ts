@@ -7,7 +7,7 @@ import { command } from "./check.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 const name = `check-${process.pid}.jsonl`;
-const picture = join(chaptersRoot, ".workbook/pictures", `${name}.html`);
+const picture = join(chaptersRoot, ".workbook/traces", `${name}.html`);
 afterAll(() => {
   rmSync(shelf, { recursive: true });
   rmSync(picture, { force: true });

@@ -58,7 +58,7 @@ export function judge(path: string, asked?: string | boolean): number {
     return 2;
   }
   const { text, operations } = verdict.witness;
-  const picture = statePath(chaptersRoot, "pictures", `${basename(path)}.html`);
+  const picture = statePath(chaptersRoot, "traces", `${basename(path)}.html`);
   const claim = `No ${promise} ${level ? "database" : log.kind} gives these answers.`;
   writeFileAtomic(
     picture,
@@ -66,7 +66,7 @@ export function judge(path: string, asked?: string | boolean): number {
   );
   console.log(`Wrong: ${what}. ${claim}\n\n  ${text}\n`);
   console.log(
-    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  picture  ${displayPath(picture)}`,
+    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  viewer   ${displayPath(picture)}`,
   );
   return 1;
 }

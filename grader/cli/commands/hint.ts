@@ -24,14 +24,14 @@ export function nextHint(
   { part, title, hints }: { part: string; title: string; hints: readonly string[] },
 ): string[] {
   const memory = new HintStore(root);
-  const wereAllSeen = memory.left(part) === 0;
+  const wereAllSeen = memory.remaining(part) === 0;
   const tier = wereAllSeen ? hints.length : memory.advance(part);
   const shownTiers = wereAllSeen ? hints : [hints[tier - 1] as string];
   const lines = shownTiers.flatMap((hint, index) => {
     const number = wereAllSeen ? index + 1 : tier;
     return [`${part} ${title}: hint ${number} of ${hints.length}`, "", ...wrap(hint, 2), ""];
   });
-  const left = memory.left(part);
+  const left = memory.remaining(part);
   const more = left === 0 ? "That was the last one." : `${left} left: npm run hint ${part}`;
   return [...lines, wereAllSeen ? "These are all there are." : more];
 }

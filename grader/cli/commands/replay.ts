@@ -1,4 +1,4 @@
-import { explorationIn } from "#lib/explore";
+import { parseExplorationReplay } from "#lib/explore";
 import { parseReplay } from "#lib/nemesis";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { findTarget, UsageError } from "../../course/chapters.ts";
@@ -16,7 +16,7 @@ export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("replay", args, kinds, 1);
   const [line] = positionals;
   if (line === undefined) throw new UsageError("Say what to replay: npm run replay -- '01/retry:7'.");
-  const scenario = explorationIn(line) ?? parseReplay(line).scenario;
+  const scenario = parseExplorationReplay(line) ?? parseReplay(line).scenario;
   const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
   const layers = resolveOverlay(chaptersRoot, slug, values.against as string | undefined);
   const grader = await Grader.open({ root: chaptersRoot });

@@ -7,8 +7,8 @@ import { statePath } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
-import { reportOf, writeFileAtomic } from "../../report/json.ts";
-import { chapterLines, nextStep, progress, type TerminalContext } from "../../report/terminal.ts";
+import { buildReport, writeFileAtomic } from "../../report/json.ts";
+import { formatChapter, formatNextStep, formatProgress, type TerminalContext } from "../../report/terminal.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
@@ -30,7 +30,7 @@ export async function gradeAll(grader: Grader, request: GradeRequest): Promise<n
     const options = optionsFor(request, target);
     const verdict = await explainFailures(grader, await grader.grade(options), options.overlay);
     verdicts.push(verdict);
-    print(chapterLines(verdict, around(target.slug)));
+    print(formatChapter(verdict, around(target.slug)));
   }
   return finishGrading(request, verdicts);
 }
@@ -54,12 +54,12 @@ export function optionsFor(
 export function finishGrading(request: GradeRequest, verdicts: readonly ChapterVerdict[]): number {
   const { root, seed, seeds, json } = request;
   const around = terminalContextFor(request);
-  const report = reportOf(seed, verdicts);
+  const report = buildReport(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
   writeFileAtomic(statePath(root, "report.json"), text);
   if (json !== undefined) writeFileAtomic(resolve(json), text);
-  const last = ["", progress(verdicts), `base seed ${seed}, ${pluralize(seeds, "run")} a campaign`];
-  print([...last, nextStep(verdicts, around), ...annotateGitHub(report, process.env)]);
+  const last = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(seeds, "run")} a campaign`];
+  print([...last, formatNextStep(verdicts, around), ...annotateGitHub(report, process.env)]);
   return statusOf(verdicts);
 }
 
@@ -80,10 +80,10 @@ export function terminalContextFor({
   const memory = new HintStore(root);
   return (slug) => ({
     folder: resolveOverlay(root, slug, against)[0] as string,
-    isOwnWork: against === undefined,
+    isOwnSubmission: against === undefined,
     ...(against === undefined ? {} : { against }),
-    hintsLeft: (part) => memory.left(part),
-    tellsAccounts: seeds !== defaultRuns,
+    hintsLeft: (part) => memory.remaining(part),
+    showTestNotes: seeds !== defaultRuns,
     ...nextOf(listChapters(root), slug),
   });
 }

@@ -3,7 +3,7 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { type ChapterTarget, findPart, loadRubric } from "../../course/chapters.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
 import { readReport } from "../../report/json.ts";
-import { chapterLines } from "../../report/terminal.ts";
+import { formatChapter } from "../../report/terminal.ts";
 import { Grader } from "../../runner/grader.ts";
 import { nextHint } from "../commands/hint.ts";
 import { onTerminationSignal } from "../on-signal.ts";
@@ -87,9 +87,9 @@ class Session {
     const around = terminalContextFor(this.#request)(this.#target.slug);
     const options = optionsFor(this.#request, this.#target);
     const verdict = await this.#grader.gradeFileFirst(options, file, (first) => {
-      showOnly([...chapterLines(first, around), "", "… and the other parts"]);
+      showOnly([...formatChapter(first, around), "", "… and the other parts"]);
     });
-    const quick = chapterLines(verdict, around);
+    const quick = formatChapter(verdict, around);
     let status = statusOf([verdict]);
     if (isScreen() || status !== 1 || this.#waiting) {
       showOnly(quick);
@@ -98,7 +98,7 @@ class Session {
     // What was saved in the meantime is of more interest than what went wrong before.
     if (status !== 1 || this.#waiting) return status;
     const retold = await explainFailures(this.#grader, verdict, options.overlay);
-    const told = chapterLines(retold, around);
+    const told = formatChapter(retold, around);
     if (isScreen() && told.join("\n") === quick.join("\n")) return status;
     showOnly(told);
     return finishGrading(this.#request, [retold]);

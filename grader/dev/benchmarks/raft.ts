@@ -108,7 +108,7 @@ function* exploredRows(): Generator<Row> {
     ["from Figure 8 (b) on, and a crash", explored.figure8Crash, 412_577 / 3.9],
   ] as const) {
     const started = performance.now();
-    const found = explore({ ...exploration(solution, what), states: 1_000_000 });
+    const found = explore({ ...exploration(solution, what), maxStates: 1_000_000 });
     const seconds = (performance.now() - started) / 1000;
     yield {
       name: `explore: Raft with three servers, ${name}: ${found.states} states, ${found.stopped}`,

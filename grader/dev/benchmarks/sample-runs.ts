@@ -52,8 +52,8 @@ function dataOf(
   if (!failure) throw new Error("the run did not fall again");
   const isMissing = failure.kind === "eventually";
   const told = buildFailureTrace(trace, {
-    deviations,
-    isMissing,
+    faults: deviations,
+    isLiveness: isMissing,
     ...(failure.about && { about: failure.about }),
   });
   const replay = replayString({ scenario: scenario.name, seed, ...(given && { deviations: given }) });

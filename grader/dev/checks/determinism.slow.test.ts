@@ -4,9 +4,9 @@ import { type RunResult, run, type Scenario } from "#lib/nemesis";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
-import { seedsOf } from "../../testkit/campaign.ts";
+import { listSeeds } from "../../testkit/fuzz.ts";
 
-const seeds = seedsOf(0, inject("thorough") ? 200 : 8);
+const seeds = listSeeds(0, inject("thorough") ? 200 : 8);
 
 for (const slug of listChapters(projectRoot)) {
   const work = await loadInProcess([join(projectRoot, "solutions", slug)]);

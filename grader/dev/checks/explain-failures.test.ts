@@ -1,3 +1,4 @@
+import { formatViolation } from "#lib/trace";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -48,7 +49,7 @@ test("its replay string breaks the same claim in another process", async () => {
   const { invariant: claim, message: sentence, replay: line = "" } = outcomeOf(campaign) ?? {};
   const told = await replayLine(grader, layers, line, slug);
   expect(told.isBroken).toBe(true);
-  expect(told.lines).toContain(`Broken: ${claim}.`);
+  expect(told.lines).toContain(formatViolation(claim));
   expect(told.lines).toContain(`  ${sentence}`);
 });
 

@@ -27,6 +27,6 @@ test.each(await cases())("%s of %s finds nothing wrong with %s", async (name, sl
   const found = explore(
     exploration?.options((await loadInProcess(resolveWorkAttribute(slug, work))) as never) ?? { nodes: {} },
   );
-  expect(found.violation?.text).toBeUndefined();
+  expect(found.violation?.message).toBeUndefined();
   expect(found.states).toBeGreaterThan(10);
 });

@@ -3,7 +3,7 @@
  * every state, and a slip must be found by the shortest path.
  */
 import { expect, inject, test } from "vitest";
-import { type Exploration, explore } from "#lib/explore";
+import { type ExplorationResult, explore } from "#lib/explore";
 import { run } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import type { Exercise } from "#protocol/12-raft";
@@ -13,9 +13,9 @@ import { scenarios } from "../../suites/12-raft/scenarios.ts";
 
 const slug = "12-raft";
 
-async function exploreWork(work: string, what: Explored, most: number): Promise<Exploration> {
+async function exploreWork(work: string, what: Explored, most: number): Promise<ExplorationResult> {
   const { Raft } = (await loadInProcess(resolveWorkAttribute(slug, work))) as Exercise;
-  return explore({ ...exploration({ Raft }, what), states: most });
+  return explore({ ...exploration({ Raft }, what), maxStates: most });
 }
 
 const whole: readonly (readonly [string, Explored, number])[] = [

@@ -89,15 +89,15 @@ test("the story of a shrunk run is short and narrow, and tells each fault", () =
     const isMissing = failure?.kind === "eventually";
     const told = buildFailureTrace(trace, {
       ...(failure?.about && { about: failure.about }),
-      deviations,
-      isMissing,
+      faults: deviations,
+      isLiveness: isMissing,
     });
     expect(told.lines.length, name).toBeLessThanOrEqual(25);
     expect(told.lines.length, name).toBeGreaterThan(2);
     for (const line of told.lines) expect(line.length, `${name}: ${line}`).toBeLessThanOrEqual(120);
-    expect(told.deviations.length, name).toBeLessThanOrEqual(faultCount(shrunk.result));
-    expect(told.deviations.length > 0, name).toBe(faultCount(shrunk.result) > 0);
-    expect(told.knew.length, name).toBeLessThanOrEqual(6);
+    expect(told.faults.length, name).toBeLessThanOrEqual(faultCount(shrunk.result));
+    expect(told.faults.length > 0, name).toBe(faultCount(shrunk.result) > 0);
+    expect(told.finalStates.length, name).toBeLessThanOrEqual(6);
   }
 });
 

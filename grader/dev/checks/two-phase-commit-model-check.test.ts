@@ -3,7 +3,7 @@
  * every state, and a slip must be found by the shortest path.
  */
 import { expect, inject, test } from "vitest";
-import { type Exploration, explore } from "#lib/explore";
+import { type ExplorationResult, explore } from "#lib/explore";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import {
@@ -16,9 +16,9 @@ const slug = "10-two-phase-commit";
 const one = { participantCount: 3, crashes: 1 };
 const two = { participantCount: 2, crashes: 1 };
 
-async function exploreWork(work: string, what: Explored, most = 1_000_000): Promise<Exploration> {
+async function exploreWork(work: string, what: Explored, most = 1_000_000): Promise<ExplorationResult> {
   const classes = (await loadInProcess(resolveWorkAttribute(slug, work))) as Exercise;
-  return explore({ ...exploration(classes, what), states: most });
+  return explore({ ...exploration(classes, what), maxStates: most });
 }
 
 const thorough = inject("thorough");
@@ -59,13 +59,13 @@ test.runIf(thorough).each([
   ["one-table-and-batches", "state budget"],
 ])("%s is right in every state that was visited: %s", async (name, stopped) => {
   const found = await exploreWork(`grader/suites/${slug}/right/${name}`, one, 200_000);
-  expect([found.violation?.text, found.stopped]).toEqual([undefined, stopped]);
+  expect([found.violation?.message, found.stopped]).toEqual([undefined, stopped]);
 });
 
 test("the grader's own coordinator and participant are right in every state", () => {
   const classes = { Coordinator: PlainCoordinator, Participant: PlainParticipant } as unknown as Exercise;
   const found = explore(exploration(classes, one));
-  expect([found.violation?.text, found.stopped]).toEqual([undefined, "complete"]);
+  expect([found.violation?.message, found.stopped]).toEqual([undefined, "complete"]);
 });
 
 // What is said before it is safe, and how many steps the shortest way to the harm has.

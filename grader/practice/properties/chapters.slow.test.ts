@@ -54,7 +54,7 @@ export const claims = () => [
   )) {
     expect(claims[0]?.refusal?.sentence).toMatch(/sent Abort, and . sent Commit\.$/);
     expect(claims[0]?.refusal?.story.join("\n")).toMatch(
-      /is sent twice by the network[\s\S]*← promise broken/,
+      /is sent twice by the network[\s\S]*← invariant violated/,
     );
     expect(claims[0]?.caught).toEqual([]);
   }

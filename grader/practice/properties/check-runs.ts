@@ -98,10 +98,10 @@ function storyOf(
   const trace = new Trace();
   const { failure } = run(watched, work, { seed, deviations, recorder: trace });
   const { earlier } = failure ?? {};
-  const told = buildFailureTrace(trace, { deviations, most: 12, ...(earlier && { earlier }) });
+  const told = buildFailureTrace(trace, { faults: deviations, maxLines: 12, ...(earlier && { earlier }) });
   return {
     sentence: failure?.message ?? "",
-    story: [...told.deviations.map((text) => `${text}.`), ...told.lines],
+    story: [...told.faults.map((text) => `${text}.`), ...told.lines],
   };
 }
 

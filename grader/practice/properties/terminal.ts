@@ -1,6 +1,6 @@
 import colors from "picocolors";
-import { hanging, wrap } from "../../report/wrap.ts";
-import type { CheckSummary, PropertySummary } from "./summary.ts";
+import { wrap, wrapHanging } from "../../report/wrap.ts";
+import { type CheckSummary, type PropertySummary } from "./summary.ts";
 
 const { bold, dim, green, red } = colors;
 
@@ -23,10 +23,10 @@ export function formatCheckSummary(
 }
 
 function formatProperty({ name: claim, catches, isUseful, rejection: refusal }: PropertySummary): string[] {
-  if (!refusal) return [...hanging(`  ${isUseful ? green("✓") : dim("·")} `, claim), `    ${catches}`];
+  if (!refusal) return [...wrapHanging(`  ${isUseful ? green("✓") : dim("·")} `, claim), `    ${catches}`];
   const story = refusal.trace.map((line) => `        ${line}`);
   return [
-    ...hanging(`  ${red("✗")} `, claim),
+    ...wrapHanging(`  ${red("✗")} `, claim),
     ...refusal.messages.flatMap((text) => ["", ...wrap(text, 6)]),
     ...(story.length > 0 ? ["", ...story] : []),
   ];

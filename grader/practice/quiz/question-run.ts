@@ -1,8 +1,8 @@
 import { Stream } from "#lib/random";
 import { type AnyApplication, type AnyNode, app, type Context, type NodeId, Simulation } from "#lib/sim";
-import { formatTraceLines, type ToldLine, Trace } from "#lib/trace";
-import type { QuestionDraw } from "../../course/question.ts";
-import { runText } from "../../replay/trace-text.ts";
+import { Trace, formatTraceLines, type TraceLine } from "#lib/trace";
+import { type QuestionDraw } from "../../course/question.ts";
+import { formatTraceText } from "../../replay/trace-text.ts";
 
 export interface QuestionRunOptions {
   readonly nodes: { readonly [id: NodeId]: () => AnyNode };
@@ -63,7 +63,7 @@ export class QuestionRun<Message extends object> {
   readonly #draw: QuestionDraw;
   readonly #trace = new Trace();
   readonly #clients: ReadonlyMap<NodeId, ScriptedClient<Message>>;
-  #before: readonly ToldLine[] = [];
+  #before: readonly TraceLine[] = [];
   #isStopped = false;
   /** Every message that has arrived at another machine, and every message between a node and its application. */
   readonly delivered: DeliveredMessage<Message>[] = [];
@@ -140,7 +140,7 @@ export class QuestionRun<Message extends object> {
 
   /** The run up to the question. What is on its way then is told, too. */
   get run(): string[] {
-    return runText(this.#before.map(renumberFrom(0)));
+    return formatTraceText(this.#before.map(renumberFrom(0)));
   }
 
   /**
@@ -149,18 +149,18 @@ export class QuestionRun<Message extends object> {
    */
   next(maxLines = 8, of?: NodeId): string[] {
     if (!this.#isStopped) return [];
-    const isOf = ({ who }: ToldLine) => of === undefined || who.split(" ").includes(of);
+    const isOf = ({ who }: TraceLine) => of === undefined || who.split(" ").includes(of);
     const delivered = this.#before.filter(({ note }) => note !== inFlightNote).length;
     const lines = this.#formatLines().slice(delivered).filter(isOf).map(renumberFrom(this.#before.length));
     const word = lines.find(({ who }) => who.endsWith("'s app"));
-    return runText(lines.filter((line, i) => i < maxLines || line === word));
+    return formatTraceText(lines.filter((line, i) => i < maxLines || line === word));
   }
 
   #getClient(who: NodeId): ScriptedClient<Message> {
     return this.#clients.get(who) as ScriptedClient<Message>;
   }
 
-  #formatLines(): ToldLine[] {
+  #formatLines(): TraceLine[] {
     const { show, hide } = this.#options;
     const lines = formatTraceLines(
       this.#trace,
@@ -168,7 +168,7 @@ export class QuestionRun<Message extends object> {
     );
     return lines
       .filter(({ who, what }) => what !== `timer ${pollTimer}` && !hide?.test(`${who}  ${what}`))
-      .map((line) => (line.note === "on its way at the end" ? { ...line, note: inFlightNote } : line));
+      .map((line) => (line.note === "still in flight" ? { ...line, note: inFlightNote } : line));
   }
 
   /** A teller wants every field that it shall show to be there. */
@@ -180,4 +180,4 @@ export class QuestionRun<Message extends object> {
 
 const inFlightNote = "… on its way";
 
-const renumberFrom = (before: number) => (line: ToldLine, i: number) => ({ ...line, number: before + i + 1 });
+const renumberFrom = (before: number) => (line: TraceLine, i: number) => ({ ...line, number: before + i + 1 });

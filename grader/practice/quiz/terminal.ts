@@ -1,5 +1,5 @@
-import type { QuizQuestion } from "../../course/question.ts";
-import { hanging, wrap } from "../../report/wrap.ts";
+import { type QuizQuestion } from "../../course/question.ts";
+import { wrap, wrapHanging } from "../../report/wrap.ts";
 
 /** A question as a terminal shows it, with its choices numbered from 1. */
 export function formatQuestion({ setting, run, question, choices }: QuizQuestion): string[] {
@@ -9,7 +9,7 @@ export function formatQuestion({ setting, run, question, choices }: QuizQuestion
     "",
     ...wrap(question, 2),
     "",
-    ...choices.flatMap((choice, i) => hanging(`    ${i + 1})  `, choice)),
+    ...choices.flatMap((choice, i) => wrapHanging(`    ${i + 1})  `, choice)),
   ];
 }
 

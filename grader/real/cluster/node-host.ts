@@ -64,7 +64,7 @@ export class NodeHost {
         else this.#waiting.get(heard.client)?.(heard);
       },
       onFault({ message, error }) {
-        const thrown = error instanceof Error ? error : { name: "Broken", message };
+        const thrown = error instanceof Error ? error : { name: "AssertionFailure", message };
         const { message: sentence, where, status } = explainError(thrown);
         if (status === "not-started") onFault(sentence, true);
         else onFault(where === undefined ? message : `${sentence} (${where})`, false);

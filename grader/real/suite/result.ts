@@ -15,7 +15,7 @@ export interface SceneResult {
 
 /** A scene did not end as it should; the message says what was found instead. */
 export class Broken extends Error {
-  override readonly name = "Broken";
+  override readonly name = "AssertionFailure";
   /** `todo`: a part is not written yet. `late`: something never came. */
   readonly kind: "wrong" | "todo" | "late";
 

@@ -21,10 +21,10 @@ export function runPicture({ trace, result, failure, told, replay }: RunToShow):
   return {
     claim: failure.claim,
     message: failure.message,
-    deviations: told.deviations,
+    deviations: told.faults,
     replay,
     story: told.lines,
-    knew: told.knew,
+    knew: told.finalStates,
     lanes: lanesOf(rows, result.nodes),
     rows,
     states: trace.states,

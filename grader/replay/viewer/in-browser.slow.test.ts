@@ -68,10 +68,10 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     const data = await getSampleRun("done-twice");
     const page = await open(data);
     expect(await page.title()).toBe(`${data.part}: ${data.claim}`);
-    expect(await page.locator("h1").innerText()).toBe(`Broken: ${data.claim}`);
+    expect(await page.locator("h1").innerText()).toBe(`Invariant violated: ${data.claim}`);
     expect(await page.locator("header").innerText()).toContain(data.message);
     expect(await page.locator(".deviations").innerText()).toContain(
-      `${data.deviations.length} deviations from a calm run`,
+      `${data.deviations.length} injected faults`,
     );
     expect(await page.locator(".replay code").innerText()).toBe(`npm run replay -- '${data.replay}'`);
     expect(await page.locator(".row.violation").getAttribute("class")).toContain("selected");

@@ -32,7 +32,7 @@ test.each<[(message: Loose) => unknown, string]>([
   const error = thrownBy(change);
   expect(explainError(error).message).toBe(sentence);
   const inRun = {
-    name: "Broken",
+    name: "AssertionFailure",
     message: `onMessage of Add from c1 on n1 threw TypeError: ${error.message}`,
   };
   expect(explainError(inRun).message).toBe(sentence);
@@ -51,16 +51,16 @@ test.each([
 
 test("a TypeError of another kind keeps its words", () => {
   const message = "onStart on n1 threw TypeError: Cannot read properties of undefined (reading 'a')";
-  expect(explainError({ name: "Broken", message }).message).toBe(message);
+  expect(explainError({ name: "AssertionFailure", message }).message).toBe(message);
 });
 
 test("what ended a run has the sentence that it has elsewhere", () => {
-  const run = { name: "Broken", claim: "n1 handles every event", replay: "90/add:1" };
+  const run = { name: "AssertionFailure", invariant: "n1 handles every event", replay: "90/add:1" };
   const inRun = (message: string) => explainError({ ...run, message });
   const notLoaded = "exercises/90-counter/add.ts:2 does not parse: expected a semicolon.";
   expect(inRun(`onStart on c1 threw NotLoaded: ${notLoaded}`)).toEqual({
     status: "failed",
-    kind: "Broken",
+    kind: "AssertionFailure",
     message: notLoaded,
   });
   const overflow = "Maximum call stack size exceeded";
@@ -75,6 +75,6 @@ test("what ended a run has the sentence that it has elsewhere", () => {
 });
 
 test("what the grader could not decide is nobody's failure", () => {
-  const outcome = explainError({ name: "Undecided", message: "The search had no end." });
-  expect(outcome).toEqual({ status: "error", kind: "Undecided", message: "The search had no end." });
+  const outcome = explainError({ name: "UndecidedError", message: "The search had no end." });
+  expect(outcome).toEqual({ status: "error", kind: "UndecidedError", message: "The search had no end." });
 });

@@ -7,7 +7,7 @@ export interface SerializedError {
   readonly name?: string | undefined;
   readonly message?: string | undefined;
   readonly stack?: string | undefined;
-  readonly claim?: unknown;
+  readonly invariant?: unknown;
   readonly replay?: unknown;
   readonly error?: unknown;
   readonly cause?: unknown;
@@ -19,7 +19,7 @@ const ourOwn = new Set(["NotLoaded", "Misuse", "RunawayLoop"]);
 export function explainError(thrown: SerializedError): TestOutcome {
   const name = thrown.name ?? "Error";
   const message = (thrown.message ?? String(thrown)).trim();
-  const behind = name === "Broken" ? behindRun(message) : { name, message };
+  const behind = name === "AssertionFailure" ? behindRun(message) : { name, message };
   // The frame on top of a stack that overflowed is where the function begins; the one below is the call.
   const where = findErrorLocation(thrown, isOverflow(behind) ? 1 : 0);
   const failed = (sentence: string): TestOutcome => ({
@@ -30,14 +30,14 @@ export function explainError(thrown: SerializedError): TestOutcome {
   });
 
   if (name === "NotImplemented") return { status: "not-started", kind: name, message };
-  if (name === "Undecided") return { status: "error", kind: name, message };
+  if (name === "UndecidedError") return { status: "error", kind: name, message };
   const known = behind && knownCause(behind);
-  if (name === "Broken") {
+  if (name === "AssertionFailure") {
     // What does not load does so in every run: there is no story to tell.
     if (behind?.name === "NotLoaded") return failed(behind.message);
     return {
       ...failed(known ?? message),
-      ...(typeof thrown.claim === "string" ? { invariant: thrown.claim } : {}),
+      ...(typeof thrown.invariant === "string" ? { invariant: thrown.invariant } : {}),
       ...(typeof thrown.replay === "string" ? { replay: thrown.replay } : {}),
     };
   }

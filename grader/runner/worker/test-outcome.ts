@@ -42,7 +42,7 @@ function outcomeOf(
   runaway: string | undefined,
 ): TestOutcome {
   if (todo !== undefined) return explainError(new NotImplemented(todo));
-  const first = errors.find((error) => error.name === "Broken") ?? errors[0];
+  const first = errors.find((error) => error.name === "AssertionFailure") ?? errors[0];
   if (runaway !== undefined && !first?.message?.includes(runaway))
     return explainError(new RunawayLoop(runaway));
   return first === undefined ? { status: "passed", message: takeTestNotes() } : explainError(first);

@@ -55,8 +55,8 @@ export const explorations: { readonly [name: string]: NamedExploration<Exercise>
       nodes: { s1: () => new OnceServer() as AnyNode },
       clients: { c1: () => new Adder([1, 16]) as AnyNode, c2: () => new Adder([4]) as AnyNode },
       budgets: [{ crashes: 1 }],
-      claims: [once, alike],
-      states: 20_000,
+      invariants: [once, alike],
+      maxStates: 20_000,
     }),
   },
 };

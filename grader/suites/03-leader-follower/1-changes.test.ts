@@ -39,7 +39,7 @@ function judges(statement: Statement, right: boolean, why: string): void {
   const answer: unknown = isRepeatable(statement);
   assertThat(
     answer === right,
-    `${told(statement)}: ${why}. isRepeatable should be ${right}, but it is ${answer} (invariant 1)`,
+    `${told(statement)}: ${why}. isRepeatable: expected ${right}, got ${answer} (invariant 1)`,
   );
 }
 

@@ -41,7 +41,7 @@ function judges(
   const answer: unknown = isSafe(it, 10, progress);
   assertThat(
     answer === right,
-    `${told(it)}. Connected: ${all.join("; ") || "no follower"}. ${why}. For position 10, isSafe should be ${right}, but it is ${answer} (invariant 4)`,
+    `${told(it)}. Connected: ${all.join("; ") || "no follower"}. ${why}. For position 10, isSafe: expected ${right}, got ${answer} (invariant 4)`,
   );
 }
 

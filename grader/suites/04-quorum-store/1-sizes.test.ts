@@ -36,8 +36,8 @@ test("reads meet writes if no W replicas and R replicas can miss each other", ()
     assertThat(
       got === !missed,
       missed
-        ? `With ${sizesText(sizes)} a write may be on ${names(missed.write)} and a read may ask ${names(missed.read)}: readsMeetWrites should be false, and it is ${got}`
-        : `With ${sizesText(sizes)} every R replicas share one with every W replicas: readsMeetWrites should be true, and it is ${got}`,
+        ? `With ${sizesText(sizes)} a write may be on ${names(missed.write)} and a read may ask ${names(missed.read)}: readsMeetWrites: expected false, got ${got}`
+        : `With ${sizesText(sizes)} every R replicas share one with every W replicas: readsMeetWrites: expected true, got ${got}`,
     );
   }
 });
@@ -96,7 +96,7 @@ test("with six copies in three zones, writes survive the loss of a zone, and rea
     const got = canStill([2, 2, 2], needed, zonesLost, moreLost);
     assertThat(
       got === wanted,
-      `Of three zones with 2 copies each, ${zonesLost} are lost and ${moreLost} more copies: ${6 - 2 * zonesLost - moreLost} are left, and ${needed} are needed, so canStill should be ${wanted}, and it is ${got}`,
+      `Of three zones with 2 copies each, ${zonesLost} are lost and ${moreLost} more copies: ${6 - 2 * zonesLost - moreLost} are left, and ${needed} are needed, so canStill: expected ${wanted}, got ${got}`,
     );
   }
 });
@@ -116,7 +116,7 @@ test("the lost zones are the worst ones to lose", () => {
     const got = canStill(copies, needed, zonesLost, moreLost);
     assertThat(
       got === wanted,
-      `Zones with ${copies.join(", ")} copies lose ${pluralize(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed: canStill should be ${wanted}, and it is ${got}`,
+      `Zones with ${copies.join(", ")} copies lose ${pluralize(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed: canStill: expected ${wanted}, got ${got}`,
     );
   }
 });
@@ -144,7 +144,7 @@ test("a version is newer by its counter, then by its node (invariant 5)", () => 
     const got = isNewer(a, b);
     assertThat(
       got === wanted,
-      `isNewer(${versionText(a)}, ${versionText(b)}) should be ${wanted}, and it is ${got} (invariant 5)`,
+      `isNewer(${versionText(a)}, ${versionText(b)}): expected ${wanted}, got ${got} (invariant 5)`,
     );
   }
 });
@@ -166,7 +166,7 @@ test("the newest row wins, wherever it stands and however many are older (invari
     const got = newest(rows);
     assertThat(
       rowText(got) === rowText(wanted),
-      `The newest of [${rows.map(rowText).join("; ")}] should be ${rowText(wanted)}, and it is ${rowText(got)} (invariant 5)`,
+      `The newest of [${rows.map(rowText).join("; ")}]: expected ${rowText(wanted)}, got ${rowText(got)} (invariant 5)`,
     );
   }
 });
@@ -195,7 +195,7 @@ test("a quorum counts different members, and exactly enough is enough (invariant
     const got = isQuorum(repliers, members, needed);
     assertThat(
       got === wanted,
-      `${repliers.join(", ") || "No node"} replied, and ${needed} of ${members.join(", ")} are needed: isQuorum should be ${wanted}, and it is ${got} (invariant 1)`,
+      `${repliers.join(", ") || "No node"} replied, and ${needed} of ${members.join(", ")} are needed: isQuorum: expected ${wanted}, got ${got} (invariant 1)`,
     );
   }
 });

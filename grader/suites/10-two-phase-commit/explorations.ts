@@ -59,9 +59,9 @@ export function exploration({ Coordinator, Participant }: Classes, what: Explore
   return {
     nodes: { c: () => new Coordinator(times) as AnyNode, ...Object.fromEntries(nodes) },
     ...(looks && { clients: { x: () => new Looker() as AnyNode } }),
-    asks: { c: [submit(participants, refuses)] },
+    requests: { c: [submit(participants, refuses)] },
     budgets: [{ crashes }],
-    claims: [oneOutcome(), commitAfterYes(participants), ...(looks ? [honestLook(look)] : [])],
+    invariants: [oneOutcome(), commitAfterYes(participants), ...(looks ? [honestLook(look)] : [])],
   };
 }
 
@@ -76,7 +76,7 @@ function named(
   what: Explored,
   classes: (work: Classes) => Classes,
 ): NamedExploration<Exercise> {
-  return { name, options: (work) => ({ ...exploration(classes(work), what), states: 30_000 }) };
+  return { name, options: (work) => ({ ...exploration(classes(work), what), maxStates: 30_000 }) };
 }
 
 const whole = (work: Classes): Classes => work;

@@ -2,7 +2,7 @@ import { explore } from "#lib/explore";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import { formatTraceLines, Trace } from "#lib/trace";
 import type { Exercise, ParticipantConfig } from "#protocol/10-two-phase-commit";
-import { runText } from "../../replay/trace-text.ts";
+import { formatTraceText } from "../../replay/trace-text.ts";
 import { PlainCoordinator } from "./cluster/reference-nodes.ts";
 import { type Explored, exploration } from "./explorations.ts";
 import { measuredCost } from "./unit/6-cost.ts";
@@ -30,7 +30,7 @@ function costs(work: Exercise): string {
 /** How many states there are. */
 function states(work: Exercise): string {
   const line = (name: string, what: Explored): string => {
-    const { states, transitions, stopped } = explore({ ...exploration(work, what), states: 200_000 });
+    const { states, transitions, stopped } = explore({ ...exploration(work, what), maxStates: 200_000 });
     const counts = [states, transitions].map((it) => it.toLocaleString("en-US").padStart(10));
     return `${name.padEnd(28)}${counts.join("")}   ${stopped}`;
   };
@@ -54,7 +54,7 @@ function path({ Participant }: Exercise): string {
   const { violation } = explore(exploration(classes, { participantCount: 2, crashes: 1, looks: true }));
   const trace = new Trace();
   violation?.record(trace);
-  return runText(formatTraceLines(trace, { most: 7, show: ["yes", "account", "balance"] })).join("\n");
+  return formatTraceText(formatTraceLines(trace, { maxLines: 7, show: ["yes", "account", "balance"] })).join("\n");
 }
 
 /** A node that speaks before it writes: what a handler sends comes first of all its effects. */

@@ -1,4 +1,4 @@
-import type { ExploreOptions, NamedExploration, Step } from "#lib/explore";
+import type { ExploreOptions, NamedExploration, PathStep } from "#lib/explore";
 import type { AnyNode, NodeId } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
 import { config, numbered } from "./cluster/config.ts";
@@ -18,7 +18,7 @@ export interface Explored {
   readonly settings?: Partial<RaftConfig>;
 }
 
-type Wanted = (step: Step) => boolean;
+type Wanted = (step: PathStep) => boolean;
 
 export function exploration({ Raft }: Work, what: Explored): ExploreOptions {
   const { timers, crashes = 0, proposals = {}, staged, settings } = what;
@@ -29,15 +29,15 @@ export function exploration({ Raft }: Work, what: Explored): ExploreOptions {
     nodes: Object.fromEntries(
       three.map((id) => [id, () => new Raft({ ...config, members: three, ...settings }) as AnyNode]),
     ),
-    asks: Object.fromEntries(asks),
+    requests: Object.fromEntries(asks),
     budgets: [...three.map((node, i) => ({ timers: timers[i] as number, node })), { crashes }],
-    claims: explorable(),
-    ...(staged && { from: { choose: chooser(staged), forgetsMessages: true } }),
+    invariants: explorable(),
+    ...(staged && { prefix: { choose: chooser(staged), dropMessages: true } }),
   };
 }
 
 /** Takes these steps one after another, without crashes. */
-function chooser(staged: readonly Wanted[]): (possible: readonly Step[], taken: number) => Step | undefined {
+function chooser(staged: readonly Wanted[]): (possible: readonly PathStep[], taken: number) => PathStep | undefined {
   return (possible, taken) => {
     const wanted = staged[taken];
     return wanted && possible.find((step) => step.crashAfter === undefined && wanted(step));
@@ -50,7 +50,7 @@ const standing = (node: NodeId): Wanted => {
 };
 
 const asked = (node: NodeId): Wanted => {
-  return (step) => step.kind === "ask" && step.node === node;
+  return (step) => step.kind === "request" && step.node === node;
 };
 
 const arrives = (from: NodeId, node: NodeId, type: RaftMessage["type"]): Wanted => {
@@ -86,7 +86,7 @@ export const explored = {
 } satisfies { readonly [name: string]: Explored };
 
 const named = (name: string, what: Explored, states: number): NamedExploration<Exercise> => {
-  return { name, options: (work) => ({ ...exploration(work, what), states }) };
+  return { name, options: (work) => ({ ...exploration(work, what), maxStates: states }) };
 };
 
 export const explorations = {

@@ -26,7 +26,7 @@ function slip(name: string, work: Exercise, what: Explored): string {
 /** How many states the solution can reach. */
 function states(work: Exercise): string {
   const line = (name: string, what: Explored): string => {
-    const { states, transitions, stopped } = explore({ ...exploration(work, what), states: 200_000 });
+    const { states, transitions, stopped } = explore({ ...exploration(work, what), maxStates: 200_000 });
     const counts = [states, transitions].map((it) => it.toLocaleString("en-US").padStart(11));
     return `${name.padEnd(28)}${counts.join("")}   ${stopped}`;
   };

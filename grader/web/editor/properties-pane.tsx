@@ -1,8 +1,8 @@
 import { useRef, useState } from "preact/hooks";
 import type { PartRubric } from "../../course/rubric.ts";
-import type { PropertyRequest, PropertyResponse } from "../../practice/properties/endpoint.ts";
-import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
-import { runText } from "../../replay/trace-text.ts";
+import { type PropertyRequest, type PropertyResponse } from "../../practice/properties/endpoint.ts";
+import { type CheckSummary, type PropertySummary } from "../../practice/properties/summary.ts";
+import { formatTraceText } from "../../replay/trace-text.ts";
 import { gradeKeys, type Note } from "./code-mirror.ts";
 import { Placed, Story } from "./results-pane.tsx";
 
@@ -190,7 +190,7 @@ function Deeds({ lines, of }: { lines: readonly string[]; of: string }) {
     const rows = told.map(([, ms, who = "", what = ""], i) => {
       return { number: i + 1, ms: Number(ms), who, what, note: "" };
     });
-    return <Story lines={runText(rows)} replay={of} />;
+    return <Story lines={formatTraceText(rows)} replay={of} />;
   }
   // Of a whole run, what differs from a calm one comes first.
   const first = lines.findIndex((line) => /^ *(…|\d+ +\d+ ms {2})/.test(line));

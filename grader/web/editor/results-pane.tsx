@@ -1,3 +1,4 @@
+import { formatViolation, pluralize } from "#lib/trace";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { formatPoints, formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
@@ -172,7 +173,7 @@ function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> 
   return (
     <article class={test.status}>
       <h4>{formatTestHeading(test)}</h4>
-      {claim && <p class="claim">Broken: {claim}.</p>}
+      {claim && <p class="claim">{formatViolation(claim)}</p>}
       <p>
         <Placed text={sentence} onPlace={onPlace} />
         {where && (
@@ -185,7 +186,7 @@ function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> 
       {deviations.length > 0 && (
         <details open={deviations.length <= 3}>
           <summary>
-            {deviations.length === 1 ? "1 deviation" : `${deviations.length} deviations`} from a calm run
+            {pluralize(deviations.length, "injected fault")}
           </summary>
           <ol>
             {deviations.map((text) => (

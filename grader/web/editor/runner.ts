@@ -1,6 +1,6 @@
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import type { PartRubric, Rubric } from "../../course/rubric.ts";
-import { failedRuns } from "../../replay/failed-runs.ts";
+import { listFailedRuns } from "../../replay/failed-runs.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import {
   type ChapterVerdict,
@@ -222,7 +222,7 @@ class Run {
 
   /** Has failing runs made short and told: in one worker, and in the order in which the command does it. */
   async #retell(verdict: ChapterVerdict): Promise<Graded | undefined> {
-    const failed = failedRuns(verdict.parts);
+    const failed = listFailedRuns(verdict.parts);
     const retold = new Map<string, FailureReport>();
     const line = failed.length === 0 ? undefined : this.#open();
     for (const { replay } of failed) {

@@ -1,3 +1,4 @@
+import { formatViolation } from "#lib/trace";
 import { useMemo, useState } from "preact/hooks";
 import { type InjectedFault, parseReplay, replayString } from "#lib/nemesis";
 import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
@@ -149,7 +150,7 @@ function Says({
   const text = useReading(playhead, ({ ms }) => (failure && ms >= failure.ms ? "" : says(film, ms)));
   return text === "" && failure ? (
     <p class="fallen" role="alert">
-      Broken: {failure.claim}. <span>{failure.message}</span>
+      {formatViolation(failure.claim)} <span>{failure.message}</span>
     </p>
   ) : (
     <p class="says" role="status">

@@ -1,5 +1,5 @@
 import type { MarkdownIt, Token } from "markdown-it";
-import { readRun } from "../../replay/trace-text.ts";
+import { parseTraceText } from "../../replay/trace-text.ts";
 import { type Found, linkPieces } from "./inline-links.ts";
 
 const lineNumbers = /\b[Ll]ines?\s\d+(?:(?:,\s|\sand\s|,\sand\s|\sto\s|\sor\s|–|-)\d+)*/g;
@@ -33,7 +33,7 @@ export function runLinks(md: MarkdownIt): void {
     const none: Run = { id: "", numbers: new Set() };
     const runs = new Map<Token, Run>();
     for (const token of state.tokens.filter(isRun)) {
-      const numbers = readRun(token.content).flatMap((line) => (line ? [String(line.number)] : []));
+      const numbers = parseTraceText(token.content).flatMap((line) => (line ? [String(line.number)] : []));
       const id = `run${runs.size + 1}`;
       runs.set(token, { id, numbers: new Set(numbers) });
       token.info += ` id=${id}`;

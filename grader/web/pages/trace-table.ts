@@ -1,4 +1,4 @@
-import type { ToldLine } from "#lib/trace";
+import type { TraceLine } from "#lib/trace";
 import {
   layOutLanes,
   layOutRows,
@@ -8,14 +8,14 @@ import {
   type TraceLane,
   type TraceLayoutRow,
 } from "../../docgen/trace-layout.ts";
-import { readRun } from "../../replay/trace-text.ts";
+import { parseTraceText } from "../../replay/trace-text.ts";
 
 /**
  * A run as people read it: a lane for each machine with an arrow a line, the message's name, its fields, and below them what the receiver
  * did. It has the signs of a failing run's page (grader/picture), and needs no script. `id=` lets the text lead to a line.
  */
 export function runTable(text: string, given: ReadonlyMap<string, string>, shows = ""): string {
-  const lines = readRun(text);
+  const lines = parseTraceText(text);
   const lanes = layOutLanes(lines);
   const id = given.get("id") ?? "run";
   const items = layOutRows(lines).map((row, i) => item(row, lines[i - 1], lanes, id));
@@ -31,7 +31,7 @@ export function runTable(text: string, given: ReadonlyMap<string, string>, shows
 }
 
 /** Whether what was done can stand beside the messages on a wide screen in one line. */
-function hasRoomBeside(lines: readonly (ToldLine | undefined)[], laneCount: number): boolean {
+function hasRoomBeside(lines: readonly (TraceLine | undefined)[], laneCount: number): boolean {
   const noted = lines.filter((line) => line?.note);
   const longest = (key: "what" | "note") => Math.max(0, ...noted.map((line) => line?.[key].length ?? 0));
   // A figure has room for about 100 characters, and a lane takes the place of six.
@@ -41,15 +41,15 @@ function hasRoomBeside(lines: readonly (ToldLine | undefined)[], laneCount: numb
 
 function item(
   row: TraceLayoutRow,
-  before: ToldLine | undefined,
+  before: TraceLine | undefined,
   lanes: readonly TraceLane[],
-  id: string,
+  id: string
 ): string {
   const { line } = row;
   const drawn = `<svg class="lanes" aria-hidden="true">${renderRowMarks(row, lanes)}</svg>`;
   if (!line) return `<li class="gap"><span class="number">⋯</span><span></span>${drawn}<span></span></li>`;
   const { number, ms, who, what, note } = line;
-  const isFall = (who === "" && what.startsWith("✗")) || note.includes("← promise broken");
+  const isFall = (who === "" && what.startsWith("✗")) || note.includes("← invariant violated");
   const time = `${String(ms).replace(/\B(?=(\d{3})+$)/g, ",")} ms`;
   // A time that stands above already need not be seen again.
   const isSame = before?.ms === ms;

@@ -1,4 +1,4 @@
-import type { Model } from "#lib/explore";
+import type { StateModel } from "#lib/explore";
 
 /** Who has done what, a letter each: a manager is w(orking), p(repared), c(ommitted) or a(borted); so is what was sent. */
 interface State {
@@ -15,7 +15,7 @@ interface State {
  * Two-phase commit as Gray and Lamport state it ("Consensus on Transaction Commit", 2006, §3.2 and its TLA+ text), which
  * Stateright counts as 288, 8,832 and 296,448 states for 3, 5 and 7 resource managers (examples/2pc.rs).
  */
-export function abstractCommit(count: number): Model<State> {
+export function abstractCommit(count: number): StateModel<State> {
   const managers = Array.from({ length: count }, (_, i) => i);
   return {
     initial: [

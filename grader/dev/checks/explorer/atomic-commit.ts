@@ -218,8 +218,8 @@ export function atomicCommit(participantCount: number, slip: Slip = "none", cras
       c: () => new Coordinator(participants, slip),
       ...Object.fromEntries(participants.map((id) => [id, () => new Participant(slip)])),
     },
-    asks: Object.fromEntries(participants.map((id) => [id, [{ type: "Refuse" }]])),
+    requests: Object.fromEntries(participants.map((id) => [id, [{ type: "Refuse" }]])),
     budgets: crashes > 0 ? [{ crashes }] : [],
-    claims: commitClaims(participants, "outcome"),
+    invariants: commitClaims(participants, "outcome"),
   };
 }

@@ -115,6 +115,6 @@ export function election(nodeCount: number, slip: Slip = "none", elections = 2, 
   return {
     nodes: Object.fromEntries(nodes),
     budgets: [{ crashes }, { timers: elections, kind: "election" }],
-    claims: [oneLeader],
+    invariants: [oneLeader],
   };
 }

@@ -31,7 +31,7 @@ test("two-phase commit with 3 participants and a crash anywhere is right in ever
   });
   const claims = commitClaims(["p1", "p2", "p3"], "steps");
   // Facts are a part of a state: some that were one are two when they are looked at so closely.
-  expect(explore({ ...options, claims })).toMatchObject({
+  expect(explore({ ...options, invariants: claims })).toMatchObject({
     stopped: "complete",
     states: 73_043,
     handlerRuns: 203,
@@ -43,7 +43,7 @@ const small: readonly (readonly [string, ExploreOptions])[] = [
   ["an election of 3 nodes", election(3, "none", 1, 0)],
   ["a commit with 1 participant and a crash", atomicCommit(1, "none", 1)],
   ["a commit with 1 participant and 2 crashes", atomicCommit(1, "none", 2)],
-  ["a commit that does not sync", { ...atomicCommit(1, "the decision is not synced", 1), claims: [] }],
+  ["a commit that does not sync", { ...atomicCommit(1, "the decision is not synced", 1), invariants: [] }],
 ];
 
 test.each(small)("%s has as many states as an explorer without tables counts", (_, options) => {
@@ -82,7 +82,7 @@ test.each(commitSlips)("commit: %s, found in %i steps", (slip, steps) => {
   const found = explore(atomicCommit(2, slip));
   expect(found).toMatchObject({ stopped: "violation", depth: steps, violation: { kind: "invariant" } });
   expect(found.violation?.steps.length).toBe(steps);
-  expect(found.violation?.text).toMatch(
+  expect(found.violation?.message).toMatch(
     /was told commit, and .* was told abort|was told abort, and .* was told commit/,
   );
 });
@@ -110,11 +110,11 @@ test.each(votingSlips)("election: %s, among %i nodes, found in %i steps", (slip,
 test("right designs have no wrong state, with and without symmetry", () => {
   const options = election(3);
   const all = explore(options);
-  const like = explore({ ...options, symmetry: { alike: Object.keys(options.nodes) } });
+  const like = explore({ ...options, symmetry: { nodes: Object.keys(options.nodes) } });
   expect([all.stopped, like.stopped]).toEqual(["complete", "complete"]);
   expect([all.states, like.states]).toEqual([4314, 800]);
   const commit = { ...atomicCommit(2), asks: {} };
-  const fewer = explore({ ...commit, symmetry: { alike: ["p1", "p2"] } });
+  const fewer = explore({ ...commit, symmetry: { nodes: ["p1", "p2"] } });
   expect(fewer.stopped).toBe("complete");
   expect(fewer.states).toBeLessThan(explore(commit).states);
 });
@@ -125,7 +125,7 @@ test("claims about each step find a slip where it is made", () => {
     claims: commitClaims(["p1", "p2"], "steps"),
   };
   const { violation } = explore(options);
-  expect(violation?.text).toBe("p1 said prepared, but it was not yet true that prepared is safe on p1.");
+  expect(violation?.message).toBe("p1 said prepared, but it was not yet true that prepared is safe on p1.");
   expect(violation?.steps.length).toBe(1);
 });
 
@@ -150,8 +150,8 @@ test("a path is told like a run", () => {
     "  4     30 ms  p1 → p1's app  Outcome outcome = abort",
     "  5     40 ms  c → p2         Prepare                    p2 writes state = prepared, syncs",
     "  6     50 ms  p2 → c         Vote yes = true            c writes decision = commit, syncs",
-    "  7     50 ms  c ⇢ p1         Decision outcome = commit  on its way at the end",
-    "  8     50 ms  c ⇢ p2         Decision outcome = commit  on its way at the end",
+    "  7     50 ms  c ⇢ p1         Decision outcome = commit  still in flight",
+    "  8     50 ms  c ⇢ p2         Decision outcome = commit  still in flight",
     "  9     50 ms  c → c's app    Outcome outcome = commit",
     " 10     50 ms                 ✗ c was told commit, and p1 was told abort.",
   ]);
@@ -162,8 +162,8 @@ test("a stage: from both prepared and the coordinator dead, nobody decides", () 
   const waiting = ["Prepare p1", "Prepare p2", "crash c"];
   const found = explore({
     ...atomicCommit(2, "none", 0),
-    asks: {},
-    from: {
+    requests: {},
+    prefix: {
       choose: (possible, taken) =>
         possible.find(
           ({ kind, node, message }) =>
@@ -171,11 +171,11 @@ test("a stage: from both prepared and the coordinator dead, nobody decides", () 
         ),
     },
     // The coordinator may start again; only with it anything is decided.
-    holds: [
+    stateInvariants: [
       {
         name: "all are blocked while the coordinator is down",
-        broken: (view) =>
-          !view.isUp("c") && view.told("p1").length > 0 ? "p1 was told an outcome" : undefined,
+        check: (view) =>
+          !view.isUp("c") && view.sentToApp("p1").length > 0 ? "p1 was told an outcome" : undefined,
       },
     ],
   });

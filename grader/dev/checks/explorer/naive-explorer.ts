@@ -1,4 +1,4 @@
-import type { ExploreOptions, Step } from "#lib/explore";
+import type { ExploreOptions, PathStep } from "#lib/explore";
 import { Stream } from "#lib/random";
 import {
   type AnyNode,
@@ -42,7 +42,7 @@ export function countStates(options: ExploreOptions): number {
   const crashes =
     options.budgets?.flatMap((budget) => ("crashes" in budget ? budget.crashes : [])).at(0) ?? 0;
   const timers = options.budgets?.flatMap((budget) => ("timers" in budget ? budget.timers : [])).at(0);
-  const paths: Step[][] = [[]];
+  const paths: PathStep[][] = [[]];
   const known = new Set([keyOf(take(options, [])) + spentIn(take(options, []))]);
   for (const path of paths) {
     const before = take(options, path);
@@ -61,7 +61,7 @@ export function countStates(options: ExploreOptions): number {
   return paths.length;
 }
 
-function take(options: ExploreOptions, path: readonly Step[]): World {
+function take(options: ExploreOptions, path: readonly PathStep[]): World {
   const world: World = {
     machines: Object.entries(options.nodes).map(([id, make]) => {
       return { id, make, actor: undefined, hasLived: false, disk: new DurableDisk(), timers: new Map() };
@@ -76,7 +76,7 @@ function take(options: ExploreOptions, path: readonly Step[]): World {
   return world;
 }
 
-function happen(options: ExploreOptions, world: World, step: Step): void {
+function happen(options: ExploreOptions, world: World, step: PathStep): void {
   const machine = world.machines.find(({ id }) => id === step.node) as Machine;
   if (step.kind !== "crash") {
     const effects = run(options, machine, step);
@@ -85,7 +85,7 @@ function happen(options: ExploreOptions, world: World, step: Step): void {
       machine.timers.delete(timerKey(step.timer));
       world.timers++;
     }
-    if (step.kind === "ask") world.asked.add(step.node + canonical(step.message));
+    if (step.kind === "request") world.asked.add(step.node + canonical(step.message));
     for (const effect of effects.slice(0, step.crashAfter)) perform(world, machine, effect);
   }
   machine.hasLived = true;
@@ -96,7 +96,7 @@ function happen(options: ExploreOptions, world: World, step: Step): void {
   machine.actor = undefined;
 }
 
-function run(options: ExploreOptions, machine: Machine, step: Step): readonly Effect[] {
+function run(options: ExploreOptions, machine: Machine, step: PathStep): readonly Effect[] {
   const { id, make, disk } = machine;
   if (!machine.actor) {
     machine.actor = newActor(id, 0, make);
@@ -108,7 +108,7 @@ function run(options: ExploreOptions, machine: Machine, step: Step): readonly Ef
       (to) => to === app || ids.includes(to),
     );
   }
-  const kind = step.kind === "ask" ? "message" : (step.kind as "start" | "message" | "timer");
+  const kind = step.kind === "request" ? "message" : (step.kind as "start" | "message" | "timer");
   const { from, message, timer } = step;
   const handled = handle(machine.actor, { kind, node: id, inApp: false, from, message, timer }, 0, 0);
   return "effects" in handled ? handled.effects : [];
@@ -125,19 +125,19 @@ function perform(world: World, { id, disk, timers }: Machine, effect: Effect): v
 }
 
 /** Every step, and each of them with a crash after each effect that it could have. */
-function stepsFrom(options: ExploreOptions, world: World): Step[] {
+function stepsFrom(options: ExploreOptions, world: World): PathStep[] {
   const asleep = world.machines.find(({ hasLived }) => !hasLived);
-  const steps = (asleep ? [asleep] : world.machines).flatMap((machine): Step[] => {
+  const steps = (asleep ? [asleep] : world.machines).flatMap((machine): PathStep[] => {
     const { id: node } = machine;
     if (!machine.actor) return [{ kind: "start", node }];
     const messages = [...world.sent.values()].filter(({ to }) => to === node);
-    const asks = (options.asks?.[node] ?? []).filter(
+    const asks = (options.requests?.[node] ?? []).filter(
       (message) => !world.asked.has(node + canonical(message)),
     );
     return [
-      ...messages.map(({ from, message }): Step => ({ kind: "message", node, from, message })),
-      ...[...machine.timers.values()].map((timer): Step => ({ kind: "timer", node, timer })),
-      ...asks.map((message): Step => ({ kind: "ask", node, from: app, message })),
+      ...messages.map(({ from, message }): PathStep => ({ kind: "message", node, from, message })),
+      ...[...machine.timers.values()].map((timer): PathStep => ({ kind: "timer", node, timer })),
+      ...asks.map((message): PathStep => ({ kind: "request", node, from: app, message })),
       { kind: "crash", node },
     ];
   });

@@ -49,7 +49,7 @@ export function randomMachines(seed: number): ExploreOptions {
   });
   return {
     nodes: Object.fromEntries(nodes),
-    asks: { n1: ["a"], n2: [random.pick(["a", "b"])] },
+    requests: { n1: ["a"], n2: [random.pick(["a", "b"])] },
     budgets: [{ crashes: random.int(2) }, { timers: random.between(1, 2) }],
   };
 }

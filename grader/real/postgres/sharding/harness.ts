@@ -51,7 +51,7 @@ export class ShardingHarness {
       onCrash: () => {},
       doing,
       onFault: ({ message, error }) =>
-        this.#hear(Broken.by(error instanceof Error ? error : { name: "Broken", message })),
+        this.#hear(Broken.by(error instanceof Error ? error : { name: "AssertionFailure", message })),
     });
   }
 

@@ -145,7 +145,7 @@ export class CoordinatorHost {
       onCrash: () => {},
       doing,
       onFault: ({ message, error }) =>
-        this.#hear(Broken.by(error instanceof Error ? error : { name: "Broken", message })),
+        this.#hear(Broken.by(error instanceof Error ? error : { name: "AssertionFailure", message })),
     });
   }
 

@@ -77,7 +77,7 @@ export class TwoPhaseHarness {
       onCrash: () => this.#isOver || this.story.add("c ✗ is killed"),
       doing,
       onFault: ({ message, error }) => {
-        this.#fault = Broken.by(error instanceof Error ? error : { name: "Broken", message });
+        this.#fault = Broken.by(error instanceof Error ? error : { name: "AssertionFailure", message });
       },
     });
     const bankOf = (name: ServerName) => new Bank(name, servers.urlOf(name));

@@ -18,7 +18,7 @@ export function wordsOf(model: Model, event: EventRow): Words {
   switch (kind) {
     case "message": {
       const arrow = model.arrivals.get(event.index);
-      const signs = [arrow?.isCopy && "again: a copy", arrow?.lateMs && `${arrow.lateMs} ms late`];
+      const signs = [arrow?.isCopy && "duplicate", arrow?.lateMs && `${arrow.lateMs} ms late`];
       const note = [...signs.filter((sign) => typeof sign === "string"), did].filter(Boolean).join("; ");
       return { who: `${peer} → ${actor}`, ...messageWords(row.payload), note };
     }
@@ -32,7 +32,7 @@ export function wordsOf(model: Model, event: EventRow): Words {
     case "restart":
       return { who: actor, name: `${kind}s`, what: "", note: did };
     case "violation":
-      return { who: "", name: "✗ promise broken", what: short(note), note: "" };
+      return { who: "", name: "✗ invariant violated", what: short(note), note: "" };
     default:
       return { who: actor, name: "✗", what: short(note), note: "" };
   }

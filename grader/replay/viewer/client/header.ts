@@ -9,7 +9,7 @@ export function headView(model: Model): HTMLElement {
     "header",
     { class: "top" },
     el("p", { class: "place" }, el("b", {}, part), ` ${test}`),
-    el("h1", {}, el("span", { class: "fell" }, "Broken: "), claim),
+    el("h1", {}, el("span", { class: "fell" }, "Invariant violated: "), claim),
     el("p", { class: "happened" }, message),
     el("div", { class: "why" }, deviationsView(model), replay === "" ? undefined : replayView(replay)),
   );
@@ -36,7 +36,7 @@ function deviationsView({ data: { deviations }, rows }: Model): HTMLElement {
   return el(
     "section",
     { class: "deviations" },
-    el("h2", {}, `${counted(deviations.length, "deviation")} from a calm run`),
+    el("h2", {}, counted(deviations.length, "injected fault")),
     el("ol", {}, ...lines(first)),
     rest.length > 0 && more,
   );

@@ -76,8 +76,8 @@ describe("a run", () => {
     const words = run.events.map((event) => Object.values(wordsOf(run, event)).filter(Boolean).join(" | "));
     expect(words[3]).toBe("c1 → n1 | Put | key = x, value = 7 | 35 ms late; writes x = 7");
     expect(words[4]).toBe("n1 ⇢ c1 | PutOk | ✗ lost by the network");
-    expect(words[5]).toBe("c1 → n1 | Put | key = x, value = 7 | again: a copy; 36 ms late; syncs");
-    expect(words[7]).toBe("✗ promise broken | x is lost");
+    expect(words[5]).toBe("c1 → n1 | Put | key = x, value = 7 | duplicate; 36 ms late; syncs");
+    expect(words[7]).toBe("✗ invariant violated | x is lost");
   });
 
   test("knows the causal past of an event, and what of it was lost", () => {

@@ -101,7 +101,7 @@ export class Panel {
     const type = (row.payload as { type?: unknown } | null)?.type;
     const jumps = ends.map(({ end, how }) =>
       end < 0
-        ? el("span", { class: "note" }, "on its way at the end")
+        ? el("span", { class: "note" }, "still in flight")
         : this.#jump(end, how === "lost" ? "✗ lost in" : "arrives in"),
     );
     return [

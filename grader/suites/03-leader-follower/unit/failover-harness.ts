@@ -1,6 +1,6 @@
 import { app, NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, FailoverConfig, FailoverMessage, Log } from "#protocol/03-leader-follower";
-import { AssertionFailure, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { AssertionFailure, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export type FailoverClass = Exercise["Failover"];
 export type Sent = readonly { readonly to: NodeId; readonly message: FailoverMessage }[];
@@ -79,7 +79,7 @@ export class FailoverBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: FailoverMessage): Crash[] {
+  crashesAt(from: NodeId, message: FailoverMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("m", this.solo.effects);
   }
@@ -87,7 +87,7 @@ export class FailoverBench {
   receiveAndCrash(
     from: NodeId,
     message: FailoverMessage,
-    { count, kept }: Crash,
+    { count, kept }: CrashPoint,
   ): { before: Sent; after: Sent } {
     const before = this.solo.receiveAndCrash(from, message, count, kept);
     return { before, after: this.restart() };

@@ -1,6 +1,6 @@
 import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
-import { AssertionFailure, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { AssertionFailure, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type FollowerClass = Exercise["Follower"];
@@ -64,13 +64,13 @@ export class FollowerBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(message: StreamMessage): Crash[] {
+  crashesAt(message: StreamMessage): CrashPoint[] {
     this.solo.receive("n1", message);
     return crashPoints("n2", this.solo.effects);
   }
 
   /** What it sent before the crash, and at its next start. */
-  receiveAndCrash(message: StreamMessage, { count, kept }: Crash): { before: Sent; after: Sent } {
+  receiveAndCrash(message: StreamMessage, { count, kept }: CrashPoint): { before: Sent; after: Sent } {
     const before = this.solo.receiveAndCrash("n1", message, count, kept);
     return { before, after: this.solo.restart(this.#make()) };
   }

@@ -7,7 +7,7 @@ import type {
   StreamMessage,
   Written,
 } from "#protocol/03-leader-follower";
-import { type Crash, crashPoints } from "../../../testkit/index.ts";
+import { type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type LeaderClass = Exercise["Leader"];
@@ -53,12 +53,12 @@ export class LeaderBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: StreamMessage): Crash[] {
+  crashesAt(from: NodeId, message: StreamMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("n1", this.solo.effects);
   }
 
-  receiveAndCrash(from: NodeId, message: StreamMessage, { count, kept }: Crash): Sent {
+  receiveAndCrash(from: NodeId, message: StreamMessage, { count, kept }: CrashPoint): Sent {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.restart();
     return sent;

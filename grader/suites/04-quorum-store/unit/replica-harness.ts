@@ -9,7 +9,7 @@ import type {
   Row,
   WriteReply,
 } from "#protocol/04-quorum-store";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { isBelow, versionText } from "../cluster/rows.ts";
 
 export {
@@ -87,7 +87,7 @@ export class Bench {
   }
 
   /** Time passes, and the node crashes at the next timer that runs out when the first effects of that have happened. */
-  advanceAndCrash({ count, kept }: Crash): void {
+  advanceAndCrash({ count, kept }: CrashPoint): void {
     const [next] = this.solo.timers;
     if (!next) return;
     this.solo.nowMs = Math.max(this.solo.nowMs, next.atMs);
@@ -190,13 +190,13 @@ export class Bench {
   }
 
   /** Every way in which the node can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: Message): Crash[] {
+  crashesAt(from: NodeId, message: Message): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints(this.self, this.solo.effects);
   }
 
   /** A message comes, the node crashes in its handler, and starts again. Gives what it had sent before. */
-  receiveAndCrash(from: NodeId, message: Message, { count, kept }: Crash): readonly Sent[] {
+  receiveAndCrash(from: NodeId, message: Message, { count, kept }: CrashPoint): readonly Sent[] {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     for (const it of sent) if (it.to !== this.self && it.to !== app) this.everSent.push(it);
     for (const it of sent) if (it.to === app) this.#answers.push(it.message as ReadReply | WriteReply);

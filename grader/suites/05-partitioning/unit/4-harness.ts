@@ -40,7 +40,7 @@ export function alike(actual: unknown, expected: unknown, sentence: string): voi
   if (!found) return;
   const it = found.path.length > 0 ? found.path.join(".") : "it";
   const [want, got] = [found.expected, found.actual].map((value) => formatValue(value, 300));
-  throw new AssertionFailure(`${sentence}: ${it} should be ${want}, and it is ${got}`);
+  throw new AssertionFailure(`${sentence}: ${it}: expected ${want}, got ${got}`);
 }
 
 interface Difference {

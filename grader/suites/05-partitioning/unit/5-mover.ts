@@ -1,6 +1,6 @@
 import { app, NodeHarness } from "#lib/sim";
 import type { Exercise, MoverMessage, ShardMap } from "#protocol/05-partitioning";
-import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { firstMap, moveConfig } from "../cluster/move.ts";
 
 type Class = Exercise["Mover"];
@@ -26,13 +26,13 @@ class MoverBench {
   }
 
   /** Every way in which the mover can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: string, message: MoverMessage): Crash[] {
+  crashesAt(from: string, message: MoverMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("d", this.solo.effects);
   }
 
   /** A message comes, the mover crashes in its handler, and starts again. Gives what it sent before the crash and at its start. */
-  receiveAndCrash(from: string, message: MoverMessage, { count, kept }: Crash): Sent {
+  receiveAndCrash(from: string, message: MoverMessage, { count, kept }: CrashPoint): Sent {
     return [...this.solo.receiveAndCrash(from, message, count, kept), ...this.restart()];
   }
 

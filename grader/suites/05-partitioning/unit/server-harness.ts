@@ -13,7 +13,7 @@ import {
   AssertionFailure,
   assertEqual,
   assertThat,
-  type Crash,
+  type CrashPoint,
   crashPoints,
 } from "../../../testkit/index.ts";
 import { keysIn, moveConfig } from "../cluster/move.ts";
@@ -46,7 +46,7 @@ export class ServerBench {
   #seq = 0;
   #before: ServerBench["solo"]["sent"] = [];
 
-  constructor(Server: Exercise["Server"], self: NodeId, shards: readonly string[], firstCrash?: Crash) {
+  constructor(Server: Exercise["Server"], self: NodeId, shards: readonly string[], firstCrash?: CrashPoint) {
     this.#make = () => new Server({ mover: "d", shards, ...moveConfig });
     const peers = ["d", "n1", "n2", "n3", ...clients];
     this.solo = new NodeHarness(this.#make(), { self, peers, isDown: firstCrash !== undefined });
@@ -92,13 +92,13 @@ export class ServerBench {
   }
 
   /** Every way in which the server can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: ServerMessage): Crash[] {
+  crashesAt(from: NodeId, message: ServerMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** A message comes, the server crashes in its handler, and starts again. Gives what was sent before the crash. */
-  receiveAndCrash(from: NodeId, message: ServerMessage, { count, kept }: Crash): Sent {
+  receiveAndCrash(from: NodeId, message: ServerMessage, { count, kept }: CrashPoint): Sent {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.restart();
     return sent;

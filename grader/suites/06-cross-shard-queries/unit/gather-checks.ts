@@ -34,7 +34,7 @@ export function answersLikeOneTable(plan: Plan, query: Query, rows: readonly Row
     if (textOf(answer, query) === textOf(expected, query)) continue;
     const sent = order.map((part) => formatValue(part, 120)).join(" and ");
     throw new AssertionFailure(
-      `${asked(query, plan.partOf(query))} The shards sent ${sent}. The answer (invariant 2) should be ${formatValue(expected, 300)}, but it is ${formatValue(answer, 300)}`,
+      `${asked(query, plan.partOf(query))} The shards sent ${sent}. The answer (invariant 2): expected ${formatValue(expected, 300)}, got ${formatValue(answer, 300)}`,
     );
   }
 }

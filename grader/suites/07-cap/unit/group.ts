@@ -1,5 +1,5 @@
 import { app, type Node, NodeHarness, type NodeId } from "#lib/sim";
-import { type Crash, crashPoints } from "../../../testkit/index.ts";
+import { type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 interface OnItsWay<Message> {
   readonly from: NodeId;
@@ -65,14 +65,14 @@ export class Group<Message extends { readonly type: string }> {
   }
 
   /** Every way in which a node can crash when this message comes. The node takes it, so this group is of no use after that. */
-  crashesAt(node: NodeId, from: NodeId, message: Message): Crash[] {
+  crashesAt(node: NodeId, from: NodeId, message: Message): CrashPoint[] {
     const solo = this.#solos.get(node)!;
     solo.receive(from, message);
     return crashPoints(node, solo.effects);
   }
 
   /** A message comes, and the node crashes in its handler and starts again. Gives what it had told its application before. */
-  receiveAndCrash(node: NodeId, from: NodeId, message: Message, { count, kept }: Crash): Message[] {
+  receiveAndCrash(node: NodeId, from: NodeId, message: Message, { count, kept }: CrashPoint): Message[] {
     const solo = this.#solos.get(node)!;
     const before = solo.receiveAndCrash(from, message, count, kept);
     // What it had sent to itself died with it.

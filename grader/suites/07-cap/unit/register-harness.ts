@@ -9,7 +9,7 @@ import {
   type Reply,
   type Version,
 } from "#protocol/07-cap";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export type RefusingClass = Exercise["RefusingRegister"];
 export type Sent = { readonly to: NodeId; readonly message: RefusingMessage };
@@ -129,13 +129,13 @@ export class RegisterBench {
   }
 
   /** Every way in which n1 can crash when this message comes. n1 takes the message, so this bench is of no use after that. */
-  crashesAt(from: NodeId, message: RefusingMessage): Crash[] {
+  crashesAt(from: NodeId, message: RefusingMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("n1", this.solo.effects);
   }
 
   /** A message comes, n1 crashes in its handler, and starts again. Gives what it had sent before. */
-  receiveAndCrash(from: NodeId, message: RefusingMessage, { count, kept }: Crash): readonly Sent[] {
+  receiveAndCrash(from: NodeId, message: RefusingMessage, { count, kept }: CrashPoint): readonly Sent[] {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.everSent.push(...sent.filter(({ to }) => to !== "n1" && to !== app));
     this.restart();

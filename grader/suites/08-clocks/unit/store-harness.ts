@@ -1,7 +1,7 @@
 import { NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GetReply, Share, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export const shareMs = 100;
 /** The other servers. */
@@ -55,13 +55,13 @@ export class StoreBench {
   }
 
   /** Every way in which the server can crash in a Put of this. It takes the Put, so it is of no use after that. */
-  crashesAt(key: string, value: string, context: Vector): Crash[] {
+  crashesAt(key: string, value: string, context: Vector): CrashPoint[] {
     this.solo.receive("c1", { type: "Put", request: this.#nextRequest("c1"), key, value, context });
     return crashPoints("n1", this.solo.effects);
   }
 
   /** A Put comes, the server crashes in its handler, and starts again. */
-  putAndCrash(key: string, value: string, context: Vector, { count, kept }: Crash) {
+  putAndCrash(key: string, value: string, context: Vector, { count, kept }: CrashPoint) {
     const request = this.#nextRequest("c1");
     const sent = this.solo.receiveAndCrash("c1", { type: "Put", request, key, value, context }, count, kept);
     this.restart();

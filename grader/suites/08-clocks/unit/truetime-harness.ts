@@ -1,6 +1,6 @@
 import { NodeHarness, type NodeId } from "#lib/sim";
 import type { Committed, Exercise, TransactionMessage } from "#protocol/08-clocks";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { transactOf } from "../cluster/truetime.ts";
 
 /** An answer, when it was sent, and what the server's clock said then. */
@@ -63,12 +63,12 @@ export class TransactionBench {
   }
 
   /** Every way in which the server can crash when this comes. It takes it, so it is of no use after that. */
-  crashesAt(txn: string, keys: readonly string[]): Crash[] {
+  crashesAt(txn: string, keys: readonly string[]): CrashPoint[] {
     this.solo.receive("c1", transactOf(txn, keys));
     return crashPoints("n1", this.solo.effects);
   }
 
-  askAndCrash(txn: string, keys: readonly string[], { count, kept }: Crash): void {
+  askAndCrash(txn: string, keys: readonly string[], { count, kept }: CrashPoint): void {
     this.solo.receiveAndCrash("c1", transactOf(txn, keys), count, kept);
     this.#collect();
     this.solo.restart(this.#make());

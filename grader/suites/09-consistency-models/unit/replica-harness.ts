@@ -8,7 +8,7 @@ import type {
   Told,
   Vector,
 } from "#protocol/09-consistency-models";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export type ReplicaClass = Exercise["Replica"];
 
@@ -93,13 +93,13 @@ export class ReplicaBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so this bench is of no use after that. */
-  crashesAt(from: NodeId, message: ReplicaMessage): Crash[] {
+  crashesAt(from: NodeId, message: ReplicaMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** A message comes, and the replica crashes in its handler and starts again. Says whether it had answered its user before. */
-  receiveAndCrash(from: NodeId, message: ReplicaMessage, { count, kept }: Crash): boolean {
+  receiveAndCrash(from: NodeId, message: ReplicaMessage, { count, kept }: CrashPoint): boolean {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.solo.restart(this.#make());
     return sent.some(({ to }) => to === app);

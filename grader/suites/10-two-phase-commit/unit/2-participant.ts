@@ -1,4 +1,4 @@
-import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import {
   accounts,
   add,
@@ -249,7 +249,7 @@ export function votesAgain(Participant: ParticipantClass): void {
 }
 
 export function ignoresLatePrepare(Participant: ParticipantClass): void {
-  const crashes: (Crash | undefined)[] = [undefined, ...afterCommit(Participant).crashesAt("c", work1)];
+  const crashes: (CrashPoint | undefined)[] = [undefined, ...afterCommit(Participant).crashesAt("c", work1)];
   for (const crash of crashes) {
     const p1 = afterCommit(Participant);
     if (crash) p1.receiveAndCrash("c", work1, crash);

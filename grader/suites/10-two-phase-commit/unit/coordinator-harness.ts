@@ -7,7 +7,7 @@ import type {
   Told,
   TransactionId,
 } from "#protocol/10-two-phase-commit";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export type CoordinatorClass = Exercise["Coordinator"];
 export type Sent = readonly { readonly to: NodeId; readonly message: CoordinatorMessage }[];
@@ -118,7 +118,7 @@ export class CoordinatorBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: CoordinatorMessage): Crash[] {
+  crashesAt(from: NodeId, message: CoordinatorMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("c", this.solo.effects);
   }
@@ -127,7 +127,7 @@ export class CoordinatorBench {
   receiveAndCrash(
     from: NodeId,
     message: CoordinatorMessage,
-    { count, kept }: Crash,
+    { count, kept }: CrashPoint,
   ): { before: Sent; after: Sent } {
     this.#life++;
     const before = this.solo.receiveAndCrash(from, message, count, kept);

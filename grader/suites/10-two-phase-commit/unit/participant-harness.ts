@@ -9,7 +9,7 @@ import type {
   Vote,
   Work,
 } from "#protocol/10-two-phase-commit";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 export type ParticipantClass = Exercise["Participant"];
 export type Sent = readonly { readonly to: NodeId; readonly message: ParticipantMessage }[];
@@ -34,7 +34,7 @@ export interface BenchOptions {
   readonly asksOthers?: boolean;
   readonly kept?: { readonly [account: string]: number };
   /** Its first start ends in this crash, and then it starts again. */
-  readonly firstStart?: Crash;
+  readonly firstStart?: CrashPoint;
 }
 
 /** The participant p1 alone; the test is everyone else: the coordinators c and d, the participants p2 and p3. */
@@ -82,13 +82,13 @@ export class ParticipantBench {
   }
 
   /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: ParticipantMessage): Crash[] {
+  crashesAt(from: NodeId, message: ParticipantMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("p1", this.solo.effects);
   }
 
   /** A message comes, p1 crashes in its handler and starts again. Gives what it sent before the crash. */
-  receiveAndCrash(from: NodeId, message: ParticipantMessage, { count, kept }: Crash): Sent {
+  receiveAndCrash(from: NodeId, message: ParticipantMessage, { count, kept }: CrashPoint): Sent {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.#restart();
     return sent;

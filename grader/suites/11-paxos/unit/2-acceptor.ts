@@ -1,7 +1,7 @@
 import { type Json, NodeHarness, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { assertEqual, assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
 
@@ -46,13 +46,13 @@ class AcceptorBench {
     return [...answer.accepted].sort((a, b) => a.slot - b.slot);
   }
 
-  crashesAt(from: NodeId, message: AcceptorMessage): Crash[] {
+  crashesAt(from: NodeId, message: AcceptorMessage): CrashPoint[] {
     this.#solo.receive(from, message);
     return crashPoints("a1", this.#solo.effects);
   }
 
   /** Gives whether it had answered before the crash. */
-  receiveAndCrash(from: NodeId, message: AcceptorMessage, { count, kept }: Crash): boolean {
+  receiveAndCrash(from: NodeId, message: AcceptorMessage, { count, kept }: CrashPoint): boolean {
     const sent = this.#solo.receiveAndCrash(from, message, count, kept);
     this.#solo.restart(new this.#Acceptor());
     return sent.length > 0;

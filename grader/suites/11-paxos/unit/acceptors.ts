@@ -1,6 +1,6 @@
 import { app, type Json, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
-import { type Crash, crashPoints } from "../../../testkit/index.ts";
+import { type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 
 type Sent = { readonly to: NodeId; readonly message: LeaderMessage };
 type Of<T extends LeaderMessage["type"]> = Sent & { message: Extract<LeaderMessage, { type: T }> };
@@ -124,13 +124,13 @@ export class ProposerBench {
     this.#restart();
   }
 
-  crashesAt(from: NodeId, message: LeaderMessage): Crash[] {
+  crashesAt(from: NodeId, message: LeaderMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints(this.solo.self, this.solo.effects);
   }
 
   /** Gives what it sent to other nodes before the crash. */
-  receiveAndCrash(from: NodeId, message: LeaderMessage, { count, kept }: Crash): Sent[] {
+  receiveAndCrash(from: NodeId, message: LeaderMessage, { count, kept }: CrashPoint): Sent[] {
     const sent = this.solo.receiveAndCrash(from, message, count, kept).filter(({ to }) => to !== app);
     this.everSent.push(...sent);
     this.#restart();

@@ -39,7 +39,7 @@ export function refusesWithoutPrevious(Raft: RaftClass): void {
       same(reply.term, term, `${text}. The term of n1's answer`);
       assertThat(
         reply.hintIndex >= 0 && reply.hintIndex < prevLogIndex,
-        `${text}. The hintIndex of n1's answer should be at least 0 and less than ${prevLogIndex}, but it is ${reply.hintIndex}`,
+        `${text}. The hintIndex of n1's answer: expected at least 0 and less than ${prevLogIndex}, got ${reply.hintIndex}`,
       );
       const log = n1.log();
       // n1 may remove a conflicting entry, and all after it, at once. It keeps the earlier ones, and appends none.
@@ -82,7 +82,7 @@ export function leadsTheLeaderBack(Raft: RaftClass): void {
       }
       assertThat(
         reply.hintIndex >= 0 && reply.hintIndex < prevLogIndex,
-        `${text}. n1 refused prevLogIndex = ${tried.join(", then ")}. Its hintIndex should be at least 0 and less than ${prevLogIndex}, but it is ${reply.hintIndex}`,
+        `${text}. n1 refused prevLogIndex = ${tried.join(", then ")}. Its hintIndex: expected at least 0 and less than ${prevLogIndex}, got ${reply.hintIndex}`,
       );
       prevLogIndex = reply.hintIndex;
     }

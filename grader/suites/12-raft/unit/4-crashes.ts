@@ -1,5 +1,5 @@
 import type { Entry, RaftMessage } from "#protocol/12-raft";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { same } from "./assert.ts";
 import { command, logOf, messagesIn, type RaftClass, reportsIn, type Sent } from "./server-harness.ts";
 import {
@@ -30,7 +30,7 @@ interface Fallen {
 
 /** Every way in which n1 can crash in the handler, alone and together with every way in which it can crash again during its restart. */
 function* falls({ Raft, make, from, message }: Fall): Generator<() => Fallen> {
-  const once = (crash: Crash): Fallen => {
+  const once = (crash: CrashPoint): Fallen => {
     const n1 = make();
     const before = n1.solo.receiveAndCrash(from, message, crash.count, crash.kept);
     return { n1, before, text: crash.text };

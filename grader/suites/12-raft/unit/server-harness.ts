@@ -9,7 +9,7 @@ import type {
   Report,
   RequestVote,
 } from "#protocol/12-raft";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { config, gatherMs, servers } from "../cluster/config.ts";
 import type { HonestFollower } from "./honest-follower.ts";
 
@@ -159,13 +159,13 @@ export class ServerBench {
   }
 
   /** Every way in which n1 can crash in the handler of this message. Use another server afterwards, because this one has handled it. */
-  crashesAt(from: NodeId, message: RaftMessage): Crash[] {
+  crashesAt(from: NodeId, message: RaftMessage): CrashPoint[] {
     this.solo.receive(from, message);
     return crashPoints("n1", this.solo.effects);
   }
 
   /** A message arrives, n1 crashes in its handler, and restarts. Gives what it sent before the crash. */
-  hearAndCrash(from: NodeId, message: RaftMessage, { count, kept }: Crash): Sent {
+  hearAndCrash(from: NodeId, message: RaftMessage, { count, kept }: CrashPoint): Sent {
     const sent = this.solo.receiveAndCrash(from, message, count, kept);
     this.restart();
     return sent;

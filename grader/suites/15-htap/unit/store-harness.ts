@@ -9,7 +9,7 @@ import {
   type StoreConfig,
   type StoreMessage,
 } from "#protocol/15-htap";
-import { assertThat, type Crash, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
 import { Ledger } from "../cluster/answer-history.ts";
 
 type StoreNode = Node<StoreMessage, unknown>;
@@ -88,7 +88,7 @@ export class StoreBench {
   }
 
   /** These entries arrive, and it crashes on the way. Returns what it confirmed before that and at its next start. */
-  sendAndCrash(positions: readonly number[], { count, kept }: Crash): number[] {
+  sendAndCrash(positions: readonly number[], { count, kept }: CrashPoint): number[] {
     const before = this.solo.receiveAndCrash("db", this.entries(...positions), count, kept);
     return fetchesIn([...before, ...this.solo.restart(this.#make())]);
   }

@@ -26,7 +26,7 @@ function hear(detector: Detector, gaps: readonly number[], fromMs = 0): number {
 function near(actual: number, expected: number, sentence: string): void {
   assertThat(
     Math.abs(actual - expected) < 0.001,
-    `${sentence}: it should be ${expected.toFixed(3)}, but it is ${Number.isFinite(actual) ? actual.toFixed(3) : actual}`,
+    `${sentence}: expected ${expected.toFixed(3)}, got ${Number.isFinite(actual) ? actual.toFixed(3) : actual}`,
   );
 }
 

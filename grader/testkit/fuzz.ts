@@ -5,23 +5,23 @@ import { loadModuleInstances } from "../runner/worker/module-instances.ts";
 import { reportProgress } from "../runner/worker/progress.ts";
 import { defaultRuns, getSettings } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
-import { AssertionFailure, Undecided } from "./assert.ts";
+import { AssertionFailure, UndecidedError } from "./assert.ts";
 
-export interface CampaignOptions {
+export interface FuzzOptions {
   /** Fewer operations than this a run, on the average, would prove nothing; 1 unless told. */
   readonly minCompleted?: number;
 }
 
-export interface CampaignResult {
+export interface FuzzResult {
   readonly runCount: number;
   readonly completed: number;
   /** In how many runs each fault struck. */
-  readonly struck: ReadonlyMap<FaultKind, number>;
+  readonly runsByFault: ReadonlyMap<FaultKind, number>;
   readonly hashes: readonly string[];
 }
 
 /** The seeds of a campaign: base seed 0 gives 1, 2, 3 …, base seed 3 gives 3000001, 3000002 … */
-export function seedsOf(base: number, count: number): number[] {
+export function listSeeds(base: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => base * 1_000_000 + i + 1);
 }
 
@@ -32,15 +32,15 @@ export function seedsOf(base: number, count: number): number[] {
 export async function fuzz<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
-  options: CampaignOptions = {},
-): Promise<CampaignResult> {
+  options: FuzzOptions = {}
+): Promise<FuzzResult> {
   const { seed: base, runs: seeds } = getSettings();
   const struck = new Map<FaultKind, number>();
   const hashes: string[] = [];
   const { minCompleted = 1 } = options;
   let completed = 0;
   const most = Math.max(seeds, defaultRuns);
-  for (const [i, seed] of seedsOf(base, most).entries()) {
+  for (const [i, seed] of listSeeds(base, most).entries()) {
     // In a few unlucky runs, even right work completes little. So a short campaign goes on before it blames the work for that.
     if (i >= seeds && completed >= i * minCompleted) break;
     if (i % Math.ceil(seeds / 50) === 0)
@@ -52,11 +52,11 @@ export async function fuzz<Exercise extends object>(
     for (const kind of result.struck.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
     hashes.push(result.hash);
   }
-  await inRealms(scenario, work, seedsOf(base, 1)[0] as number);
+  await inRealms(scenario, work, listSeeds(base, 1)[0] as number);
   const runCount = hashes.length;
   notVacuous(scenario, runCount, completed, struck, runCount * minCompleted);
   addTestNote(accountOf(scenario, runCount, completed, struck));
-  return { runCount, completed, struck, hashes };
+  return { runCount, completed, runsByFault: struck, hashes };
 }
 
 /** "05/move: 200 runs, 24,800 operations completed; struck in % of the runs: loss 48, crash 43". */
@@ -74,7 +74,7 @@ function accountOf<Exercise>(
 export function runScenario<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
-  options: CampaignOptions & { readonly seed?: number } = {},
+  options: FuzzOptions & { readonly seed?: number } = {},
 ): RunResult {
   const result = decided(scenario, work, options.seed ?? 1);
   if (result.failure) throw brokenRun(scenario, work, result, result.failure);
@@ -114,13 +114,13 @@ function brokenRun<Exercise extends object>(
   { kind, claim, message, error }: Failure,
 ): Error {
   if (kind === "undecided") {
-    return new Undecided(`It could not be decided whether ${claim}, in ${replayString(result)}: ${message}`);
+    return new UndecidedError(`It could not be decided whether ${claim}, in ${replayString(result)}: ${message}`);
   }
   const { seed, deviations } = result;
   const { failure } = run(scenario, work, { seed, ...(deviations && { deviations }) });
   if (!failure)
     return unequal(scenario.name, seed, "The run failed the first time, but not the second time.");
-  const broken = new AssertionFailure(message, { claim, replay: replayString(result) });
+  const broken = new AssertionFailure(message, { invariant: claim, replay: replayString(result) });
   // What the work threw knows where; what the grader found has no place in the learner's code.
   if (error instanceof Error && error.stack) broken.stack = error.stack;
   return broken;
@@ -148,14 +148,14 @@ async function inRealms<Exercise extends object>(
   if (apart.hash === run(scenario, work, { seed }).hash) return;
   throw new AssertionFailure(
     "A run went differently when each node had its own copy of your modules. So keep state in the node's fields or on its disk, and not in a variable of a module or in a static field: all nodes share these, and no crash clears them",
-    { claim: "nodes share nothing but messages", replay: replayString({ scenario: scenario.name, seed }) },
+    { invariant: "nodes share nothing but messages", replay: replayString({ scenario: scenario.name, seed }) },
   );
 }
 
 function unequal(scenario: string, seed: number, what: string): AssertionFailure {
   return new AssertionFailure(
     `${what} Something else than the seed decides, perhaps a variable of a module, which keeps its value after a run`,
-    { claim: "the same seed gives the same run", replay: replayString({ scenario, seed }) },
+    { invariant: "the same seed gives the same run", replay: replayString({ scenario, seed }) },
   );
 }
 

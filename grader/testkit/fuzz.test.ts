@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { parseReplay, run, scenario } from "#lib/nemesis";
 import type { AnyNode, Violation } from "#lib/sim";
-import { AssertionFailure, Undecided } from "./assert.ts";
-import { runScenario } from "./campaign.ts";
+import { AssertionFailure, UndecidedError } from "./assert.ts";
+import { runScenario } from "./fuzz.ts";
 
 class Echo {
   onMessage(): void {}
@@ -55,7 +55,7 @@ test("what can never be decided is no pass, and nobody's fault", () => {
       asking(() => tooMany),
       work,
     ),
-  ).toThrow(Undecided);
+  ).toThrow(UndecidedError);
 });
 
 test("a claim that falls among fewer operations is told by what was left out", () => {
