@@ -53,7 +53,8 @@ export function firstFailure(verdict: ChapterVerdict): Loss | undefined {
   for (const part of verdict.parts) {
     const failed = part.tests.find((test) => test.status === "failed" || test.status === "not-started");
     const lost = failed ?? part.tests.find((test) => test.status === "error");
-    if (lost) return { lostTest: lost.name, message: formatTestMessage(lost), isOurs: lost.status === "error" };
+    if (lost)
+      return { lostTest: lost.name, message: formatTestMessage(lost), isOurs: lost.status === "error" };
   }
   return undefined;
 }

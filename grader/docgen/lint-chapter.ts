@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Rubric } from "../course/rubric.ts";
 import { maxTraceWidth } from "../replay/trace-text.ts";
-import { parseMarkdown, slugifyHeading, type MarkdownDocument } from "./markdown.ts";
+import { type MarkdownDocument, parseMarkdown, slugifyHeading } from "./markdown.ts";
 
 /** What is wrong with a chapter's text, seen from its rubric: "a.md:12 …", one sentence for each. */
 export function lintChapterStructure(path: string, text: string, rubric: Rubric): string[] {

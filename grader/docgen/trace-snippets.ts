@@ -1,5 +1,5 @@
 import { parseReplay, run } from "#lib/nemesis";
-import { formatTraceLines, type FormatTraceOptions, type TraceLine, Trace } from "#lib/trace";
+import { type FormatTraceOptions, formatTraceLines, Trace, type TraceLine } from "#lib/trace";
 import { UsageError } from "../course/chapters.ts";
 import { explainFailures } from "../replay/explain-failures.ts";
 import { formatTraceText } from "../replay/trace-text.ts";
@@ -78,7 +78,7 @@ export async function renderVerdictSnippet(
     await grader.grade({ chapter: slug, overlay: layers, ...parts }),
     layers,
   );
-  const around = { folder: `exercises/${slug}`, isOwnWork: true, hintsLeft: () => 3 };
+  const around = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 3 };
   const lines = [...formatChapter(verdict, around), "", formatNextStep([verdict], () => around)];
   // A learner who made this mistake would have made it in exercises/.
   const folders = new RegExp(

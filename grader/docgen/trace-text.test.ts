@@ -81,7 +81,9 @@ test("each run in a document can be taken apart", () => {
     return fences
       .filter(({ attributes: words }) => words.has("trace"))
       .filter(
-        ({ text }) => formatTraceText(parseTraceText(text).filter((it) => it !== undefined)).join("\n") !== text.trimEnd(),
+        ({ text }) =>
+          formatTraceText(parseTraceText(text).filter((it) => it !== undefined)).join("\n") !==
+          text.trimEnd(),
       )
       .map(({ line }) => `${path}:${line} is not read as it was written`);
   });

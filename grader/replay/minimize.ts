@@ -4,7 +4,7 @@ import type { Failure } from "#lib/sim";
 import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/trace";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { FailureReport } from "./failure-report.ts";
-import { type CounterexampleRun, rerunExploration, findCounterexample, recordRun, rerun } from "./rerun.ts";
+import { type CounterexampleRun, findCounterexample, recordRun, rerun, rerunExploration } from "./rerun.ts";
 import { type RunToShow, runPicture } from "./viewer/from-run.ts";
 
 /** How many events the searches for shorter runs may make, for all failing runs together and for one: two seconds and one, or so. */
@@ -41,7 +41,7 @@ export async function* minimizeFailure(line: string, slug: string): AsyncGenerat
 function tellRun(result: RunResult, trace: Trace): FailureReport {
   const failure = result.failure as Failure;
   const { deviations = [] } = result;
-  const options = { deviations, isMissing: failure.kind === "eventually" };
+  const options = { faults: deviations, isLiveness: failure.kind === "eventually" };
   return tell({ trace, result, failure, replay: replayString(result) }, options);
 }
 

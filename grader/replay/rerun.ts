@@ -40,7 +40,10 @@ export async function rerunExploration(name: string, slug: string): Promise<Coun
  * The shortest way to break a claim that an exploration of the chapter makes, if one does: it may be shorter than a run that was made
  * short.
  */
-export async function findCounterexample(claim: string, slug: string): Promise<CounterexampleRun | undefined> {
+export async function findCounterexample(
+  claim: string,
+  slug: string,
+): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
   const work = await importSubmission(slug);
   for (const exploration of Object.values(explorations)) {
@@ -58,7 +61,12 @@ function foundBy(exploration: NamedExploration<unknown>, work: unknown): Counter
   if (!violation) return undefined;
   const trace = new Trace({ states: true });
   violation.record(trace);
-  return { replay: formatExplorationReplay(exploration.name), nodes: Object.keys(options.nodes), violation, trace };
+  return {
+    replay: formatExplorationReplay(exploration.name),
+    nodes: Object.keys(options.nodes),
+    violation,
+    trace,
+  };
 }
 
 /** One run with everything that can be kept of it. */

@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import type { PartReport, GradeReport } from "./json.ts";
+import type { GradeReport, PartReport } from "./json.ts";
 
 /** In a workflow of GitHub, notes failures beside the code, and the points on the page of the run. Elsewhere it does nothing. */
 export function annotateGitHub(report: GradeReport, env: NodeJS.ProcessEnv): string[] {

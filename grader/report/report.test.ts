@@ -95,7 +95,7 @@ test("a part is not started if it has nothing but bodies to write", () => {
 });
 
 test("a verdict tells the claim, what went wrong, the story, the place, the picture, the replay and the hint, in this order", () => {
-  const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () => 2 };
+  const around = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 2 };
   const verdict = verdictOf({ ...all(passed), two: broken });
   expect(`${formatChapter(verdict, around).join("\n")}\n`).toBe(`
 90 Counting                         9.6 of 13 points, and 4 of 4 stretch points
@@ -104,11 +104,11 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
 
     ✗ two
 
-      Broken: sums are right (invariant 1).
+      Invariant 1 violated: sums are right.
 
       c1 was told 5, and 2 + 2 is 4.
 
-      1 deviation from a calm run:
+      1 injected fault:
         1. the 1st message from n1 to c1 is lost
 
         1   c1 → n1   Add 2 2
@@ -117,8 +117,8 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
         n1 knew: sum = 5
 
       where    exercises/90-counter/add.ts:7
-      picture  .workbook/traces/90.1-0001.html
-      again    npm run replay -- '90/add:41'
+      viewer   .workbook/traces/90.1-0001.html
+      replay   npm run replay -- '90/add:41'
       hint     npm run hint 90.1        (2 left)
 
   ✓ 90.2 Add                                                             3 of 3
@@ -130,7 +130,7 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
 
-const around = { folder: "exercises/90-counter", isOwnWork: true, hintsLeft: () => 0 };
+const around = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 0 };
 
 test("a heading names no invariant if the message does, because the two could contradict each other", () => {
   const name = "a suspect may answer (invariants 3 and 4)";
@@ -154,7 +154,7 @@ test("of many deviations the last ones are told, and where the others are", () =
   const text = (outcome: TestOutcome) =>
     formatChapter(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
   const lines = text({ ...broken, faults: deviations }).split("\n");
-  const head = lines.findIndex((line) => line.includes("63 deviations from a calm run:"));
+  const head = lines.findIndex((line) => line.includes("63 injected faults:"));
   expect(lines[head + 1]).toBe("        … 56 before these: the picture shows all");
   expect(lines[head + 2]).toContain("57. message 57");
   expect(lines[head + 14]).toContain("63. message 63");
@@ -188,9 +188,9 @@ test("a test that is not told in full has the end of its message, from the begin
       why      … Then { a: 1 } came once more once more once more once more
                once more once more once more once more once more once more
                again: it should be 5, and it is 4 (add.ts:9)
-      again    npm run replay -- '90/add:2'
+      replay   npm run replay -- '90/add:2'
     ✗ three: for the same reason, at exercises/90-counter/add.ts:8
-      again    npm run replay -- '90/add:41'
+      replay   npm run replay -- '90/add:41'
 `);
   const widths = lines.filter((line) => line.includes("this and")).map((line) => line.length);
   expect(Math.max(...widths)).toBeLessThanOrEqual(78);
@@ -203,7 +203,7 @@ test("a long sentence is told from its beginning, and cut if it has a very long 
     const from = lines.indexOf("    ✗ two") + 1;
     return lines.slice(
       from,
-      lines.findIndex((line, i) => i > from && line.startsWith("      again")),
+      lines.findIndex((line, i) => i > from && line.startsWith("      replay")),
     );
   };
   const told = linesOf(`It began. n1 said ${"this and that ".repeat(20)}and it should be 5.`);
@@ -229,9 +229,9 @@ test("tests that have the same to say share it, and a replay stays with its test
   expect(formatChapter(verdict, around).join("\n")).toContain(`
     ✗ 2 more: for the same reason
         two
-          again    npm run replay -- '90/add:41'
+          replay   npm run replay -- '90/add:41'
         three
-          again    npm run replay -- '90/add:42'
+          replay   npm run replay -- '90/add:42'
 `);
 });
 
@@ -272,7 +272,7 @@ test("where a part is done in many files, the next step does not blame one", () 
   const step = (one: TestOutcome) => {
     const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], omittedLines: 0 };
     const judged = spreads.parts.map((it) =>
-      scorePart(it, { ...found, typeErrors: [], isNotStarted: false })
+      scorePart(it, { ...found, typeErrors: [], isNotStarted: false }),
     );
     return formatNextStep([scoreChapter(spreads, judged, [])], () => around);
   };

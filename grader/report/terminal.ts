@@ -9,7 +9,7 @@ import {
   sum,
   type TestVerdict,
 } from "../runner/score.ts";
-import { wrapTail, wrapHanging, terminalWidth, wrap } from "./wrap.ts";
+import { terminalWidth, wrap, wrapHanging, wrapTail } from "./wrap.ts";
 
 /** Where a learner stands besides the verdict itself. */
 export interface TerminalContext {
@@ -98,7 +98,7 @@ function testLines(test: TestVerdict, around: TerminalContext): string[] {
     trace: story = [],
     finalStates: knew = [],
     where,
-    viewer: picture
+    viewer: picture,
   } = test.outcome;
   const lines = [...crossed(formatTestHeading(test)), ""];
   if (claim) lines.push(...wrap(formatViolation(claim), 6), "");

@@ -38,7 +38,8 @@ async function grade(files: { [name: string]: string }, limits = short): Promise
 }
 
 const statuses = (verdict: ChapterVerdict) => verdict.parts.map((part) => part.status);
-const messages = (verdict: ChapterVerdict, part = 0) => verdict.parts[part]?.tests.map(formatTestMessage) ?? [];
+const messages = (verdict: ChapterVerdict, part = 0) =>
+  verdict.parts[part]?.tests.map(formatTestMessage) ?? [];
 const first = (verdict: ChapterVerdict) => messages(verdict).find((message) => message !== "");
 
 const words = `export function words(text: string): string[] { return text.split(" "); }\n`;

@@ -32,7 +32,7 @@ export function listSeeds(base: number, count: number): number[] {
 export async function fuzz<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
-  options: FuzzOptions = {}
+  options: FuzzOptions = {},
 ): Promise<FuzzResult> {
   const { seed: base, runs: seeds } = getSettings();
   const struck = new Map<FaultKind, number>();
@@ -114,7 +114,9 @@ function brokenRun<Exercise extends object>(
   { kind, claim, message, error }: Failure,
 ): Error {
   if (kind === "undecided") {
-    return new UndecidedError(`It could not be decided whether ${claim}, in ${replayString(result)}: ${message}`);
+    return new UndecidedError(
+      `It could not be decided whether ${claim}, in ${replayString(result)}: ${message}`,
+    );
   }
   const { seed, deviations } = result;
   const { failure } = run(scenario, work, { seed, ...(deviations && { deviations }) });
@@ -148,7 +150,10 @@ async function inRealms<Exercise extends object>(
   if (apart.hash === run(scenario, work, { seed }).hash) return;
   throw new AssertionFailure(
     "A run went differently when each node had its own copy of your modules. So keep state in the node's fields or on its disk, and not in a variable of a module or in a static field: all nodes share these, and no crash clears them",
-    { invariant: "nodes share nothing but messages", replay: replayString({ scenario: scenario.name, seed }) },
+    {
+      invariant: "nodes share nothing but messages",
+      replay: replayString({ scenario: scenario.name, seed }),
+    },
   );
 }
 

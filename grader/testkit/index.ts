@@ -4,7 +4,7 @@
  */
 
 export { AssertionFailure, assertEqual, assertThat } from "./assert.ts";
-export { type FuzzOptions, type FuzzResult, fuzz, runScenario } from "./fuzz.ts";
 export { type CrashPoint, crashPoints } from "./crash-points.ts";
+export { type FuzzOptions, type FuzzResult, fuzz, runScenario } from "./fuzz.ts";
 export { modelCheck } from "./model-check.ts";
 export { countSteps } from "./step-count.ts";

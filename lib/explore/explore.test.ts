@@ -104,7 +104,10 @@ test("budgets bound what happens in all, on a node, and of a kind", () => {
       { timers: 2, kind: "tick", node: "n2" },
     ]),
   ).toBe(6);
-  const why = all({ n1: Ticker }, { budgets: [{ crashes: 1 }, { timers: 2, kind: "tick", node: "n1" }] }).summary;
+  const why = all(
+    { n1: Ticker },
+    { budgets: [{ crashes: 1 }, { timers: 2, kind: "tick", node: "n1" }] },
+  ).summary;
   expect(why).toBe(
     "Every state was visited that can be reached with 1 crash, 2 timers of kind tick on n1, and messages lost, late, repeated and overtaken in every way.",
   );
@@ -139,7 +142,7 @@ test("a crash falls between two effects, and loses what is not synced, or any pa
   // b without a: only if any of the writes may survive.
   const torn = {
     name: "b is there only with a",
-    broken: (view: Parameters<NonNullable<ExploreOptions["stateInvariants"]>[number]["check"]>[0]) =>
+    check: (view: Parameters<NonNullable<ExploreOptions["stateInvariants"]>[number]["check"]>[0]) =>
       view.disk("n1").cells.has("b") && !view.disk("n1").cells.has("a") ? "b without a" : undefined,
   };
   expect(all({ n1: Writer }, { ...given, stateInvariants: [torn] }).stopped).toBe("complete");
@@ -155,15 +158,17 @@ test("clients do not crash", () => {
   const clients = { c1: () => new Ticker() };
   const isDown = (id: NodeId) => ({
     name: `${id} is up`,
-    broken: (view: { isUp(id: NodeId): boolean }) => (view.isUp(id) ? undefined : `${id} is down`),
+    check: (view: { isUp(id: NodeId): boolean }) => (view.isUp(id) ? undefined : `${id} is down`),
   });
   // Behind the second step every node has started.
   const from = { choose: () => undefined };
   const budgets = [{ crashes: 1 }, { timers: 1 }];
-  expect(explore({ nodes, clients, prefix: from, budgets, stateInvariants: [isDown("n1")] }).violation?.message).toBe(
-    "n1 is down",
+  expect(
+    explore({ nodes, clients, prefix: from, budgets, stateInvariants: [isDown("n1")] }).violation?.message,
+  ).toBe("n1 is down");
+  expect(explore({ nodes, clients, prefix: from, budgets, stateInvariants: [isDown("c1")] }).stopped).toBe(
+    "complete",
   );
-  expect(explore({ nodes, clients, prefix: from, budgets, stateInvariants: [isDown("c1")] }).stopped).toBe("complete");
   expect(() => explore({ nodes, clients: nodes })).toThrow('"n1" is a node and a client');
 });
 
@@ -204,7 +209,9 @@ test("a search begins where the steps of a prefix end", () => {
   expect(found.depth).toBe(2);
   const forgetful = all(nodes, { prefix: { choose: two, dropMessages: true }, invariants: [neverTold(3)] });
   expect(forgetful).toMatchObject({ stopped: "complete", states: 1 });
-  expect(() => all(nodes, { prefix: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(MisuseError);
+  expect(() => all(nodes, { prefix: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(
+    MisuseError,
+  );
 });
 
 test("facts are a part of the state: a claim may look back", () => {
@@ -232,7 +239,9 @@ test("what cannot be explored is refused in a sentence", () => {
   expect(() => all(nodes, { budgets: [{ crashes: -1 }] })).toThrow(
     "A budget is a whole number, 0 or more, and -1 is not",
   );
-  expect(() => all(nodes, { requests: asks, symmetry: { nodes: ["n1", "n2"] } })).toThrow("n1 is not like the others");
+  expect(() => all(nodes, { requests: asks, symmetry: { nodes: ["n1", "n2"] } })).toThrow(
+    "n1 is not like the others",
+  );
   const many = { n1: Array.from({ length: 32 }, (_, by) => ({ type: "Add", by })) };
   expect(() => all(nodes, { requests: many })).toThrow("too many combinations");
 });

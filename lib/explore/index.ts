@@ -47,13 +47,13 @@ export { exploreModel, type StateModel, type StateModelResult } from "./model.ts
 export type {
   EventBudget,
   ExploreOptions,
+  GlobalStateView,
   NamedExploration,
+  PathStep,
   SearchPrefix,
   SearchProgress,
   StateInvariant,
-  PathStep,
   SymmetryOptions,
-  GlobalStateView,
 } from "./options.ts";
-export { parseExplorationReplay, formatExplorationReplay } from "./replay-string.ts";
+export { formatExplorationReplay, parseExplorationReplay } from "./replay-string.ts";
 export type { Counterexample, ExplorationResult } from "./result.ts";

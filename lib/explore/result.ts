@@ -60,7 +60,7 @@ interface Ended {
 }
 
 /** Why the search ended, in words, and what it found. */
-export function conclusion(ended: Ended): Pick<ExplorationResult, "stopped" | "why" | "violation"> {
+export function conclusion(ended: Ended): Pick<ExplorationResult, "stopped" | "summary" | "violation"> {
   const { options, space, ending, states } = ended;
   const within = inWords(options.budgets ?? []);
   switch (ending.ended) {

@@ -175,7 +175,12 @@ export class Space {
 }
 
 /** A step, for people and for replaying it. */
-export function stepOf({ machines, catalogue }: Space, node: number, event: number, outcome?: Outcome): PathStep {
+export function stepOf(
+  { machines, catalogue }: Space,
+  node: number,
+  event: number,
+  outcome?: Outcome,
+): PathStep {
   const { id } = machines[node] as Machine;
   const thing = catalogue.things[event];
   const crashes =

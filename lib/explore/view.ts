@@ -1,6 +1,6 @@
 import { app, type DiskImage, MisuseError, type NodeId } from "#lib/sim";
 import type { NodeState } from "./node-state.ts";
-import type { StateInvariant, GlobalStateView } from "./options.ts";
+import type { GlobalStateView, StateInvariant } from "./options.ts";
 import type { Space } from "./state-space.ts";
 
 /** A row of a space, as a claim sees it. */
@@ -57,7 +57,11 @@ export interface Refusal {
 }
 
 /** The first claim that does not hold in a state, and why. */
-export function brokenIn(space: Space, row: Int32Array, claims: readonly StateInvariant[]): Refusal | undefined {
+export function brokenIn(
+  space: Space,
+  row: Int32Array,
+  claims: readonly StateInvariant[],
+): Refusal | undefined {
   const view = new StateView(space, row);
   for (const claim of claims) {
     const text = claim.check(view);

@@ -133,7 +133,9 @@ test("without a subject only what led to the end is told", () => {
 
 test("what was sent on the way to the end is told where it arrived, because that may be the harm", () => {
   const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).toContain("n1 → n2  PutReply key = z");
+  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).toContain(
+    "n1 → n2  PutReply key = z",
+  );
 });
 
 test("what led to an earlier event that shows the broken claim is told too", () => {

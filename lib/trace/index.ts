@@ -32,6 +32,6 @@
 
 export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";
 export { formatMessage, formatValue, formatViolation, pluralize } from "./format.ts";
-export { formatTrace, formatTraceLines, type FormatTraceOptions, type TraceLine } from "./format-trace.ts";
+export { type FormatTraceOptions, formatTrace, formatTraceLines, type TraceLine } from "./format-trace.ts";
 export type { StateChange } from "./states.ts";
 export { Trace, type TraceRow } from "./trace.ts";

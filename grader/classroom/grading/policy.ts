@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Ajv } from "ajv";
-import { UsageError, listChapters } from "../../course/chapters.ts";
-import { type ChapterReport, type GradeReport } from "../../report/json.ts";
+import { listChapters, UsageError } from "../../course/chapters.ts";
+import type { ChapterReport, GradeReport } from "../../report/json.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
 /** What an instructor decides about a class. class.schema.json says what each field means. */

@@ -8,7 +8,12 @@ import { explainFailures } from "../../replay/explain-failures.ts";
 import { annotateGitHub } from "../../report/github.ts";
 import { HintStore } from "../../report/hint-store.ts";
 import { buildReport, writeFileAtomic } from "../../report/json.ts";
-import { formatChapter, formatNextStep, formatProgress, type TerminalContext } from "../../report/terminal.ts";
+import {
+  formatChapter,
+  formatNextStep,
+  formatProgress,
+  type TerminalContext,
+} from "../../report/terminal.ts";
 import type { GradeOptions, Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";

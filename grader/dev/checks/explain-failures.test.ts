@@ -1,7 +1,7 @@
-import { formatViolation } from "#lib/trace";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { formatViolation } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
@@ -49,7 +49,7 @@ test("its replay string breaks the same claim in another process", async () => {
   const { invariant: claim, message: sentence, replay: line = "" } = outcomeOf(campaign) ?? {};
   const told = await replayLine(grader, layers, line, slug);
   expect(told.isBroken).toBe(true);
-  expect(told.lines).toContain(formatViolation(claim));
+  expect(told.lines).toContain(formatViolation(claim ?? ""));
   expect(told.lines).toContain(`  ${sentence}`);
 });
 

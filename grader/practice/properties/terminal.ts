@@ -1,6 +1,6 @@
 import colors from "picocolors";
 import { wrap, wrapHanging } from "../../report/wrap.ts";
-import { type CheckSummary, type PropertySummary } from "./summary.ts";
+import type { CheckSummary, PropertySummary } from "./summary.ts";
 
 const { bold, dim, green, red } = colors;
 

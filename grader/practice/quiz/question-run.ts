@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 import { type AnyApplication, type AnyNode, app, type Context, type NodeId, Simulation } from "#lib/sim";
-import { Trace, formatTraceLines, type TraceLine } from "#lib/trace";
-import { type QuestionDraw } from "../../course/question.ts";
+import { formatTraceLines, Trace, type TraceLine } from "#lib/trace";
+import type { QuestionDraw } from "../../course/question.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
 
 export interface QuestionRunOptions {
@@ -180,4 +180,7 @@ export class QuestionRun<Message extends object> {
 
 const inFlightNote = "… on its way";
 
-const renumberFrom = (before: number) => (line: TraceLine, i: number) => ({ ...line, number: before + i + 1 });
+const renumberFrom = (before: number) => (line: TraceLine, i: number) => ({
+  ...line,
+  number: before + i + 1,
+});

@@ -1,4 +1,4 @@
-import { type QuizQuestion } from "../../course/question.ts";
+import type { QuizQuestion } from "../../course/question.ts";
 import { wrap, wrapHanging } from "../../report/wrap.ts";
 
 /** A question as a terminal shows it, with its choices numbered from 1. */

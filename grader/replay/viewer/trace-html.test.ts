@@ -57,7 +57,7 @@ test("a run's operations are told as its clients would tell them", () => {
     eventIndex: 0,
     ms: 0,
   } as const;
-  const told = { deviations: [], lines: [], knew: [] };
+  const told = { faults: [], lines: [], finalStates: [] };
   const result = { nodes: [], history };
   const { operations } = runPicture({ trace: new Trace(), result, failure, told, replay: "" });
   expect(

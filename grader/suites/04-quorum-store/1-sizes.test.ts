@@ -36,8 +36,8 @@ test("reads meet writes if no W replicas and R replicas can miss each other", ()
     assertThat(
       got === !missed,
       missed
-        ? `With ${sizesText(sizes)} a write may be on ${names(missed.write)} and a read may ask ${names(missed.read)}: readsMeetWrites: expected false, got ${got}`
-        : `With ${sizesText(sizes)} every R replicas share one with every W replicas: readsMeetWrites: expected true, got ${got}`,
+        ? `With ${sizesText(sizes)} a write may be on ${names(missed.write)} and a read may ask ${names(missed.read)}. readsMeetWrites: expected false, got ${got}`
+        : `With ${sizesText(sizes)} every R replicas share one with every W replicas. readsMeetWrites: expected true, got ${got}`,
     );
   }
 });
@@ -96,7 +96,7 @@ test("with six copies in three zones, writes survive the loss of a zone, and rea
     const got = canStill([2, 2, 2], needed, zonesLost, moreLost);
     assertThat(
       got === wanted,
-      `Of three zones with 2 copies each, ${zonesLost} are lost and ${moreLost} more copies: ${6 - 2 * zonesLost - moreLost} are left, and ${needed} are needed, so canStill: expected ${wanted}, got ${got}`,
+      `Of three zones with 2 copies each, ${zonesLost} are lost and ${moreLost} more copies: ${6 - 2 * zonesLost - moreLost} are left, and ${needed} are needed. canStill: expected ${wanted}, got ${got}`,
     );
   }
 });
@@ -116,7 +116,7 @@ test("the lost zones are the worst ones to lose", () => {
     const got = canStill(copies, needed, zonesLost, moreLost);
     assertThat(
       got === wanted,
-      `Zones with ${copies.join(", ")} copies lose ${pluralize(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed: canStill: expected ${wanted}, got ${got}`,
+      `Zones with ${copies.join(", ")} copies lose ${pluralize(zonesLost, "zone")}, whichever, and ${moreLost} more copies, and ${needed} are needed. canStill: expected ${wanted}, got ${got}`,
     );
   }
 });
@@ -195,7 +195,7 @@ test("a quorum counts different members, and exactly enough is enough (invariant
     const got = isQuorum(repliers, members, needed);
     assertThat(
       got === wanted,
-      `${repliers.join(", ") || "No node"} replied, and ${needed} of ${members.join(", ")} are needed: isQuorum: expected ${wanted}, got ${got} (invariant 1)`,
+      `${repliers.join(", ") || "No node"} replied, and ${needed} of ${members.join(", ")} are needed. isQuorum: expected ${wanted}, got ${got} (invariant 1)`,
     );
   }
 });

@@ -62,7 +62,7 @@ test("a repair has the newest row, with its version (invariants 5 and 9)", () =>
     for (const { to, row: got } of exercise.repairsOf(found(rows))) {
       assertThat(
         canonical(got) === canonical(wanted),
-        `${foundText(found(rows))}: ${to}: expected sent ${rowText(wanted)}, got ${rowText(got)}: a repair makes no new version (invariants 5 and 9)`,
+        `${foundText(found(rows))}: the repair for ${to}: expected ${rowText(wanted)}, got ${rowText(got)}: a repair makes no new version (invariants 5 and 9)`,
       );
     }
   }

@@ -54,7 +54,9 @@ function path({ Participant }: Exercise): string {
   const { violation } = explore(exploration(classes, { participantCount: 2, crashes: 1, looks: true }));
   const trace = new Trace();
   violation?.record(trace);
-  return formatTraceText(formatTraceLines(trace, { maxLines: 7, show: ["yes", "account", "balance"] })).join("\n");
+  return formatTraceText(formatTraceLines(trace, { maxLines: 7, show: ["yes", "account", "balance"] })).join(
+    "\n",
+  );
 }
 
 /** A node that speaks before it writes: what a handler sends comes first of all its effects. */

@@ -37,7 +37,9 @@ export function exploration({ Raft }: Work, what: Explored): ExploreOptions {
 }
 
 /** Takes these steps one after another, without crashes. */
-function chooser(staged: readonly Wanted[]): (possible: readonly PathStep[], taken: number) => PathStep | undefined {
+function chooser(
+  staged: readonly Wanted[],
+): (possible: readonly PathStep[], taken: number) => PathStep | undefined {
   return (possible, taken) => {
     const wanted = staged[taken];
     return wanted && possible.find((step) => step.crashAfter === undefined && wanted(step));

@@ -1,7 +1,7 @@
 import { useRef, useState } from "preact/hooks";
 import type { PartRubric } from "../../course/rubric.ts";
-import { type PropertyRequest, type PropertyResponse } from "../../practice/properties/endpoint.ts";
-import { type CheckSummary, type PropertySummary } from "../../practice/properties/summary.ts";
+import type { PropertyRequest, PropertyResponse } from "../../practice/properties/endpoint.ts";
+import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
 import { gradeKeys, type Note } from "./code-mirror.ts";
 import { Placed, Story } from "./results-pane.tsx";

@@ -1,5 +1,5 @@
-import { formatViolation, pluralize } from "#lib/trace";
 import { useEffect, useRef, useState } from "preact/hooks";
+import { formatViolation, pluralize } from "#lib/trace";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { formatPoints, formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
@@ -185,9 +185,7 @@ function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> 
       </p>
       {deviations.length > 0 && (
         <details open={deviations.length <= 3}>
-          <summary>
-            {pluralize(deviations.length, "injected fault")}
-          </summary>
+          <summary>{pluralize(deviations.length, "injected fault")}</summary>
           <ol>
             {deviations.map((text) => (
               <li key={text}>{text}</li>

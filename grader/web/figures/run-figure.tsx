@@ -1,6 +1,6 @@
-import { formatViolation } from "#lib/trace";
 import { useMemo, useState } from "preact/hooks";
 import { type InjectedFault, parseReplay, replayString } from "#lib/nemesis";
+import { formatViolation } from "#lib/trace";
 import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
 import { Playhead, useReading } from "./playhead.ts";
 import { Replay } from "./replay.tsx";

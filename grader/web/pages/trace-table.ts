@@ -43,7 +43,7 @@ function item(
   row: TraceLayoutRow,
   before: TraceLine | undefined,
   lanes: readonly TraceLane[],
-  id: string
+  id: string,
 ): string {
   const { line } = row;
   const drawn = `<svg class="lanes" aria-hidden="true">${renderRowMarks(row, lanes)}</svg>`;

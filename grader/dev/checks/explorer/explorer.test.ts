@@ -54,7 +54,7 @@ test("random machines have as many states as an explorer without tables counts",
   const wrong: number[] = [];
   let most = 0;
   for (let seed = 1; seed <= (thorough ? 1000 : 60); seed++) {
-    const options = { ...randomMachines(seed), states: 400 };
+    const options = { ...randomMachines(seed), maxStates: 400 };
     const found = explore(options);
     most = Math.max(most, found.states);
     // Without tables, larger ones take too long.
@@ -101,7 +101,7 @@ test.each(votingSlips)("election: %s, among %i nodes, found in %i steps", (slip,
   const options = election(nodeCount, slip, slip === "a vote of an old term counts" ? 3 : 2);
   const found = explore(options);
   expect(found.violation?.steps.length).toBe(steps);
-  const alike = { alike: Object.keys(options.nodes) };
+  const alike = { nodes: Object.keys(options.nodes) };
   const like = explore({ ...options, symmetry: alike });
   expect(like.violation?.steps.length).toBe(steps);
   expect(like.states).toBeLessThan(found.states / 2);
@@ -113,7 +113,7 @@ test("right designs have no wrong state, with and without symmetry", () => {
   const like = explore({ ...options, symmetry: { nodes: Object.keys(options.nodes) } });
   expect([all.stopped, like.stopped]).toEqual(["complete", "complete"]);
   expect([all.states, like.states]).toEqual([4314, 800]);
-  const commit = { ...atomicCommit(2), asks: {} };
+  const commit = { ...atomicCommit(2), requests: {} };
   const fewer = explore({ ...commit, symmetry: { nodes: ["p1", "p2"] } });
   expect(fewer.stopped).toBe("complete");
   expect(fewer.states).toBeLessThan(explore(commit).states);
@@ -122,7 +122,7 @@ test("right designs have no wrong state, with and without symmetry", () => {
 test("claims about each step find a slip where it is made", () => {
   const options = {
     ...atomicCommit(2, "the vote is sent before the sync"),
-    claims: commitClaims(["p1", "p2"], "steps"),
+    invariants: commitClaims(["p1", "p2"], "steps"),
   };
   const { violation } = explore(options);
   expect(violation?.message).toBe("p1 said prepared, but it was not yet true that prepared is safe on p1.");

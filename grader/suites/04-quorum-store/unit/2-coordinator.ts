@@ -169,7 +169,7 @@ export function newVersions(Replica: Class): void {
       const isRight = reply.version.counter > counter && reply.version.node === "n1";
       assertThat(
         isRight,
-        `n2 answered ${found} to the Fetch of put x = a, which n1 coordinates: its version: expected n1's with a counter above ${counter}, got ${versionText(reply.version)} (invariant 5)`,
+        `n2 answered ${found} to the Fetch of put x = a, which n1 coordinates. Its version: expected n1's with a counter above ${counter}, got ${versionText(reply.version)} (invariant 5)`,
       );
       const store = n1.sent("Store", "n2").at(-1)?.message;
       assertThat(

@@ -13,7 +13,7 @@ function joined(joinRows: Exercise["joinRows"], left: readonly Row[], right: rea
   const answer = joinRows(left, right, ["item", "label"]);
   assertThat(
     sortedText(answer) === sortedText(expected),
-    `${formatValue(left, 200)} and ${formatValue(right, 200)}, joined where item = label,: expected ${formatValue(expected, 300)}, got ${formatValue(answer, 300)} (invariant 9)`,
+    `${formatValue(left, 200)} and ${formatValue(right, 200)}, joined where item = label: expected ${formatValue(expected, 300)}, got ${formatValue(answer, 300)} (invariant 9)`,
   );
 }
 

@@ -230,7 +230,7 @@ export function exploreAll(
   };
   const options = (classes: Exercise) => {
     const made = of.options(classes);
-    return { ...made, claims: [...(made.invariants ?? []), witness] };
+    return { ...made, invariants: [...(made.invariants ?? []), witness] };
   };
   const { states } = modelCheck({ ...of, options }, work);
   for (const outcome of outcomes) {
