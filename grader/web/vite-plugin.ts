@@ -12,7 +12,7 @@ import { served } from "./server/pages.ts";
 /** Serves and builds the book: a page for each chapter, and what the pages ask for. */
 export function book(root: string): Plugin {
   const chapters = chapterPath(root);
-  const site = join(chapters, "site");
+  const site = join(root, "grader", "web");
   const pages = new Pages(root);
   const isPage = (id: string) => id.startsWith(site) && id.endsWith(".html");
 
@@ -67,7 +67,7 @@ export function offline(): Plugin {
     name: "workbook:offline",
     apply: "build",
     buildStart() {
-      this.emitFile({ type: "chunk", id: join(import.meta.dirname, "offline.ts"), fileName });
+      this.emitFile({ type: "chunk", id: join(import.meta.dirname, "client/service-worker.ts"), fileName });
     },
     writeBundle({ dir = "" }) {
       const files = filesIn(dir).filter((name) => name !== fileName);
@@ -96,7 +96,7 @@ export function withoutAnswers(root: string): Plugin {
     enforce: "pre",
     load(id) {
       const path = id.startsWith(root) ? id.slice(root.length + 1) : "";
-      if (/^solutions\/|^grader\/\d\d-[^/]+\/(wrong|right)\//.test(path))
+      if (/^solutions\/|^grader\/suites\/\d\d-[^/]+\/(wrong|right)\//.test(path))
         this.error(`The book would show ${path}: what imports it?`);
       return undefined;
     },

@@ -44,7 +44,7 @@ export const site = defineConfig({
         "**/solutions/**",
         "**/wrong/**",
         "**/right/**",
-        "**/grader/[0-9][0-9]-*/{harmless.md,claims.ts}",
+        "**/grader/suites/*/{equivalent-mutants.md,properties.ts}",
         "**/.*",
         "**/.*/**",
         "*.{crt,pem}",

@@ -4,7 +4,7 @@ import { isLocalServer } from "../client/local-api.ts";
 import { browserShelf, type FileStorage, folderShelf, noShelf, type Texts } from "./file-storage.ts";
 import { canClaim, claimsFile, firstClaims } from "./properties-pane.tsx";
 
-const stubs = import.meta.glob<Texts>("../../../grader/[0-9][0-9]-*/stubs.json", { import: "default" });
+const stubs = import.meta.glob<Texts>("../../suites/[0-9][0-9]-*/stubs.json", { import: "default" });
 const libraries = Object.keys(import.meta.glob("../../../lib/*/index.ts")).map(
   (path) => path.split("/").at(-2) ?? "",
 );
@@ -25,7 +25,7 @@ export class WorkspaceFiles {
 
   /** A reader's own work, or what somebody sent them. */
   static async open(slug: string, sent?: Texts): Promise<WorkspaceFiles> {
-    const texts = await stubs[`../../../grader/suites/${slug}/stubs.json`]?.();
+    const texts = await stubs[`../../suites/${slug}/stubs.json`]?.();
     const claims = canClaim ? await firstClaims(slug) : {};
     const own = () => (isLocalServer ? folderShelf(slug) : browserShelf(slug));
     return new WorkspaceFiles(slug, { ...texts, ...claims }, sent ? noShelf(sent) : await own());

@@ -12,7 +12,7 @@ import { SharedRunPrompt } from "./shared-run.tsx";
 import { WorkspaceFiles } from "./workspace-files.ts";
 import "./workspace.css";
 
-const rubrics = import.meta.glob<Rubric>("../../../grader/[0-9][0-9]-*/rubric.ts", { import: "default" });
+const rubrics = import.meta.glob<Rubric>("../../suites/[0-9][0-9]-*/rubric.ts", { import: "default" });
 const contract = "protocol.ts";
 
 let show: ((wanted: string) => void) | undefined;
@@ -32,7 +32,7 @@ export async function open(place: HTMLElement, slug: string, wanted?: string): P
     const sent = await sentRun();
     const [work, rubric] = await Promise.all([
       WorkspaceFiles.open(slug, sent?.texts),
-      rubrics[`../../../grader/suites/${slug}/rubric.ts`]?.(),
+      rubrics[`../../suites/${slug}/rubric.ts`]?.(),
     ]);
     if (!rubric) return;
     const first = wanted ?? Object.keys(sent?.texts ?? {})[0];

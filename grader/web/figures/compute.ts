@@ -9,10 +9,10 @@ export type Answers = { readonly [name: string]: (work: never, order: never) => 
 
 type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
-const chapters = import.meta.glob("../../../grader/[0-9][0-9]-*/scenarios.ts") as Modules<{
+const chapters = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
   scenarios: Scenarios;
 }>;
-const computed = import.meta.glob("./chapters/*-answers.ts") as Modules<{ answers: Answers }>;
+const computed = import.meta.glob("./chapters/*-compute.ts") as Modules<{ answers: Answers }>;
 
 /** Brings a piece of work to life, as the grader does. */
 export async function instantiate(work: CompiledSubmission): Promise<object> {
@@ -29,8 +29,8 @@ export async function answerWith(work: object, { slug, name, order }: Question):
   const compute =
     name === "run"
       ? await runsOf(slug)
-      : (await computed[`./chapters/${slug}-answers.ts`]?.())?.answers[name];
-  if (!compute) throw new Error(`${slug}-answers.ts has no ${name}`);
+      : (await computed[`./chapters/${slug}-compute.ts`]?.())?.answers[name];
+  if (!compute) throw new Error(`${slug}-compute.ts has no ${name}`);
   forgetTodos();
   resetRounds();
   try {
@@ -43,7 +43,7 @@ export async function answerWith(work: object, { slug, name, order }: Question):
 }
 
 async function runsOf(slug: string) {
-  const { scenarios = {} } = (await chapters[`../../../grader/suites/${slug}/scenarios.ts`]?.()) ?? {};
+  const { scenarios = {} } = (await chapters[`../../suites/${slug}/scenarios.ts`]?.()) ?? {};
   return (work: object, order: RunOrder) => record(scenarios, work, order);
 }
 

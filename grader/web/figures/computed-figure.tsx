@@ -4,7 +4,7 @@ import { type Figure, type FigureProps, Frame } from "./frame.tsx";
 import { useAnswer } from "./worker-client.ts";
 
 export interface AskFigureOptions<Order, Value> {
-  /** A function in the chapter's `-answers.ts`. It gets the reader's choices, and gives the value that is drawn. */
+  /** A function in the chapter's `-compute.ts`. It gets the reader's choices, and gives the value that is drawn. */
   readonly ask: string;
   readonly first: Order;
   /** All that a reader can choose, as far as a book without code has to know the answers. */

@@ -285,7 +285,7 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
       const question: Question = { slug, figure: "", name: "run", order: { replay, untilMs: 4_000 } };
       const work = await instantiate(compile(slug, [join(root, "solutions", slug)]));
       const own = (await answerWith(work, question)) as Run;
-      const answer = `import("/figure/ask.ts").then(({ ask }) => ask(${JSON.stringify(question)}))`;
+      const answer = `import("/figures/worker-client.ts").then(({ ask }) => ask(${JSON.stringify(question)}))`;
       const { answer: its } = (await page.evaluate(answer)) as { answer: { value: Run } };
       expect([its.value.hash, its.value.eventCount], replay).toEqual([own.hash, own.eventCount]);
       expect(own.eventCount).toBeGreaterThan(50);

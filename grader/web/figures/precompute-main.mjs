@@ -1,4 +1,4 @@
-// A process that makes the recordings of ./recordings.ts, and sends them to its parent. It is JavaScript, because it is what loads the rest.
+// A process that makes the recordings of ./precompute.ts, and sends them to its parent. It is JavaScript, because it is what loads the rest.
 import { join } from "node:path";
 import { createServer } from "vite";
 
@@ -11,7 +11,7 @@ const server = await createServer({
   optimizeDeps: { noDiscovery: true },
   server: { middlewareMode: true, hmr: false, ws: false, watch: null },
 });
-const { recordings } = await server.ssrLoadModule(join(import.meta.dirname, "recordings.ts"));
+const { recordings } = await server.ssrLoadModule(join(import.meta.dirname, "precompute.ts"));
 const recorded = Object.entries(await recordings(root));
 process.send(recorded.map(([figure, answers]) => [figure, JSON.stringify(answers)]));
 await server.close();

@@ -14,7 +14,7 @@ export function figures(root: string): Plugin {
     // The recordings take longer than all the rest of a build, so they begin at once, on another core.
     buildStart() {
       recorded = new Promise((done) => {
-        recorder = fork(join(import.meta.dirname, "recorder.mjs"), [root], {
+        recorder = fork(join(import.meta.dirname, "precompute-main.mjs"), [root], {
           execArgv: ["--min-semi-space-size=16"],
           serialization: "advanced",
         });

@@ -7,7 +7,7 @@ export interface Question {
   readonly slug: string;
   /** Who asks, by the name in the text: "12/cut-leader". */
   readonly figure: string;
-  /** `run` for a run of a scenario, or the name of a function in the chapter's `-answers.ts`. */
+  /** `run` for a run of a scenario, or the name of a function in the chapter's `-compute.ts`. */
   readonly name: string;
   /** What the reader has chosen, as plain data. */
   readonly order: unknown;

@@ -56,9 +56,9 @@ export function frameHtml({ title, name, course, body, data = {} }: Frame): stri
 <meta name="color-scheme" content="light dark">
 <title>${title}</title>
 <link rel="icon" href="data:,">
-<link rel="stylesheet" href="../client/style.css">
+<link rel="stylesheet" href="./client/style.css">
 <script>{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}</script>
-<script type="module" src="../client/main.ts"></script>
+<script type="module" src="./client/main.ts"></script>
 </head>
 <body${name === "index" ? ' class="front"' : ""}>
 <a class="skip" href="#text">Skip to the text</a>

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { renderer } from "./markdown.ts";
 import { Pages } from "./pages.ts";
 
-const pages = new Pages(join(import.meta.dirname, "../.."));
+const pages = new Pages(join(import.meta.dirname, "../../.."));
 const html = new Map<string, string>();
 for (const name of pages.names()) html.set(name, await pages.html(name));
 const idsOf = (text: string) => new Set([...text.matchAll(/ id="([^"]+)"/g)].map(([, id]) => id));
@@ -12,7 +12,7 @@ test("no link in the book leads nowhere", () => {
   const dead = [...html].flatMap(([name, text]) =>
     [...text.matchAll(/ href="([^"]+)"/g)].flatMap(([, href = ""]) => {
       const [path = "", id] = href.split("#");
-      if (/^[a-z]+:/.test(href) || path === "../client/style.css") return [];
+      if (/^[a-z]+:/.test(href) || path === "./client/style.css") return [];
       const target = path === "" ? text : html.get(path.replace(/^\.\/|\.html$/g, ""));
       const isThere = target !== undefined && (!id || idsOf(target).has(decodeURIComponent(id)));
       return isThere ? [] : [`${name}.html: ${href}`];

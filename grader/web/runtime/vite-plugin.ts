@@ -5,18 +5,18 @@ import { exercisePath, suitePath } from "../../course/paths.ts";
 
 /** What Node has and a browser has not, and what stands for it there. */
 const standIns: { readonly [id: string]: string } = {
-  vitest: "tests.ts",
-  "rolldown/parseAst": "parser.ts",
-  "node:util": "words.ts",
-  "fork/engine.ts": "engine.ts",
-  "fork/modules.ts": "modules.ts",
-  "fork/site.ts": "site.ts",
+  vitest: "vitest-shim.ts",
+  "rolldown/parseAst": "parser-shim.ts",
+  "node:util": "format-shim.ts",
+  "runner/worker/evaluate.ts": "evaluate.ts",
+  "runner/worker/chapter-modules.ts": "chapter-modules.ts",
+  "runner/worker/last-location.ts": "last-location.ts",
 };
 
 /** Lets the suites and what runs them be bundled for a browser's worker. */
 export function browserRuntimePlugin(root: string): Plugin {
   const grader = join(root, "grader");
-  const here = join(grader, "tab");
+  const here = join(grader, "web", "runtime");
   return {
     name: "workbook:tab",
     enforce: "pre",
@@ -42,7 +42,7 @@ export function browserRuntimePlugin(root: string): Plugin {
         .filter((name) => name !== "" && !name.startsWith("type "));
       const lines = [...new Set(names)].map((name) => `export const ${name} = work.${name};`);
       return [
-        `import { workOf } from ${JSON.stringify(join(here, "work.ts"))};`,
+        `import { workOf } from ${JSON.stringify(join(here, "submission.ts"))};`,
         "const work = workOf();",
         ...lines,
       ].join("\n");

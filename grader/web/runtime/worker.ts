@@ -33,7 +33,7 @@ const scope = globalThis as unknown as {
   onmessage: (event: { data: Request }) => void;
   postMessage(answer: Answer): void;
 };
-const libraries = import.meta.glob(["../../lib/*/index.ts", "../../exercises/*/protocol.ts"]);
+const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 const say = (answer: Answer) => scope.postMessage(answer);
 
 let slug = "";
@@ -75,10 +75,10 @@ async function take(written: SubmissionSource, settings: RunSettings): Promise<v
   say({ event: "prepared", ms: performance.now() - start, sites: listLocations(work) });
 }
 
-/** "#lib/sim" is ../../lib/sim/index.ts. */
+/** "#lib/sim" is ../../../lib/sim/index.ts. */
 function pathOf(name: string): string {
   const [, kind, rest] = /^#(\w+)\/(.*)$/.exec(name) ?? [];
-  return kind === "lib" ? `../../lib/${rest}/index.ts` : `../../exercises/${rest}/protocol.ts`;
+  return kind === "lib" ? `../../../lib/${rest}/index.ts` : `../../../exercises/${rest}/protocol.ts`;
 }
 
 async function grade(part: string, finished: ReadonlySet<string>): Promise<void> {

@@ -4,7 +4,7 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 
-const root = join(import.meta.dirname, "../..");
+const root = join(import.meta.dirname, "../../..");
 
 test("`npm start` says where the book is, and serves nothing else", async () => {
   const child = spawn("node", ["grader/cli.mjs", "start"], { cwd: root });
