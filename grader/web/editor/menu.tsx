@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { isLocalServer } from "../client/local-api.ts";
-import { tarOf, textsInTar } from "./tar.ts";
+import { packTar, unpackTar } from "./tar.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 interface MenuProps {
@@ -16,7 +16,7 @@ export function Menu({ work, file, onChange }: MenuProps) {
   const take = async () => {
     for (const one of input.current?.files ?? []) {
       const texts = one.name.endsWith(".tar")
-        ? textsInTar(new Uint8Array(await one.arrayBuffer()))
+        ? unpackTar(new Uint8Array(await one.arrayBuffer()))
         : { [one.name]: await one.text() };
       for (const [path, text] of Object.entries(texts)) {
         const name = path.replace(folder, "");
@@ -27,7 +27,7 @@ export function Menu({ work, file, onChange }: MenuProps) {
   };
   const give = () => {
     const texts = work.files.map((name) => [folder + name, work.text(name)]);
-    const tar = new Blob([tarOf(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
+    const tar = new Blob([packTar(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
     const link = document.createElement("a");
     link.href = URL.createObjectURL(tar);
     link.download = `${work.slug}.tar`;

@@ -1,6 +1,6 @@
 import { execFileSync } from "node:child_process";
 import { expect, test } from "vitest";
-import { tarOf, textsInTar } from "./tar.ts";
+import { packTar, unpackTar } from "./tar.ts";
 
 const texts = {
   "exercises/05-partitioning/hash.ts": `// Ünïcode\n${"x".repeat(505)}\n`,
@@ -9,10 +9,10 @@ const texts = {
 };
 
 test("what goes into a tar comes out again", () => {
-  expect(textsInTar(tarOf(texts))).toEqual(texts);
+  expect(unpackTar(packTar(texts))).toEqual(texts);
 });
 
 test("tar itself unpacks it", () => {
-  const unpacked = execFileSync("tar", ["-xOf", "-"], { input: tarOf(texts), encoding: "utf8" });
+  const unpacked = execFileSync("tar", ["-xOf", "-"], { input: packTar(texts), encoding: "utf8" });
   expect(unpacked).toBe(Object.values(texts).join(""));
 });
