@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { escapeHtml } from "../course/escape-html.ts";
 import { projectRoot } from "../course/paths.ts";
 import { parseTraceText } from "../replay/trace-text.ts";
 import { look } from "../replay/viewer/assets.ts";
@@ -90,7 +91,7 @@ function broken(words: readonly Word[], room: number): Word[][] {
 }
 
 function textOf(words: readonly Word[], x: number, y: number): string {
-  const spans = words.map(({ text, kind }) => `<tspan class="${kind}">${escaped(text)}</tspan>`);
+  const spans = words.map(({ text, kind }) => `<tspan class="${kind}">${escapeHtml(text)}</tspan>`);
   return `<text x="${Math.round(x)}" y="${y}">${spans.join(" ")}</text>`;
 }
 
@@ -111,11 +112,7 @@ function rowDrawing(
 function headOf(name: string, x: number): string {
   const [node = "", isApp] = name.split("'s ");
   const app = isApp ? `<text class="head app" x="${x}" y="32">app</text>` : "";
-  return `<text class="head" x="${x}" y="19">${escaped(node)}</text>${app}`;
-}
-
-function escaped(text: string): string {
-  return text.replace(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return `<text class="head" x="${x}" y="19">${escapeHtml(node)}</text>${app}`;
 }
 
 /** The book's own signs and colors, which know light and dark. */

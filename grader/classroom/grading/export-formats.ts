@@ -1,20 +1,7 @@
 import { pluralize } from "#lib/trace";
+import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
 import type { AdjustedRecord } from "./policy.ts";
-
-/** A text in XML or HTML. What no XML may hold is left out. */
-export function escapeMarkup(text: string): string {
-  // With "u", \p{Cs} is half a sign alone.
-  const legal = text.replace(/[^\P{Cc}\t\n\r\u007f-\u009f]|[\p{Cs}\ufffe\uffff]/gu, "");
-  const names: { readonly [sign: string]: string } = {
-    "&": "&amp;",
-    "<": "&lt;",
-    ">": "&gt;",
-    '"': "&quot;",
-    "'": "&#39;",
-  };
-  return legal.replace(/[&<>"']/g, (sign) => names[sign] as string);
-}
 
 /** A suite for each part of each submission. An ungraded submission is an error, which no reader takes for a failed test. */
 export function toJUnitXml(records: readonly AdjustedRecord[]): string {
@@ -22,20 +9,20 @@ export function toJUnitXml(records: readonly AdjustedRecord[]): string {
     report
       ? report.chapters.flatMap(({ parts }) => parts.map((part) => junitSuite(name, part)))
       : [
-          `  <testsuite name="${escapeMarkup(name)}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${escapeMarkup(name)}"><error message="${escapeMarkup(why ?? "")}"/></testcase>\n  </testsuite>`,
+          `  <testsuite name="${escapeHtml(name)}" tests="1" failures="0" errors="1">\n    <testcase name="graded" classname="${escapeHtml(name)}"><error message="${escapeHtml(why ?? "")}"/></testcase>\n  </testsuite>`,
         ],
   );
   return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="workbook">\n${suites.join("\n")}\n</testsuites>\n`;
 }
 
 function junitSuite(learner: string, { part, title, points, maxPoints, tests }: PartReport): string {
-  const name = escapeMarkup(`${learner}: ${part} ${title}`);
+  const name = escapeHtml(`${learner}: ${part} ${title}`);
   const failures = tests.filter(({ status }) => status !== "passed").length;
   const cases = tests.map((test) => {
-    const opened = `    <testcase name="${escapeMarkup(test.name)}" classname="${name}"`;
+    const opened = `    <testcase name="${escapeHtml(test.name)}" classname="${name}"`;
     return test.status === "passed"
       ? `${opened}/>`
-      : `${opened}><failure message="${escapeMarkup(test.message)}"/></testcase>`;
+      : `${opened}><failure message="${escapeHtml(test.message)}"/></testcase>`;
   });
   const marks = `    <properties><property name="points" value="${points}"/><property name="maxPoints" value="${maxPoints}"/></properties>`;
   return [

@@ -1,5 +1,6 @@
+import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport } from "../../report/json.ts";
-import { describeLatePenalties, escapeMarkup } from "./export-formats.ts";
+import { describeLatePenalties } from "./export-formats.ts";
 import type { AdjustedRecord } from "./policy.ts";
 
 /** By chapter and file. */
@@ -28,37 +29,37 @@ export function renderPage(title: string, body: readonly string[]): string {
 /** What a learner is told of their own submission. `solutions` are the files of the chapters that are released. */
 export function renderLearnerPage(record: AdjustedRecord, solutions: ReleasedSolutions = {}): string {
   const { name, report, ungradedReason: why } = record;
-  const title = escapeMarkup(name);
+  const title = escapeHtml(name);
   if (!report)
     return renderPage(title, [
       `<h1>${title}</h1>`,
       "<p>Not graded yet.</p>",
-      `<p>${escapeMarkup(why ?? "")}</p>`,
+      `<p>${escapeHtml(why ?? "")}</p>`,
     ]);
   const chapters = report.chapters.flatMap(({ chapter, points, maxPoints, parts }) => [
-    `<h2>${escapeMarkup(chapter)}: ${points} of ${maxPoints} points</h2>`,
+    `<h2>${escapeHtml(chapter)}: ${points} of ${maxPoints} points</h2>`,
     ...parts.map(partOfPage),
     ...Object.entries(solutions[chapter] ?? {}).map(
       ([file, text]) =>
-        `<details><summary>Our ${escapeMarkup(file)}</summary><pre>${escapeMarkup(text)}</pre></details>`,
+        `<details><summary>Our ${escapeHtml(file)}</summary><pre>${escapeHtml(text)}</pre></details>`,
     ),
   ]);
   return renderPage(title, [
     `<h1>${title}</h1>`,
     `<p>${report.points} of ${report.maxPoints} points</p>`,
-    ...describeLatePenalties(record).map((sentence) => `<p>${escapeMarkup(sentence)}</p>`),
+    ...describeLatePenalties(record).map((sentence) => `<p>${escapeHtml(sentence)}</p>`),
     ...chapters,
   ]);
 }
 
 function partOfPage({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
   const lost = tests.filter((test) => test.status !== "passed");
-  const head = `${part} ${escapeMarkup(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
+  const head = `${part} ${escapeHtml(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
   if (lost.length === 0) return `<p>✓ ${head}</p>`;
   if (status === "not-started") return `<p>○ ${head}, not started</p>`;
   const items = lost.map(({ name, message, trace: story = [] }) => {
-    const told = story.length === 0 ? "" : `<pre>${escapeMarkup(story.join("\n"))}</pre>`;
-    return `<li><strong>${escapeMarkup(name)}</strong><br>${escapeMarkup(message).replaceAll("\n", "<br>")}${told}</li>`;
+    const told = story.length === 0 ? "" : `<pre>${escapeHtml(story.join("\n"))}</pre>`;
+    return `<li><strong>${escapeHtml(name)}</strong><br>${escapeHtml(message).replaceAll("\n", "<br>")}${told}</li>`;
   });
   return `<details open><summary>✗ ${head}</summary><ul>${items.join("")}</ul></details>`;
 }

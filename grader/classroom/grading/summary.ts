@@ -1,7 +1,7 @@
 import { pluralize } from "#lib/trace";
+import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport } from "../../report/json.ts";
 import type { Variant } from "../../variants/variants.ts";
-import { escapeMarkup } from "./export-formats.ts";
 import { findClosestWrongAnswer } from "./match-known-mistake.ts";
 import { renderPage } from "./pages.ts";
 import type { AdjustedRecord } from "./policy.ts";
@@ -11,8 +11,8 @@ export function renderSummaryPage(records: readonly AdjustedRecord[], wrong: rea
   const graded = records.filter(({ report }) => report);
   const parts = byPart(graded);
   const rows = records.map(({ name, id, report, ungradedReason: why }) => {
-    const marks = report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${escapeMarkup(why ?? "")}`;
-    return `<tr><td><a href="learners/${id}/index.html">${escapeMarkup(name)}</a></td><td class="number">${marks}</td></tr>`;
+    const marks = report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${escapeHtml(why ?? "")}`;
+    return `<tr><td><a href="learners/${id}/index.html">${escapeHtml(name)}</a></td><td class="number">${marks}</td></tr>`;
   });
   return renderPage("The class", [
     "<h1>The class</h1>",
@@ -70,7 +70,7 @@ function partRow(part: readonly PartReport[]): string {
     (of) => part.reduce((sum, one) => sum + of(one), 0),
   ) as [number, number];
   const percent = Math.floor((100 * points) / most);
-  return `<tr><td>${name} ${escapeMarkup(title)}</td><td><div class="bar">${bars.join("")}</div></td><td class="number">${percent} %</td></tr>`;
+  return `<tr><td>${name} ${escapeHtml(title)}</td><td><div class="bar">${bars.join("")}</div></td><td class="number">${percent} %</td></tr>`;
 }
 
 /** Only of parts that were begun: what is not started says nothing about what is hard. */
@@ -92,5 +92,5 @@ function topRows(names: readonly string[]): string[] {
   return [...counts]
     .sort(([, a], [, b]) => b - a)
     .slice(0, 15)
-    .map(([name, count]) => `<tr><td>${escapeMarkup(name)}</td><td class="number">${count}</td></tr>`);
+    .map(([name, count]) => `<tr><td>${escapeHtml(name)}</td><td class="number">${count}</td></tr>`);
 }

@@ -1,7 +1,7 @@
 import type { Operation } from "#lib/history";
 import { formatMessage, formatValue } from "#lib/trace";
 import { look } from "./assets.ts";
-import { escapeHtml } from "./trace-html.ts";
+import { escapeLine } from "./trace-html.ts";
 
 export interface HistoryPicture {
   readonly title: string;
@@ -44,14 +44,14 @@ export function historyHtml({ title, claim, text, witness, operations }: History
   // The first row has the names, and the first column the times.
   const rowOf = new Map(times.map((ms, i) => [ms, i + 2]));
   const cells = [
-    ...clients.map((client, i) => `<b style="grid-area:1/${i + 2}">${escapeHtml(client)}</b>`),
+    ...clients.map((client, i) => `<b style="grid-area:1/${i + 2}">${escapeLine(client)}</b>`),
     ...times.map((ms, i) => `<span class="at" style="grid-area:${i + 2}/1">${ms} ms</span>`),
     ...near.map((operation) => {
       const column = clients.indexOf(operation.process) + 2;
       const [first, last] = [rowOf.get(operation.invokedMs)!, rowOf.get(endOf(operation))!];
       const area = `grid-area:${first}/${column}/${Math.max(last, first + 1)}`;
       const kind = `bar ${operation.outcome}${witness.includes(operation.id) ? " bad" : ""}`;
-      return `<div class="${kind}" style="${area}">${operation.id}: ${escapeHtml(toldOf(operation))}</div>`;
+      return `<div class="${kind}" style="${area}">${operation.id}: ${escapeLine(toldOf(operation))}</div>`;
     }),
   ];
   return `<!doctype html>
@@ -59,15 +59,15 @@ export function historyHtml({ title, claim, text, witness, operations }: History
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${escapeHtml(title)}</title>
+<title>${escapeLine(title)}</title>
 <style>${look()}${style}
 main { grid-template-columns: 6rem repeat(${clients.length}, minmax(9rem, 1fr)); }</style>
 </head>
 <body>
-<h1>${escapeHtml(claim)}</h1>
-<p>${escapeHtml(text)}</p>
+<h1>${escapeLine(claim)}</h1>
+<p>${escapeLine(text)}</p>
 <p><small>Time runs down, and a row is a moment at which something began or ended. Each operation has its line's number
-in ${escapeHtml(title)}. What shows the fault is framed; where the edge is dotted, no answer came. Shown are ${near.length} of
+in ${escapeLine(title)}. What shows the fault is framed; where the edge is dotted, no answer came. Shown are ${near.length} of
 ${operations.length} operations.</small></p>
 <main>
 ${cells.join("\n")}

@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { escapeHtml } from "../../course/escape-html.ts";
 import { pageParts } from "./assets.ts";
 import type { ViewerData } from "./data.ts";
 import { pack } from "./serialize.ts";
@@ -23,7 +24,7 @@ export async function renderTraceHtml(data: ViewerData): Promise<string> {
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escapeHtml(`${data.part}: ${data.claim}`)}</title>
+<title>${escapeLine(`${data.part}: ${data.claim}`)}</title>
 <style>${style}</style>
 </head>
 <body>
@@ -39,10 +40,9 @@ function hashOf(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 
-/** Text for an element of the page's head. Halves of signs have no bytes, so a file cannot hold them. */
-export function escapeHtml(text: string): string {
-  return text
-    .replace(/\p{Surrogate}/gu, "\ufffd")
-    .replace(/[&<>"']/g, (sign) => `&#${sign.charCodeAt(0)};`)
-    .replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_C}]/gu, " ");
+/** Escapes untrusted text as a single line. Control characters, including bidirectional ones, become spaces. */
+export function escapeLine(text: string): string {
+  return escapeHtml(
+    text.replace(/\p{Surrogate}/gu, "\ufffd").replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_C}]/gu, " "),
+  );
 }

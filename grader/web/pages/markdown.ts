@@ -3,6 +3,7 @@ import { createJavaScriptRegexEngine } from "@shikijs/engine-javascript";
 import typescript from "@shikijs/langs/typescript";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
+import { escapeHtml } from "../../course/escape-html.ts";
 import { slugifyHeading } from "../../docgen/markdown.ts";
 import { type Term, termLinks } from "./glossary.ts";
 import { columns, formulaOf } from "./text-tables.ts";
@@ -52,7 +53,6 @@ export async function renderer(
       // By default a line gets half a second, and on a busy machine the page comes out differently.
       tokenizeTimeLimit: 0,
     });
-  const { escapeHtml } = md.utils;
 
   md.renderer.rules.fence = (tokens, index) => {
     const { info, content } = tokens[index] as Token;
@@ -60,11 +60,11 @@ export async function renderer(
     const given = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
     const quote = given.get("quote");
     const live = given.get("live");
-    if (live) return liveFigure(live, content, escapeHtml);
+    if (live) return liveFigure(live, content);
     if (given.has("trace"))
       return runTable(content, given, String(tokens[index]?.attrGet("aria-label") ?? ""));
-    if (given.has("figure")) return columns(content, escapeHtml);
-    const formula = formulaOf(content, escapeHtml);
+    if (given.has("figure")) return columns(content);
+    const formula = formulaOf(content);
     if (formula) return formula;
     if (lang === "ts") {
       const [file = "", names] = (quote ?? "").split("#");
@@ -111,7 +111,7 @@ function corners(md: MarkdownIt): void {
 }
 
 /** The place of a figure that is played with, and what it asks: its first sentence stands out. */
-function liveFigure(name: string, text: string, escapeHtml: (text: string) => string): string {
+function liveFigure(name: string, text: string): string {
   const [, question = "", rest = ""] =
     /^(.*?[.?!])( .*)?$/.exec(
       text

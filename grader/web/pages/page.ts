@@ -1,3 +1,4 @@
+import { escapeHtml } from "../../course/escape-html.ts";
 import type { CourseChapter } from "./course.ts";
 import type { Page } from "./markdown.ts";
 
@@ -21,7 +22,7 @@ export function pageHtml(name: string, page: Page, course: readonly CourseChapte
       : "<span></span>";
   const sections = page.sections
     .filter((it) => it.level === 2)
-    .map((it) => `<li><a href="#${it.id}">${withoutMarks(it.title)}</a></li>`)
+    .map((it) => `<li><a href="#${it.id}">${escapeHtml(it.title.replaceAll("`", ""))}</a></li>`)
     .join("");
   const isAsked = (course[at]?.parts.length ?? 0) > 0;
   const body = `<main id="text" tabindex="-1">
@@ -80,11 +81,6 @@ ${scripts.join("\n")}
 
 export function titleOf({ name, title }: CourseChapter): string {
   return /^\d\d/.test(name) ? `${name.slice(0, 2)} ${title}` : title;
-}
-
-/** A text's own marks would be seen in a list. */
-function withoutMarks(title: string): string {
-  return title.replaceAll("`", "").replaceAll("&", "&amp;").replaceAll("<", "&lt;");
 }
 
 function safeJson(value: unknown): string {

@@ -100,7 +100,10 @@ function plain(html: string): string {
   return html
     .replace(/<figure class="run".*?<\/figure>|<svg.*?<\/svg>/gs, " ")
     .replace(/<[^>]+>/g, "")
-    .replace(/&(lt|gt|amp|quot);/g, (_, name: string) => ({ lt: "<", gt: ">", amp: "&" })[name] ?? '"')
+    .replace(
+      /&(lt|gt|amp|quot|#39);/g,
+      (_, name: string) => ({ lt: "<", gt: ">", amp: "&", "#39": "'" })[name] ?? '"',
+    )
     .replace(/\s+/g, " ")
     .trim();
 }

@@ -1,9 +1,9 @@
-type Escape = (text: string) => string;
+import { escapeHtml } from "../../course/escape-html.ts";
 
 const isNumber = (cell: string) => /^[−-]?[\d.,]+( ?(%|×|ms|s))?$/.test(cell);
 
 /** A table that was written as text: two spaces part the columns, and a first line without any number has the heads. */
-export function columns(text: string, escapeHtml: Escape): string {
+export function columns(text: string): string {
   const rows = text
     .trimEnd()
     .split("\n")
@@ -23,7 +23,7 @@ export function columns(text: string, escapeHtml: Escape): string {
 }
 
 /** A fraction that was drawn in three lines, or an equation of such fractions, as mathematics; nothing for any other text. */
-export function formulaOf(text: string, escapeHtml: Escape): string | undefined {
+export function formulaOf(text: string): string | undefined {
   const [above = "", line = "", below = "", ...others] = text.trimEnd().split("\n");
   if (!/^\s*─+( = ─+)*$/.test(line) || below === "" || others.length > 0) return undefined;
   const row = (side: string) => {

@@ -1,4 +1,5 @@
 import type { TraceLine } from "#lib/trace";
+import { escapeHtml } from "../../course/escape-html.ts";
 import {
   layOutLanes,
   layOutRows,
@@ -21,10 +22,10 @@ export function runTable(text: string, given: ReadonlyMap<string, string>, shows
   const items = layOutRows(lines).map((row, i) => item(row, lines[i - 1], lanes, id));
   const heads = lanes.map(({ name, at }) => {
     const [node = "", isApp] = name.split("'s ");
-    return `<span style="left:${at}%">${escaped(node)}${isApp ? "<small>app</small>" : ""}</span>`;
+    return `<span style="left:${at}%">${escapeHtml(node)}${isApp ? "<small>app</small>" : ""}</span>`;
   });
   const below = hasRoomBeside(lines, measureLanes(lanes)) ? "" : " below";
-  const label = shows && ` aria-label="${escaped(shows)}"`;
+  const label = shows && ` aria-label="${escapeHtml(shows)}"`;
   return `<figure class="run${below}"${label} style="--lanes:${measureLanes(lanes)}"><div class="lane-names" aria-hidden="true"><div>${heads.join("")}</div></div>
 <ol>${items.join("\n")}</ol>
 <figcaption>${caption(given)}</figcaption></figure>\n`;
@@ -53,8 +54,9 @@ function item(
   const time = `${String(ms).replace(/\B(?=(\d{3})+$)/g, ",")} ms`;
   // A time that stands above already need not be seen again.
   const isSame = before?.ms === ms;
-  const said = who === "" ? "" : `<span class="unseen">${escaped(who.replace("⇢", "to"))}: </span>`;
-  const noted = note && `<span class="note${note.startsWith("✗") ? " fault" : ""}">${escaped(note)}</span>`;
+  const said = who === "" ? "" : `<span class="unseen">${escapeHtml(who.replace("⇢", "to"))}: </span>`;
+  const noted =
+    note && `<span class="note${note.startsWith("✗") ? " fault" : ""}">${escapeHtml(note)}</span>`;
   const kind = isFall ? ' class="falls"' : what.startsWith("✗") ? ' class="fault"' : "";
   return `<li id="${id}-${number}"${kind}><span class="number">${number}</span><span class="time"${isSame ? " data-same" : ""}>${time}</span>${drawn}<span class="what">${said}${words(what)}</span>${noted}</li>`;
 }
@@ -63,7 +65,7 @@ const tags = { name: "b", label: "i", value: "span" } as const;
 
 function words(what: string): string {
   return splitIntoSpans(what)
-    .map(({ text, kind }) => `<${tags[kind]}>${escaped(text)}</${tags[kind]}>`)
+    .map(({ text, kind }) => `<${tags[kind]}>${escapeHtml(text)}</${tags[kind]}>`)
     .join(" ");
 }
 
@@ -72,9 +74,5 @@ function caption(given: ReadonlyMap<string, string>): string {
   const replay = given.has("seed") ? `${trace}:${given.get("seed")}` : trace;
   const [, kind, answer] = /\/(wrong|right)\/([\w-]+)$/.exec(given.get("work") ?? "") ?? [];
   const whose = kind === "wrong" ? `, by code with a mistake: ${answer?.replaceAll("-", " ")}` : "";
-  return `Run <code>${escaped(replay)}</code>${escaped(whose)}`;
-}
-
-function escaped(text: string): string {
-  return text.replace(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`);
+  return `Run <code>${escapeHtml(replay)}</code>${escapeHtml(whose)}`;
 }

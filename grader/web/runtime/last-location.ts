@@ -27,4 +27,6 @@ class Telling {
   }
 }
 
-export const lastLocation: { [index: number]: number } = name.startsWith("trace") ? new Telling() : new Int32Array(1);
+export const lastLocation: { [index: number]: number } = name.startsWith("trace")
+  ? new Telling()
+  : new Int32Array(1);
