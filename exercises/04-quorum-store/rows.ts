@@ -27,7 +27,7 @@ export function rowOf(ctx: ReplicaContext, key: string): Row | null {
 }
 
 export function allRows(ctx: ReplicaContext): Row[] {
-  return ctx.disk.cells(rowCell("")).map((cell) => ctx.disk.get<Row>(cell)!);
+  return ctx.disk.keys(rowCell("")).map((cell) => ctx.disk.get<Row>(cell)!);
 }
 
 export function dropRow(ctx: ReplicaContext, key: string): void {

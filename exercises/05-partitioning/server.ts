@@ -180,14 +180,14 @@ function held(ctx: ServerContext, shard: ShardId): Held | undefined {
 }
 
 function heldShards(ctx: ServerContext): ShardId[] {
-  return ctx.disk.cells(heldCell("")).map((cell) => cell.slice(heldCell("").length));
+  return ctx.disk.keys(heldCell("")).map((cell) => cell.slice(heldCell("").length));
 }
 
 /** The rows of a shard, including tombstones. */
 function rowsOf(ctx: ServerContext, shard: ShardId): Row[] {
-  return ctx.disk.cells(rowCell(shard, "")).map((cell) => ctx.disk.get<Row>(cell)!);
+  return ctx.disk.keys(rowCell(shard, "")).map((cell) => ctx.disk.get<Row>(cell)!);
 }
 
 function sessionsOf(ctx: ServerContext, shard: ShardId): Session[] {
-  return ctx.disk.cells(sessionCell(shard, "")).map((cell) => ctx.disk.get<Session>(cell)!);
+  return ctx.disk.keys(sessionCell(shard, "")).map((cell) => ctx.disk.get<Session>(cell)!);
 }

@@ -57,7 +57,7 @@ export async function main([name = "", ...args]: string[]): Promise<number> {
 /** A mistake at the keyboard gets its sentence; only a fault of ours shows where it happened. */
 function sentenceOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  if (error.name === "Usage" || error.name === "Misuse") return error.message;
+  if (error.name === "Usage" || error.name === "MisuseError") return error.message;
   const { code, path = "the disk" } = error as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT")
     return `There is no room left to write ${path}, so nothing was graded: free some space, and run this again.`;

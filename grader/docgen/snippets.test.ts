@@ -34,12 +34,12 @@ test("a name stands for the exported declaration with its comment", () => {
 const noGrader = () => Promise.reject(new Error("nothing to grade here"));
 
 test("a fence in a list keeps its margin, and what is before and after it stays", async () => {
-  const quote = "ts quote=lib/exercise/todo.ts#forgetTodos";
+  const quote = "ts quote=lib/exercise/todo.ts#clearReachedTodos";
   const before = `1. first\n\n   \`\`\`${quote}\n   old\n   \`\`\`\n\nafter\n`;
   const { text, differences } = await updateSnippets("x.md", before, noGrader);
-  expect(differences).toEqual(["x.md:3 is not what lib/exercise/todo.ts#forgetTodos says now"]);
+  expect(differences).toEqual(["x.md:3 is not what lib/exercise/todo.ts#clearReachedTodos says now"]);
   expect(text).toBe(
-    `1. first\n\n   \`\`\`${quote}\n   export function forgetTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
+    `1. first\n\n   \`\`\`${quote}\n   export function clearReachedTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
   );
   expect((await updateSnippets("x.md", text, noGrader)).differences).toEqual([]);
 });

@@ -31,8 +31,12 @@ export async function renderTraceSnippet({ attributes: words }: MarkdownFence): 
   }
   const work = await loadInProcess(resolveWorkAttribute(slug, words.get("work")));
   const trace = new Trace();
-  const { deviations } = replay;
-  run(scenario, work, { seed: replay.seed, recorder: trace, ...(deviations ? { deviations } : {}) });
+  const { injectedFaults: deviations } = replay;
+  run(scenario, work, {
+    seed: replay.seed,
+    recorder: trace,
+    ...(deviations ? { injectedFaults: deviations } : {}),
+  });
   const told = formatTraceLines(trace, tellOptions(words));
   return formatTraceText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
 }

@@ -7,17 +7,17 @@ import { DiskFile } from "./file-disk.ts";
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
 
-const cells = (disk: DiskFile) => Object.fromEntries(disk.open().cells);
+const cells = (disk: DiskFile) => Object.fromEntries(disk.open().records);
 
 test("what was synced is there in the next life, and what was not is gone", () => {
   const disk = new DiskFile(join(shelf, "one"));
   expect(cells(disk)).toEqual({});
-  disk.write({ write: "set", cells: { a: 1, b: { c: [2] } } });
+  disk.write({ write: "set", records: { a: 1, b: { c: [2] } } });
   disk.write({ write: "append", entry: "first" });
   disk.sync();
-  disk.write({ write: "delete", cells: ["b"], set: { d: 3 } });
+  disk.write({ write: "delete", records: ["b"], set: { d: 3 } });
   disk.sync();
-  disk.write({ write: "set", cells: { a: 9 } });
+  disk.write({ write: "set", records: { a: 9 } });
   disk.close();
   expect(cells(disk)).toEqual({ a: 1, d: 3 });
   expect(disk.open().entries).toEqual(["first"]);
@@ -28,12 +28,12 @@ test("half a line at the end was never safe, and the next write does not touch i
   const path = join(shelf, "torn");
   const disk = new DiskFile(path);
   disk.open();
-  disk.write({ write: "set", cells: { a: "ä" } });
+  disk.write({ write: "set", records: { a: "ä" } });
   disk.sync();
   disk.close();
-  appendFileSync(path, '{"write":"set","cells":{"a":');
+  appendFileSync(path, '{"write":"set","records":{"a":');
   expect(cells(disk)).toEqual({ a: "ä" });
-  disk.write({ write: "set", cells: { b: 2 } });
+  disk.write({ write: "set", records: { b: 2 } });
   disk.sync();
   expect(cells(disk)).toEqual({ a: "ä", b: 2 });
   expect(readFileSync(path, "utf8").split("\n").length).toBe(3);
@@ -42,25 +42,25 @@ test("half a line at the end was never safe, and the next write does not touch i
 test("what a node reads from the file is frozen, as in the simulator", () => {
   const disk = new DiskFile(join(shelf, "frozen"));
   disk.open();
-  disk.write({ write: "set", cells: { a: { b: 1 } } });
+  disk.write({ write: "set", records: { a: { b: 1 } } });
   disk.sync();
-  expect(Object.isFrozen(disk.open().cells.get("a"))).toBe(true);
+  expect(Object.isFrozen(disk.open().records.get("a"))).toBe(true);
 });
 
 test("a file that is mostly out of date is replaced when it is opened, and says the same", () => {
   const path = join(shelf, "long");
   const disk = new DiskFile(path);
   disk.open();
-  for (let i = 0; i < 3_000; i++) disk.write({ write: "set", cells: { a: i } });
+  for (let i = 0; i < 3_000; i++) disk.write({ write: "set", records: { a: i } });
   for (let i = 0; i < 5; i++) disk.write({ write: "append", entry: i });
   disk.write({ write: "dropHead", index: 2 });
   disk.sync();
   const image = disk.open();
-  expect([image.cells.get("a"), image.first, image.entries]).toEqual([2_999, 2, [2, 3, 4]]);
+  expect([image.records.get("a"), image.first, image.entries]).toEqual([2_999, 2, [2, 3, 4]]);
   expect(readFileSync(path, "utf8").trim().split("\n")).toHaveLength(5);
   disk.write({ write: "append", entry: 5 });
   disk.sync();
   const next = disk.open();
-  expect([next.cells.get("a"), next.first, next.entries]).toEqual([2_999, 2, [2, 3, 4, 5]]);
+  expect([next.records.get("a"), next.first, next.entries]).toEqual([2_999, 2, [2, 3, 4, 5]]);
   disk.close();
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import type { AnyNode, Context, Effect, Fault } from "#lib/sim";
+import type { AnyNode, Context, Effect, HandlerFailure } from "#lib/sim";
 import { DiskFile } from "./file-disk.ts";
 import { NodeRuntime } from "./node-runtime.ts";
 
@@ -12,7 +12,7 @@ afterAll(() => rmSync(shelf, { recursive: true }));
 /** A machine with a node made of handlers, and what comes out of it. */
 function machine(name: string, handlers: Partial<AnyNode>, crashesBefore: (effect: Effect) => boolean) {
   const sent: unknown[] = [];
-  const faults: Fault[] = [];
+  const faults: HandlerFailure[] = [];
   const it = new NodeRuntime({
     self: "c",
     peers: ["p1"],
@@ -38,7 +38,7 @@ test("a crash falls between two effects, and the next life has what was synced b
     ctx.send("p1", "second");
     ctx.disk.sync();
   };
-  const onStart = (ctx: Ctx) => ctx.send("p1", ctx.disk.cells());
+  const onStart = (ctx: Ctx) => ctx.send("p1", ctx.disk.keys());
   const { it, sent } = machine(
     "crash",
     { onMessage, onStart },

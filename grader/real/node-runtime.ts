@@ -2,23 +2,23 @@ import { Stream } from "#lib/random";
 import {
   type AnyNode,
   app,
+  createActor,
   type Effect,
-  type Fault,
-  handle,
+  type HandlerFailure,
   installTraps,
   type NodeId,
-  newActor,
-  type Pending,
+  type PendingEvent,
   RecordingContext,
+  runHandler,
 } from "#lib/sim";
 import type { DiskFile } from "./file-disk.ts";
 
-type Actor = ReturnType<typeof newActor>;
+type Actor = ReturnType<typeof createActor>;
 
 /** Hears what the learner's code is called for, before; and undefined when it has come back. */
 export type Doing = (what: string | undefined) => void;
 
-type Event = Pick<Pending, "kind"> & Partial<Pending>;
+type Event = Pick<PendingEvent, "kind"> & Partial<PendingEvent>;
 
 export interface MachineOptions {
   readonly self: NodeId;
@@ -36,7 +36,7 @@ export interface MachineOptions {
   readonly onCrash?: () => void;
   readonly doing?: Doing;
   /** The node threw, or misused the library; it is down from then on. */
-  readonly onFault: (fault: Fault) => void;
+  readonly onFault: (fault: HandlerFailure) => void;
 }
 
 /**
@@ -69,8 +69,8 @@ export class NodeRuntime {
     const { self, peers, newLife, disk } = this.#options;
     const make = await newLife();
     this.#lives++;
-    const actor = newActor(self, 0, make);
-    actor.life = this.#lives;
+    const actor = createActor(self, 0, make);
+    actor.incarnation = this.#lives;
     const known = new Set([...peers, self, app]);
     const random = new Stream(this.#seed, "random", self, this.#lives);
     actor.ctx = new RecordingContext(self, random, disk.open(), (id) => known.has(id));
@@ -137,10 +137,10 @@ export class NodeRuntime {
       ...event,
     };
     doing?.(calling(pending));
-    const handled = handle(actor, pending, Date.now(), 0);
+    const handled = runHandler(actor, pending, Date.now(), 0);
     doing?.(undefined);
     if ("effects" in handled) return handled.effects;
-    onFault(handled.fault);
+    onFault(handled.failure);
     this.crash();
     return [];
   }
@@ -196,7 +196,7 @@ export function withOneSync(effects: readonly Effect[]): readonly Effect[] {
 }
 
 /** "onMessage with Vote from p1" */
-function calling({ kind, from, message, timer }: Pick<Pending, "kind"> & Partial<Pending>): string {
+function calling({ kind, from, message, timer }: Pick<PendingEvent, "kind"> & Partial<PendingEvent>): string {
   const typeOf = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "something";
   if (kind === "message") return `onMessage with ${typeOf(message)} from ${from}`;
   return kind === "timer" ? `onTimer with ${typeOf(timer)}` : "onStart";

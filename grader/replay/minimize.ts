@@ -1,5 +1,5 @@
 import { parseExplorationReplay } from "#lib/explore";
-import { type RunResult, replayString, shrink } from "#lib/nemesis";
+import { formatReplay, type RunResult, shrink } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
 import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/trace";
 import { explainError } from "../runner/worker/explain-error.ts";
@@ -32,7 +32,7 @@ export async function* minimizeFailure(line: string, slug: string): AsyncGenerat
   const shrunk = shrink(scenario, work, first.result, { maxEvents: Math.min(leftEvents, mostEventsEach) });
   leftEvents -= shrunk.eventCount;
   const { result, trace } = recordRun(scenario, work, shrunk.result);
-  const found = await findCounterexample(first.result.failure.claim, slug);
+  const found = await findCounterexample(first.result.failure.invariant, slug);
   if (found && found.violation.steps.length < shrunk.result.eventCount && asksNoMore(found, trace)) {
     yield tellFound(found);
   } else yield tellRun(result, trace);
@@ -40,9 +40,9 @@ export async function* minimizeFailure(line: string, slug: string): AsyncGenerat
 
 function tellRun(result: RunResult, trace: Trace): FailureReport {
   const failure = result.failure as Failure;
-  const { deviations = [] } = result;
+  const { injectedFaults: deviations = [] } = result;
   const options = { faults: deviations, isLiveness: failure.kind === "eventually" };
-  return tell({ trace, result, failure, replay: replayString(result) }, options);
+  return tell({ trace, result, failure, replay: formatReplay(result) }, options);
 }
 
 /** A crash may be the shorter way to the same harm; but where nothing has crashed, a crash is beside the point. */
@@ -59,14 +59,14 @@ function asksNoMore({ violation }: CounterexampleRun, trace: Trace): boolean {
 function tellFound(found: CounterexampleRun): FailureReport {
   const { replay, nodes, violation, trace } = found;
   const { kind, invariant: claim, message, error } = violation;
-  const failure = { kind, claim, message, error, eventIndex: violation.steps.length, ms: 0 };
+  const failure = { kind, invariant: claim, message, error, eventIndex: violation.steps.length, ms: 0 };
   // The path is a shortest one, so every event on it matters.
   const earlier = Array.from({ length: trace.length }, (_, i) => i);
   return tell({ trace, result: { nodes }, failure, replay }, { earlier });
 }
 
 function tell(run: Omit<RunToShow, "told">, options: FailureTraceOptions): FailureReport {
-  const { claim, message, error, about, earlier } = run.failure;
+  const { invariant: claim, message, error, about, earlier } = run.failure;
   const told = buildFailureTrace(run.trace, {
     ...options,
     ...(about && { about }),

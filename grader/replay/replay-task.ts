@@ -24,7 +24,7 @@ test("replay", async () => {
   if (failure) throw Object.assign(new Error(failure.message), { name: "AssertionFailure" });
 });
 
-type Fallen = Pick<Failure, "claim" | "message" | "error">;
+type Fallen = Pick<Failure, "invariant" | "message" | "error">;
 
 async function told(line: string, slug: string): Promise<{ lines: string[]; failure?: Fallen }> {
   const name = parseExplorationReplay(line);
@@ -32,7 +32,7 @@ async function told(line: string, slug: string): Promise<{ lines: string[]; fail
     const found = await rerunExploration(name, slug);
     if (!found) return { lines: ["✓ no state was found in which a claim is broken."] };
     const { invariant: claim, message, error } = found.violation;
-    const failure = { claim, message, error };
+    const failure = { invariant: claim, message, error };
     return { lines: [...formatTrace(found.trace), ...verdictLines(failure)], failure };
   }
   const { result, trace } = await rerun(line, slug);
@@ -44,7 +44,7 @@ async function told(line: string, slug: string): Promise<{ lines: string[]; fail
   return { lines: [...formatTrace(trace), ...verdict, "", account], ...(failure && { failure }) };
 }
 
-function verdictLines({ claim, message, error }: Fallen): string[] {
+function verdictLines({ invariant: claim, message, error }: Fallen): string[] {
   const stack = error instanceof Error ? error.stack : undefined;
   const { message: sentence, where } = explainError({ name: "AssertionFailure", message, stack });
   return ["", formatViolation(claim), `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];

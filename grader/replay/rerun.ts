@@ -1,5 +1,5 @@
 import { type Counterexample, explore, formatExplorationReplay, type NamedExploration } from "#lib/explore";
-import { parseReplay, type Replay, type RunResult, run, type Scenario } from "#lib/nemesis";
+import { parseReplay, type ReplaySpec, type RunResult, run, type Scenario } from "#lib/nemesis";
 import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
 import { importScenarios, importSubmission } from "../runner/worker/chapter-modules.ts";
@@ -73,10 +73,10 @@ function foundBy(exploration: NamedExploration<unknown>, work: unknown): Counter
 export function recordRun(
   scenario: Scenario<unknown>,
   work: unknown,
-  { seed, deviations }: Pick<Replay, "seed" | "deviations">,
+  { seed, injectedFaults: deviations }: Pick<ReplaySpec, "seed" | "injectedFaults">,
 ): { result: RunResult; trace: Trace } {
   const trace = new Trace({ states: true });
-  const given = deviations ? { deviations } : {};
+  const given = deviations ? { injectedFaults: deviations } : {};
   return { result: run(scenario, work, { seed, recorder: trace, ...given }), trace };
 }
 

@@ -15,7 +15,7 @@ function asking(judge: (asked: number) => Violation | undefined) {
     name: "00/asking",
     faultsMs: 0,
     healMs: 100,
-    build({ asks }) {
+    build({ shouldIssue: asks }) {
       const asked = [0, 1, 2, 3, 4, 5, 6, 7].filter((index) => asks("c1", index));
       return {
         nodes: { n1: ({ Echo: Node }) => new Node() },
@@ -69,8 +69,8 @@ test("a claim that falls among fewer operations is told by what was left out", (
   })() as AssertionFailure;
   expect(thrown).toBeInstanceOf(AssertionFailure);
   expect(thrown.replay).toBe("00/asking:1:skip(c1,1)+skip(c1,3)+skip(c1,5)+skip(c1,7)");
-  const { seed, deviations = [] } = parseReplay(thrown.replay ?? "");
-  expect(run(story, work, { seed, deviations }).failure?.message).toBe("It is not.");
+  const { seed, injectedFaults: deviations = [] } = parseReplay(thrown.replay ?? "");
+  expect(run(story, work, { seed, injectedFaults: deviations }).failure?.message).toBe("It is not.");
 });
 
 test("a run that fails only once was not decided by its seed", () => {

@@ -1,4 +1,4 @@
-import { type FaultKind, type RunResult, replayString, run, type Scenario } from "#lib/nemesis";
+import { type FaultKind, formatReplay, type RunResult, run, type Scenario } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
 import { pluralize, Trace } from "#lib/trace";
 import { loadModuleInstances } from "../runner/worker/module-instances.ts";
@@ -49,10 +49,10 @@ export async function fuzz<Exercise extends object>(
     if (result.failure) throw brokenRun(scenario, work, result, result.failure);
     if (i % 50 === 0) again(scenario, work, result);
     completed += result.completed;
-    for (const kind of result.struck.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
+    for (const kind of result.faultCounts.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
     hashes.push(result.hash);
   }
-  await inRealms(scenario, work, listSeeds(base, 1)[0] as number);
+  await isFactory(scenario, work, listSeeds(base, 1)[0] as number);
   const runCount = hashes.length;
   notVacuous(scenario, runCount, completed, struck, runCount * minCompleted);
   addTestNote(accountOf(scenario, runCount, completed, struck));
@@ -84,7 +84,7 @@ export function runScenario<Exercise extends object>(
     const found = result.completed === 0 ? "none did" : `only ${result.completed} did`;
     throw new AssertionFailure(
       `In ${scenario.name}, at least ${wanted} should complete, but ${found}: your code gave no answer`,
-      { replay: replayString(result) },
+      { replay: formatReplay(result) },
     );
   }
   return result;
@@ -100,7 +100,7 @@ function decided<Exercise extends object>(
   if (whole.failure?.kind !== "undecided") return whole;
   for (const oneIn of [2, 4]) {
     // Recorded, so that it can be told by what is left out.
-    const smaller = run(scenario, work, { seed, oneIn, recorder: new Trace() });
+    const smaller = run(scenario, work, { seed, operationStride: oneIn, recorder: new Trace() });
     if (smaller.failure?.kind !== "undecided") return smaller;
   }
   return whole;
@@ -111,18 +111,18 @@ function brokenRun<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
   result: RunResult,
-  { kind, claim, message, error }: Failure,
+  { kind, invariant: claim, message, error }: Failure,
 ): Error {
   if (kind === "undecided") {
     return new UndecidedError(
-      `It could not be decided whether ${claim}, in ${replayString(result)}: ${message}`,
+      `It could not be decided whether ${claim}, in ${formatReplay(result)}: ${message}`,
     );
   }
-  const { seed, deviations } = result;
-  const { failure } = run(scenario, work, { seed, ...(deviations && { deviations }) });
+  const { seed, injectedFaults: deviations } = result;
+  const { failure } = run(scenario, work, { seed, ...(deviations && { injectedFaults: deviations }) });
   if (!failure)
     return unequal(scenario.name, seed, "The run failed the first time, but not the second time.");
-  const broken = new AssertionFailure(message, { invariant: claim, replay: replayString(result) });
+  const broken = new AssertionFailure(message, { invariant: claim, replay: formatReplay(result) });
   // What the work threw knows where; what the grader found has no place in the learner's code.
   if (error instanceof Error && error.stack) broken.stack = error.stack;
   return broken;
@@ -138,7 +138,7 @@ function again<Exercise extends object>(
   throw unequal(first.scenario, first.seed, "Two runs with the same seed went differently.");
 }
 
-async function inRealms<Exercise extends object>(
+async function isFactory<Exercise extends object>(
   scenario: Scenario<Exercise>,
   work: Exercise,
   seed: number,
@@ -146,13 +146,13 @@ async function inRealms<Exercise extends object>(
   const realms = await loadModuleInstances(scenario.name.slice(0, 2), 40);
   let used = 0;
   const source = () => realms[used++ % realms.length] as Exercise;
-  const apart = run(scenario, source, { seed, inRealms: true });
+  const apart = run(scenario, source, { seed, isFactory: true });
   if (apart.hash === run(scenario, work, { seed }).hash) return;
   throw new AssertionFailure(
     "A run went differently when each node had its own copy of your modules. So keep state in the node's fields or on its disk, and not in a variable of a module or in a static field: all nodes share these, and no crash clears them",
     {
       invariant: "nodes share nothing but messages",
-      replay: replayString({ scenario: scenario.name, seed }),
+      replay: formatReplay({ scenario: scenario.name, seed }),
     },
   );
 }
@@ -160,7 +160,7 @@ async function inRealms<Exercise extends object>(
 function unequal(scenario: string, seed: number, what: string): AssertionFailure {
   return new AssertionFailure(
     `${what} Something else than the seed decides, perhaps a variable of a module, which keeps its value after a run`,
-    { invariant: "the same seed gives the same run", replay: replayString({ scenario, seed }) },
+    { invariant: "the same seed gives the same run", replay: formatReplay({ scenario, seed }) },
   );
 }
 

@@ -30,7 +30,7 @@ export function applyEffects(node: NodeId, disk: DurableDisk, effects: readonly 
     } else if (effect.effect === "write") {
       disk.write(effect.change);
     } else if (effect.effect === "sync") {
-      deeds.push(...toDurableActions(node, disk.safe, disk.unsynced));
+      deeds.push(...toDurableActions(node, disk.durable, disk.unsynced));
       disk.sync();
     }
   }
@@ -51,10 +51,10 @@ export function toDurableActions(node: NodeId, safe: DiskImage, writes: readonly
   for (const change of writes) {
     switch (change.write) {
       case "set":
-        save(change.cells);
+        save(change.records);
         break;
       case "delete":
-        for (const cell of change.cells) deeds.push({ kind: "persist", node, key: cell, value: undefined });
+        for (const cell of change.records) deeds.push({ kind: "persist", node, key: cell, value: undefined });
         save(change.set);
         break;
       case "append":
@@ -100,14 +100,14 @@ export class ActionTracker {
   /** A crash may have let unsynced writes live: they are those that the disk shows. */
   #survived(node: NodeId, disk: DurableDisk, sim: Simulation): NodeAction[] {
     if (disk.unsynced.length === 0) return [];
-    const { cells, entries, first } = sim.disk(node);
+    const { records: cells, entries, first } = sim.disk(node);
     const isThere = (deed: NodeAction): boolean => {
       if (deed.kind === "persist") return jsonEquals(cells.get(deed.key), deed.value);
       return deed.kind === "append" && jsonEquals(entries[deed.index - first], deed.entry);
     };
-    const deeds = toDurableActions(node, disk.safe, disk.unsynced).filter(isThere);
+    const deeds = toDurableActions(node, disk.durable, disk.unsynced).filter(isThere);
     disk.unsynced = [];
-    disk.safe = sim.disk(node).copy();
+    disk.durable = sim.disk(node).copy();
     return deeds;
   }
 }

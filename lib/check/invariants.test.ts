@@ -43,7 +43,12 @@ function run(options: Partial<SimulationOptions>, values: readonly number[] = [1
   return sim;
 }
 
-const calm = { message: () => undefined, downMs: () => 0, survivors: () => 0, crash: () => undefined };
+const calm = {
+  decideFate: () => undefined,
+  decideDownMs: () => 0,
+  decideSurvivingWrites: () => 0,
+  decideCrash: () => undefined,
+};
 
 function deedsIn(options: Partial<SimulationOptions>): NodeAction[] {
   const run1 = new ActionTracker();
@@ -73,8 +78,17 @@ test("a write that a crash loses is none, and one that it leaves is one", () => 
   const crashAfter3 = (_: NodeId, n: number) => (n === 2 ? 3 : undefined);
   const adversary = { ...calm, crash: crashAfter3 };
   expect(deedsIn({ adversary })).toEqual([asked, said]);
-  expect(deedsIn({ adversary: { ...adversary, survivors: () => 2 } })).toEqual([asked, said, entry]);
-  expect(deedsIn({ adversary: { ...adversary, survivors: () => 3 } })).toEqual([asked, said, cell, entry]);
+  expect(deedsIn({ adversary: { ...adversary, decideSurvivingWrites: () => 2 } })).toEqual([
+    asked,
+    said,
+    entry,
+  ]);
+  expect(deedsIn({ adversary: { ...adversary, decideSurvivingWrites: () => 3 } })).toEqual([
+    asked,
+    said,
+    cell,
+    entry,
+  ]);
 });
 
 const isSaid = (deed: NodeAction<Message>) =>
@@ -91,7 +105,7 @@ const saved = precedence<Message>("what is said to be stored is safe", (deed) =>
 test("a fact before the one that it needs is objected to", () => {
   const { failure } = run({ invariants: toInvariants([saved]) });
   expect(failure).toMatchObject({
-    claim: "what is said to be stored is safe",
+    invariant: "what is said to be stored is safe",
     message: "n1 said 1, but it was not yet true that 1 is safe.",
   });
 });

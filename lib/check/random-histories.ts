@@ -1,4 +1,4 @@
-import type { Operation, Outcome } from "#lib/history";
+import type { Operation, OperationOutcome } from "#lib/history";
 import { Stream } from "#lib/random";
 import type { SessionOperation } from "./sessions/session-history.ts";
 import type { ListStep, RegisterStep, TransactionOperation } from "./transactions/transaction.ts";
@@ -9,7 +9,7 @@ type Draft<Input, Output> = {
   process: string;
   input: Input;
   output?: Output;
-  outcome: Outcome;
+  outcome: OperationOutcome;
   begin: number;
   end: number;
 };
@@ -131,7 +131,7 @@ interface Circumstances {
   readonly slip: (typeof slips)[number];
   readonly applies: boolean;
   readonly order: { readonly [key: string]: number[] };
-  readonly outcome: Outcome;
+  readonly outcome: OperationOutcome;
 }
 
 function runSteps(kind: "append" | "write", steps: readonly AnyStep[], it: Circumstances): AnyStep[] {

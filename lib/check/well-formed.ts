@@ -1,7 +1,7 @@
 import type { Operation } from "#lib/history";
 import { MisuseError, type NodeId } from "#lib/sim";
 
-/** A session does one thing at a time; a Misuse is thrown if one began something before its last had ended. */
+/** A session does one thing at a time; a MisuseError is thrown if one began something before its last had ended. */
 export function refuseOverlaps(operations: readonly Operation<unknown, unknown>[]): void {
   const last = new Map<NodeId, Operation<unknown, unknown>>();
   for (const operation of operations) {

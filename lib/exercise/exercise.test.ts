@@ -1,23 +1,23 @@
 import { beforeEach, expect, test } from "vitest";
 import {
-  enter,
-  forgetTodos,
-  loopLimit,
+  clearReachedTodos,
+  countCall,
+  countIteration,
+  getReachedTodos,
+  getStepCount,
+  maxLoopIterations,
   NotImplemented,
   RunawayLoop,
-  reachedTodos,
-  resetRounds,
-  round,
-  roundsUsed,
-  stoppedAt,
+  resetStepBudget,
+  takeRunawayLocation,
   todo,
 } from "#lib/exercise";
 
 // Other tests may have reached a `todo` in this process.
 beforeEach(() => {
-  forgetTodos();
-  resetRounds();
-  stoppedAt();
+  clearReachedTodos();
+  resetStepBudget();
+  takeRunawayLocation();
 });
 
 test("a todo is remembered even if its error is caught", () => {
@@ -25,39 +25,40 @@ test("a todo is remembered even if its error is caught", () => {
   try {
     todo("05.1");
   } catch {}
-  expect(reachedTodos()).toEqual(["05.2", "05.1"]);
-  forgetTodos();
-  expect(reachedTodos()).toEqual([]);
+  expect(getReachedTodos()).toEqual(["05.2", "05.1"]);
+  clearReachedTodos();
+  expect(getReachedTodos()).toEqual([]);
 });
 
 test("rounds and entries are counted alike", () => {
-  const before = roundsUsed();
-  for (let i = 0; i < 10; i++) round("a.ts:1", i);
-  enter("a.ts:2");
-  expect(roundsUsed() - before).toBe(11);
+  const before = getStepCount();
+  for (let i = 0; i < 10; i++) countIteration("a.ts:1", i);
+  countCall("a.ts:2");
+  expect(getStepCount() - before).toBe(11);
 });
 
 test("a loop without an end is stopped, and remembered even if its error is caught", () => {
-  const before = roundsUsed();
+  const before = getStepCount();
   const spin = () => {
-    for (let count = 1; ; count++) round("a.ts:7", count);
+    for (let count = 1; ; count++) countIteration("a.ts:7", count);
   };
   expect(spin).toThrow(RunawayLoop);
-  expect(roundsUsed() - before).toBe(loopLimit + 1);
-  expect(stoppedAt()).toBe("a.ts:7");
-  expect(stoppedAt()).toBeUndefined();
+  expect(getStepCount() - before).toBe(maxLoopIterations + 1);
+  expect(takeRunawayLocation()).toBe("a.ts:7");
+  expect(takeRunawayLocation()).toBeUndefined();
 });
 
 test("many loops that end are no loop without an end", () => {
-  resetRounds();
-  for (let i = 0; i < 2; i++) for (let count = 1; count <= loopLimit; count++) round("a.ts:8", count);
-  expect(stoppedAt()).toBeUndefined();
+  resetStepBudget();
+  for (let i = 0; i < 2; i++)
+    for (let count = 1; count <= maxLoopIterations; count++) countIteration("a.ts:8", count);
+  expect(takeRunawayLocation()).toBeUndefined();
 });
 
 test("what was used before the count is set back is still used", () => {
-  const before = roundsUsed();
-  enter("a.ts:9");
-  resetRounds();
-  enter("a.ts:9");
-  expect(roundsUsed() - before).toBe(2);
+  const before = getStepCount();
+  countCall("a.ts:9");
+  resetStepBudget();
+  countCall("a.ts:9");
+  expect(getStepCount() - before).toBe(2);
 });

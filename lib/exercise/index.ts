@@ -17,17 +17,17 @@
  */
 
 export {
-  countRounds,
-  enter,
-  loopLimit,
+  addSteps,
+  countCall,
+  countIteration,
+  getStepCount,
+  maxLoopIterations,
+  maxSteps,
   RunawayLoop,
-  resetRounds,
-  round,
-  roundLimit,
-  roundsUsed,
-  stoppedAt,
-} from "./rounds.ts";
-export { forgetTodos, NotImplemented, reachedTodos, todo } from "./todo.ts";
+  resetStepBudget,
+  takeRunawayLocation,
+} from "./steps.ts";
+export { clearReachedTodos, getReachedTodos, NotImplemented, todo } from "./todo.ts";
 
 declare global {
   interface Console {

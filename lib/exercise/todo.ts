@@ -19,11 +19,11 @@ export function todo(part: string): never {
   throw new NotImplemented(part);
 }
 
-/** The parts whose `todo` was reached since `forgetTodos`, in the order in which they were reached. */
-export function reachedTodos(): string[] {
+/** The parts whose `todo` was reached since `clearReachedTodos`, in the order in which they were reached. */
+export function getReachedTodos(): string[] {
   return [...reached];
 }
 
-export function forgetTodos(): void {
+export function clearReachedTodos(): void {
   reached.clear();
 }

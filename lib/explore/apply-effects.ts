@@ -50,7 +50,7 @@ export class Consequences {
     const { id } = local.machine;
     const disk = diskOf(local);
     // Until a sync nothing that is safe changes, and equal disks can be one.
-    if (effects.some(({ effect }) => effect === "sync")) disk.safe = disk.safe.copy();
+    if (effects.some(({ effect }) => effect === "sync")) disk.durable = disk.durable.copy();
     const timers = new Set(local.timers);
     timers.delete(event);
     const inbox = local.inbox.slice(event === local.inbox[0] ? 1 : 0);
@@ -79,11 +79,11 @@ export class Consequences {
     const choiceCount = this.#anySurvives ? 2 ** unsynced.length : 1;
     return Array.from({ length: choiceCount }, (_, survivors) => {
       const left = new DurableDisk();
-      left.safe = survivors === 0 ? disk.safe : disk.safe.copy();
+      left.durable = survivors === 0 ? disk.durable : disk.durable.copy();
       left.unsynced = [...unsynced];
       const kept = unsynced.filter((_, i) => survivors & (1 << i));
-      const saved = toDurableActions(id, left.safe, kept);
-      left.survive(survivors);
+      const saved = toDurableActions(id, left.durable, kept);
+      left.crash(survivors);
       return { survivors, deeds: [...deeds, ...saved], disk: left };
     });
   }
@@ -118,7 +118,7 @@ export class Consequences {
 /** The disk of a local state, with a list of unsynced writes of its own. */
 export function diskOf({ safe, unsynced }: Pick<NodeState, "safe" | "unsynced">): DurableDisk {
   const disk = new DurableDisk();
-  disk.safe = safe;
+  disk.durable = safe;
   disk.unsynced = [...unsynced];
   return disk;
 }

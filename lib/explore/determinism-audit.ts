@@ -1,5 +1,5 @@
 import type { NodeAction } from "#lib/check";
-import { canonical, type Handled } from "#lib/sim";
+import { canonical, type HandlerResult } from "#lib/sim";
 import { HiddenState } from "./hidden-state.ts";
 import { crash } from "./intern-table.ts";
 import type { NodeInstance } from "./node-instance.ts";
@@ -58,7 +58,7 @@ function compare(space: Space, { local, from, event }: Merge, nth: number): void
     const [a, b] = [one.handle(pending), other.handle(pending)];
     if (textOf(a) !== textOf(b))
       throw hidden(one, "two objects with equal fields answered the same message in two ways");
-    if ("fault" in a) return;
+    if ("failure" in a) return;
   }
   if (JSON.stringify(one.snapshot.fields) !== JSON.stringify(other.snapshot.fields)) {
     throw hidden(one, "two objects with equal fields went on from there to different ones");
@@ -90,7 +90,7 @@ export function retrace(space: Space, origin: Int32Array, path: readonly Move[])
     const life = lives.get(node) ?? locals.born(local);
     lives.set(node, life);
     const handled = event === crash ? { effects: [] } : life.handle(locals.pending(local, event));
-    if (!outcome && "fault" in handled) return [];
+    if (!outcome && "failure" in handled) return [];
     const deeds = outcome && "effects" in handled && locals.deedsOf(local, event, handled.effects, outcome);
     if (!deeds)
       throw hidden(life, "an object did not do again what another one had done after the same events");
@@ -100,8 +100,8 @@ export function retrace(space: Space, origin: Int32Array, path: readonly Move[])
   });
 }
 
-function textOf(handled: Handled): string {
-  return "fault" in handled ? handled.fault.message : canonical(handled.effects);
+function textOf(handled: HandlerResult): string {
+  return "failure" in handled ? handled.failure.message : canonical(handled.effects);
 }
 
 function hidden(life: NodeInstance, how: string): HiddenState {

@@ -143,7 +143,7 @@ test("a crash falls between two effects, and loses what is not synced, or any pa
   const torn = {
     name: "b is there only with a",
     check: (view: Parameters<NonNullable<ExploreOptions["stateInvariants"]>[number]["check"]>[0]) =>
-      view.disk("n1").cells.has("b") && !view.disk("n1").cells.has("a") ? "b without a" : undefined,
+      view.disk("n1").records.has("b") && !view.disk("n1").records.has("a") ? "b without a" : undefined,
   };
   expect(all({ n1: Writer }, { ...given, stateInvariants: [torn] }).stopped).toBe("complete");
   const any = all({ n1: Writer }, { ...given, stateInvariants: [torn], survivors: "any" });

@@ -1,15 +1,15 @@
 import { Stream } from "#lib/random";
 import {
   type AnyNode,
+  createActor,
   type DiskImage,
-  type Handled,
-  handle,
+  type HandlerResult,
   type InspectedState,
+  inspectState,
   type NodeId,
-  newActor,
-  type Pending,
+  type PendingEvent,
   RecordingContext,
-  snapshotOf,
+  runHandler,
 } from "#lib/sim";
 
 /** A node of the configuration. */
@@ -33,15 +33,15 @@ export class NodeInstance {
   constructor(machine: Machine, safe: DiskImage) {
     const { id, number, make } = machine;
     this.#random = new EventRandom(1, id);
-    this.#actor = newActor(id, number, make);
-    this.#actor.up = true;
-    this.#actor.life = 1;
+    this.#actor = createActor(id, number, make);
+    this.#actor.isUp = true;
+    this.#actor.incarnation = 1;
     this.#actor.ctx = new RecordingContext(id, this.#random, safe.copy(), (to) => machine.knows(to));
   }
 
-  handle(event: Pending): Handled {
+  handle(event: PendingEvent): HandlerResult {
     this.#random.begin();
-    return handle(this.#actor, event, 0, 0);
+    return runHandler(this.#actor, event, 0, 0);
   }
 
   /** The object itself, once it has started. */
@@ -50,7 +50,7 @@ export class NodeInstance {
   }
 
   get snapshot(): InspectedState {
-    return snapshotOf(this.node);
+    return inspectState(this.node);
   }
 
   get className(): string {

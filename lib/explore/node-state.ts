@@ -1,4 +1,4 @@
-import type { DiskImage, DiskWrite, Fault } from "#lib/sim";
+import type { DiskImage, DiskWrite, HandlerFailure } from "#lib/sim";
 import type { Machine } from "./node-instance.ts";
 
 /** All that there is of one node at one moment. */
@@ -39,7 +39,7 @@ export interface Outcome {
 export interface Transition {
   /** First the one without a crash. */
   readonly outcomes: readonly Outcome[];
-  readonly fault: Fault | undefined;
+  readonly fault: HandlerFailure | undefined;
 }
 
 /** Two ways to one local state, for the audit: its own, and this one. */

@@ -1,6 +1,6 @@
 import type { NodeAction } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
-import { DurableDisk, type Effect, type Pending } from "#lib/sim";
+import { DurableDisk, type Effect, type PendingEvent } from "#lib/sim";
 import { type Consequences, diskOf, type EffectResult } from "./apply-effects.ts";
 import { HiddenState } from "./hidden-state.ts";
 import { crash, type InternedItem, type InternTable, start } from "./intern-table.ts";
@@ -32,7 +32,7 @@ export class NodeStateTable {
   readonly #places = new PairTable();
   readonly #transitions: Transition[] = [];
   /** By node, and by event. */
-  readonly #pending: Pending[][] = [];
+  readonly #pending: PendingEvent[][] = [];
   readonly #lives = new Map<NodeState, NodeInstance>();
   #mergeCount = 0;
 
@@ -48,7 +48,7 @@ export class NodeStateTable {
 
   /** A node before its first start. */
   unborn(machine: Machine): number {
-    const { safe } = new DurableDisk();
+    const { durable: safe } = new DurableDisk();
     const empty = { machine, isUp: false, hasLived: false, safe, unsynced: [], timers: [], inbox: [] };
     return this.all.push({ ...empty, number: this.all.length, key: "unborn", origin: undefined }) - 1;
   }
@@ -123,7 +123,7 @@ export class NodeStateTable {
   }
 
   /** The event as its handler sees it. */
-  pending({ machine, hasLived }: NodeState, event: number): Pending {
+  pending({ machine, hasLived }: NodeState, event: number): PendingEvent {
     const node = machine.id;
     if (event === start) return { ...nothing, kind: hasLived ? "restart" : "start", node };
     const known = this.#pending[machine.number] ?? [];
@@ -147,9 +147,9 @@ export class NodeStateTable {
     const life = isStart ? this.born(local) : this.#revive(local);
     this.handlerRuns++;
     const handled = life.handle(this.pending(local, event));
-    if ("fault" in handled) {
-      if (handled.fault.error instanceof NotImplemented) throw handled.fault.error;
-      return { outcomes: [], fault: handled.fault };
+    if ("failure" in handled) {
+      if (handled.failure.error instanceof NotImplemented) throw handled.failure.error;
+      return { outcomes: [], fault: handled.failure };
     }
     if (isStart) this.classNames[local.machine.number] = life.className;
     const { effects } = handled;
@@ -179,7 +179,7 @@ export class NodeStateTable {
 
   #after(local: NodeState, event: number, effects: readonly Effect[], life: NodeInstance): Outcome {
     const { deeds, disk, timers, inbox } = this.#consequences.of(local, event, effects);
-    const { safe, unsynced } = disk;
+    const { durable: safe, unsynced } = disk;
     const { machine } = local;
     const origin = { local, event, crashAfter: -1, survivors: 0 };
     const next = { machine, isUp: true, hasLived: true, safe, unsynced, timers, inbox, origin };
@@ -194,7 +194,7 @@ export class NodeStateTable {
     const { machine } = local;
     const crashAfter = effects.length;
     const wrecks = this.#consequences.ofCrash(machine.id, this.#done(local, event, effects));
-    return wrecks.map(({ survivors, deeds, disk: { safe } }) => {
+    return wrecks.map(({ survivors, deeds, disk: { durable: safe } }) => {
       const down = { machine, isUp: false, hasLived: true, safe, unsynced: [], timers: [], inbox: [] };
       const number = this.#intern({ ...down, origin: { local, event, crashAfter, survivors } });
       return { local: number, addition: this.#consequences.addition(deeds), crashAfter, survivors };
@@ -246,7 +246,7 @@ const nowhere: Transition = { outcomes: [], fault: undefined };
 
 /** The order of cells counts, as that of fields does: a node can see it. */
 function diskKey({ safe, unsynced }: Nameless): string {
-  return JSON.stringify([[...safe.cells], safe.first, safe.entries, unsynced]);
+  return JSON.stringify([[...safe.records], safe.first, safe.entries, unsynced]);
 }
 
 function isSame(a: Outcome, b: Outcome): boolean {

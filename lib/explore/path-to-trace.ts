@@ -51,7 +51,7 @@ export class PathRecorder {
       this.#crash(traveller, step.survivors ?? 0, "");
       return;
     }
-    traveller.life ??= new NodeInstance(traveller.machine, traveller.disk.safe);
+    traveller.life ??= new NodeInstance(traveller.machine, traveller.disk.durable);
     const handled = traveller.life.handle({
       kind: kind === "timer" ? "timer" : kind === "start" ? "start" : "message",
       node,
@@ -60,7 +60,7 @@ export class PathRecorder {
       message: step.message,
       timer: step.timer,
     });
-    if ("fault" in handled) return;
+    if ("failure" in handled) return;
     const { effects } = handled;
     for (const effect of effects.slice(0, crashAfter)) this.#perform(traveller, effect);
     this.#tellState(traveller);
@@ -137,7 +137,7 @@ export class PathRecorder {
 
   #crash(traveller: Traveller, survivors: number, where: string): void {
     const { disk, timers, machine } = traveller;
-    disk.survive(survivors);
+    disk.crash(survivors);
     traveller.life = undefined;
     timers.clear();
     traveller.inbox = [];
@@ -146,7 +146,7 @@ export class PathRecorder {
   }
 
   #tellState({ machine, life, disk }: Traveller): void {
-    this.#recorder.state?.(this.#row, machine.id, life?.node, disk.safe);
+    this.#recorder.state?.(this.#row, machine.id, life?.node, disk.durable);
   }
 
   #add(

@@ -1,5 +1,5 @@
 import { PropertyMonitor } from "#lib/check";
-import type { Failure, Fault, Recorder } from "#lib/sim";
+import type { Failure, HandlerFailure, Recorder } from "#lib/sim";
 import { inWords } from "./budgets.ts";
 import { retrace } from "./determinism-audit.ts";
 import type { HiddenState } from "./hidden-state.ts";
@@ -101,7 +101,7 @@ function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
   const text = "text" in refusal ? refusal.text : refusal.message;
   return {
     kind: "kind" in refusal ? refusal.kind : "invariant",
-    invariant: refusal.claim,
+    invariant: refusal.invariant,
     message: text,
     ...("error" in refusal && { error: refusal.error }),
     steps: withoutFirstStarts(steps),
@@ -123,19 +123,19 @@ function withoutFirstStarts(steps: readonly PathStep[]): PathStep[] {
  * What is wrong at the end of a path. The search knows equal facts of different nodes as one, so the sentence is made here, from what
  * happened on this path.
  */
-function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Refusal | Fault {
+function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Refusal | HandlerFailure {
   const deeds = retrace(space, origin, path);
   for (const claim of options.invariants ?? []) {
     const judge = new PropertyMonitor(claim);
     for (const deed of deeds) {
       const text = judge.observe(deed);
-      if (text !== undefined) return { claim: claim.name, text };
+      if (text !== undefined) return { invariant: claim.name, text };
     }
   }
   const { locals, happened, width } = space;
   const row = Int32Array.from(origin);
   for (const { node, event, outcome } of path) {
-    if (!outcome) return locals.transition(row[node] as number, event).fault as Fault;
+    if (!outcome) return locals.transition(row[node] as number, event).fault as HandlerFailure;
     row[node] = outcome.local;
     row[width - 2] = happened.add(row[width - 2] as number, outcome.addition);
   }

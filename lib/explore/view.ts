@@ -52,7 +52,7 @@ export class StateView implements GlobalStateView {
 
 /** Why a path must not be. */
 export interface Refusal {
-  readonly claim: string;
+  readonly invariant: string;
   readonly text: string;
 }
 
@@ -65,7 +65,7 @@ export function brokenIn(
   const view = new StateView(space, row);
   for (const claim of claims) {
     const text = claim.check(view);
-    if (text !== undefined) return { claim: claim.name, text };
+    if (text !== undefined) return { invariant: claim.name, text };
   }
   return undefined;
 }

@@ -1,9 +1,9 @@
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId } from "#lib/sim";
-import type { History, Operation, Outcome } from "./history.ts";
+import type { History, Operation, OperationOutcome } from "./history.ts";
 
 /** The operations of a `SequentialClient`, the nodes that it asks, and how it reads the answers. */
-export interface SequentialClientPlan<Input, Output, Message> {
+export interface SequentialClientOptions<Input, Output, Message> {
   readonly process: NodeId;
   readonly history: History<Input, Output>;
   /** Where the workload's random choices come from. */
@@ -11,7 +11,7 @@ export interface SequentialClientPlan<Input, Output, Message> {
   /** The `index`-th operation; undefined when there are no more. */
   next(index: number, random: Random): Input | undefined;
   /** Whether the client does the `index`-th operation; it does them all unless told. The random choices stay the same either way. */
-  asks?(index: number): boolean;
+  shouldIssue?(index: number): boolean;
   /** The node to ask, and the request. `attempt` is 0, and 1, 2 … for the retries if `retryMs` is given. */
   request(operation: Operation<Input, Output>, attempt: number): { to: NodeId; message: Message };
   /** What an answer says about the open operation, or undefined if it belongs to another one. */
@@ -20,7 +20,7 @@ export interface SequentialClientPlan<Input, Output, Message> {
     operation: Operation<Input, Output>,
     from: NodeId,
     nowMs: number,
-  ): { outcome: Outcome; output?: Output } | "again" | undefined;
+  ): { outcome: OperationOutcome; output?: Output } | "again" | undefined;
   /** The pause between an answer and the next operation: a whole number from 0 to this, in ms. */
   readonly thinkMs: number;
   /** After this time, the client gives up, and the outcome is `info`. Without it, the client waits forever. */
@@ -33,13 +33,13 @@ type Wake = { readonly wake: "next" | "retry" | "timeout"; readonly id: number }
 
 /** A client with one open operation at a time. It has its own id, or is the application beside a node. */
 export class SequentialClient<Input, Output, Message> implements Application<Message, Wake> {
-  readonly #plan: SequentialClientPlan<Input, Output, Message>;
+  readonly #plan: SequentialClientOptions<Input, Output, Message>;
   #index = 0;
   #attempt = 0;
   #open: Operation<Input, Output> | undefined;
   #done = false;
 
-  constructor(plan: SequentialClientPlan<Input, Output, Message>) {
+  constructor(plan: SequentialClientOptions<Input, Output, Message>) {
     this.#plan = plan;
   }
 
@@ -89,7 +89,7 @@ export class SequentialClient<Input, Output, Message> implements Application<Mes
       this.#done = true;
       return;
     }
-    if (this.#plan.asks?.(index) === false) return this.#think(ctx);
+    if (this.#plan.shouldIssue?.(index) === false) return this.#think(ctx);
     const operation = history.invoke(process, input, ctx.now);
     this.#open = operation;
     this.#attempt = 0;
@@ -106,7 +106,7 @@ export class SequentialClient<Input, Output, Message> implements Application<Mes
       ctx.setTimer({ wake: "retry", id: operation.id }, this.#plan.retryMs);
   }
 
-  #complete(ctx: Context<Message, Wake>, outcome: Outcome, output?: Output): void {
+  #complete(ctx: Context<Message, Wake>, outcome: OperationOutcome, output?: Output): void {
     const operation = this.#open as Operation<Input, Output>;
     this.#open = undefined;
     this.#plan.history.complete(operation, outcome, ctx.now, output);

@@ -43,7 +43,9 @@ test("a lost request is asked again, or given up as unknown", () => {
   const outcomes = [{ retryMs: 100 }, { timeoutMs: 100 }].map((more) => {
     const history = new History<number, number>();
     const applications = { c1: client(history, "c1", more) };
-    new Simulation({ seed: 1, nodes: { n1: () => new Echo() }, applications, loses }).runUntil(1000);
+    new Simulation({ seed: 1, nodes: { n1: () => new Echo() }, applications, shouldDrop: loses }).runUntil(
+      1000,
+    );
     return history.operations.map((it) => it.outcome);
   });
   expect(outcomes).toEqual([

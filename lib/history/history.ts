@@ -1,7 +1,7 @@
 import { MisuseError, type NodeId } from "#lib/sim";
 
 /** `ok`: it happened. `fail`: it didn't happen, and never will. `info`: unknown, and it may still happen. */
-export type Outcome = "ok" | "fail" | "info";
+export type OperationOutcome = "ok" | "fail" | "info";
 
 /** One operation of one client. */
 export interface Operation<Input, Output> {
@@ -11,7 +11,7 @@ export interface Operation<Input, Output> {
   readonly process: NodeId;
   readonly input: Input;
   /** `open` until the response, or the end of the run. */
-  outcome: Outcome | "open";
+  outcome: OperationOutcome | "open";
   output?: Output;
   /** The places in the order of all invocations and responses. An operation came before another one if it returned before the other was invoked. */
   readonly invokedAt: number;
@@ -43,7 +43,7 @@ export class History<Input, Output> {
   /**
    * Makes a history from the log of a real store, for the checkers in lib/check. The rows may be in any order. An
    * operation's id is the number of its row, from 0. If one operation ends exactly when another one begins, they overlap,
-   * so a checker finds more if the times are precise. Throws a Misuse if a time is no number, or an end comes before its
+   * so a checker finds more if the times are precise. Throws a MisuseError if a time is no number, or an end comes before its
    * beginning.
    */
   static of<Input, Output>(rows: readonly LogRow<Input, Output>[]): History<Input, Output> {
@@ -78,7 +78,12 @@ export class History<Input, Output> {
   }
 
   /** Notes the response. A second response to the same operation changes nothing. */
-  complete(operation: Operation<Input, Output>, outcome: Outcome, ms: number, output?: Output): void {
+  complete(
+    operation: Operation<Input, Output>,
+    outcome: OperationOutcome,
+    ms: number,
+    output?: Output,
+  ): void {
     if (operation.outcome !== "open") return;
     operation.outcome = outcome;
     if (output !== undefined) operation.output = output;
@@ -91,7 +96,7 @@ export class History<Input, Output> {
     for (const operation of this.operations) this.complete(operation, "info", ms);
   }
 
-  count(outcome: Outcome | "open"): number {
+  count(outcome: OperationOutcome | "open"): number {
     return this.operations.filter((operation) => operation.outcome === outcome).length;
   }
 }

@@ -21,5 +21,5 @@
  * console.log(log.operations.map(({ outcome }) => outcome).join(" ")); // → info ok
  * ```
  */
-export { SequentialClient, type SequentialClientPlan } from "./client.ts";
-export { failed, History, type LogRow, type Operation, type Outcome } from "./history.ts";
+export { SequentialClient, type SequentialClientOptions } from "./client.ts";
+export { failed, History, type LogRow, type Operation, type OperationOutcome } from "./history.ts";

@@ -103,7 +103,7 @@ export class LogSide implements Application<LogMessage<unknown>, "look"> {
   }
 
   #hear(ctx: SideContext): void {
-    const { term, leader, beganMs, committed, random, untilMs } = this.#log;
+    const { term, leader, termStartMs: beganMs, committed, random, untilMs } = this.#log;
     const leads = leader === this.#self;
     if (leader !== undefined && this.#term < term && (leads || ctx.now >= beganMs + roundTripMs)) {
       this.#term = term;
@@ -129,7 +129,7 @@ export class LogSide implements Application<LogMessage<unknown>, "look"> {
   }
 
   #answer(ctx: SideContext): void {
-    const { term, beganMs, leaseMs, random, untilMs } = this.#log;
+    const { term, termStartMs: beganMs, leaseMs, random, untilMs } = this.#log;
     for (const question of this.#questions) {
       const { askedMs } = question;
       const isConfirmed =

@@ -10,16 +10,16 @@ export interface ReplicatedLogOptions {
   /** How long a leader is safe from its successor after it has asked whether it leads; 0 unless told. */
   readonly leaseMs?: number;
   /** Whether the `index`-th change of the leader happens; each does unless told. */
-  readonly asks?: (index: number) => boolean;
+  readonly shouldChangeLeader?: (index: number) => boolean;
 }
 
-export interface Committed {
+export interface CommittedEntry {
   /** Without an entry, it is the first one of a new leader, which says nothing. */
   readonly entry?: unknown;
   readonly ms: number;
 }
 
-interface Waiting extends Committed {
+interface Waiting extends CommittedEntry {
   readonly term: number;
 }
 
@@ -33,20 +33,26 @@ const commitMs = 20;
 export class ReplicatedLog {
   /** One beside each server: they are the servers' `app`. */
   readonly applications: { readonly [server: NodeId]: AnyApplication };
-  readonly committed: Committed[] = [];
+  readonly committed: CommittedEntry[] = [];
   readonly random: Random;
   readonly untilMs: number;
   readonly leaseMs: number;
   term = 0;
   leader: NodeId | undefined;
   /** When the present term began. */
-  beganMs = 0;
+  termStartMs = 0;
   readonly #sides: ReadonlyMap<NodeId, LogSide>;
   #waiting: readonly Waiting[] = [];
   #changes: { readonly ms: number; readonly leader: NodeId }[];
   #safeUntilMs = 0;
 
-  constructor({ servers, random, untilMs, leaseMs = 0, asks = () => true }: ReplicatedLogOptions) {
+  constructor({
+    servers,
+    random,
+    untilMs,
+    leaseMs = 0,
+    shouldChangeLeader: asks = () => true,
+  }: ReplicatedLogOptions) {
     this.random = random;
     this.untilMs = untilMs;
     this.leaseMs = leaseMs;
@@ -105,7 +111,7 @@ export class ReplicatedLog {
     if (old && !isCalm) old.isBlindUntil(nowMs + this.random.int(600));
     this.term++;
     this.leader = leader;
-    this.beganMs = nowMs;
+    this.termStartMs = nowMs;
     this.#sides.get(leader)?.lead(isCalm ? 0 : this.random.pick([0, 0, 250]));
     // Of what was not committed, the new leader has a first part. It is committed together with the new leader's own first entry.
     const kept = this.#waiting.slice(0, this.random.int(this.#waiting.length + 1));

@@ -17,37 +17,37 @@ export function isSkip({ kind }: InjectedFault): boolean {
 }
 
 /** Which share of the faults happens, and which mixture of them. Each number gives another mixture. */
-export interface Thinned {
-  readonly share: number;
-  readonly mixture: number;
+export interface FaultSampling {
+  readonly fraction: number;
+  readonly sampleIndex: number;
 }
 
 /**
  * Makes every decision of a run. With a seed alone, it accepts what the caller proposes from the decision's own stream. With deviations,
  * only these happen, and everything else is calm.
  */
-export class Decisions {
+export class FaultDecisions {
   readonly seed: number;
   /** The decisions so far that weren't calm, in their order. Only kept if deviations were given, or if the run is recorded. */
-  readonly made: InjectedFault[] = [];
+  readonly injected: InjectedFault[] = [];
   /** The operations that each process began, by their numbers. */
-  readonly asked = new Map<string, Set<number>>();
+  readonly issued = new Map<string, Set<number>>();
   readonly #given: Given | undefined;
   readonly #keeps: boolean;
-  readonly #thinned: { readonly share: number; readonly stream: Stream } | undefined;
+  readonly #thinned: { readonly fraction: number; readonly stream: Stream } | undefined;
   #proposedCount = 0;
   readonly #streams = new Map<string, Stream>();
   readonly #skipped = new Set<string>();
 
-  constructor(seed: number, given?: readonly InjectedFault[], keeps = false, thinned?: Thinned) {
+  constructor(seed: number, given?: readonly InjectedFault[], keeps = false, thinned?: FaultSampling) {
     this.seed = seed;
     this.#keeps = keeps || given !== undefined || thinned !== undefined;
-    this.#thinned = thinned && { ...thinned, stream: new Stream(seed, "thinned", thinned.mixture) };
+    this.#thinned = thinned && { ...thinned, stream: new Stream(seed, "thinned", thinned.sampleIndex) };
     this.#given = given && byName(given);
   }
 
   /** True if deviations were given, so that no proposals are needed. */
-  get isGiven(): boolean {
+  get isReplay(): boolean {
     return this.#given !== undefined;
   }
 
@@ -58,12 +58,12 @@ export class Decisions {
       : this.#spares(calm !== proposed)
         ? calm
         : proposed;
-    if (value !== calm && this.#keeps) this.made.push({ kind, entity, count, value });
+    if (value !== calm && this.#keeps) this.injected.push({ kind, entity, count, value });
     return value;
   }
 
   /** The faults of a kind that is never random: the nodes, the time, and the duration in ms. */
-  placed(kind: string): { readonly entity: string; readonly ms: number; readonly forMs: number }[] {
+  listTimedFaults(kind: string): { readonly entity: string; readonly ms: number; readonly forMs: number }[] {
     return [...(this.#given?.get(kind) ?? [])].flatMap(([entity, times]) =>
       [...times.keys()].map((ms) => ({ entity, ms, forMs: this.decide(kind, entity, ms, 0, 0) })),
     );
@@ -72,18 +72,18 @@ export class Decisions {
   /** Whether this fault is left out of the mixture. */
   #spares(isFault: boolean): boolean {
     if (!this.#thinned || !isFault) return false;
-    return this.#thinned.stream.at(this.#proposedCount++) >= this.#thinned.share;
+    return this.#thinned.stream.at(this.#proposedCount++) >= this.#thinned.fraction;
   }
 
   /** Whether a process does its index-th operation. Only given deviations and `oneIn` leave out operations, never chance. */
-  asks(process: string, index: number, oneIn = 1): boolean {
+  shouldIssue(process: string, index: number, oneIn = 1): boolean {
     if (index % oneIn === 0 && this.#given?.get(skip)?.get(process)?.get(index) === undefined) {
-      const asked = this.asked.get(process) ?? new Set<number>();
-      this.asked.set(process, asked.add(index));
+      const asked = this.issued.get(process) ?? new Set<number>();
+      this.issued.set(process, asked.add(index));
       return true;
     }
     const name = `${process} ${index}`;
-    if (!this.#skipped.has(name)) this.made.push({ kind: skip, entity: process, count: index, value: 1 });
+    if (!this.#skipped.has(name)) this.injected.push({ kind: skip, entity: process, count: index, value: 1 });
     this.#skipped.add(name);
     return false;
   }

@@ -27,10 +27,10 @@
  * console.log(arrived, replayString(calm)); // → 1000 00/count:4:calm
  * ```
  */
-export { Decisions, type InjectedFault, isSkip } from "./decisions.ts";
+export { FaultDecisions, type InjectedFault, isSkip } from "./decisions.ts";
 export { Nemesis, windowMs } from "./nemesis.ts";
-export { parseReplay, type Replay, replayString } from "./replay.ts";
+export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export { type ImplementationSource, type RunOptions, type RunResult, run } from "./run.ts";
-export { type Cluster, type RunSetting, type Scenario, scenario } from "./scenario.ts";
-export { type ShrinkOptions, type Shrunk, shrink } from "./shrink.ts";
+export { type Cluster, type Scenario, type ScenarioContext, scenario } from "./scenario.ts";
+export { type ShrinkOptions, type ShrinkResult, shrink } from "./shrink.ts";
 export { type FaultKind, faultKinds } from "./swarm.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type FaultKind, faultKinds, parseReplay, replayString, run, scenario } from "#lib/nemesis";
+import { type FaultKind, faultKinds, formatReplay, parseReplay, run, scenario } from "#lib/nemesis";
 import type { Context, Node, NodeId } from "#lib/sim";
 import { formatTrace, Trace } from "#lib/trace";
 
@@ -58,7 +58,7 @@ function counting(faults: readonly FaultKind[]) {
           {
             name: "the total is the number of ids",
             onEvent: (_event, sim) => {
-              const { cells } = sim.disk("n1");
+              const { records: cells } = sim.disk("n1");
               const total = cells.get("total") ?? 0;
               return total === Math.max(0, cells.size - 1)
                 ? undefined
@@ -77,7 +77,7 @@ test("a right counter survives every fault on every seed, and every fault strike
   for (let seed = 1; seed <= 100; seed++) {
     const result = run(counting(faultKinds), { Counter }, { seed });
     expect(result.failure).toBeUndefined();
-    for (const kind of result.struck.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
+    for (const kind of result.faultCounts.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
   }
   // Each kind is enabled in about half of the runs; "disk" needs a crash between a write and its sync, too.
   for (const kind of faultKinds)
@@ -113,38 +113,44 @@ test("a crash between two effects finds the torn write, and its deviations alone
   const recorded = run(counting(faultKinds), { Counter: Torn }, { seed: failed.seed, recorder: trace });
   expect(recorded.hash).toBe(failed.hash);
   expect(formatTrace(trace, { maxLines: 3 }).at(-1)).toContain("✗ total = ");
-  const line = replayString(recorded);
-  const { seed, deviations } = parseReplay(line);
-  const replayed = run(counting(faultKinds), { Counter: Torn }, { seed, deviations: deviations ?? [] });
+  const line = formatReplay(recorded);
+  const { seed, injectedFaults: deviations } = parseReplay(line);
+  const replayed = run(counting(faultKinds), { Counter: Torn }, { seed, injectedFaults: deviations ?? [] });
   expect(replayed.failure?.message).toBe(failed.failure?.message);
   expect(replayed.hash).toBe(failed.hash);
 });
 
 test("with deviations given, everything else is calm", () => {
   const deviations = [{ kind: "drop", entity: "c1>n1", count: 0, value: 1 }];
-  const result = run(counting(faultKinds), { Counter }, { seed: 1, deviations });
-  expect([...result.struck]).toEqual([["loss", 1]]);
+  const result = run(counting(faultKinds), { Counter }, { seed: 1, injectedFaults: deviations });
+  expect([...result.faultCounts]).toEqual([["loss", 1]]);
   expect(result.failure).toBeUndefined();
 });
 
 test("a stop and a cut have their own times, and end", () => {
   const trace = new Trace();
-  const { deviations } = parseReplay("00/count:1:stop(n1,100)=250+cut(c1&c2,1000)=300+cut(n1|c1,1500)=10");
-  const result = run(counting([]), { Counter }, { seed: 1, deviations: deviations ?? [], recorder: trace });
+  const { injectedFaults: deviations } = parseReplay(
+    "00/count:1:stop(n1,100)=250+cut(c1&c2,1000)=300+cut(n1|c1,1500)=10",
+  );
+  const result = run(
+    counting([]),
+    { Counter },
+    { seed: 1, injectedFaults: deviations ?? [], recorder: trace },
+  );
   const rows = [...trace.rows()];
   const times = (kind: string) => rows.filter((row) => row.kind === kind).map(({ ms }) => ms);
   expect([times("crash"), times("restart")]).toEqual([[100], [350]]);
   const cutOff = rows.filter(({ kind, note }) => kind === "lost" && note?.includes("cannot reach"));
   expect(cutOff.length).toBeGreaterThan(0);
   expect(cutOff.every(({ ms }) => (ms >= 1000 && ms <= 1300) || (ms >= 1500 && ms <= 1510))).toBe(true);
-  expect(result.deviations).toEqual(deviations);
+  expect(result.injectedFaults).toEqual(deviations);
   expect(result.failure).toBeUndefined();
 });
 
 test("a fault that is not allowed does not strike", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const result = run(counting(["loss"]), { Counter }, { seed });
-    expect([...result.struck.keys()].filter((kind) => kind !== "loss")).toEqual([]);
+    expect([...result.faultCounts.keys()].filter((kind) => kind !== "loss")).toEqual([]);
   }
 });
 
@@ -155,7 +161,7 @@ test("what never comes is named when the time to heal is over", () => {
   const { failure } = run(counting([]), { Counter: Silent }, { seed: 1 });
   expect(failure).toMatchObject({
     kind: "eventually",
-    claim: "every request is answered",
+    invariant: "every request is answered",
     message: "0 of 80 are answered",
   });
 });
@@ -163,13 +169,13 @@ test("what never comes is named when the time to heal is over", () => {
 test.each([
   ["05/crash-at-Drop:41", { scenario: "05/crash-at-Drop", seed: 41 }],
   ["05/move:41", { scenario: "05/move", seed: 41 }],
-  ["05/move:41:calm", { scenario: "05/move", seed: 41, deviations: [] }],
+  ["05/move:41:calm", { scenario: "05/move", seed: 41, injectedFaults: [] }],
   [
     "05/move:41:delay(n1>n2,3)=40+skip(c1,0)+skip(c1,4..6)",
     {
       scenario: "05/move",
       seed: 41,
-      deviations: [
+      injectedFaults: [
         { kind: "delay", entity: "n1>n2", count: 3, value: 40 },
         ...[0, 4, 5, 6].map((count) => ({ kind: "skip", entity: "c1", count, value: 1 })),
       ],
@@ -177,7 +183,7 @@ test.each([
   ],
 ])("the replay string %s is read and written", (text, replay) => {
   expect(parseReplay(text)).toEqual(replay);
-  expect(replayString(replay)).toBe(text);
+  expect(formatReplay(replay)).toBe(text);
 });
 
 test.each([

@@ -1,6 +1,6 @@
 import type { Stream } from "#lib/random";
 import type { Adversary, MessageFate, NodeId, Simulation } from "#lib/sim";
-import type { Decisions } from "./decisions.ts";
+import type { FaultDecisions } from "./decisions.ts";
 import { drawSwarm, type FaultKind, type Swarm } from "./swarm.ts";
 import { PlacedFaults } from "./timed-faults.ts";
 
@@ -18,36 +18,36 @@ interface LinkStreams {
 /** The adversary of one run. It causes faults until `untilMs`, and then ends them all. */
 export class Nemesis implements Adversary {
   /** How often each fault really happened. */
-  readonly struck = new Map<FaultKind, number>();
-  readonly #decisions: Decisions;
+  readonly faultCounts = new Map<FaultKind, number>();
+  readonly #decisions: FaultDecisions;
   readonly #swarm: Swarm;
   readonly #untilMs: number;
   readonly #delayMs: number;
   readonly #spared: ReadonlySet<NodeId>;
   readonly #links = new Map<NodeId, Map<NodeId, LinkStreams>>();
   readonly #crashes = new Map<NodeId, Stream>();
-  readonly #fate: MessageFate = { lost: false, extraMs: 0, copyMs: -1 };
+  readonly #fate: MessageFate = { lost: false, extraMs: 0, duplicateMs: -1 };
   readonly #undo: (() => void)[] = [];
   #placed: PlacedFaults | undefined;
 
   constructor(options: {
-    readonly decisions: Decisions;
+    readonly decisions: FaultDecisions;
     readonly faults: readonly FaultKind[];
     readonly untilMs: number;
     readonly delayMs: number;
     /** Nodes that never crash or pause. */
-    readonly spared: readonly NodeId[];
+    readonly immuneNodes: readonly NodeId[];
   }) {
     this.#decisions = options.decisions;
     this.#untilMs = options.untilMs;
     this.#delayMs = options.delayMs;
-    this.#spared = new Set(options.spared);
+    this.#spared = new Set(options.immuneNodes);
     // If all faults are given, none has to be drawn.
-    const faults = options.decisions.isGiven ? [] : options.faults;
+    const faults = options.decisions.isReplay ? [] : options.faults;
     this.#swarm = drawSwarm(options.decisions.stream("swarm", "all"), faults);
   }
 
-  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined {
+  decideFate(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined {
     if (ms >= this.#untilMs) return undefined;
     const { name, loss, delay, late, copy } = this.#link(from, to);
     const swarm = this.#swarm;
@@ -71,21 +71,21 @@ export class Nemesis implements Adversary {
     );
     fate.extraMs += lateMs;
     if (lateMs > 0) this.#count("reorder");
-    fate.copyMs = decisions.decide(
+    fate.duplicateMs = decisions.decide(
       "dup",
       name,
       n,
       -1,
       draw(copy, n, swarm.duplication, 0, swarm.delayMs, -1),
     );
-    if (fate.copyMs >= 0) this.#count("duplication");
+    if (fate.duplicateMs >= 0) this.#count("duplication");
     return fate;
   }
 
-  crash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined {
+  decideCrash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined {
     if (ms >= this.#untilMs || this.#spared.has(node)) return undefined;
     const { crash } = this.#swarm;
-    if (crash === 0 && !this.#decisions.isGiven) return undefined;
+    if (crash === 0 && !this.#decisions.isReplay) return undefined;
     let stream = this.#crashes.get(node);
     if (!stream) {
       stream = this.#decisions.stream("crash", node);
@@ -98,12 +98,12 @@ export class Nemesis implements Adversary {
     return Math.min(after, effectCount);
   }
 
-  downMs(node: NodeId, n: number): number {
+  decideDownMs(node: NodeId, n: number): number {
     const proposed = draw(this.#decisions.stream("down", node), n, 1, 1, this.#swarm.downMs, 0);
     return this.#decisions.decide("down", node, n, 200, proposed);
   }
 
-  survivors(node: NodeId, n: number, unsyncedCount: number): number {
+  decideSurvivingWrites(node: NodeId, n: number, unsyncedCount: number): number {
     const rate = this.#swarm.enabled.has("disk") ? 1 : 0;
     const proposed = draw(
       this.#decisions.stream("survive", node),
@@ -131,7 +131,7 @@ export class Nemesis implements Adversary {
     this.#placed?.end();
     for (const id of sim.nodeIds) {
       sim.resume(id);
-      sim.slow(id, 0);
+      sim.slowDown(id, 0);
       sim.clock(id).correct(sim.now);
       sim.restart(id);
     }
@@ -182,7 +182,7 @@ export class Nemesis implements Adversary {
       if (pair !== 0) this.#cutPair(sim, kind, pair - 1);
     }
     for (const kind of ["pause", "slow", "jump"] as const) {
-      if (this.#swarm.window[kind] === 0 && !this.#decisions.isGiven) continue;
+      if (this.#swarm.window[kind] === 0 && !this.#decisions.isReplay) continue;
       for (const id of sim.nodeIds) {
         if (kind === "pause" && this.#spared.has(id)) continue;
         const [lowest, span] =
@@ -234,8 +234,8 @@ export class Nemesis implements Adversary {
 
   #cut(sim: Simulation, ...links: readonly (readonly [NodeId, NodeId])[]): void {
     for (const [from, to] of links) {
-      sim.cut(from, to);
-      this.#undo.push(() => sim.mend(from, to));
+      sim.blockLink(from, to);
+      this.#undo.push(() => sim.unblockLink(from, to));
     }
   }
 
@@ -245,8 +245,8 @@ export class Nemesis implements Adversary {
       sim.clock(id).jump(sim.now, value);
       sim.note(id, `the clock of ${id} jumps by ${value} ms`);
     } else if (kind === "slow") {
-      sim.slow(id, value);
-      this.#undo.push(() => sim.slow(id, 0));
+      sim.slowDown(id, value);
+      this.#undo.push(() => sim.slowDown(id, 0));
       sim.note(id, `what comes to ${id} takes ${value} ms longer, for ${windowMs} ms`);
     } else {
       sim.pause(id);
@@ -278,7 +278,7 @@ export class Nemesis implements Adversary {
   }
 
   #count(kind: FaultKind): void {
-    this.struck.set(kind, (this.struck.get(kind) ?? 0) + 1);
+    this.faultCounts.set(kind, (this.faultCounts.get(kind) ?? 0) + 1);
   }
 }
 

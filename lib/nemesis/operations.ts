@@ -10,7 +10,7 @@ export interface IssuedOperation {
 /** In the remaining time, a client hardly gets further than this beyond its last operation. */
 const ahead = 40;
 
-export function askedIn({ asked }: RunResult): IssuedOperation[] {
+export function askedIn({ issued: asked }: RunResult): IssuedOperation[] {
   return [...asked].flatMap(([process, indices]) => [...indices].map((index) => ({ process, index })));
 }
 
@@ -20,7 +20,7 @@ export function skipsWithout(result: RunResult, chunk: readonly IssuedOperation[
   const kept = new Set(asked.map(nameOf));
   for (const it of chunk) kept.delete(nameOf(it));
   const last = new Map<string, number>();
-  const skipped = (result.deviations ?? []).filter(isSkip);
+  const skipped = (result.injectedFaults ?? []).filter(isSkip);
   const before = skipped.map(({ entity, count }) => ({ process: entity, index: count }));
   for (const { process, index } of [...asked, ...before]) {
     last.set(process, Math.max(index, last.get(process) ?? 0));

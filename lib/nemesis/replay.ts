@@ -2,12 +2,12 @@ import { MisuseError } from "#lib/sim";
 import { type InjectedFault, isSkip } from "./decisions.ts";
 
 /** The contents of a replay string. */
-export interface Replay {
+export interface ReplaySpec {
   /** The scenario's name: "05/move". */
   readonly scenario: string;
   readonly seed: number;
   /** If given, only these faults happen. */
-  readonly deviations?: readonly InjectedFault[];
+  readonly injectedFaults?: readonly InjectedFault[];
 }
 
 /**
@@ -19,7 +19,7 @@ export interface Replay {
  *   and `cut(n1|n2,900)=400` parts n1 from n2.
  * - `skip(c1,4..11)`: c1 leaves out these operations. Skips come last.
  */
-export function replayString({ scenario, seed, deviations }: Replay): string {
+export function formatReplay({ scenario, seed, injectedFaults: deviations }: ReplaySpec): string {
   if (!deviations) return `${scenario}:${seed}`;
   const faults = deviations
     .filter((it) => !isSkip(it))
@@ -50,8 +50,8 @@ const shape = /^([a-z-]+)\(([^,()]+),(\d{1,9})(?:\.\.(\d{1,9}))?\)(?:=(-?\d+))?$
 /** A longer range must be a typing error. */
 const longestRange = 10_000;
 
-/** Reads a replay string. Throws a `Misuse` that says what it should look like. */
-export function parseReplay(text: string): Replay {
+/** Reads a replay string. Throws a `MisuseError` that says what it should look like. */
+export function parseReplay(text: string): ReplaySpec {
   const [scenario, seedText, ...rest] = text.trim().split(":");
   const seed = Number(seedText);
   const isSeed = /^\d+$/.test(seedText ?? "") && Number.isSafeInteger(seed);
@@ -62,8 +62,8 @@ export function parseReplay(text: string): Replay {
   }
   const deviations = rest[0];
   if (deviations === undefined) return { scenario, seed };
-  if (deviations === "calm") return { scenario, seed, deviations: [] };
-  return { scenario, seed, deviations: deviations.split("+").flatMap(parsePart) };
+  if (deviations === "calm") return { scenario, seed, injectedFaults: [] };
+  return { scenario, seed, injectedFaults: deviations.split("+").flatMap(parsePart) };
 }
 
 function parsePart(part: string): InjectedFault[] {

@@ -1,7 +1,7 @@
 import type { History } from "#lib/history";
 import { Stream } from "#lib/random";
 import { type Failure, type NodeId, type Recorder, Simulation } from "#lib/sim";
-import { Decisions, type InjectedFault, type Thinned } from "./decisions.ts";
+import { FaultDecisions, type FaultSampling, type InjectedFault } from "./decisions.ts";
 import { Nemesis } from "./nemesis.ts";
 import type { Cluster, Scenario } from "./scenario.ts";
 import type { FaultKind } from "./swarm.ts";
@@ -12,15 +12,15 @@ export type ImplementationSource<Exercise> = Exercise | ((node: NodeId, life: nu
 export interface RunOptions {
   readonly seed: number;
   /** If given, only these faults happen. */
-  readonly deviations?: readonly InjectedFault[];
+  readonly injectedFaults?: readonly InjectedFault[];
   /** Records the run here, and its deviations in the result. */
   readonly recorder?: Recorder;
   /** Only a share of the seed's faults happens. Then only the deviations can repeat the run. */
-  readonly thinned?: Thinned;
+  readonly sampling?: FaultSampling;
   /** Each process does only its first operation, and then one in so many. It does all unless told. */
-  readonly oneIn?: number;
+  readonly operationStride?: number;
   /** True if the work is a function that returns a new copy for each life. */
-  readonly inRealms?: boolean;
+  readonly isFactory?: boolean;
   /** Stops the run at this virtual time. If it hasn't failed by then, it isn't judged. */
   readonly untilMs?: number;
 }
@@ -36,16 +36,16 @@ export interface RunResult {
   /** Operations completed. */
   readonly completed: number;
   /** How often each fault happened. */
-  readonly struck: ReadonlyMap<FaultKind, number>;
+  readonly faultCounts: ReadonlyMap<FaultKind, number>;
   readonly failure: Failure | undefined;
   /** The ids of the nodes. All others in the run are clients. */
   readonly nodes: readonly NodeId[];
   /** What the clients saw, if the scenario keeps it. */
   readonly history?: History<unknown, unknown>;
   /** The decisions that weren't calm, in their order, if the run was recorded or repeated from them. */
-  readonly deviations?: readonly InjectedFault[];
+  readonly injectedFaults?: readonly InjectedFault[];
   /** The operations that each process began, if its workload calls `asks`. */
-  readonly asked: ReadonlyMap<string, ReadonlySet<number>>;
+  readonly issued: ReadonlyMap<string, ReadonlySet<number>>;
 }
 
 const eventLimit = 1_000_000;
@@ -57,12 +57,12 @@ export function run<Exercise>(
   options: RunOptions,
 ): RunResult {
   const { seed } = options;
-  const keeps = options.recorder !== undefined || options.thinned !== undefined;
-  const decisions = new Decisions(seed, options.deviations, keeps, options.thinned);
+  const keeps = options.recorder !== undefined || options.sampling !== undefined;
+  const decisions = new FaultDecisions(seed, options.injectedFaults, keeps, options.sampling);
   const cluster = scenario.build({
     seed,
     random: (name) => new Stream(seed, "workload", name),
-    asks: (process, index) => decisions.asks(process, index, options.oneIn),
+    shouldIssue: (process, index) => decisions.shouldIssue(process, index, options.operationStride),
   });
   const delayMs = scenario.delayMs ?? 10;
   const nemesis = new Nemesis({
@@ -70,7 +70,7 @@ export function run<Exercise>(
     faults: scenario.faults ?? [],
     untilMs: scenario.faultsMs,
     delayMs,
-    spared: cluster.spared ?? [],
+    immuneNodes: cluster.immuneNodes ?? [],
   });
   const sim = simulationOf(scenario, cluster, work, options, nemesis);
   nemesis.attach(sim);
@@ -82,12 +82,12 @@ export function run<Exercise>(
     eventCount: sim.eventCount,
     virtualMs: sim.now,
     completed: cluster.completed(),
-    struck: nemesis.struck,
+    faultCounts: nemesis.faultCounts,
     failure: sim.failure,
     nodes: sim.nodeIds,
     ...(cluster.history && { history: cluster.history }),
-    ...((keeps || decisions.isGiven) && { deviations: decisions.made }),
-    asked: decisions.asked,
+    ...((keeps || decisions.isReplay) && { injectedFaults: decisions.injected }),
+    issued: decisions.issued,
   };
 }
 
@@ -95,10 +95,10 @@ function simulationOf<Exercise>(
   { delayMs = 10, uncertaintyMs }: Scenario<Exercise>,
   cluster: Cluster<Exercise>,
   work: ImplementationSource<Exercise>,
-  { seed, recorder, inRealms }: RunOptions,
+  { seed, recorder, isFactory }: RunOptions,
   adversary: Nemesis,
 ): Simulation {
-  const workOf = inRealms ? (work as (node: NodeId, life: number) => Exercise) : () => work as Exercise;
+  const workOf = isFactory ? (work as (node: NodeId, life: number) => Exercise) : () => work as Exercise;
   const nodes = Object.entries(cluster.nodes).map(
     ([id, make]) => [id, (life: number) => make(workOf(id, life))] as const,
   );
@@ -112,7 +112,9 @@ function simulationOf<Exercise>(
     ...(cluster.script && { script: (sim, event) => cluster.script?.(sim, event) }),
     ...(recorder && { recorder }),
     ...(uncertaintyMs !== undefined && { uncertaintyMs }),
-    ...(cluster.loses && { loses: (from, to, message, n) => cluster.loses?.(from, to, message, n) ?? false }),
+    ...(cluster.shouldDrop && {
+      shouldDrop: (from, to, message, n) => cluster.shouldDrop?.(from, to, message, n) ?? false,
+    }),
   });
 }
 
@@ -134,13 +136,13 @@ function play<Exercise>(
   sim.runUntil(Math.min(untilMs, faultsMs + healMs), isOver);
   if (sim.now >= untilMs && untilMs < faultsMs + healMs) return;
   const late = sim.failure ? undefined : missing();
-  if (late) sim.violate(late.claim, late.text, "eventually");
+  if (late) sim.reportViolation(late.claim, late.text, "eventually");
   sim.finish();
 }
 
 function overLimit(sim: Simulation): boolean {
   if (sim.eventCount > eventLimit) {
-    sim.violate(
+    sim.reportViolation(
       "a run comes to an end",
       `There were a million events by ${sim.now} ms of virtual time.`,
       "flood",

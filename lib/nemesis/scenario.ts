@@ -4,7 +4,7 @@ import type { AnyApplication, AnyNode, Invariant, NodeId, SimEvent, Simulation }
 import type { FaultKind } from "./swarm.ts";
 
 /** `build` gets this: the run's seed, and random streams for the workload. */
-export interface RunSetting {
+export interface ScenarioContext {
   readonly seed: number;
   /** A random stream for the workload. Each name gives another stream. */
   random(name: string): Stream;
@@ -12,7 +12,7 @@ export interface RunSetting {
    * Whether this process does its index-th operation (0, 1, …). The answer is yes, except in a run that is made smaller. After a
    * no, the workload goes on with the next operation, and the others keep their numbers and, if possible, their values.
    */
-  asks(process: string, index: number): boolean;
+  shouldIssue(process: string, index: number): boolean;
 }
 
 /** The nodes, the clients and the promises of one run. Everything in it is new for each run. */
@@ -31,9 +31,9 @@ export interface Cluster<Exercise> {
   /** Called after every event, so that a story can place a fault there. */
   script?(sim: Simulation, event: SimEvent): void;
   /** Says of the n-th message (n = 0, 1, …) from one node to another that it is lost. */
-  loses?(from: NodeId, to: NodeId, message: unknown, n: number): boolean;
+  shouldDrop?(from: NodeId, to: NodeId, message: unknown, n: number): boolean;
   /** Nodes that the nemesis never crashes or pauses. */
-  readonly spared?: readonly NodeId[];
+  readonly immuneNodes?: readonly NodeId[];
 }
 
 /** A named kind of run: its nodes and clients, its faults, and the time to recover from them. */
@@ -50,7 +50,7 @@ export interface Scenario<Exercise> {
   readonly delayMs?: number;
   /** Half the width of the interval of `ctx.clock()`. */
   readonly uncertaintyMs?: number;
-  build(setting: RunSetting): Cluster<Exercise>;
+  build(setting: ScenarioContext): Cluster<Exercise>;
 }
 
 /** Returns the scenario unchanged. It only tells the compiler the type. */

@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { History, SequentialClient } from "#lib/history";
 import {
   faultKinds,
+  formatReplay,
   isSkip,
   parseReplay,
   type RunResult,
-  replayString,
   run,
   type Scenario,
   scenario,
@@ -72,7 +72,7 @@ const counting: Scenario<Exercise> = scenario<Exercise>({
   faults: faultKinds,
   faultsMs: 2000,
   healMs: 4000,
-  build({ random, asks }) {
+  build({ random, shouldIssue: asks }) {
     const history = new History<string, number>();
     let told = 0;
     let broken: string | undefined;
@@ -82,7 +82,7 @@ const counting: Scenario<Exercise> = scenario<Exercise>({
         history,
         random: random(process),
         next: (index) => (index < operations ? `${process}.${index}` : undefined),
-        asks: (index) => asks(process, index),
+        shouldIssue: (index) => asks(process, index),
         request: ({ input }) => ({ to: "n1", message: { type: "Add", id: input } }),
         response(message, { input }) {
           if (message.type !== "Added" || message.id !== input) return undefined;
@@ -112,12 +112,12 @@ const counting: Scenario<Exercise> = scenario<Exercise>({
 function firstFailure(Counter: Exercise["Counter"], least = 0): RunResult {
   for (let seed = 1; seed <= 200; seed++) {
     const result = run(counting, { Counter }, { seed, recorder: new Trace() });
-    if (result.failure && (result.deviations ?? []).length >= least) return result;
+    if (result.failure && (result.injectedFaults ?? []).length >= least) return result;
   }
   throw new Error("no seed fails");
 }
 
-function faultsIn({ deviations = [] }: RunResult): number {
+function faultsIn({ injectedFaults: deviations = [] }: RunResult): number {
   return deviations.filter((it) => !isSkip(it)).length;
 }
 
@@ -132,9 +132,9 @@ test.each(mistakes)("$name: one fault and a few operations show it", ({ Counter,
   const failed = firstFailure(Counter, 10);
   const { result, eventCount } = shrink(counting, { Counter }, failed);
   expect(faultsIn(result)).toBeLessThanOrEqual(most);
-  expect([...result.asked.values()].reduce((sum, { size }) => sum + size, 0)).toBeLessThanOrEqual(3);
-  const { kind, claim } = failed.failure as NonNullable<RunResult["failure"]>;
-  expect(result.failure).toMatchObject({ kind, claim });
+  expect([...result.issued.values()].reduce((sum, { size }) => sum + size, 0)).toBeLessThanOrEqual(3);
+  const { kind, invariant: claim } = failed.failure as NonNullable<RunResult["failure"]>;
+  expect(result.failure).toMatchObject({ kind, invariant: claim });
   expect(eventCount).toBeLessThan(250_000);
 });
 
@@ -142,10 +142,10 @@ test.each(mistakes)("$name: what was found is found again, and its replay string
   const failed = firstFailure(Counter, 10);
   const first = shrink(counting, { Counter }, failed);
   const second = shrink(counting, { Counter }, failed);
-  expect(replayString(second.result)).toBe(replayString(first.result));
+  expect(formatReplay(second.result)).toBe(formatReplay(first.result));
   expect(second.runCount).toBe(first.runCount);
-  const { seed, deviations } = parseReplay(replayString(first.result));
-  const again = run(counting, { Counter }, { seed, deviations: deviations ?? [] });
+  const { seed, injectedFaults: deviations } = parseReplay(formatReplay(first.result));
+  const again = run(counting, { Counter }, { seed, injectedFaults: deviations ?? [] });
   expect(again.hash).toBe(first.result.hash);
   expect(again.failure?.message).toBe(first.result.failure?.message);
 });
@@ -162,7 +162,7 @@ test("the budget ends the search, with the best that was found by then", () => {
 });
 
 test("a run that cannot be shrunk is refused", () => {
-  const fine = run(counting, { Counter: Forgetful }, { seed: 1, deviations: [] });
+  const fine = run(counting, { Counter: Forgetful }, { seed: 1, injectedFaults: [] });
   expect(() => shrink(counting, { Counter: Forgetful }, fine)).toThrow(
     "The run 00/count:1:calm broke no claim: there is nothing to shrink",
   );
@@ -180,16 +180,16 @@ test("operations that are left out keep the numbers and values of the others", (
       ctx.send(from, { type: "Added", id: message.id, total: 0 });
     }
   }
-  const { deviations = [] } = parseReplay("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
-  const result = run(counting, { Counter: Noting }, { seed: 1, deviations });
+  const { injectedFaults: deviations = [] } = parseReplay("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
+  const result = run(counting, { Counter: Noting }, { seed: 1, injectedFaults: deviations });
   expect(ids).toEqual(["c1.10", "c1.11"]);
   expect(result.failure).toBeUndefined();
-  expect([...result.asked]).toEqual([["c1", new Set([10, 11])]]);
-  expect(replayString(result)).toBe("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
+  expect([...result.issued]).toEqual([["c1", new Set([10, 11])]]);
+  expect(formatReplay(result)).toBe("00/count:1:skip(c1,0..9)+skip(c2,0..11)");
 });
 
 test("a run can be given up, and is not judged then", () => {
-  const result = run(counting, { Counter: Sulking }, { seed: 1, deviations: [], untilMs: 100 });
+  const result = run(counting, { Counter: Sulking }, { seed: 1, injectedFaults: [], untilMs: 100 });
   expect(result.virtualMs).toBe(100);
   expect(result.failure).toBeUndefined();
 });
@@ -202,8 +202,8 @@ test("with a share of its faults a run has fewer, and its deviations tell it", (
     },
   };
   const full = run(counting, right, { seed, recorder: new Trace() });
-  const thin = run(counting, right, { seed, thinned: { share: 0.2, mixture: 0 } });
+  const thin = run(counting, right, { seed, sampling: { fraction: 0.2, sampleIndex: 0 } });
   expect(faultsIn(thin)).toBeLessThan(faultsIn(full));
-  const again = run(counting, right, { seed, deviations: thin.deviations ?? [] });
+  const again = run(counting, right, { seed, injectedFaults: thin.injectedFaults ?? [] });
   expect(again.hash).toBe(thin.hash);
 });

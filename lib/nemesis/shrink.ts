@@ -4,7 +4,7 @@ import { type InjectedFault, isSkip } from "./decisions.ts";
 import { bisect, clearBits, removeChunks } from "./delta-debugging.ts";
 import { calmOf, familiesOf, unitsOf, without } from "./fault-groups.ts";
 import { aimedAnew, askedIn, type IssuedOperation, skipsWithout } from "./operations.ts";
-import { replayString } from "./replay.ts";
+import { formatReplay } from "./replay.ts";
 import { type RunOptions, type RunResult, run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
 
@@ -13,7 +13,7 @@ export interface ShrinkOptions {
   readonly maxEvents?: number;
 }
 
-export interface Shrunk {
+export interface ShrinkResult {
   /** The smallest failing run that was found. Its deviations can repeat it. */
   readonly result: RunResult;
   /** How many runs the search made, and how many events they had. */
@@ -35,13 +35,13 @@ export function shrink<Exercise>(
   work: Exercise,
   failed: RunResult,
   options: ShrinkOptions = {},
-): Shrunk {
-  const { failure, deviations } = failed;
+): ShrinkResult {
+  const { failure, injectedFaults: deviations } = failed;
   if (!failure)
-    throw new MisuseError(`The run ${replayString(failed)} broke no claim: there is nothing to shrink`);
+    throw new MisuseError(`The run ${formatReplay(failed)} broke no claim: there is nothing to shrink`);
   if (!deviations) {
     throw new MisuseError(
-      `The run ${replayString(failed)} was not recorded: make it with a recorder, so that its deviations are known`,
+      `The run ${formatReplay(failed)} was not recorded: make it with a recorder, so that its deviations are known`,
     );
   }
   const search = new Search(scenario, work, failed, options.maxEvents ?? defaultEvents);
@@ -52,7 +52,7 @@ export function shrink<Exercise>(
 }
 
 /** Equal for failures that look like the same mistake: the same promise and, if an error was thrown, the same place. */
-function classOf({ kind, claim, error }: Failure): string {
+function classOf({ kind, invariant: claim, error }: Failure): string {
   const stack = String((error as { stack?: unknown } | undefined)?.stack ?? "");
   // "at f (path:1:2)", or "f@path:1:2" in Firefox. Lines of the message may stand before it.
   const [place = ""] = stack.split("\n").filter((line) => /^\s+at |^\S*@.*:\d+:\d+$/.test(line));
@@ -82,8 +82,8 @@ class Search<Exercise> {
   run(): void {
     this.#families();
     this.#thin(fewMixtures);
-    for (let before = ""; before !== replayString(this.best); ) {
-      before = replayString(this.best);
+    for (let before = ""; before !== formatReplay(this.best); ) {
+      before = formatReplay(this.best);
       this.#fewer(() => unitsOf(this.#faults));
       this.#fewer(() => this.#faults.map((fault) => [fault]));
       this.#thin(mostMixtures);
@@ -100,14 +100,14 @@ class Search<Exercise> {
     isBetter: (result: RunResult) => boolean = () => true,
   ): boolean {
     const { scenario, seed } = this.best;
-    const line = replayString({ scenario, seed, deviations });
+    const line = formatReplay({ scenario, seed, injectedFaults: deviations });
     if (this.#tried.has(line)) return false;
     this.#tried.add(line);
-    return this.#tries({ deviations }, isBetter);
+    return this.#tries({ injectedFaults: deviations }, isBetter);
   }
 
   #tries(
-    options: Pick<RunOptions, "deviations" | "thinned">,
+    options: Pick<RunOptions, "injectedFaults" | "sampling">,
     isBetter: (result: RunResult) => boolean,
   ): boolean {
     if (this.eventCount >= this.#maxEvents) return false;
@@ -124,11 +124,11 @@ class Search<Exercise> {
   }
 
   get #faults(): InjectedFault[] {
-    return (this.best.deviations ?? []).filter((it) => !isSkip(it));
+    return (this.best.injectedFaults ?? []).filter((it) => !isSkip(it));
   }
 
   get #skips(): InjectedFault[] {
-    return (this.best.deviations ?? []).filter(isSkip);
+    return (this.best.injectedFaults ?? []).filter(isSkip);
   }
 
   /** Tries no faults at all, then only one kind, which most mistakes need, and then all kinds but one. */
@@ -161,12 +161,13 @@ class Search<Exercise> {
    * run anew with a small share of its faults, or the best one with most of those that it still has, in turn.
    */
   #thin(mixtureCount: number): void {
-    const isFewer = ({ deviations = [] }: RunResult) =>
-      deviations.length < (this.best.deviations ?? []).length;
+    const isFewer = ({ injectedFaults: deviations = [] }: RunResult) =>
+      deviations.length < (this.best.injectedFaults ?? []).length;
     for (let n = 0; n < mixtureCount && this.#isWorthThinning; n++) {
       const share = shares[n % shares.length] as number;
       const mixture = this.#mixture++;
-      if (n % 2 === 0 && this.#skips.length === 0) this.#tries({ thinned: { share, mixture } }, isFewer);
+      if (n % 2 === 0 && this.#skips.length === 0)
+        this.#tries({ sampling: { fraction: share, sampleIndex: mixture } }, isFewer);
       else {
         const chance = new Stream(this.best.seed, "shrink", mixture);
         const gone = unitsOf(this.#faults).filter(() => chance.chance(share));
@@ -212,7 +213,7 @@ class Search<Exercise> {
     isBetter?: (result: RunResult) => boolean,
   ): boolean {
     const names = new Set(some.map(keyOf));
-    const changed = (this.best.deviations ?? []).map((it) => (names.has(keyOf(it)) ? change(it) : it));
+    const changed = (this.best.injectedFaults ?? []).map((it) => (names.has(keyOf(it)) ? change(it) : it));
     if (new Set(changed.map(keyOf)).size < changed.length) return false;
     return this.accepts(changed, isBetter);
   }
@@ -224,7 +225,7 @@ class Search<Exercise> {
       const isBetter = (result: RunResult) => askedIn(result).length < askedIn(this.best).length;
       return aimedAnew(this.#faults, chunk).some((faults) => this.accepts([...faults, ...skips], isBetter));
     };
-    for (const process of this.best.asked.keys()) {
+    for (const process of this.best.issued.keys()) {
       removes(askedIn(this.best).filter((it) => it.process === process));
     }
     removeChunks(() => askedIn(this.best), removes);

@@ -1,5 +1,5 @@
 import type { NodeId, Simulation } from "#lib/sim";
-import type { Decisions } from "./decisions.ts";
+import type { FaultDecisions } from "./decisions.ts";
 
 /** The faults that a replay string places at a time of their own: `stop(n3,1205)=500` and `cut(n3,900)=400`. Chance never draws them. */
 export class PlacedFaults {
@@ -9,7 +9,7 @@ export class PlacedFaults {
   /** Plans the faults that begin before `untilMs`, and calls `struck` when one begins. */
   constructor(
     sim: Simulation,
-    decisions: Decisions,
+    decisions: FaultDecisions,
     untilMs: number,
     struck: (kind: "crash" | "partition") => void,
   ) {
@@ -18,7 +18,7 @@ export class PlacedFaults {
       as: "crash" | "partition",
       begin: (sim: Simulation, entity: string, forMs: number) => () => void,
     ) => {
-      for (const { entity, ms, forMs } of decisions.placed(kind)) {
+      for (const { entity, ms, forMs } of decisions.listTimedFaults(kind)) {
         if (ms >= untilMs) continue;
         sim.at(ms, () => {
           struck(as);
@@ -55,9 +55,9 @@ function cut(sim: Simulation, entity: string, forMs: number): () => void {
   const group = one.split("&");
   const others = other === undefined ? sim.ids.filter((id) => !group.includes(id)) : [other];
   const links = group.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const]));
-  for (const [from, to] of links) sim.cut(from, to);
+  for (const [from, to] of links) sim.blockLink(from, to);
   sim.note("", `${group.join(", ")} and ${other ?? "the others"} cannot reach each other for ${forMs} ms`);
   return () => {
-    for (const [from, to] of links) sim.mend(from, to);
+    for (const [from, to] of links) sim.unblockLink(from, to);
   };
 }

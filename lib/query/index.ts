@@ -2,7 +2,7 @@
  * A small SELECT: a query as data, its answer on rows that lie in one place, and its text, to which PostgreSQL gives the same answer.
  *
  * ```ts example
- * import { type Query, select, sqlOf } from "#lib/query";
+ * import { type Query, select, toSql } from "#lib/query";
  *
  * const orders = [
  *   { id: 1, city: "Bern", amount: 20 },
@@ -15,10 +15,10 @@
  *   aggregates: [{ take: "sum", of: "amount", as: "total" }],
  *   orderBy: [{ column: "total" }],
  * };
- * console.log(sqlOf(query)); // → SELECT city, SUM(amount) AS total FROM orders GROUP BY city ORDER BY total
+ * console.log(toSql(query)); // → SELECT city, SUM(amount) AS total FROM orders GROUP BY city ORDER BY total
  * console.log(JSON.stringify(select(orders, query))); // → [{"city":"Bern","total":50},{"city":"Oslo","total":70}]
  * ```
  */
 export type { Aggregate, Cell, Condition, Query, Row, SortKey } from "./query.ts";
-export { compareCells, inOrder, select } from "./select.ts";
-export { sqlOf } from "./text.ts";
+export { compareCells, compareRowsBy, select } from "./select.ts";
+export { toSql } from "./to-sql.ts";

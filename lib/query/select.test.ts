@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { type Aggregate, type Query, select, sqlOf } from "./index.ts";
+import { type Aggregate, type Query, select, toSql } from "./index.ts";
 
 const rows = [
   { id: 1, city: "Bern", amount: 9 },
@@ -59,10 +59,10 @@ test("the text is SQL", () => {
     limit: 3,
     offset: 1,
   };
-  expect(sqlOf(query)).toBe(
+  expect(toSql(query)).toBe(
     "SELECT city, COUNT(*) AS n, COUNT(DISTINCT id) AS ids FROM orders WHERE city IN ('Z''rich', null) AND id >= 2 GROUP BY city ORDER BY n DESC NULLS LAST, city LIMIT 3 OFFSET 1",
   );
-  expect(sqlOf({ from: "orders", columns: ["city"], aggregates: [] })).toBe(
+  expect(toSql({ from: "orders", columns: ["city"], aggregates: [] })).toBe(
     "SELECT DISTINCT city FROM orders",
   );
 });

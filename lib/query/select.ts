@@ -14,7 +14,7 @@ export function select(rows: readonly Row[], query: Query): Row[] {
   const answer = aggregates ? grouped(found, columns, aggregates) : found;
   const names = [...columns, ...(aggregates ?? []).map((it) => it.as)];
   // The order may be by a column that isn't selected. So the columns are chosen last.
-  const sorted = answer.sort(inOrder(orderBy)).slice(offset, offset + limit);
+  const sorted = answer.sort(compareRowsBy(orderBy)).slice(offset, offset + limit);
   return sorted.map((row) => chosen(row, names));
 }
 
@@ -26,7 +26,7 @@ export function compareCells(a: Cell, b: Cell): number {
 }
 
 /** Compares two rows, for `sort`. */
-export function inOrder(orderBy: readonly SortKey[]): (a: Row, b: Row) => number {
+export function compareRowsBy(orderBy: readonly SortKey[]): (a: Row, b: Row) => number {
   return (a, b) => {
     for (const { column, descending } of orderBy) {
       const [left, right] = [cellOf(a, column), cellOf(b, column)];

@@ -13,4 +13,4 @@
  * console.log(loss.pick(["a", "b", "c"]) === new Stream(7, "loss", "n1>n2", ).pick(["a", "b", "c"])); // → false
  * ```
  */
-export { hashText, type Random, Stream } from "./stream.ts";
+export { hashString, type Random, Stream } from "./stream.ts";

@@ -98,7 +98,7 @@ export class Stream implements Random {
 }
 
 /** A 32-bit hash of a text, continuing from `start`. For fingerprints of traces, not for secrets. */
-export function hashText(text: string, start = 0): number {
+export function hashString(text: string, start = 0): number {
   let hash = start ^ 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   return Math.imul(hash ^ (hash >>> 15), 0x846ca68b);

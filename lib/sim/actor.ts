@@ -11,12 +11,12 @@ export interface Actor {
   readonly id: NodeId;
   /** The name for people: "n1", or "n1's app". */
   readonly name: string;
-  readonly number: number;
+  readonly index: number;
   readonly inApp: boolean;
   /** Makes a new object for each life of the node. Undefined for a program of the kernel, which can't crash. */
-  readonly make: ((life: number) => AnyNode) | undefined;
+  readonly createNode: ((life: number) => AnyNode) | undefined;
   /** The application of this node, or the node of this application. */
-  beside: Actor | undefined;
+  colocated: Actor | undefined;
   /** The living object. */
   node: AnyApplication | undefined;
   ctx: RecordingContext | undefined;
@@ -27,12 +27,12 @@ export interface Actor {
   /** To each actor, by its number. */
   readonly links: Link[];
   /** Stands for the run that it is in, if it is in one. */
-  run: object | undefined;
+  runToken: object | undefined;
   /** How many lives have begun. */
-  life: number;
-  up: boolean;
+  incarnation: number;
+  isUp: boolean;
   /** The events that arrived while the node was paused, or undefined if it isn't paused. */
-  paused: Entry[] | undefined;
+  deferred: Entry[] | undefined;
   slowMs: number;
   handlerCount: number;
   crashCount: number;
@@ -48,30 +48,30 @@ export interface Link {
   cut: number;
 }
 
-export function newActor(
+export function createActor(
   id: NodeId,
-  number: number,
-  make: ((life: number) => AnyNode) | undefined,
-  beside?: Actor,
+  index: number,
+  createNode: ((life: number) => AnyNode) | undefined,
+  colocated?: Actor,
 ): Actor {
   if (id === app) throw new MisuseError(`"${app}" names a node's own application: give the node another id`);
   return {
     id,
-    name: beside ? `${id}'s app` : id,
-    number,
-    inApp: beside !== undefined,
-    make,
-    beside,
+    name: colocated ? `${id}'s app` : id,
+    index,
+    inApp: colocated !== undefined,
+    createNode,
+    colocated,
     node: undefined,
     ctx: undefined,
     disk: new DurableDisk(),
     clock: new Clock(),
     timers: new Map(),
     links: [],
-    run: undefined,
-    life: 0,
-    up: false,
-    paused: undefined,
+    runToken: undefined,
+    incarnation: 0,
+    isUp: false,
+    deferred: undefined,
     slowMs: 0,
     handlerCount: 0,
     crashCount: 0,
@@ -82,9 +82,9 @@ export function newActor(
 
 /** The node whose life a message inside one machine shares. */
 export function machineOf(actor: Actor): Actor {
-  return actor.inApp ? (actor.beside as Actor) : actor;
+  return actor.inApp ? (actor.colocated as Actor) : actor;
 }
 
 export function linkOf(from: Actor, to: Actor): Link {
-  return from.links[to.number] as Link;
+  return from.links[to.index] as Link;
 }

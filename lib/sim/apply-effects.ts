@@ -1,4 +1,4 @@
-import { hashText } from "#lib/random";
+import { hashString } from "#lib/random";
 import type { Actor } from "./actor.ts";
 import type { EventQueue } from "./event-queue.ts";
 import type { Effect } from "./events.ts";
@@ -33,7 +33,7 @@ export class EffectExecutor {
       }
       case "cancelTimer":
         actor.timers.delete(effect.key);
-        journal.mix(hashText(effect.key), -1);
+        journal.mix(hashString(effect.key), -1);
         return undefined;
       case "write":
         actor.disk.write(effect.change);
@@ -43,7 +43,7 @@ export class EffectExecutor {
       case "sync":
         actor.disk.sync();
         journal.add("sync", now, actor.name, journal.row);
-        journal.mix(13, actor.number);
+        journal.mix(13, actor.index);
         return undefined;
       case "log":
         journal.add("log", now, actor.name, journal.row, undefined, undefined, effect.text);

@@ -3,7 +3,7 @@ import { type DiskImage, DiskView } from "./disk.ts";
 import type { Effect } from "./events.ts";
 import { canonical, fingerprint, jsonCopy, NotJson, timerKey } from "./json.ts";
 import { app, type Context, type NodeId } from "./node.ts";
-import { misuse } from "./nondeterminism-traps.ts";
+import { reportMisuse } from "./nondeterminism-traps.ts";
 
 /** How many effects one handler may have. */
 const effectLimit = 100_000;
@@ -58,7 +58,7 @@ export class RecordingContext implements Context<unknown, unknown> {
     this.#check("sent a message");
     if (!this.#knows(to)) {
       const known = to === app ? "it has no application" : "there is no such node";
-      throw misuse(`${this.self} sent a message to ${canonical(to)}: ${known}`);
+      throw reportMisuse(`${this.self} sent a message to ${canonical(to)}: ${known}`);
     }
     const copy = this.#copy(message, "sent", to);
     this.#add({ effect: "send", to, message: copy, fingerprint });
@@ -67,7 +67,7 @@ export class RecordingContext implements Context<unknown, unknown> {
   setTimer(timer: unknown, delayMs: number): void {
     this.#check("set a timer");
     if (!(delayMs >= 0 && delayMs < 1e12)) {
-      throw misuse(
+      throw reportMisuse(
         `${this.self} set a timer with a delay of ${delayMs}: a delay is a number of ms, 0 or more`,
       );
     }
@@ -90,20 +90,24 @@ export class RecordingContext implements Context<unknown, unknown> {
       return jsonCopy(value);
     } catch (error) {
       if (!(error instanceof NotJson)) throw error;
-      throw misuse(error.sentence(`${this.self} ${did}`, to === undefined ? "" : `to ${to}${typeOf(value)}`));
+      throw reportMisuse(
+        error.sentence(`${this.self} ${did}`, to === undefined ? "" : `to ${to}${typeOf(value)}`),
+      );
     }
   }
 
   #add(effect: Effect): void {
     this.#effects[this.#effectCount++] = effect;
     if (this.#effectCount > effectLimit) {
-      throw misuse(`${this.self} asked for more than 100,000 effects in one handler: does a loop never end?`);
+      throw reportMisuse(
+        `${this.self} asked for more than 100,000 effects in one handler: does a loop never end?`,
+      );
     }
   }
 
   #check(what: string): void {
     if (this.#open) return;
-    throw misuse(
+    throw reportMisuse(
       `${this.self} ${what} outside of a handler: use the ctx that the handler was given, while it runs`,
     );
   }

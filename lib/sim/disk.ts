@@ -1,6 +1,6 @@
 import { canonical, type Json, jsonCopy, NotJson } from "./json.ts";
 import type { NodeId } from "./node.ts";
-import { misuse } from "./nondeterminism-traps.ts";
+import { reportMisuse } from "./nondeterminism-traps.ts";
 
 /**
  * A node's disk: cells with names, and a log.
@@ -13,11 +13,11 @@ export interface Disk {
   /** The value of a cell, as this node last wrote it, synced or not. */
   get<T = Json>(cell: string): T | undefined;
   /** The names of the cells that begin with a prefix, in order of their first write. */
-  cells(prefix?: string): string[];
+  keys(prefix?: string): string[];
   /** Writes one cell. */
   set(cell: string, value: unknown): void;
   /** Writes several cells at once. The value `undefined` deletes a cell. */
-  set(cells: { readonly [cell: string]: unknown }): void;
+  set(keys: { readonly [cell: string]: unknown }): void;
   delete(cell: string): void;
   readonly log: DiskLog;
   /** Makes everything safe that was written before. No crash takes it back. */
@@ -47,10 +47,10 @@ export interface DiskLog {
 
 /** One write, as data. A handler's effects and a disk's cache consist of these. */
 export type DiskWrite =
-  | { readonly write: "set"; readonly cells: { readonly [cell: string]: Json } }
+  | { readonly write: "set"; readonly records: { readonly [cell: string]: Json } }
   | {
       readonly write: "delete";
-      readonly cells: readonly string[];
+      readonly records: readonly string[];
       readonly set: { readonly [cell: string]: Json };
     }
   | { readonly write: "append"; readonly entry: Json }
@@ -62,18 +62,18 @@ export type DiskWrite =
  * contents.
  */
 export class DiskImage {
-  readonly cells = new Map<string, Json>();
+  readonly records = new Map<string, Json>();
   entries: Json[] = [];
   first = 0;
 
   apply(change: DiskWrite): void {
     switch (change.write) {
       case "set":
-        for (const cell in change.cells) this.cells.set(cell, change.cells[cell] as Json);
+        for (const cell in change.records) this.records.set(cell, change.records[cell] as Json);
         return;
       case "delete":
-        for (const cell of change.cells) this.cells.delete(cell);
-        for (const cell in change.set) this.cells.set(cell, change.set[cell] as Json);
+        for (const cell of change.records) this.records.delete(cell);
+        for (const cell in change.set) this.records.set(cell, change.set[cell] as Json);
         return;
       case "append":
         this.entries.push(change.entry);
@@ -92,7 +92,7 @@ export class DiskImage {
 
   copy(): DiskImage {
     const result = new DiskImage();
-    for (const [cell, value] of this.cells) result.cells.set(cell, value);
+    for (const [cell, value] of this.records) result.records.set(cell, value);
     result.entries = [...this.entries];
     result.first = this.first;
     return result;
@@ -103,7 +103,7 @@ function storable(value: unknown, what: string, where: () => string): Json {
   try {
     return jsonCopy(value) as Json;
   } catch (error) {
-    throw error instanceof NotJson ? misuse(error.sentence(what, where())) : error;
+    throw error instanceof NotJson ? reportMisuse(error.sentence(what, where())) : error;
   }
 }
 
@@ -124,23 +124,23 @@ export class DiskView implements Disk {
   }
 
   get<T = Json>(cell: string): T | undefined {
-    return this.#image.cells.get(cell) as T | undefined;
+    return this.#image.records.get(cell) as T | undefined;
   }
 
-  cells(prefix = ""): string[] {
+  keys(prefix = ""): string[] {
     const names: string[] = [];
-    for (const cell of this.#image.cells.keys()) if (cell.startsWith(prefix)) names.push(cell);
+    for (const cell of this.#image.records.keys()) if (cell.startsWith(prefix)) names.push(cell);
     return names;
   }
 
   set(first: string | { readonly [cell: string]: unknown }, value?: unknown): void {
     if (typeof first === "string") {
       const copied = storable(value, `${this.#self} wrote`, () => `to cell "${first}"`);
-      this.#write({ write: "set", cells: { [first]: copied } });
+      this.#write({ write: "set", records: { [first]: copied } });
       return;
     }
     if (typeof first !== "object" || first === null)
-      throw misuse(
+      throw reportMisuse(
         `${this.#self} called disk.set(${first}): give it a cell and a value, or an object of cells`,
       );
     // Only an object without a prototype can have a cell called "__proto__", but all others are quicker.
@@ -155,7 +155,9 @@ export class DiskView implements Disk {
       string,
       Json
     >;
-    this.#write(gone.length === 0 ? { write: "set", cells } : { write: "delete", cells: gone, set: cells });
+    this.#write(
+      gone.length === 0 ? { write: "set", records: cells } : { write: "delete", records: gone, set: cells },
+    );
   }
 
   delete(cell: string): void {
@@ -209,7 +211,7 @@ class LogView implements DiskLog {
 
   #index(index: number, call: string): number {
     if (Number.isInteger(index)) return index;
-    throw misuse(`${this.#self} called log.${call}(${canonical(index)}): an index is a whole number`);
+    throw reportMisuse(`${this.#self} called log.${call}(${canonical(index)}): an index is a whole number`);
   }
 }
 
@@ -219,7 +221,7 @@ class LogView implements DiskLog {
  * (the 30 first ones; the others are lost).
  */
 export class DurableDisk {
-  safe = new DiskImage();
+  durable = new DiskImage();
   unsynced: DiskWrite[] = [];
 
   write(change: DiskWrite): void {
@@ -227,7 +229,7 @@ export class DurableDisk {
   }
 
   sync(): void {
-    for (const change of this.unsynced) this.safe.apply(change);
+    for (const change of this.unsynced) this.durable.apply(change);
     this.unsynced.length = 0;
   }
 
@@ -235,13 +237,13 @@ export class DurableDisk {
    * Loses the writes whose bit is not set. A log write survives only if those before it did: a
    * log has no holes.
    */
-  survive(mask: number): void {
+  crash(mask: number): void {
     let logTorn = false;
     for (let i = 0; i < this.unsynced.length; i++) {
       const change = this.unsynced[i] as DiskWrite;
       const isLog = change.write !== "set" && change.write !== "delete";
       const kept = i < 30 && (mask & (1 << i)) !== 0 && !(isLog && logTorn);
-      if (kept) this.safe.apply(change);
+      if (kept) this.durable.apply(change);
       else if (isLog) logTorn = true;
     }
     this.unsynced.length = 0;

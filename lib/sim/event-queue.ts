@@ -23,7 +23,7 @@ export interface Entry {
 
 /** The sender of a message, as the receiver sees it. Its own application is `app`. */
 function senderOf(from: Actor, to: Actor): NodeId {
-  if (from !== to.beside) return from.id;
+  if (from !== to.colocated) return from.id;
   return to.inApp ? to.id : app;
 }
 
@@ -75,7 +75,7 @@ export class EventQueue {
 
   /** A message inside one machine. It arrives at once, unless the machine has crashed by then. */
   localMessage(to: Actor, from: Actor, message: unknown, cause: number): void {
-    this.#push(this.now, "message", to, from, message, "", machineOf(from).life, cause);
+    this.#push(this.now, "message", to, from, message, "", machineOf(from).incarnation, cause);
   }
 
   /** The timer runs out only if the actor's `timers` still have this entry under its key. */
@@ -85,7 +85,7 @@ export class EventQueue {
 
   /** The start of the next life. */
   start(ms: number, actor: Actor): void {
-    this.#push(ms, "start", actor, undefined, undefined, "", actor.life, -1);
+    this.#push(ms, "start", actor, undefined, undefined, "", actor.incarnation, -1);
   }
 
   action(ms: number, call: () => void): void {

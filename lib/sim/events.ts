@@ -61,7 +61,7 @@ export type Violation =
   | string
   | {
       readonly text: string;
-      readonly claim?: string;
+      readonly invariant?: string;
       readonly about?: readonly string[];
       readonly earlier?: readonly number[];
       readonly operations?: readonly number[];
@@ -77,7 +77,7 @@ export interface Failure {
    */
   readonly kind: "invariant" | "eventually" | "misuse" | "exception" | "flood" | "undecided";
   /** The name of the broken promise, or what the node should have done. */
-  readonly claim: string;
+  readonly invariant: string;
   /** What happened instead, with real values. */
   readonly message: string;
   /** What the story is about, if the claim said so. */
@@ -98,19 +98,19 @@ export interface MessageFate {
   /** Added to the link's delay. */
   extraMs: number;
   /** A copy arrives this much after the delay of the link, or −1 for no copy. */
-  copyMs: number;
+  duplicateMs: number;
 }
 
 /** Decides which faults happen. Without an adversary, there are none. */
 export interface Adversary {
   /** What happens to the n-th message from one node to another (n = 0, 1, …). If undefined, it arrives after the link's delay. */
-  message(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined;
+  decideFate(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined;
   /** How many effects of the node's n-th handler happen before it crashes, or undefined for no crash. */
-  crash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined;
+  decideCrash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined;
   /** How long the n-th crash lasts. */
-  downMs(node: NodeId, n: number): number;
+  decideDownMs(node: NodeId, n: number): number;
   /** Which unsynced writes survive the n-th crash: bit i is the i-th of them. */
-  survivors(node: NodeId, n: number, unsyncedCount: number): number;
+  decideSurvivingWrites(node: NodeId, n: number, unsyncedCount: number): number;
 }
 
 /** The kernel reports a run to this. `cause` is the number that an earlier call returned, or −1. */

@@ -1,56 +1,61 @@
-import { resetRounds, stoppedAt } from "#lib/exercise";
+import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
 import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
 import { typeOf } from "./json.ts";
 import type { NodeId } from "./node.ts";
 import { nowRunning, trapped } from "./nondeterminism-traps.ts";
-import type { AnyNode, Pending } from "./options.ts";
+import type { AnyNode, PendingEvent } from "./options.ts";
 
 /** Why the run ends with this handler. */
-export type Fault = Pick<Failure, "kind" | "claim" | "message" | "error">;
+export type HandlerFailure = Pick<Failure, "kind" | "invariant" | "message" | "error">;
 
-export type Handled = { readonly effects: readonly Effect[] } | { readonly fault: Fault };
+export type HandlerResult = { readonly effects: readonly Effect[] } | { readonly failure: HandlerFailure };
 
 let atWork: object | undefined;
 
 /** Stands for the run whose node handles an event now. A node that is made meanwhile belongs to it. */
-export function runUserCode(): object | undefined {
+export function getCurrentRun(): object | undefined {
   return atWork;
 }
 
 /** Runs the handler of one event, and checks how it behaved. Exceptions of the kernel's own programs are thrown. */
-export function handle(actor: Actor, pending: Pending, nowMs: number, uncertaintyMs: number): Handled {
+export function runHandler(
+  actor: Actor,
+  pending: PendingEvent,
+  nowMs: number,
+  uncertaintyMs: number,
+): HandlerResult {
   const ctx = actor.ctx as RecordingContext;
   ctx.begin(actor.clock.read(nowMs), nowMs, uncertaintyMs);
-  if (actor.make === undefined) {
+  if (actor.createNode === undefined) {
     deliver(actor.node as AnyNode, ctx, pending);
     return { effects: ctx.end() };
   }
   trapped(); // What was trapped before is not this handler's.
-  resetRounds();
+  resetStepBudget();
   nowRunning(actor.name);
-  atWork = actor.run;
-  let fault: Fault | undefined;
+  atWork = actor.runToken;
+  let failure: HandlerFailure | undefined;
   try {
-    actor.node ??= actor.make(actor.life - 1);
+    actor.node ??= actor.createNode(actor.incarnation - 1);
     const returned = deliver(actor.node, ctx, pending);
-    if (isPromise(returned)) fault = promised(actor, pending);
+    if (isPromise(returned)) failure = promised(actor, pending);
   } catch (error) {
-    fault = thrown(actor, pending, error);
+    failure = thrown(actor, pending, error);
   }
   nowRunning(undefined);
   atWork = undefined;
   const effects = ctx.end();
   // Catching the error doesn't undo the misuse.
   const misuse = trapped();
-  const runaway = stoppedAt();
-  if (misuse) fault = misused(misuse.message, misuse);
-  else if (runaway !== undefined && !fault) fault = stopped(actor, runaway);
-  return fault ? { fault } : { effects };
+  const runaway = takeRunawayLocation();
+  if (misuse) failure = misused(misuse.message, misuse);
+  else if (runaway !== undefined && !failure) failure = stopped(actor, runaway);
+  return failure ? { failure } : { effects };
 }
 
-function deliver(node: AnyNode, ctx: RecordingContext, pending: Pending): unknown {
+function deliver(node: AnyNode, ctx: RecordingContext, pending: PendingEvent): unknown {
   switch (pending.kind) {
     case "message":
       return node.onMessage(ctx, pending.from as NodeId, pending.message);
@@ -65,30 +70,30 @@ function isPromise(value: unknown): boolean {
   return typeof (value as { then?: unknown } | undefined)?.then === "function";
 }
 
-function promised(actor: Actor, pending: Pending): Fault {
+function promised(actor: Actor, pending: PendingEvent): HandlerFailure {
   const handler = `${handlerOf(pending)} of ${actor.name}`;
   return misused(
     `${handler} returned a promise: a handler can't be async. Send a message or set a timer, and go on when the answer comes`,
   );
 }
 
-function misused(message: string, error?: unknown): Fault {
-  return { kind: "misuse", claim: "a node uses the library correctly", message, error };
+function misused(message: string, error?: unknown): HandlerFailure {
+  return { kind: "misuse", invariant: "a node uses the library correctly", message, error };
 }
 
-function thrown(actor: Actor, pending: Pending, error: unknown): Fault {
+function thrown(actor: Actor, pending: PendingEvent, error: unknown): HandlerFailure {
   const what = pending.kind === "message" ? ` of ${typeOf(pending.message)} from ${pending.from}` : "";
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
   const message = `${handlerOf(pending)}${what} on ${actor.name} threw ${text}`;
-  return { kind: "exception", claim: `${actor.name} handles every event`, message, error };
+  return { kind: "exception", invariant: `${actor.name} handles every event`, message, error };
 }
 
-function stopped(actor: Actor, where: string): Fault {
+function stopped(actor: Actor, where: string): HandlerFailure {
   const message = `A loop at ${where} had to be stopped, on ${actor.name}`;
-  return { kind: "exception", claim: `${actor.name} handles every event`, message, error: undefined };
+  return { kind: "exception", invariant: `${actor.name} handles every event`, message, error: undefined };
 }
 
-function handlerOf(pending: Pending): string {
+function handlerOf(pending: PendingEvent): string {
   if (pending.kind === "message") return "onMessage";
   return pending.kind === "timer" ? "onTimer" : "onStart";
 }

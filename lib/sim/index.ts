@@ -25,7 +25,7 @@
  * sim.runUntil(1000); // → Pong from n1 at 20 ms
  * ```
  */
-export { newActor } from "./actor.ts";
+export { createActor } from "./actor.ts";
 export type { Clock } from "./clock.ts";
 export { RecordingContext } from "./context.ts";
 export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
@@ -40,11 +40,11 @@ export type {
   SimEvent,
   Violation,
 } from "./events.ts";
-export { type Fault, type Handled, handle, runUserCode } from "./handler.ts";
-export { fieldsOf, type InspectedState, privateFields, snapshotOf } from "./inspect-state.ts";
-export { canonical, frozenCopy, type Json, MisuseError, timerKey } from "./json.ts";
+export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } from "./handler.ts";
+export { type InspectedState, inspectState, listFields, privateFields } from "./inspect-state.ts";
+export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
 export { app, type Context, type Node, type NodeId } from "./node.ts";
-export { NodeHarness, type Survivors } from "./node-harness.ts";
-export { installTraps, misuse } from "./nondeterminism-traps.ts";
-export type { AnyApplication, AnyNode, Application, Pending, SimulationOptions } from "./options.ts";
+export { NodeHarness, type SurvivingWrites } from "./node-harness.ts";
+export { installTraps, reportMisuse } from "./nondeterminism-traps.ts";
+export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
 export { Simulation } from "./simulation.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { privateFields, snapshotOf } from "./inspect-state.ts";
+import { inspectState, privateFields } from "./inspect-state.ts";
 
 test("fields are copied, whatever they are made of", () => {
   class Entry {
@@ -17,7 +17,7 @@ test("fields are copied, whatever they are made of", () => {
     late = Number.POSITIVE_INFINITY;
   }
   const node = new Replica();
-  const { fields, isOpaque } = snapshotOf(node);
+  const { fields, isOpaque } = inspectState(node);
   expect(fields).toEqual({
     votes: { Set: ["n1", "n2"] },
     byKey: { Map: [["k", { at: [1, 2] }]] },
@@ -35,14 +35,14 @@ test("two names of one object are not two objects, unless it cannot change", () 
   const frozen = Object.freeze({ type: "Put" });
   const circle: { self?: unknown } = {};
   circle.self = circle;
-  expect(snapshotOf({ a: shared, b: shared }).fields).toEqual({ a: { count: 1 }, b: { again: 0 } });
-  expect(snapshotOf({ a: frozen, b: frozen }).fields).toEqual({ a: frozen, b: frozen });
-  expect(snapshotOf({ circle }).fields).toEqual({ circle: { self: { again: 0 } } });
+  expect(inspectState({ a: shared, b: shared }).fields).toEqual({ a: { count: 1 }, b: { alias: 0 } });
+  expect(inspectState({ a: frozen, b: frozen }).fields).toEqual({ a: frozen, b: frozen });
+  expect(inspectState({ circle }).fields).toEqual({ circle: { self: { alias: 0 } } });
 });
 
 test("what may hold state and cannot be read is said to be there", () => {
-  expect(snapshotOf({ next: () => 1 })).toEqual({ fields: { next: "(a function)" }, isOpaque: true });
-  expect(snapshotOf({ of: new WeakMap() }).isOpaque).toBe(true);
+  expect(inspectState({ next: () => 1 })).toEqual({ fields: { next: "(a function)" }, isOpaque: true });
+  expect(inspectState({ of: new WeakMap() }).isOpaque).toBe(true);
 });
 
 test("private fields are seen where the class shows them, each class its own", () => {
@@ -59,5 +59,5 @@ test("private fields are seen where the class shows them, each class its own", (
       return { "#term": this.#term };
     }
   }
-  expect(snapshotOf(new Replica()).fields).toEqual({ open: true, "#term": 2, "#votes": 1 });
+  expect(inspectState(new Replica()).fields).toEqual({ open: true, "#term": 2, "#votes": 1 });
 });

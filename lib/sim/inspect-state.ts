@@ -14,17 +14,17 @@ export const privateFields: unique symbol = Symbol.for("workbook.privateFields")
 /**
  * A copy of a node's fields, for pictures and for comparing states. No verdict rests on it: a class can hide what it likes.
  * Maps, sets and objects of other classes are shown as `{ Map: [[key, value], …] }`, `{ Set: […] }` and `{ Name: { … } }`; an
- * object that was met before as `{ again: n }`, the n-th that the walk came to, because two names of one object are not two objects.
+ * object that was met before as `{ alias: n }`, the n-th that the walk came to, because two names of one object are not two objects.
  */
-export function snapshotOf(node: object): InspectedState {
+export function inspectState(node: object): InspectedState {
   const walk = new Walk();
   const fields: { [name: string]: unknown } = {};
-  for (const [name, value] of fieldsOf(node)) fields[name] = walk.copy(value);
+  for (const [name, value] of listFields(node)) fields[name] = walk.copy(value);
   return { fields, isOpaque: walk.isOpaque };
 }
 
 /** An object's own fields and, class by class, the private ones that it shows. */
-export function fieldsOf(object: object): [string, unknown][] {
+export function listFields(object: object): [string, unknown][] {
   const fields: [string, unknown][] = Object.entries(object);
   const shown = new Set<unknown>();
   for (let level = object; level !== null; level = Object.getPrototypeOf(level)) {
@@ -51,7 +51,7 @@ class Walk {
     // What is frozen, such as a message, is known by its value.
     if (!Object.isFrozen(value)) {
       const before = this.#met.get(value);
-      if (before !== undefined) return { again: before };
+      if (before !== undefined) return { alias: before };
       this.#met.set(value, this.#met.size);
     }
     return this.#copyObject(value);
@@ -68,7 +68,7 @@ class Walk {
       this.isOpaque = true;
     }
     const fields: { [name: string]: unknown } = {};
-    for (const [field, item] of fieldsOf(value)) fields[field] = this.copy(item);
+    for (const [field, item] of listFields(value)) fields[field] = this.copy(item);
     return name === "Object" ? fields : { [name]: fields };
   }
 }

@@ -3,7 +3,7 @@ export type Json = null | boolean | number | string | readonly Json[] | { readon
 
 /** A use of the library that can't work. The message says what happened, and what to do instead. */
 export class MisuseError extends Error {
-  override readonly name = "Misuse";
+  override readonly name = "MisuseError";
 }
 
 /** What a message or a timer is called in a sentence: its type. */
@@ -33,7 +33,7 @@ const deepest = 64;
 const notFinite = "look where it comes from: a sum with undefined, or a division by 0";
 
 /** The same as `jsonCopy`, with a whole sentence for the error. */
-export function frozenCopy<T>(value: T, what: string, where: () => string): T {
+export function copyAndFreeze<T>(value: T, what: string, where: () => string): T {
   try {
     return jsonCopy(value);
   } catch (error) {

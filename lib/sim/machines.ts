@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { type Actor, newActor } from "./actor.ts";
+import { type Actor, createActor } from "./actor.ts";
 import { RecordingContext } from "./context.ts";
 import { MisuseError } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
@@ -12,12 +12,12 @@ export class Machines {
 
   constructor({ nodes, applications = {}, seed }: SimulationOptions) {
     this.#seed = seed;
-    for (const [id, make] of Object.entries(nodes)) this.#add(newActor(id, this.#actors.size, make));
+    for (const [id, make] of Object.entries(nodes)) this.#add(createActor(id, this.#actors.size, make));
     for (const [id, program] of Object.entries(applications)) {
       const beside = this.#actors.get(id);
-      const actor = newActor(id, this.#actors.size, undefined, beside);
+      const actor = createActor(id, this.#actors.size, undefined, beside);
       actor.node = program;
-      if (beside) beside.beside = actor;
+      if (beside) beside.colocated = actor;
       this.#add(actor);
     }
     for (const actor of this.all()) {
@@ -39,18 +39,19 @@ export class Machines {
 
   /** Begins the next life. Returns false if the actor is up, or has begun another life since. */
   begin(actor: Actor, life: number): boolean {
-    if (actor.up || actor.life !== life) return false;
-    actor.up = true;
-    actor.life++;
+    if (actor.isUp || actor.incarnation !== life) return false;
+    actor.isUp = true;
+    actor.incarnation++;
     const { id, name, inApp } = actor;
-    const random = new Stream(this.#seed, "random", name, actor.life);
-    const knows = (to: NodeId) => (to === app ? !inApp && actor.beside !== undefined : this.#actors.has(to));
-    actor.ctx = new RecordingContext(id, random, actor.disk.safe.copy(), knows);
+    const random = new Stream(this.#seed, "random", name, actor.incarnation);
+    const knows = (to: NodeId) =>
+      to === app ? !inApp && actor.colocated !== undefined : this.#actors.has(to);
+    actor.ctx = new RecordingContext(id, random, actor.disk.durable.copy(), knows);
     return true;
   }
 
   #add(actor: Actor): void {
-    actor.run = this;
+    actor.runToken = this;
     this.#actors.set(actor.name, actor);
   }
 }

@@ -28,8 +28,8 @@ export class Network {
   /** Sends a message. Returns a sentence if the sender has flooded the network. */
   send(from: Actor, to: NodeId, message: unknown, print: number): string | undefined {
     const journal = this.#journal;
-    journal.mix(print, from.number);
-    const beside = from.beside as Actor;
+    journal.mix(print, from.index);
+    const beside = from.colocated as Actor;
     const isLocal = from.inApp || to === app || to === from.id;
     const target = !isLocal ? this.#machines.get(to) : to === app || from.inApp ? beside : from;
     const { now } = this.#agenda;
@@ -43,10 +43,10 @@ export class Network {
     if (tooMany(from, Math.floor(now / 1000))) {
       return `${from.name} sent 10,000 messages within one second of virtual time. The last one was ${typeOf(message)} to ${target.name}`;
     }
-    const { adversary, loses } = this.#options;
+    const { adversary, shouldDrop: loses } = this.#options;
     const lost =
       link.cut > 0 ? unreachable(from, target) : loses?.(from.id, to, message, n) ? lossNote : undefined;
-    const fate = lost ? undefined : adversary?.message(from.id, to, n, now);
+    const fate = lost ? undefined : adversary?.decideFate(from.id, to, n, now);
     if (lost || fate?.lost) {
       journal.add("lost", now, to, cause, from.id, message, lost ?? lossNote);
       return undefined;
@@ -54,8 +54,8 @@ export class Network {
     const delayMs = typeof this.#delayMs === "number" ? this.#delayMs : this.#delayMs(from.id, to);
     const atMs = now + delayMs + target.slowMs;
     this.#agenda.message(atMs + (fate?.extraMs ?? 0), target, from, message, cause);
-    if (fate && fate.copyMs >= 0) {
-      this.#agenda.message(atMs + fate.copyMs, target, from, message, cause);
+    if (fate && fate.duplicateMs >= 0) {
+      this.#agenda.message(atMs + fate.duplicateMs, target, from, message, cause);
     }
     return undefined;
   }
@@ -65,9 +65,9 @@ export class Network {
     const to = entry.actor as Actor;
     const from = entry.from as Actor;
     let why: string | undefined;
-    if (!to.up) why = `${to.name} is down`;
+    if (!to.isUp) why = `${to.name} is down`;
     else if (entry.life < 0) why = linkOf(from, to).cut > 0 ? unreachable(from, to) : undefined;
-    else if (!machineOf(to).up || machineOf(to).life !== entry.life) why = "died with the machine";
+    else if (!machineOf(to).isUp || machineOf(to).incarnation !== entry.life) why = "died with the machine";
     if (why === undefined) return true;
     this.#journal.add("lost", this.#agenda.now, to.name, entry.cause, from.name, entry.value, why);
     return false;

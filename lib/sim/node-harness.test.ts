@@ -38,7 +38,7 @@ test("a node alone answers a scripted peer, in the order of its effects", () => 
   const sent = n1.receive("c1", { type: "Add", by: 2 });
   expect(sent.map(({ to }) => to)).toEqual(["n2", "c1"]);
   expect(n1.effects.map(({ effect }) => effect)).toEqual(["write", "send", "sync", "send"]);
-  expect(n1.disk.cells.get("total")).toBe(2);
+  expect(n1.disk.records.get("total")).toBe(2);
 });
 
 test("what was written is seen before it is safe, and gone after a crash", () => {
@@ -49,9 +49,9 @@ test("what was written is seen before it is safe, and gone after a crash", () =>
   }
   const n1 = new NodeHarness<Message>(new Writer(), options);
   n1.receive("c1", { type: "Add", by: 2 });
-  expect([n1.disk.entries, n1.written.entries]).toEqual([[], [{ type: "Add", by: 2 }]]);
+  expect([n1.disk.entries, n1.bufferedDisk.entries]).toEqual([[], [{ type: "Add", by: 2 }]]);
   n1.crash();
-  expect(n1.written.entries).toEqual([]);
+  expect(n1.bufferedDisk.entries).toEqual([]);
 });
 
 test("timers run out in time, and again when they set themselves", () => {
@@ -81,7 +81,7 @@ test.each([
     const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
     const sent = n1.receiveAndCrash("c1", { type: "Add", by: 2 }, count, survive);
     expect(sent.length).toBe(sentCount);
-    expect(n1.disk.cells.get("total")).toBe(total);
+    expect(n1.disk.records.get("total")).toBe(total);
     n1.restart(new Adder());
     expect(n1.receive("c1", { type: "Add", by: 1 })[0]?.message).toEqual({
       type: "Total",
@@ -103,7 +103,7 @@ test("a crash while a timer runs out leaves what had happened before it, and no 
   const n1 = new NodeHarness<Message, "tick">(node, options);
   n1.receive("c1", { type: "Add", by: 1 });
   n1.fireAndCrash("tick", 3);
-  expect(Object.fromEntries(n1.disk.cells)).toEqual({ a: 1 });
+  expect(Object.fromEntries(n1.disk.records)).toEqual({ a: 1 });
   expect(n1.timers).toEqual([]);
 });
 
@@ -120,12 +120,12 @@ test.each([
   };
   const handling = new NodeHarness<Message>({ onMessage: write }, options);
   handling.receiveAndCrash("c1", { type: "Add", by: 1 }, 2, mask);
-  expect(Object.fromEntries(handling.disk.cells)).toEqual(expected);
+  expect(Object.fromEntries(handling.disk.records)).toEqual(expected);
   const node: Node<Message> = { onMessage() {}, onStart: write };
-  const starting = new NodeHarness<Message>(node, { ...options, isDown: true });
+  const starting = new NodeHarness<Message>(node, { ...options, startsDown: true });
   expect(() => starting.receive("c1", { type: "Add", by: 1 })).toThrow("call restart first");
   starting.restartAndCrash(node, 2, mask);
-  expect(Object.fromEntries(starting.disk.cells)).toEqual(expected);
+  expect(Object.fromEntries(starting.disk.records)).toEqual(expected);
 });
 
 test("a misuse comes out of the call, even if the node caught it", () => {
@@ -148,11 +148,16 @@ test("a misuse comes out of the call, even if the node caught it", () => {
 function afterCrash(mask: number, write: (disk: Disk) => void) {
   const node: Node<unknown> = { onMessage() {}, onStart: (ctx) => write(ctx.disk) };
   const survivors = () => mask;
-  const adversary = { message: () => undefined, crash: () => undefined, downMs: () => 0, survivors };
+  const adversary = {
+    decideFate: () => undefined,
+    decideCrash: () => undefined,
+    decideDownMs: () => 0,
+    decideSurvivingWrites: survivors,
+  };
   const sim = new Simulation({ seed: 1, nodes: { n1: () => node }, adversary });
   sim.runUntil(1);
   sim.crash("n1");
-  const { cells, entries, first } = sim.disk("n1");
+  const { records: cells, entries, first } = sim.disk("n1");
   return { cells: Object.fromEntries(cells), entries, first };
 }
 
@@ -183,7 +188,7 @@ test("a handler reads its own writes, and indexes of the log stay when its head 
     disk.log.truncate(3);
     disk.set({ gone: 1, kept: 2 });
     disk.set({ gone: undefined, kept: 3 });
-    seen = [disk.log.first, disk.log.end, disk.log.get(2), disk.log.get(0), disk.get("gone"), disk.cells()];
+    seen = [disk.log.first, disk.log.end, disk.log.get(2), disk.log.get(0), disk.get("gone"), disk.keys()];
     disk.sync();
   });
   expect(seen).toEqual([2, 3, "c", undefined, undefined, ["kept"]]);

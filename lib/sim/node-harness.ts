@@ -1,29 +1,29 @@
-import { resetRounds } from "#lib/exercise";
+import { resetStepBudget } from "#lib/exercise";
 import { Stream } from "#lib/random";
 import { RecordingContext } from "./context.ts";
 import { type DiskImage, DurableDisk } from "./disk.ts";
 import type { Effect } from "./events.ts";
-import { frozenCopy, MisuseError } from "./json.ts";
+import { copyAndFreeze, MisuseError } from "./json.ts";
 import { app, type Node, type NodeId } from "./node.ts";
 import { installTraps, nowRunning, trapped } from "./nondeterminism-traps.ts";
 import { timerName } from "./runaway-messages.ts";
 
 /** A message that the node has sent. */
-export interface Sent<Message> {
+export interface SentMessage<Message> {
   readonly to: NodeId;
   readonly message: Message;
 }
 
 /** A timer that is set. */
-export interface SetTimer<Timer> {
+export interface ScheduledTimer<Timer> {
   readonly timer: Timer;
   readonly atMs: number;
 }
 
 /** The unsynced writes that survive a crash: none, all, or those whose bit is set in the number. */
-export type Survivors = "none" | "all" | number;
+export type SurvivingWrites = "none" | "all" | number;
 
-export interface SoloOptions {
+export interface NodeHarnessOptions {
   readonly self: NodeId;
   /** The other nodes that it may send to. Its application, `app`, is always there. */
   readonly peers: readonly NodeId[];
@@ -31,7 +31,7 @@ export interface SoloOptions {
   readonly nowMs?: number;
   readonly seed?: number;
   /** If true, the node isn't started yet. `restart` or `restartAndCrash` is its first start. */
-  readonly isDown?: boolean;
+  readonly startsDown?: boolean;
 }
 
 /**
@@ -49,43 +49,43 @@ export class NodeHarness<Message, Timer = never> {
   /** Half the width of the interval of `ctx.clock()`, if the clock is no more wrong than that. */
   uncertaintyMs = 0;
   /** Everything sent since `clearSent`. */
-  sent: Sent<Message>[] = [];
+  sent: SentMessage<Message>[] = [];
   /** The effects of the last handler, in order. */
   effects: readonly Effect[] = [];
-  readonly #options: SoloOptions;
+  readonly #options: NodeHarnessOptions;
   readonly #disk = new DurableDisk();
-  readonly #timers = new Map<string, SetTimer<Timer>>();
+  readonly #timers = new Map<string, ScheduledTimer<Timer>>();
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
   #lives = 0;
 
-  constructor(node: Node<Message, Timer>, options: SoloOptions) {
+  constructor(node: Node<Message, Timer>, options: NodeHarnessOptions) {
     installTraps();
     this.#options = options;
     this.self = options.self;
     this.nowMs = options.nowMs ?? 0;
-    if (!options.isDown) this.restart(node);
+    if (!options.startsDown) this.restart(node);
   }
 
   /** What is safe on the disk. */
   get disk(): DiskImage {
-    return this.#disk.safe;
+    return this.#disk.durable;
   }
 
   /** The disk as the node itself reads it, with the writes that aren't safe yet. */
-  get written(): DiskImage {
-    const image = this.#disk.safe.copy();
+  get bufferedDisk(): DiskImage {
+    const image = this.#disk.durable.copy();
     for (const change of this.#disk.unsynced) image.apply(change);
     return image;
   }
 
   /** The timers that are set, the next one first. */
-  get timers(): SetTimer<Timer>[] {
+  get timers(): ScheduledTimer<Timer>[] {
     return [...this.#timers.values()].sort((a, b) => a.atMs - b.atMs);
   }
 
   /** A message arrives. */
-  receive(from: NodeId, message: Message): Sent<Message>[] {
+  receive(from: NodeId, message: Message): SentMessage<Message>[] {
     const copy = this.#copyOf(message);
     return this.#run((node, ctx) => node.onMessage(ctx, from, copy));
   }
@@ -97,20 +97,20 @@ export class NodeHarness<Message, Timer = never> {
         `${this.self} has not sent a message that should come first, so the test could not go on`,
       );
     }
-    return frozenCopy(message, "The test sent", () => `to ${this.self}`);
+    return copyAndFreeze(message, "The test sent", () => `to ${this.self}`);
   }
 
   /** A timer runs out now, even if the node hasn't set it, as an old timer may. */
-  fire(timer: Timer): Sent<Message>[] {
+  fire(timer: Timer): SentMessage<Message>[] {
     return this.#run((node, ctx) => node.onTimer?.(ctx, timer));
   }
 
   /** Lets time pass. Each timer runs out at its time. */
-  advance(ms: number): Sent<Message>[] {
+  advance(ms: number): SentMessage<Message>[] {
     const until = this.nowMs + ms;
-    const sent: Sent<Message>[] = [];
+    const sent: SentMessage<Message>[] = [];
     for (let fired = 0; ; fired++) {
-      let first: [key: string, SetTimer<Timer>] | undefined;
+      let first: [key: string, ScheduledTimer<Timer>] | undefined;
       for (const entry of this.#timers) if (!first || entry[1].atMs < first[1].atMs) first = entry;
       if (!first || first[1].atMs > until) break;
       if (fired > 10_000) {
@@ -128,8 +128,8 @@ export class NodeHarness<Message, Timer = never> {
   }
 
   /** The node crashes. It loses its memory, its timers, and the unsynced writes that don't survive. */
-  crash(survive: Survivors = "none"): void {
-    this.#disk.survive(survive === "none" ? 0 : survive === "all" ? -1 : survive);
+  crash(survive: SurvivingWrites = "none"): void {
+    this.#disk.crash(survive === "none" ? 0 : survive === "all" ? -1 : survive);
     this.#timers.clear();
     this.#node = undefined;
   }
@@ -139,8 +139,8 @@ export class NodeHarness<Message, Timer = never> {
     from: NodeId,
     message: Message,
     count: number,
-    survive: Survivors = "none",
-  ): Sent<Message>[] {
+    survive: SurvivingWrites = "none",
+  ): SentMessage<Message>[] {
     const copy = this.#copyOf(message);
     const sent = this.#run((node, ctx) => node.onMessage(ctx, from, copy), count);
     this.crash(survive);
@@ -148,19 +148,23 @@ export class NodeHarness<Message, Timer = never> {
   }
 
   /** A timer runs out, and the node crashes when the first `count` effects have happened. */
-  fireAndCrash(timer: Timer, count: number, survive: Survivors = "none"): Sent<Message>[] {
+  fireAndCrash(timer: Timer, count: number, survive: SurvivingWrites = "none"): SentMessage<Message>[] {
     const sent = this.#run((node, ctx) => node.onTimer?.(ctx, timer), count);
     this.crash(survive);
     return sent;
   }
 
   /** Starts the node again: a new object gets the disk, and `onStart` runs. */
-  restart(node: Node<Message, Timer>): Sent<Message>[] {
+  restart(node: Node<Message, Timer>): SentMessage<Message>[] {
     return this.#start(node);
   }
 
   /** The same, and the node crashes again when the first `count` effects of `onStart` have happened. */
-  restartAndCrash(node: Node<Message, Timer>, count: number, survive: Survivors = "none"): Sent<Message>[] {
+  restartAndCrash(
+    node: Node<Message, Timer>,
+    count: number,
+    survive: SurvivingWrites = "none",
+  ): SentMessage<Message>[] {
     const sent = this.#start(node, count);
     this.crash(survive);
     return sent;
@@ -170,21 +174,21 @@ export class NodeHarness<Message, Timer = never> {
     this.sent = [];
   }
 
-  #start(node: Node<Message, Timer>, effectCount?: number): Sent<Message>[] {
+  #start(node: Node<Message, Timer>, effectCount?: number): SentMessage<Message>[] {
     this.#node = node;
     const random = new Stream(this.#options.seed ?? 1, "random", this.self, ++this.#lives);
     const known = new Set([...this.#options.peers, this.self, app]);
-    this.#ctx = new RecordingContext(this.self, random, this.#disk.safe.copy(), (id) => known.has(id));
+    this.#ctx = new RecordingContext(this.self, random, this.#disk.durable.copy(), (id) => known.has(id));
     return this.#run((started, ctx) => started.onStart?.(ctx), effectCount);
   }
 
   #run(
     handle: (node: Node<Message, Timer>, ctx: RecordingContext) => unknown,
     effectCount?: number,
-  ): Sent<Message>[] {
+  ): SentMessage<Message>[] {
     if (!this.#node || !this.#ctx) throw new MisuseError(`${this.self} has crashed: call restart first`);
     this.#ctx.begin(this.nowMs + this.clockErrorMs, this.nowMs, this.uncertaintyMs);
-    resetRounds();
+    resetStepBudget();
     // An earlier misuse doesn't belong to this handler.
     trapped();
     nowRunning(this.self);

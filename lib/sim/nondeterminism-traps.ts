@@ -21,7 +21,7 @@ export function trapped(): MisuseError | undefined {
 }
 
 /** Notes a misuse, so that a handler can't hide it by catching it. Returns the error to throw. */
-export function misuse(message: string): MisuseError {
+export function reportMisuse(message: string): MisuseError {
   noticed ??= new MisuseError(message);
   return noticed;
 }
@@ -57,7 +57,7 @@ export function installTraps(): void {
     if (holder === undefined || typeof original !== "function") continue;
     const label = object === "" ? name : `${object}.${name}`;
     const guarded = function (this: unknown, ...args: unknown[]): unknown {
-      if (running !== undefined) throw misuse(`${running} called ${label}: use ${remedy}`);
+      if (running !== undefined) throw reportMisuse(`${running} called ${label}: use ${remedy}`);
       return Reflect.apply(original, this, args);
     };
     // Properties of the original function, such as setTimeout's promisify, must still be there.
@@ -88,7 +88,7 @@ function trapDate(): void {
   const guarded = new Proxy(original, {
     construct(target, args, newTarget) {
       if (running !== undefined && args.length === 0) {
-        throw misuse(
+        throw reportMisuse(
           `${running} called new Date(): use ctx.now to read this node's clock, because a run has virtual time`,
         );
       }

@@ -34,11 +34,11 @@ export interface SimulationOptions {
   /** Half the width of the interval that `ctx.clock()` gives; 0 unless told. */
   readonly uncertaintyMs?: number;
   /** Says of the n-th message from one node to another that it is lost. For a scenario that needs just that. */
-  readonly loses?: (from: NodeId, to: NodeId, message: unknown, n: number) => boolean;
+  readonly shouldDrop?: (from: NodeId, to: NodeId, message: unknown, n: number) => boolean;
 }
 
 /** What `next` hands out: an event that waits for its handler's effects. */
-export interface Pending {
+export interface PendingEvent {
   readonly kind: "start" | "restart" | "message" | "timer";
   readonly node: NodeId;
   readonly inApp: boolean;

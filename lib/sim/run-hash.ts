@@ -38,8 +38,8 @@ export class RunHash {
   }
 
   /** Records a node's memory after the event of the current row. */
-  state({ name, make, node, disk }: Actor): void {
-    if (make) this.#recorder?.state?.(this.row, name, node, disk.safe);
+  state({ name, createNode: make, node, disk }: Actor): void {
+    if (make) this.#recorder?.state?.(this.row, name, node, disk.durable);
   }
 }
 

@@ -167,14 +167,14 @@ test.each([0, 1, 2, 3, 4])("a crash after %i effects leaves exactly those", (cou
       c1: { onStart: (ctx) => ctx.send("n1", { type: "Go" }), onMessage: (_, __, m) => void got.push(m) },
     },
     adversary: {
-      message: () => undefined,
-      crash: (_node, n) => (n === 1 ? count : undefined),
-      downMs: () => 0,
-      survivors: () => 0b10,
+      decideFate: () => undefined,
+      decideCrash: (_node, n) => (n === 1 ? count : undefined),
+      decideDownMs: () => 0,
+      decideSurvivingWrites: () => 0b10,
     },
   });
   sim.runUntil(1000);
-  const { cells } = sim.disk("n1");
+  const { records: cells } = sim.disk("n1");
   expect(got.length).toBe(count >= 4 ? 1 : 0);
   // Before the sync, only the write whose bit is set survives: the disk may reorder them.
   if (count < 2) expect([...cells]).toEqual([]);
@@ -232,7 +232,7 @@ test("a cut link loses what is sent, a mended one carries it", () => {
   const sim = pingPong(1);
   sim.runUntil(105);
   const before = sim.eventCount;
-  sim.cut("n1", "c1");
+  sim.blockLink("n1", "c1");
   sim.runUntil(500);
   expect(sim.eventCount - before).toBeLessThanOrEqual(1);
 });
@@ -271,7 +271,7 @@ test("a broken claim stops the run, and can say what its story is about", () => 
       return sim.failure;
     },
   );
-  const expected = { kind: "invariant", claim: "few pongs", message: "three pongs are too many", ms: 60 };
+  const expected = { kind: "invariant", invariant: "few pongs", message: "three pongs are too many", ms: 60 };
   expect(claims).toEqual([
     expect.objectContaining(expected),
     expect.objectContaining({ ...expected, about: ["Pong"] }),

@@ -1,16 +1,16 @@
-import { hashText } from "#lib/random";
+import { hashString } from "#lib/random";
 import { type Actor, linkOf } from "./actor.ts";
 import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
 import { type Entry, EventQueue, happeningOf, type QueuedEvent } from "./event-queue.ts";
 import type { Effect, Failure, Invariant, Violation } from "./events.ts";
-import { handle } from "./handler.ts";
+import { runHandler } from "./handler.ts";
 import { Machines } from "./machines.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
 import { installTraps } from "./nondeterminism-traps.ts";
-import type { Pending, SimulationOptions } from "./options.ts";
+import type { PendingEvent, SimulationOptions } from "./options.ts";
 import { RunHash } from "./run-hash.ts";
 import { floodText, stuckText } from "./runaway-messages.ts";
 
@@ -51,7 +51,7 @@ export class Simulation {
     this.#world = new EffectExecutor(this.#agenda, this.#journal, this.#network);
     const actors = [...this.#machines.all()];
     this.ids = actors.filter((actor) => !actor.inApp).map((actor) => actor.id);
-    this.nodeIds = actors.filter((actor) => actor.make).map((actor) => actor.id);
+    this.nodeIds = actors.filter((actor) => actor.createNode).map((actor) => actor.id);
     for (const actor of actors) this.#agenda.start(0, actor);
   }
 
@@ -67,11 +67,11 @@ export class Simulation {
 
   /** The safe contents of a node's disk. Don't change them. */
   disk(id: NodeId): DiskImage {
-    return this.#machines.get(id).disk.safe;
+    return this.#machines.get(id).disk.durable;
   }
 
   isUp(id: NodeId): boolean {
-    return this.#machines.get(id).up;
+    return this.#machines.get(id).isUp;
   }
 
   /** Handles the next event. Returns false if there is none until this time, or if the run has failed. */
@@ -79,9 +79,9 @@ export class Simulation {
     const pending = this.next(untilMs);
     if (pending === undefined) return false;
     const actor = (this.#entry as Entry).actor as Actor;
-    const handled = handle(actor, pending, this.now, this.#options.uncertaintyMs ?? 0);
+    const handled = runHandler(actor, pending, this.now, this.#options.uncertaintyMs ?? 0);
     if ("effects" in handled) this.apply(handled.effects);
-    else this.#fail(handled.fault);
+    else this.#fail(handled.failure);
     return this.failure === undefined;
   }
 
@@ -104,7 +104,7 @@ export class Simulation {
    * The next event that a node must handle; `apply` goes on from there with the effects of its handler, wherever that ran.
    * Undefined when nothing is left until then, or the run has failed.
    */
-  next(untilMs = Number.POSITIVE_INFINITY): Pending | undefined {
+  next(untilMs = Number.POSITIVE_INFINITY): PendingEvent | undefined {
     while (this.failure === undefined) {
       const entry = this.#agenda.pop(untilMs);
       if (entry === undefined) return undefined;
@@ -113,7 +113,7 @@ export class Simulation {
       if (this.#atThisTime > eventsAtOneTime) return this.#stuck(entry);
       this.#entry = entry;
       this.#event = this.#open(entry);
-      if (this.#event) return this.#event as Pending;
+      if (this.#event) return this.#event as PendingEvent;
     }
     return undefined;
   }
@@ -124,10 +124,10 @@ export class Simulation {
     const { order, actor } = this.#entry as Entry & { actor: Actor };
     this.#event = undefined;
     // A program of the kernel does not crash.
-    const adversary = actor.make && this.#options.adversary;
-    const crashAfter = adversary?.crash(actor.id, actor.handlerCount++, effects.length, this.now);
+    const adversary = actor.createNode && this.#options.adversary;
+    const crashAfter = adversary?.decideCrash(actor.id, actor.handlerCount++, effects.length, this.now);
     const happened = crashAfter === undefined ? effects : effects.slice(0, crashAfter);
-    this.#journal.mix(actor.number, order ^ this.now);
+    this.#journal.mix(actor.index, order ^ this.now);
     this.#perform(actor, happened, event);
     this.#journal.state(actor);
     event.effects = happened;
@@ -148,15 +148,15 @@ export class Simulation {
   /** Starts a crashed node again now. */
   restart(id: NodeId): void {
     const actor = this.#machines.get(id);
-    if (!actor.up && actor.life > 0) this.#agenda.start(this.now, actor);
+    if (!actor.isUp && actor.incarnation > 0) this.#agenda.start(this.now, actor);
   }
 
   /** Until `mend`, all messages from one node to the other are lost. Two cuts need two mends. */
-  cut(from: NodeId, to: NodeId): void {
+  blockLink(from: NodeId, to: NodeId): void {
     linkOf(this.#machines.get(from), this.#machines.get(to)).cut++;
   }
 
-  mend(from: NodeId, to: NodeId): void {
+  unblockLink(from: NodeId, to: NodeId): void {
     const link = linkOf(this.#machines.get(from), this.#machines.get(to));
     if (link.cut > 0) link.cut--;
   }
@@ -164,18 +164,18 @@ export class Simulation {
   /** Pauses the node until `resume`. Messages wait, and timers run out late. */
   pause(id: NodeId): void {
     const actor = this.#machines.get(id);
-    if (actor.up) actor.paused ??= [];
+    if (actor.isUp) actor.deferred ??= [];
   }
 
   resume(id: NodeId): void {
     const actor = this.#machines.get(id);
-    const waiting = actor.paused ?? [];
-    actor.paused = undefined;
+    const waiting = actor.deferred ?? [];
+    actor.deferred = undefined;
     for (const entry of waiting) this.#agenda.again(entry);
   }
 
   /** Each message to the node takes this much longer. */
-  slow(id: NodeId, byMs: number): void {
+  slowDown(id: NodeId, byMs: number): void {
     this.#machines.get(id).slowMs = byMs;
   }
 
@@ -195,8 +195,8 @@ export class Simulation {
   }
 
   /** Stops the run, because a promise is broken. */
-  violate(claim: string, message: string, kind: Failure["kind"] = "invariant"): void {
-    this.#fail({ kind, claim, message });
+  reportViolation(claim: string, message: string, kind: Failure["kind"] = "invariant"): void {
+    this.#fail({ kind, invariant: claim, message });
   }
 
   /** What a node has to handle now; undefined if it is nothing for a node, or must wait. */
@@ -210,8 +210,8 @@ export class Simulation {
     if (kind === "start") return this.#start(actor, entry.life);
     const isDue = kind === "message" ? this.#network.arrives(entry) : this.#runsOut(entry, actor);
     if (!isDue) return undefined;
-    if (actor.paused) {
-      actor.paused.push(entry);
+    if (actor.deferred) {
+      actor.deferred.push(entry);
       return undefined;
     }
     this.#journal.row = this.#journal.add(kind, this.now, actor.name, entry.cause, entry.from?.name, value);
@@ -221,7 +221,7 @@ export class Simulation {
   }
 
   #runsOut(entry: Entry, actor: Actor): boolean {
-    return actor.up && actor.timers.get(entry.key) === entry;
+    return actor.isUp && actor.timers.get(entry.key) === entry;
   }
 
   #start(actor: Actor, life: number): QueuedEvent | undefined {
@@ -234,22 +234,22 @@ export class Simulation {
   /** The adversary also decides when its crash ends. */
   #crash(id: NodeId, note: string, comesBack = true): void {
     const actor = this.#machines.get(id);
-    if (!actor.up || !actor.make) return;
+    if (!actor.isUp || !actor.createNode) return;
     const { adversary } = this.#options;
     const n = actor.crashCount++;
     const unsynced = actor.disk.unsynced.length;
-    actor.disk.survive(unsynced > 0 ? (adversary?.survivors(id, n, unsynced) ?? 0) : 0);
-    actor.up = false;
+    actor.disk.crash(unsynced > 0 ? (adversary?.decideSurvivingWrites(id, n, unsynced) ?? 0) : 0);
+    actor.isUp = false;
     actor.node = undefined;
-    actor.paused = undefined;
+    actor.deferred = undefined;
     actor.timers.clear();
     const journal = this.#journal;
     journal.row = journal.add("crash", this.now, actor.name, journal.row, undefined, undefined, note);
-    journal.mix(hashText("crash", actor.number), this.now);
+    journal.mix(hashString("crash", actor.index), this.now);
     journal.state(actor);
     this.#report(happeningOf("crash", this.now, actor));
-    this.#tellOfCrash(actor.beside);
-    const downMs = comesBack ? (adversary?.downMs(id, n) ?? 0) : 0;
+    this.#tellOfCrash(actor.colocated);
+    const downMs = comesBack ? (adversary?.decideDownMs(id, n) ?? 0) : 0;
     if (downMs > 0) this.#agenda.start(this.now + downMs, actor);
   }
 
@@ -257,7 +257,7 @@ export class Simulation {
     const claim = "a node sends no more than the network can carry";
     for (let i = 0; i < effects.length; i++) {
       const flood = this.#world.perform(actor, effects[i] as Effect);
-      if (flood) this.#fail({ kind: "flood", claim, message: floodText(flood, event) });
+      if (flood) this.#fail({ kind: "flood", invariant: claim, message: floodText(flood, event) });
     }
   }
 
@@ -281,11 +281,11 @@ export class Simulation {
   #judge({ name }: Invariant, broken?: Violation): void {
     if (broken === undefined) return;
     const { text, isUndecided, ...rest } = typeof broken === "string" ? { text: broken } : broken;
-    this.#fail({ kind: isUndecided ? "undecided" : "invariant", claim: name, message: text, ...rest });
+    this.#fail({ kind: isUndecided ? "undecided" : "invariant", invariant: name, message: text, ...rest });
   }
 
   #stuck(entry: Entry): undefined {
-    this.#fail({ kind: "flood", claim: "time goes on", message: stuckText(entry) });
+    this.#fail({ kind: "flood", invariant: "time goes on", message: stuckText(entry) });
   }
 
   #fail(failure: Omit<Failure, "eventIndex" | "ms">): void {

@@ -3,7 +3,7 @@ import type { Assignment, Insert, Row, Select, Statement, Update } from "./state
 import { Tokenizer } from "./tokenizer.ts";
 
 /**
- * The statements of a transaction, without the BEGIN and the COMMIT around them. Throws a Misuse if it can't read the text.
+ * The statements of a transaction, without the BEGIN and the COMMIT around them. Throws a MisuseError if it can't read the text.
  *
  * The column with the primary key is always called `id`, and ids are texts: `WHERE id = 7` finds the row with the id "7".
  */

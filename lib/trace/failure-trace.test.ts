@@ -70,7 +70,7 @@ const storing = scenario<Exercise>({
 
 function traced(deviations: InjectedFault[]): { trace: Trace; deviations: InjectedFault[] } {
   const trace = new Trace({ states: true });
-  run(storing, { Store }, { seed: 1, deviations, recorder: trace });
+  run(storing, { Store }, { seed: 1, injectedFaults: deviations, recorder: trace });
   return { trace, deviations };
 }
 

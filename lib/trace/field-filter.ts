@@ -48,14 +48,14 @@ export class ShownFields {
   #write(change: DiskWrite): DiskWrite | undefined {
     if (change.write === "append") return { ...change, entry: this.#message(change.entry) as never };
     if (change.write !== "set") return change;
-    const cells = Object.entries(change.cells).flatMap(([name, value]): [string, unknown][] => {
+    const cells = Object.entries(change.records).flatMap(([name, value]): [string, unknown][] => {
       // A cell may carry what it is about in its name: "row/x".
       if (name.split("/").some((piece) => this.#has(piece))) return [[name, value]];
       const found = this.#fields(value);
       const [first, ...others] = Object.values(found);
       return first === undefined ? [] : [[name, others.length === 0 ? first : found]];
     });
-    return cells.length === 0 ? undefined : { ...change, cells: Object.fromEntries(cells) as never };
+    return cells.length === 0 ? undefined : { ...change, records: Object.fromEntries(cells) as never };
   }
 
   #message(message: unknown): unknown {

@@ -103,9 +103,9 @@ export function doneText(row: TraceRow): string {
 function writeText(change: DiskWrite): string {
   switch (change.write) {
     case "set":
-      return `writes ${formatFields(change.cells) || "nothing"}`;
+      return `writes ${formatFields(change.records) || "nothing"}`;
     case "delete":
-      return `deletes ${change.cells.join(", ")}${Object.keys(change.set).length ? ` and writes ${formatFields(change.set)}` : ""}`;
+      return `deletes ${change.records.join(", ")}${Object.keys(change.set).length ? ` and writes ${formatFields(change.set)}` : ""}`;
     case "append":
       return `appends ${formatMessage(change.entry)}`;
     case "truncate":

@@ -55,7 +55,7 @@ export class States {
   }
 }
 
-function contentsOf({ cells, entries, first }: DiskImage): Map<string, Json> {
+function contentsOf({ records: cells, entries, first }: DiskImage): Map<string, Json> {
   const contents = new Map(cells);
   for (const [i, entry] of entries.entries()) contents.set(`log[${first + i}]`, entry);
   return contents;

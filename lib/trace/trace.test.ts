@@ -28,11 +28,11 @@ function traced(trace: Trace): Simulation {
     onMessage() {},
   };
   const adversary = {
-    message: (_from: NodeId, to: NodeId, n: number) =>
-      to === "n1" ? { lost: n === 1, extraMs: 0, copyMs: n === 0 ? 30 : -1 } : undefined,
-    crash: (_node: NodeId, n: number) => (n === 2 ? 1 : undefined),
-    downMs: () => 50,
-    survivors: () => 0,
+    decideFate: (_from: NodeId, to: NodeId, n: number) =>
+      to === "n1" ? { lost: n === 1, extraMs: 0, duplicateMs: n === 0 ? 30 : -1 } : undefined,
+    decideCrash: (_node: NodeId, n: number) => (n === 2 ? 1 : undefined),
+    decideDownMs: () => 50,
+    decideSurvivingWrites: () => 0,
   };
   return new Simulation({
     seed: 1,
@@ -61,7 +61,7 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
   const trace = new Trace();
   const sim = traced(trace);
   sim.runUntil(35);
-  sim.violate("claim", "z = 9 was lost");
+  sim.reportViolation("claim", "z = 9 was lost");
   expect(formatTrace(trace, { maxLines: 1 })).toEqual([
     "     … 5 of 6 lines omitted",
     expect.stringContaining("  6  "),

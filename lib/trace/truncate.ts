@@ -31,9 +31,9 @@ export function fitWrite(change: DiskWrite, width: number, about: Subjects): str
   const none: Subjects = new Set();
   switch (change.write) {
     case "set":
-      return `writes ${fitFields(change.cells, width - 7, about, none, true) || "nothing"}`;
+      return `writes ${fitFields(change.records, width - 7, about, none, true) || "nothing"}`;
     case "delete": {
-      const cells = change.cells.join(", ");
+      const cells = change.records.join(", ");
       const most = Math.max(12, Math.floor(width / 2));
       const gone = `deletes ${cells.length > most ? `${cells.slice(0, most - 1)}…` : cells}`;
       if (Object.keys(change.set).length === 0) return gone;
@@ -105,8 +105,8 @@ export function isAboutWrite(change: DiskWrite, about: Subjects): boolean {
 }
 
 function namesIn(change: DiskWrite): string[] {
-  if (change.write === "set") return Object.keys(change.cells);
-  return change.write === "delete" ? [...change.cells, ...Object.keys(change.set)] : [];
+  if (change.write === "set") return Object.keys(change.records);
+  return change.write === "delete" ? [...change.records, ...Object.keys(change.set)] : [];
 }
 
 function holds(value: unknown, about: Subjects): boolean {

@@ -53,7 +53,7 @@ export class Follower implements Node<StreamMessage, "ask"> {
   }
 
   #replace(ctx: FollowerContext, { at, rows }: Snapshot): void {
-    const old = ctx.disk.cells(rowCell("")).map((cell) => [cell, undefined]);
+    const old = ctx.disk.keys(rowCell("")).map((cell) => [cell, undefined]);
     this.#save(ctx, { ...Object.fromEntries(old), ...cellsOf(rows) }, at);
   }
 

@@ -20,7 +20,7 @@ export function keepHint(ctx: ReplicaContext, config: ReplicaConfig, from: NodeI
   const cell = hintCell(home, key);
   const mine = ctx.disk.get<Row>(cell);
   // Only the first sets the timer: a hint every few ms must not put it off forever.
-  if (ctx.disk.cells("hint/").length === 0) ctx.setTimer({ type: "HandOff" }, config.handOffMs);
+  if (ctx.disk.keys("hint/").length === 0) ctx.setTimer({ type: "HandOff" }, config.handOffMs);
   if (isNewer(version, mine?.version ?? null)) {
     ctx.disk.set(cell, { key, version, value });
     ctx.disk.sync();
@@ -30,12 +30,12 @@ export function keepHint(ctx: ReplicaContext, config: ReplicaConfig, from: NodeI
 
 /** The newest row of a key among the hints: a spare answers with it in place of the replica. */
 export function hintedRow(ctx: ReplicaContext, key: string): Row | null {
-  const hints = ctx.disk.cells("hint/").map((cell) => ctx.disk.get<Row>(cell)!);
+  const hints = ctx.disk.keys("hint/").map((cell) => ctx.disk.get<Row>(cell)!);
   return newest(hints.filter((row) => row.key === key));
 }
 
 export function handOff(ctx: ReplicaContext, config: ReplicaConfig): void {
-  const cells = ctx.disk.cells("hint/");
+  const cells = ctx.disk.keys("hint/");
   for (const cell of cells) {
     const home = cell.split("/")[1] as NodeId;
     ctx.send(home, { type: "Store", ...ctx.disk.get<Row>(cell)! });

@@ -212,7 +212,7 @@ export class Server implements Node<ServerMessage, Resend> {
   #drop(ctx: ServerContext, from: NodeId, { shard, version }: Step): void {
     const now = held(ctx, shard);
     if (now?.state === "frozen" && now.version === version) {
-      const cells = [...ctx.disk.cells(rowCell(shard, "")), ...ctx.disk.cells(sessionCell(shard, ""))];
+      const cells = [...ctx.disk.keys(rowCell(shard, "")), ...ctx.disk.keys(sessionCell(shard, ""))];
       const gone = Object.fromEntries(cells.map((cell) => [cell, undefined]));
       // That it is gone, and since when, is remembered: a late word of an old move must not bring it back.
       ctx.disk.set({ ...gone, [heldCell(shard)]: { state: "gone", version } });
@@ -236,7 +236,7 @@ function hold(ctx: ServerContext, shard: ShardId, now: Held): void {
 }
 
 function heldShards(ctx: ServerContext): ShardId[] {
-  return ctx.disk.cells(heldCell("")).map((cell) => cell.slice(heldCell("").length));
+  return ctx.disk.keys(heldCell("")).map((cell) => cell.slice(heldCell("").length));
 }
 
 function isMoving(now: Held | undefined): boolean {
@@ -244,9 +244,9 @@ function isMoving(now: Held | undefined): boolean {
 }
 
 function rowsOf(ctx: ServerContext, shard: ShardId): Row[] {
-  return ctx.disk.cells(rowCell(shard, "")).map((cell) => ctx.disk.get<Row>(cell)!);
+  return ctx.disk.keys(rowCell(shard, "")).map((cell) => ctx.disk.get<Row>(cell)!);
 }
 
 function sessionsOf(ctx: ServerContext, shard: ShardId): Session[] {
-  return ctx.disk.cells(sessionCell(shard, "")).map((cell) => ctx.disk.get<Session>(cell)!);
+  return ctx.disk.keys(sessionCell(shard, "")).map((cell) => ctx.disk.get<Session>(cell)!);
 }

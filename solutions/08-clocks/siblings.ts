@@ -64,7 +64,7 @@ export class Store implements Node<StoreMessage, Wake> {
   }
 
   onTimer(ctx: Context<StoreMessage, Wake>): void {
-    for (const key of ctx.disk.cells()) this.#share(ctx, key);
+    for (const key of ctx.disk.keys()) this.#share(ctx, key);
     ctx.setTimer({ type: "Tell" }, this.#config.shareMs);
   }
 

@@ -40,7 +40,7 @@ export class Coordinator implements Node<CoordinatorMessage, Wake> {
     this.#life = (ctx.disk.get<number>("life") ?? 0) + 1;
     ctx.disk.set("life", this.#life);
     ctx.disk.sync();
-    for (const cell of ctx.disk.cells(commitCell(""))) {
+    for (const cell of ctx.disk.keys(commitCell(""))) {
       const id = cell.slice(commitCell("").length);
       this.#unacknowledged.set(id, new Set(ctx.disk.get<NodeId[]>(cell)));
       this.#announce(ctx, id);

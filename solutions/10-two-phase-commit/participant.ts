@@ -38,7 +38,7 @@ export class Participant implements Node<ParticipantMessage, Ask> {
   }
 
   onStart(ctx: ParticipantContext): void {
-    for (const cell of ctx.disk.cells(knownCell(""))) {
+    for (const cell of ctx.disk.keys(knownCell(""))) {
       const id = cell.slice(knownCell("").length);
       if (known(ctx, id)?.state === "in doubt") this.#askLater(ctx, id);
     }
@@ -161,7 +161,7 @@ function known(ctx: ParticipantContext, id: TransactionId): Known | undefined {
 }
 
 function lockedAccounts(ctx: ParticipantContext): Set<string> {
-  const all = ctx.disk.cells(knownCell("")).map((cell) => ctx.disk.get<Known>(cell)!);
+  const all = ctx.disk.keys(knownCell("")).map((cell) => ctx.disk.get<Known>(cell)!);
   const works = all.flatMap((transaction) => (transaction.state === "in doubt" ? transaction.work : []));
   return new Set(works.map(({ account }) => account));
 }

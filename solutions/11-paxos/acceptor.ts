@@ -19,7 +19,7 @@ export class Acceptor implements Node<AcceptorMessage> {
     ctx.disk.set("promised", ballot);
     ctx.disk.sync();
     const accepted = ctx.disk
-      .cells("slot/")
+      .keys("slot/")
       .map((cell) => ctx.disk.get<Proposal>(cell)!)
       .filter(({ slot }) => slot >= from);
     ctx.send(proposer, { type: "Promised", ballot, accepted });

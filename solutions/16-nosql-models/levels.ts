@@ -38,7 +38,7 @@ export class LeveledStore implements Node<StoreMessage> {
   }
 
   onStart({ disk }: StoreContext): void {
-    this.#segments = disk.cells("about/").map((cell) => disk.get<About>(cell)!);
+    this.#segments = disk.keys("about/").map((cell) => disk.get<About>(cell)!);
     for (let i = disk.log.first; i < disk.log.end; i++) this.#memtable.set(...disk.log.get<Pair>(i)!);
   }
 

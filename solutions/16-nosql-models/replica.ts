@@ -78,7 +78,7 @@ export class Replica implements Node<ReplicaMessage, "sync"> {
   #offer(ctx: ReplicaContext, peer: NodeId): void {
     const [from, upTo] = [this.#hasUpTo(ctx, peer), ctx.disk.get<number>("changes") ?? 0];
     if (from === upTo) return;
-    const changed = ctx.disk.cells("document/").flatMap((cell): Named[] => {
+    const changed = ctx.disk.keys("document/").flatMap((cell): Named[] => {
       const { leaves, change } = ctx.disk.get<Entry>(cell)!;
       if (change <= from) return [];
       return [{ id: cell.slice("document/".length), revisions: leaves.map(({ line }) => line[0]!) }];

@@ -24,7 +24,7 @@ export class Store implements Node<StoreMessage> {
   }
 
   onStart({ disk }: StoreContext): void {
-    const abouts = disk.cells("about/").map((cell) => disk.get<About>(cell)!);
+    const abouts = disk.keys("about/").map((cell) => disk.get<About>(cell)!);
     this.#segments = abouts.sort((a, b) => b.number - a.number);
     for (let i = disk.log.first; i < disk.log.end; i++) this.#memtable.set(...disk.log.get<Pair>(i)!);
   }

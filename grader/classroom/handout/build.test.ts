@@ -151,7 +151,7 @@ test("some chapters are handed out, and the others are not mentioned", async () 
 
 test("a secret line is found alone, inside of a line, in other encodings, and not when lib has it", () => {
   const line = "const median = keys[Math.floor(keys.length / 2)];";
-  const open = "export function resetRounds(): void {";
+  const open = "export function resetStepBudget(): void {";
   const secrets = new SecretLines(
     new Map([
       [line, "solutions/a.ts"],

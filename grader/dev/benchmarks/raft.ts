@@ -1,5 +1,5 @@
 import { explore } from "#lib/explore";
-import { type Cluster, type RunSetting, run, type Scenario } from "#lib/nemesis";
+import { type Cluster, run, type Scenario, type ScenarioContext } from "#lib/nemesis";
 import { Trace } from "#lib/trace";
 import type { Exercise } from "#protocol/12-raft";
 import * as solution from "../../../solutions/12-raft/index.ts";
@@ -52,7 +52,7 @@ function all(list: readonly Scenario<Exercise>[], seeds: number): { events: numb
 }
 
 /** The cost that remains without any checks. */
-function withoutInvariants(setting: RunSetting): Cluster<Exercise> {
+function withoutInvariants(setting: ScenarioContext): Cluster<Exercise> {
   return { ...scenarios.nemesisFive.build(setting), invariants: [] };
 }
 

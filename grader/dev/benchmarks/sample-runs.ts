@@ -1,4 +1,4 @@
-import { type Replay, replayString, run, type Scenario, shrink } from "#lib/nemesis";
+import { formatReplay, type ReplaySpec, run, type Scenario, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
 import type { Bar, ViewerData } from "../../replay/viewer/data.ts";
@@ -43,12 +43,12 @@ export async function buildSampleRun(name: SampleName, isShrunk = false): Promis
 function dataOf(
   scenario: Scenario<object>,
   work: object,
-  { seed, deviations: given }: Pick<Replay, "seed" | "deviations">,
+  { seed, injectedFaults: given }: Pick<ReplaySpec, "seed" | "injectedFaults">,
   test: string,
 ): ViewerData {
   const trace = new Trace({ states: true });
-  const result = run(scenario, work, { seed, recorder: trace, ...(given && { deviations: given }) });
-  const { failure, deviations = [] } = result;
+  const result = run(scenario, work, { seed, recorder: trace, ...(given && { injectedFaults: given }) });
+  const { failure, injectedFaults: deviations = [] } = result;
   if (!failure) throw new Error("the run did not fall again");
   const isMissing = failure.kind === "eventually";
   const told = buildFailureTrace(trace, {
@@ -56,7 +56,7 @@ function dataOf(
     isLiveness: isMissing,
     ...(failure.about && { about: failure.about }),
   });
-  const replay = replayString({ scenario: scenario.name, seed, ...(given && { deviations: given }) });
+  const replay = formatReplay({ scenario: scenario.name, seed, ...(given && { injectedFaults: given }) });
   const picture = runPicture({ trace, result, failure, told, replay });
   return { part: scenario.name.slice(0, 2), test, ...picture };
 }
@@ -80,7 +80,7 @@ export function buildLongRun(eventCount: number): ViewerData {
   const { virtualMs: ms, eventCount: eventIndex } = result;
   const message = "c1 was told that k7 = 1, and has been looking for it since.";
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
-  const failure = { kind: "invariant", claim: "what was told is so", message, eventIndex, ms } as const;
+  const failure = { kind: "invariant", invariant: "what was told is so", message, eventIndex, ms } as const;
   const told = { faults: [], lines: [], finalStates: [] };
   const picture = runPicture({ trace, result, failure, told, replay: "00/bench:1" });
   return { part: "00.1 Store", test: "a long run", ...picture };

@@ -105,7 +105,7 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
         {
           name: "a value is not negative",
           onEvent: (event, sim) =>
-            Number(sim.disk(event.node).cells.get("k1") ?? 0) < 0 ? "negative" : undefined,
+            Number(sim.disk(event.node).records.get("k1") ?? 0) < 0 ? "negative" : undefined,
         },
       ],
       completed: () => completed,

@@ -32,7 +32,7 @@ function make(
   work: object,
   seed: number,
 ): Pick<RunResult, "hash" | "eventCount"> & { readonly faultKinds: number } {
-  const { hash, eventCount, failure, struck } = run(scenario, work, { seed });
+  const { hash, eventCount, failure, faultCounts: struck } = run(scenario, work, { seed });
   expect(failure?.message, `${scenario.name}:${seed}`).toBeUndefined();
   return { hash, eventCount, faultKinds: struck.size };
 }

@@ -2,7 +2,7 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { replayString, run } from "#lib/nemesis";
+import { formatReplay, run } from "#lib/nemesis";
 import { Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
@@ -24,8 +24,8 @@ test.each([
     const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
     if (!scenario) throw new Error(`there is no scenario ${name}`);
     const recorded = run(scenario, work, { seed, recorder: new Trace() });
-    expect(recorded.deviations?.length).toBeGreaterThan(0);
-    expect(await hashElsewhere(replayString({ scenario: name, seed }))).toBe(recorded.hash);
-    expect(await hashElsewhere(replayString(recorded))).toBe(recorded.hash);
+    expect(recorded.injectedFaults?.length).toBeGreaterThan(0);
+    expect(await hashElsewhere(formatReplay({ scenario: name, seed }))).toBe(recorded.hash);
+    expect(await hashElsewhere(formatReplay(recorded))).toBe(recorded.hash);
   },
 );

@@ -22,12 +22,12 @@ export interface Rerunning {
 }
 
 async function rerun({ slug, work, line }: Rerun): Promise<Rerunning> {
-  const { scenario: name, seed, deviations } = parseReplay(line);
+  const { scenario: name, seed, injectedFaults: deviations } = parseReplay(line);
   const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
   if (!scenario) throw new Error(`there is no scenario ${name}`);
-  const options = { seed, ...(deviations && { deviations }) };
+  const options = { seed, ...(deviations && { injectedFaults: deviations }) };
   const { hash, failure } = run(scenario, await loadInProcess(resolveWorkAttribute(slug, work)), options);
-  return { hash, kind: failure?.kind, claim: failure?.claim };
+  return { hash, kind: failure?.kind, claim: failure?.invariant };
 }
 
 const results: Rerunning[] = [];

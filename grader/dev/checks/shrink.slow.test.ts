@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { beforeAll, expect, inject, test } from "vitest";
-import { isSkip, type RunResult, replayString, run, type Shrunk, shrink } from "#lib/nemesis";
+import { formatReplay, isSkip, type RunResult, run, type ShrinkResult, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
@@ -32,7 +32,7 @@ interface Case {
   readonly name: string;
   readonly rerun: Rerun;
   readonly failed: RunResult;
-  readonly shrunk: Shrunk;
+  readonly shrunk: ShrinkResult;
   readonly trace: Trace;
 }
 
@@ -47,13 +47,13 @@ beforeAll(async () => {
     const failed = run(scenario, work, { seed, recorder: new Trace() });
     const shrunk = shrink(scenario, work, failed);
     const trace = new Trace({ states: true });
-    run(scenario, work, { seed, deviations: shrunk.result.deviations ?? [], recorder: trace });
-    const line = replayString(shrunk.result);
+    run(scenario, work, { seed, injectedFaults: shrunk.result.injectedFaults ?? [], recorder: trace });
+    const line = formatReplay(shrunk.result);
     cases.push({ name, rerun: { slug, work: folder, line }, failed, shrunk, trace });
   }
 });
 
-function faultCount({ deviations = [] }: RunResult): number {
+function faultCount({ injectedFaults: deviations = [] }: RunResult): number {
   return deviations.filter((it) => !isSkip(it)).length;
 }
 
@@ -64,8 +64,8 @@ test("nine of ten mistakes need no more than ten faults to be seen", () => {
 
 test("a shrunk run breaks the same claim, and is no longer than the search may be", () => {
   for (const { name, failed, shrunk } of cases) {
-    const { kind, claim } = failed.failure as NonNullable<RunResult["failure"]>;
-    expect(shrunk.result.failure, name).toMatchObject({ kind, claim });
+    const { kind, invariant: claim } = failed.failure as NonNullable<RunResult["failure"]>;
+    expect(shrunk.result.failure, name).toMatchObject({ kind, invariant: claim });
     expect(faultCount(shrunk.result), name).toBeLessThanOrEqual(faultCount(failed));
     expect(shrunk.eventCount, name).toBeLessThan(260_000);
   }
@@ -74,7 +74,7 @@ test("a shrunk run breaks the same claim, and is no longer than the search may b
 test("the replay strings of shrunk runs give the same runs in another process", async () => {
   const lines = cases.map(({ rerun }) => rerun);
   const expected = cases.map(({ shrunk: { result } }) => {
-    return { hash: result.hash, kind: result.failure?.kind, claim: result.failure?.claim };
+    return { hash: result.hash, kind: result.failure?.kind, claim: result.failure?.invariant };
   });
   expect(await elsewhere(lines)).toEqual(expected);
 });
@@ -85,7 +85,7 @@ test("a replay string is one line that a shell takes between single quotes", () 
 
 test("the story of a shrunk run is short and narrow, and tells each fault", () => {
   for (const { name, shrunk, trace } of cases) {
-    const { deviations = [], failure } = shrunk.result;
+    const { injectedFaults: deviations = [], failure } = shrunk.result;
     const isMissing = failure?.kind === "eventually";
     const told = buildFailureTrace(trace, {
       ...(failure?.about && { about: failure.about }),

@@ -1,4 +1,4 @@
-import { type Node, NodeHarness, type NodeId, type Survivors } from "#lib/sim";
+import { type Node, NodeHarness, type NodeId, type SurvivingWrites } from "#lib/sim";
 import { formatMessage, formatValue } from "#lib/trace";
 
 type Call = (...args: unknown[]) => unknown;
@@ -18,7 +18,7 @@ export class CallLog {
     );
   }
 
-  /** The `Solo` that claims find in #lib/sim: it writes down what its node hears and sends. */
+  /** The `NodeHarness` that claims find in #lib/sim: it writes down what its node hears and sends. */
   solo(): typeof NodeHarness {
     const tell = (ms: number, who: string, what: string) =>
       this.lines.push(`${String(ms).padStart(4)} ms  ${who}  ${what}`);
@@ -41,7 +41,7 @@ export class CallLog {
         from: NodeId,
         message: Message,
         count: number,
-        survive?: Survivors,
+        survive?: SurvivingWrites,
       ): SentBy<Message, Timer> {
         tell(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
         return super.receiveAndCrash(from, message, count, survive);
@@ -51,7 +51,7 @@ export class CallLog {
         tellSent(this);
         return sent;
       }
-      override crash(survive?: Survivors): void {
+      override crash(survive?: SurvivingWrites): void {
         tellSent(this);
         tell(this.nowMs, this.self, "crashes");
         super.crash(survive);

@@ -94,9 +94,11 @@ function storyOf(
 ): { sentence: string; story: string[] } {
   const watched = watchedBy(scenario, () => toInvariants([claim])[0] as Invariant);
   const first = run(watched, work, { seed, recorder: new Trace() });
-  const { deviations = [] } = shrink(watched, work, first, { maxEvents: mostSearched }).result;
+  const { injectedFaults: deviations = [] } = shrink(watched, work, first, {
+    maxEvents: mostSearched,
+  }).result;
   const trace = new Trace();
-  const { failure } = run(watched, work, { seed, deviations, recorder: trace });
+  const { failure } = run(watched, work, { seed, injectedFaults: deviations, recorder: trace });
   const { earlier } = failure ?? {};
   const told = buildFailureTrace(trace, { faults: deviations, maxLines: 12, ...(earlier && { earlier }) });
   return {

@@ -5,7 +5,7 @@
 
 import { test } from "vitest";
 import type { ExampleProperty, PropertyList, SafetyProperty } from "#lib/check";
-import { resetRounds, stoppedAt } from "#lib/exercise";
+import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { importModules, importScenarios } from "../../runner/worker/chapter-modules.ts";
@@ -49,7 +49,7 @@ async function tried(
     found.push(...judgeRuns(invariants, work, scenarios, runs, areRight));
   }
   // The claim that fell says so. Otherwise, the test would fail because of it.
-  stoppedAt();
+  takeRunawayLocation();
   for (const { claim, came } of found) if (areRight && came !== "holds") refused.add(claim);
   return left.flatMap(({ name }) => found.find(({ claim }) => claim === name) ?? []);
 }
@@ -58,7 +58,7 @@ async function tried(
 async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<PropertyList> {
   const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
-  if (sim) libraries["#lib/sim"] = { ...sim, Solo: account.solo() };
+  if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: account.solo() };
   const { claims: make } = await loadSubmission(file, libraries);
   const all: unknown = typeof make === "function" ? make(account.work(work)) : make;
   const path = file.files[0]?.path;
@@ -79,7 +79,7 @@ async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Pro
 
 function triedExample({ name, holds }: ExampleProperty, file: ClaimSettings["file"]): Result {
   account.lines = [];
-  resetRounds();
+  resetStepBudget();
   const result = (came: Result["came"], sentence = ""): Result => {
     return { claim: name, came, sentence, story: account.lines };
   };

@@ -1,4 +1,4 @@
-import { resetRounds } from "#lib/exercise";
+import { resetStepBudget } from "#lib/exercise";
 import { Stream } from "#lib/random";
 import type {
   GeneratedQuestion,
@@ -104,7 +104,7 @@ function tryGenerate<Work>(
 }
 
 function createDraw({ name }: { readonly name: string }, seed: number, future = 0): QuestionDraw {
-  resetRounds();
+  resetStepBudget();
   return { seed, random: new Stream(seed, "question", name), future, isTraced: false };
 }
 

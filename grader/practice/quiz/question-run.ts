@@ -85,7 +85,7 @@ export class QuestionRun<Message extends object> {
         if (kind !== "message" || from === undefined) return;
         this.delivered.push({ from, to: inApp ? app : node, message: message as Message });
       },
-      loses: (from, to, message) => this.loses?.(from, to, message as Message) ?? false,
+      shouldDrop: (from, to, message) => this.loses?.(from, to, message as Message) ?? false,
       ...(delayMs === undefined ? {} : { delayMs }),
       ...(uncertaintyMs === undefined ? {} : { uncertaintyMs }),
     });
@@ -120,7 +120,7 @@ export class QuestionRun<Message extends object> {
           [a, b],
           [b, a],
         ] as const)
-          isPartitioned ? this.sim.cut(from, to) : this.sim.mend(from, to);
+          isPartitioned ? this.sim.blockLink(from, to) : this.sim.unblockLink(from, to);
       }
   }
 
@@ -132,7 +132,7 @@ export class QuestionRun<Message extends object> {
     if (future === 0) return;
     const random = new Stream(seed, "future", future);
     for (const id of this.#clients.keys()) {
-      this.sim.slow(id, random.int(8));
+      this.sim.slowDown(id, random.int(8));
       if (id in this.#options.nodes && !this.#options.trustsClocks)
         this.sim.clock(id).drift(this.sim.now, 0.7 + 0.7 * random.next());
     }

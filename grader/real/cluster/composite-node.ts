@@ -132,7 +132,7 @@ export function imagesOn(disk: Disk): (part: string) => DiskImage {
     else images.set(saved.part, imageFrom(saved));
   }
   if (end - log.first > mostChanges) {
-    for (const [part, { cells, entries, first }] of images)
+    for (const [part, { records: cells, entries, first }] of images)
       log.append({ part, cells: [...cells], entries, first });
     // A crash before this leaves the changes, and the sums after them say the same.
     disk.sync();
@@ -144,7 +144,7 @@ export function imagesOn(disk: Disk): (part: string) => DiskImage {
 
 function imageFrom({ cells, entries, first }: Exclude<Saved, { readonly change: DiskWrite }>): DiskImage {
   const image = new DiskImage();
-  for (const [cell, value] of cells) image.cells.set(cell, value);
+  for (const [cell, value] of cells) image.records.set(cell, value);
   image.entries = [...entries];
   image.first = first;
   return image;

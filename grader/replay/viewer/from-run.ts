@@ -19,7 +19,7 @@ export function runPicture({ trace, result, failure, told, replay }: RunToShow):
   const rows = [...trace.rows()];
   const witness = new Set(failure.operations);
   return {
-    claim: failure.claim,
+    claim: failure.invariant,
     message: failure.message,
     deviations: told.faults,
     replay,

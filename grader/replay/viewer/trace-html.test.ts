@@ -51,7 +51,7 @@ test("a run's operations are told as its clients would tell them", () => {
   ask({ request: 3, operation: { type: "Add", amount: 1 } });
   const failure = {
     kind: "invariant",
-    claim: "",
+    invariant: "",
     message: "",
     operations: [1],
     eventIndex: 0,

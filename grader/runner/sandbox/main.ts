@@ -42,8 +42,8 @@ const { argv, exit } = process;
 const { parse, stringify } = JSON;
 
 type Callable = (...values: unknown[]) => unknown;
-type Actor = ReturnType<typeof sim.newActor>;
-type Fault = Extract<sim.Handled, { fault: unknown }>["fault"];
+type Actor = ReturnType<typeof sim.createActor>;
+type Fault = Extract<sim.HandlerResult, { failure: unknown }>["failure"];
 type Reported = { -readonly [field in keyof Reply]: Reply[field] };
 
 let work: { readonly [name: string]: unknown } = {};
@@ -143,7 +143,7 @@ class Cells extends Map<string, sim.Json> {
 }
 
 class Image extends sim.DiskImage {
-  override readonly cells = new Cells();
+  override readonly records = new Cells();
 
   override apply(change: sim.DiskWrite): void {
     read?.push(null);
@@ -153,7 +153,7 @@ class Image extends sim.DiskImage {
 
 function born(id: number, { self, cells, first, entries }: Birth): Actor {
   const image = new Image();
-  for (const [cell, value] of cells) image.cells.set(cell, frozen(value) as sim.Json);
+  for (const [cell, value] of cells) image.records.set(cell, frozen(value) as sim.Json);
   image.first = first;
   image.entries = entries.map((entry) => frozen(entry) as sim.Json);
   const known = new Set<string>();
@@ -165,7 +165,7 @@ function born(id: number, { self, cells, first, entries }: Birth): Actor {
     }
     return true;
   };
-  const actor = sim.newActor(self, 0, () => kept.get(id) as sim.AnyNode);
+  const actor = sim.createActor(self, 0, () => kept.get(id) as sim.AnyNode);
   actor.ctx = new sim.RecordingContext(self, new Given(0), image, knows);
   actors.set(id, actor);
   return actor;
@@ -174,7 +174,7 @@ function born(id: number, { self, cells, first, entries }: Birth): Actor {
 function happen(request: Extract<Request, { ask: "event" }>, reply: Reported): void {
   const { id, kind, now, error, from, value } = request;
   const actor = request.born ? born(id, request.born) : (actors.get(id) as Actor);
-  const pending: sim.Pending = {
+  const pending: sim.PendingEvent = {
     kind,
     node: actor.id,
     inApp: false,
@@ -186,12 +186,12 @@ function happen(request: Extract<Request, { ask: "event" }>, reply: Reported): v
   draws = drawsOf.get(id) ?? [];
   drawn = 0;
   read = request.isMetered && [];
-  const handled = sim.handle(actor, pending, now, error);
+  const handled = sim.runHandler(actor, pending, now, error);
   if (read?.some((cell) => cell !== null)) reply.read = read;
   read = undefined;
   if (drawn > 0) reply.drawn = drawn;
   if ("effects" in handled) reply.effects = handled.effects.map(bare);
-  else fail(handled.fault, reply);
+  else fail(handled.failure, reply);
 }
 
 /** An effect without what the fork works out again anyway, because each field takes its time to cross. */
@@ -225,7 +225,7 @@ function thrown(error: unknown, fault?: Fault): NonNullable<Reply["thrown"]> {
 }
 
 function state(id: number, reply: Reported): void {
-  const { fields } = sim.snapshotOf(kept.get(id) as object);
+  const { fields } = sim.inspectState(kept.get(id) as object);
   reply.value = fields;
 }
 
@@ -239,7 +239,7 @@ async function answer(request: Request): Promise<Reply> {
     actors.delete(id);
     drawsOf.delete(id);
   }
-  exercise.resetRounds();
+  exercise.resetStepBudget();
   try {
     if (request.ask === "event") happen(request, reply);
     else if (request.ask === "call") call(request, reply);
@@ -250,15 +250,15 @@ async function answer(request: Request): Promise<Reply> {
   } catch (error) {
     reply.thrown = thrown(error);
   }
-  const rounds = exercise.roundsUsed() - toldRounds;
+  const rounds = exercise.getStepCount() - toldRounds;
   toldRounds += rounds;
   if (rounds > 0) reply.rounds = rounds;
-  const todos = exercise.reachedTodos();
+  const todos = exercise.getReachedTodos();
   if (todos.length > 0) {
     reply.todos = todos;
-    exercise.forgetTodos();
+    exercise.clearReachedTodos();
   }
-  const stopped = exercise.stoppedAt();
+  const stopped = exercise.takeRunawayLocation();
   if (stopped !== undefined) reply.stopped = stopped;
   if (printed.length > 0) {
     reply.printed = printed;

@@ -13,7 +13,7 @@ export interface SerializedError {
   readonly cause?: unknown;
 }
 
-const ourOwn = new Set(["NotLoaded", "Misuse", "RunawayLoop"]);
+const ourOwn = new Set(["NotLoaded", "MisuseError", "RunawayLoop"]);
 
 /** What a learner is told about an error: one sentence, and where to look. Never a stack. */
 export function explainError(thrown: SerializedError): TestOutcome {

@@ -118,7 +118,7 @@ async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt
 function begin({ suite, settings: given }: WorkerRequest): journal.JournalWriter {
   const { journalFolder: folder = "" } = given;
   settings.setSettings(given);
-  exercise.resetRounds();
+  exercise.resetStepBudget();
   journal.beginJournal();
   const writer = new journal.JournalWriter(folder);
   writer.write({ event: "fork", pid: process.pid, suite });

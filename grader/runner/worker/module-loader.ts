@@ -1,4 +1,4 @@
-import { enter, resetRounds, round, stoppedAt, todo } from "#lib/exercise";
+import { countCall, countIteration, resetStepBudget, takeRunawayLocation, todo } from "#lib/exercise";
 import type { CompiledFile, CompiledSubmission } from "../../compiler/compile-files.ts";
 import { submissionConsole } from "./console.ts";
 import { evaluate } from "./evaluate.ts";
@@ -15,7 +15,7 @@ export class ModuleLoadError extends Error {
  * Imports are read through getters that swallow errors, so at the end of the stack they are suddenly undefined. What the work
  * calls is therefore held by constants, and modules are handed to it as plain objects.
  */
-const [countRound, countEntry] = [round, enter];
+const [countRound, countEntry] = [countIteration, countCall];
 
 /** Each name with what takes its value; or with the name under which it goes out again. */
 type Wanted = readonly (readonly [name: string, to: string | ((value: unknown) => void)])[];
@@ -164,7 +164,7 @@ class BoundWork implements LoadedSubmission {
     }
     const exports: SubmissionExports = {};
     loaded.set(name, exports);
-    resetRounds();
+    resetStepBudget();
     onLoading(name);
     try {
       await this.#body(file)(this.#scope(file, exports, loaded));
@@ -178,8 +178,8 @@ class BoundWork implements LoadedSubmission {
     } catch (error) {
       return failed(error instanceof ModuleLoadError ? error.message : this.#sentence(file, error));
     } finally {
-      resetRounds();
-      stoppedAt();
+      resetStepBudget();
+      takeRunawayLocation();
     }
   }
 

@@ -4,8 +4,15 @@
  */
 
 import { readFileSync } from "node:fs";
-import { countRounds, round, roundLimit, todo } from "#lib/exercise";
-import { type Context, type Disk, type DiskWrite, misuse, privateFields, runUserCode } from "#lib/sim";
+import { addSteps, countIteration, maxSteps, todo } from "#lib/exercise";
+import {
+  type Context,
+  type Disk,
+  type DiskWrite,
+  getCurrentRun,
+  privateFields,
+  reportMisuse,
+} from "#lib/sim";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { addOmittedLines, submissionConsole } from "./console.ts";
 import { type SandboxCommand, SandboxPool, type SandboxProcess } from "./sandbox-pool.ts";
@@ -125,7 +132,7 @@ class ApartNode {
   #drawsAnew: boolean | undefined;
 
   constructor(all: SandboxPool, name: string, values: readonly unknown[]) {
-    this.#life = all.forNode(runUserCode());
+    this.#life = all.forNode(getCurrentRun());
     this.#id = this.#life.nextId();
     const reply = this.#life.ask({ ask: "make", name, id: this.#id, given: values.map(give) });
     this.#life.holds(this, this.#id);
@@ -215,7 +222,7 @@ function birthOf(ctx: AnyContext): Birth {
   const { first, end } = disk.log;
   return {
     self,
-    cells: disk.cells().map((cell) => [cell, disk.get(cell)] as const),
+    cells: disk.keys().map((cell) => [cell, disk.get(cell)] as const),
     first,
     entries: Array.from({ length: end - first }, (_, i) => disk.log.get(first + i)),
   };
@@ -252,11 +259,11 @@ function readAgain({ disk }: AnyContext, read: (string | null)[]): void {
 function write({ disk }: AnyContext, change: DiskWrite): void {
   switch (change?.write) {
     case "set":
-      return disk.set(change.cells);
+      return disk.set(change.records);
     case "delete":
       return disk.set({
         ...change.set,
-        ...Object.fromEntries(change.cells.map((cell) => [cell, undefined])),
+        ...Object.fromEntries(change.records.map((cell) => [cell, undefined])),
       });
     case "append":
       return disk.log.append(change.entry);
@@ -269,15 +276,15 @@ function write({ disk }: AnyContext, change: DiskWrite): void {
 
 /** What else a call did there is noted here, and what it threw is thrown. */
 function finish({ thrown, todos, stopped, rounds, printed, morePrinted }: Reply): void {
-  if (Number(rounds) > 0) countRounds(Math.min(Number(rounds), roundLimit));
+  if (Number(rounds) > 0) addSteps(Math.min(Number(rounds), maxSteps));
   for (const line of printed ?? []) submissionConsole.log("%s", plain(line));
   if (morePrinted) addOmittedLines(Number(morePrinted));
   for (const part of todos ?? []) noted(() => todo(plain(part)));
-  if (stopped !== undefined) noted(() => round(plain(stopped), Number.POSITIVE_INFINITY));
+  if (stopped !== undefined) noted(() => countIteration(plain(stopped), Number.POSITIVE_INFINITY));
   if (!thrown) return;
   const { name, message, stack, kind } = thrown;
   if (name === "") throw plain(message);
-  const error = kind === "misuse" ? misuse(plain(message)) : new Error(plain(message));
+  const error = kind === "misuse" ? reportMisuse(plain(message)) : new Error(plain(message));
   throw Object.assign(error, { stack: plain(stack) }, kind !== "misuse" && { name: plain(name) });
 }
 

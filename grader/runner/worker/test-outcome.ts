@@ -1,10 +1,10 @@
 import {
-  forgetTodos,
+  clearReachedTodos,
+  getReachedTodos,
   NotImplemented,
   RunawayLoop,
-  reachedTodos,
-  resetRounds,
-  stoppedAt,
+  resetStepBudget,
+  takeRunawayLocation,
 } from "#lib/exercise";
 import { explainError, type SerializedError } from "./explain-error.ts";
 import type { TestOutcome } from "./journal.ts";
@@ -21,17 +21,17 @@ export interface TestEnd {
 
 /** Forgets what earlier tests have left. */
 export function beginTest(): void {
-  forgetTodos();
+  clearReachedTodos();
   takeTestNotes();
-  stoppedAt();
-  resetRounds();
+  takeRunawayLocation();
+  resetStepBudget();
 }
 
 /** Judges a test by what it threw and by what it reached. */
 export function endTest(errors: readonly SerializedError[]): TestEnd {
-  resetRounds();
-  const [todo] = reachedTodos();
-  const runaway = stoppedAt();
+  resetStepBudget();
+  const [todo] = getReachedTodos();
+  const runaway = takeRunawayLocation();
   return { outcome: outcomeOf(errors, todo, runaway), todo, runaway };
 }
 

@@ -4,7 +4,7 @@
  */
 
 import { afterAll, afterEach, beforeEach, expect, inject } from "vitest";
-import { NotImplemented, RunawayLoop, resetRounds } from "#lib/exercise";
+import { NotImplemented, RunawayLoop, resetStepBudget } from "#lib/exercise";
 import { countOmittedLines, setOutputListener } from "./console.ts";
 import type { SerializedError } from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
@@ -24,7 +24,7 @@ declare module "vitest" {
 
 const settings = inject("workbook");
 setSettings(settings);
-resetRounds();
+resetStepBudget();
 
 const {
   journalFolder: folder,

@@ -84,7 +84,7 @@ test("counters with different names don't mix", () => {
   assertEqual(server.valueOf("seats"), 5, "seats, after 4 and 1 were added to it and 9 to rows");
   assertEqual(server.valueOf("rows"), 9, "rows, after 9 was added to it and 5 to seats");
   // A counter may also be called like any cell that the server has on its disk.
-  const names = [...new Set([...server.solo.disk.cells.keys(), ...counterNames])];
+  const names = [...new Set([...server.solo.disk.records.keys(), ...counterNames])];
   const others = names.filter((name) => name !== "seats" && name !== "rows");
   for (const [i, name] of others.entries()) {
     const sent = server.add("c3", i + 1, name, i + 20);

@@ -244,7 +244,7 @@ test("an answer is forgotten when its client no longer waits for it (invariant 7
 });
 
 function sizeOf(server: ServerBench): number {
-  const { cells, entries } = server.solo.disk;
+  const { records: cells, entries } = server.solo.disk;
   return JSON.stringify([...cells]).length + JSON.stringify(entries).length;
 }
 

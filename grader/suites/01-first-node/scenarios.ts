@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import { type Cluster, faultKinds, type RunSetting, scenario } from "#lib/nemesis";
+import { type Cluster, faultKinds, type ScenarioContext, scenario } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Exercise, Operation } from "#protocol/01-first-node";
 import { clientClaims } from "./cluster/client-invariants.ts";
@@ -17,7 +17,7 @@ const allButStanding = faultKinds.filter((kind) => kind !== "pause" && kind !== 
 const healedMs = faultsMs + 100;
 
 /** Two clients whose programs call up to two at a time; each call has a counter of its own, and some are refused. */
-function manyCalls({ random, asks }: RunSetting): Cluster<Exercise> {
+function manyCalls({ random, shouldIssue: asks }: ScenarioContext): Cluster<Exercise> {
   const programs = ["c1", "c2"].map((self) => {
     const stream = random(self);
     return new Program(
@@ -74,7 +74,7 @@ const retry = scenario<Exercise>({
 });
 
 /** Three clients that add, take and read, two requests at a time each. */
-function manyAdds({ random, asks }: RunSetting): Cluster<Exercise> {
+function manyAdds({ random, shouldIssue: asks }: ScenarioContext): Cluster<Exercise> {
   const history = new History<Asked, number>();
   let addCount = 0;
   const next = (stream: Random, index: number): Operation => {

@@ -12,7 +12,7 @@ const repeatable: QuestionTemplate<Exercise> = {
     return {
       setting:
         "The leader runs this statement, and sends its text to the followers. Each follower runs it, too.",
-      run: [sqlOf(statement)],
+      run: [toSql(statement)],
       question: "Is it certain that all copies have the same rows afterwards?",
       answer: isSame ? "yes" : "no",
       distractors: ["yes", "no"],
@@ -52,7 +52,7 @@ function someStatement(random: Random): Statement {
   };
 }
 
-function sqlOf(statement: Statement): string {
+function toSql(statement: Statement): string {
   const text = (it: unknown): string => {
     if (typeof it === "string") return `'${it}'`;
     if (typeof it !== "object" || it === null) return String(it);

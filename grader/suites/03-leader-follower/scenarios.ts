@@ -27,7 +27,7 @@ function cutOff(name: string, waitFor: number): Scenario<Exercise> {
         patienceMs: 500,
       });
       const others = ["n2", "n3", "m", "a"];
-      const each = (sim: Simulation, change: "cut" | "mend") => {
+      const each = (sim: Simulation, change: "blockLink" | "unblockLink") => {
         for (const id of others) {
           sim[change]("n1", id);
           sim[change](id, "n1");
@@ -39,10 +39,10 @@ function cutOff(name: string, waitFor: number): Scenario<Exercise> {
         script(sim, event) {
           if (!isCut && event.kind === "message") {
             isCut = true;
-            each(sim, "cut");
+            each(sim, "blockLink");
             sim.note("n1", "the network between n1 and all others is cut");
             sim.at(3_000, () => {
-              each(sim, "mend");
+              each(sim, "unblockLink");
               sim.note("n1", "the network is whole again");
             });
           }
@@ -69,7 +69,7 @@ const behind = scenario<Exercise>({
     let acceptedCount = 0;
     return {
       ...cluster,
-      loses: (from, to) => (from === "n1" && to === "n2") || (from === "n2" && to === "n1"),
+      shouldDrop: (from, to) => (from === "n1" && to === "n2") || (from === "n2" && to === "n1"),
       script(sim, { node, effects, ms }) {
         if (node !== "n1" || acceptedCount === 3) return;
         acceptedCount += effects.filter(

@@ -1,4 +1,4 @@
-import { faultKinds, type RunSetting, scenario } from "#lib/nemesis";
+import { faultKinds, type ScenarioContext, scenario } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
 import { clientsOf, type Plan, withAgreement, withCollection, withLastReads } from "./cluster/clusters.ts";
 import { lossStories } from "./cluster/disk-loss.ts";
@@ -58,7 +58,7 @@ const linear: Plan = {
 };
 
 /** Every part is switched on. Spares are there in one run of two, since no tombstone goes where there are any. */
-const everything = (setting: RunSetting): Plan => ({
+const everything = (setting: ScenarioContext): Plan => ({
   ...deleting,
   config: {
     ...deleting.config,

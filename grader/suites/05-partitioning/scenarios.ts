@@ -80,7 +80,7 @@ function loseFirst(type: MoveMessage["type"]): Scenario<Exercise> {
       return {
         ...cluster,
         eventually: withCause(cluster.eventually, () => lossText(type, sent.slice(0, 2), sent.slice(2))),
-        loses: (_from, _to, message) => (message as MoveMessage).type === type && lost++ < 2,
+        shouldDrop: (_from, _to, message) => (message as MoveMessage).type === type && lost++ < 2,
         script(_sim, event) {
           for (const effect of event.effects) {
             if (effect.effect !== "send" || (effect.message as MoveMessage).type !== type) continue;

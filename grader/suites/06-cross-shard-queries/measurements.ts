@@ -1,5 +1,5 @@
-import { type Cluster, type RunSetting, run, scenario } from "#lib/nemesis";
-import { type Query, sqlOf } from "#lib/query";
+import { type Cluster, run, type ScenarioContext, scenario } from "#lib/nemesis";
+import { type Query, toSql } from "#lib/query";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import { type CopiesPlan, copiesCluster } from "./cluster/copies.ts";
 import { type JoinedTable, type JoinMessage, joinCluster } from "./cluster/join.ts";
@@ -9,7 +9,7 @@ import { shopJoins, shopOrders, shopQueries } from "./cluster/shop.ts";
 
 /** The numbers of the chapter, from real runs of the work that is given. */
 export function figures(work: Exercise): { readonly [name: string]: string } {
-  const queries = shopQueries.map((query) => line(...sentFor(work, query), sqlOf(query)));
+  const queries = shopQueries.map((query) => line(...sentFor(work, query), toSql(query)));
   const joins = shopJoins.map(([text, left, right]) => line(...movedFor(work, left, right), text));
   return {
     sent: ["shards   rows   query", ...queries, "", ...joins].join("\n"),
@@ -86,7 +86,7 @@ type Message = { readonly type: string; readonly [field: string]: unknown };
 /** Runs a cluster without faults, and shows each message that arrives. */
 function counted(
   work: Exercise,
-  build: (setting: RunSetting) => Cluster<Exercise>,
+  build: (setting: ScenarioContext) => Cluster<Exercise>,
   see: (message: Message) => void,
   healMs = 1_000,
 ): void {

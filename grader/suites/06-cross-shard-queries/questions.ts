@@ -1,4 +1,4 @@
-import { type Aggregate, type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Aggregate, type Query, type Row, select, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, type Side, shardOf, type Table } from "#protocol/06-cross-shard-queries";
@@ -42,7 +42,7 @@ const route: QuestionTemplate<Exercise> = {
       run: [
         ...ids.map((id) => `${id}  ${formatList(people.filter((it) => shardOf(it, ids) === id))}`),
         "",
-        sqlOf(query),
+        toSql(query),
       ],
       question: "Which shards does the router have to ask?",
       answer: formatList(asked),
@@ -77,13 +77,13 @@ const limit: QuestionTemplate<Exercise> = {
     const [most = 0, offset = 0] = [query.limit, query.offset];
     return {
       setting: `A router has ${count} shards, with thousands of rows each.`,
-      run: [sqlOf(query)],
+      run: [toSql(query)],
       question: "How many rows does the router need from each shard?",
       answer: String(part.limit),
       distractors: [most, offset, Math.ceil(most / count), Math.ceil((most + offset) / count), most + offset]
         .filter((it) => it > 0)
         .map(String),
-      next: [`Each shard gets: ${sqlOf(part)}`],
+      next: [`Each shard gets: ${toSql(part)}`],
       explanation: "All rows of the answer, and all that are skipped before them, may be on the same shard.",
     };
   },
@@ -121,13 +121,13 @@ const together: QuestionTemplate<Exercise> = {
       run: [
         ...parts.map((rows, i) => `s${i + 1}  ${rows.map(({ amount }) => amount).join("  ")}`),
         "",
-        sqlOf(query),
+        toSql(query),
       ],
       question: "What is the result?",
       answer: short(answer),
       distractors: [sum / each.length, sum, Math.max(...each), Math.min(...each)].map(short),
       next: [
-        `Each shard is asked: ${sqlOf(part)}`,
+        `Each shard is asked: ${toSql(part)}`,
         ...(take === "max" ? [] : [`Alone, the shards would say ${each.map(short).join(", ")}.`]),
       ],
       explanation:

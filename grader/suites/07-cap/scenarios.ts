@@ -90,8 +90,8 @@ export const scenarios = {
             ["n1", "n2"],
             ["n2", "n1"],
           ] as const) {
-            sim.at(500, () => sim.cut(from, to));
-            sim.at(1_000, () => sim.mend(from, to));
+            sim.at(500, () => sim.blockLink(from, to));
+            sim.at(1_000, () => sim.unblockLink(from, to));
           }
         },
       };

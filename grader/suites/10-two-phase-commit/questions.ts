@@ -81,9 +81,9 @@ const comesBack: QuestionTemplate<Exercise> = {
     play.sim.crash("c");
     // What c has sent is lost with it: the question is what c still knows.
     play.loses = (from) => from === "c" && !play.sim.isUp("c");
-    for (const id of participants) play.sim.cut("c", id);
+    for (const id of participants) play.sim.blockLink("c", id);
     play.advance(500);
-    for (const id of participants) play.sim.mend("c", id);
+    for (const id of participants) play.sim.unblockLink("c", id);
     play.loses = undefined;
     play.sim.restart("c");
     play.advance(3_000);

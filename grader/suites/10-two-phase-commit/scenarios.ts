@@ -84,7 +84,7 @@ function blocked(name: string, isDecided: boolean): Scenario<Exercise> {
         invariants: [...(cluster.invariants ?? []), allWait("c")],
         completed: () => (isGone ? cluster.completed() : 0),
         script: isDecided ? whenSent("Commit", 1, stop) : whenSent("Vote", 3, stop),
-        loses: (_from, _to, message) => isDecided && !isGone && (message as Message).type === "Commit",
+        shouldDrop: (_from, _to, message) => isDecided && !isGone && (message as Message).type === "Commit",
       };
     },
   });
@@ -134,7 +134,7 @@ function freed(
         },
         completed: () => decided.size,
         script: whenSent(story.type, story.n, (sim) => sim.crash("c")),
-        loses: (from, to, message) => story.loses(from, to, (message as Message).type),
+        shouldDrop: (from, to, message) => story.loses(from, to, (message as Message).type),
       };
     },
   });
@@ -152,7 +152,8 @@ export const scenarios = {
         ...cluster,
         // A text shows this run: it goes on until an audit misses the money.
         invariants: (cluster.invariants ?? []).filter(({ name }) => name.startsWith("an audit")),
-        loses: (_from, to, message, n) => to === "p2" && n === 0 && (message as Message).type === "Prepare",
+        shouldDrop: (_from, to, message, n) =>
+          to === "p2" && n === 0 && (message as Message).type === "Prepare",
       };
     },
   }),

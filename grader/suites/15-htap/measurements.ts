@@ -1,4 +1,4 @@
-import { type Query, type Row, sqlOf } from "#lib/query";
+import { type Query, type Row, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { bytesOf, type Column, type Exercise } from "#protocol/15-htap";
 import { shopColumns as columns, shopOrders, shopStatistics, sumOfAll, sumWhere } from "./cluster/shop.ts";
@@ -34,7 +34,7 @@ function cells(work: Exercise): string {
       throw new Error(`The planner says ${byColumns.cells} cells, and ${counted} were read.`);
     const { engine } = work.chooseEngine(query, statistics);
     const numbers = [byRows, byColumns].map((it) => String(it.cells).padStart(7)).join("  ");
-    return `${numbers}   ${engine.padEnd(8)} ${sqlOf(query).replace(columns.join(", "), "*")}`;
+    return `${numbers}   ${engine.padEnd(8)} ${toSql(query).replace(columns.join(", "), "*")}`;
   });
   return ["   rows  columns   choice   query", ...lines].join("\n");
 }

@@ -1,4 +1,4 @@
-import { type Cell, type Condition, type Query, sqlOf } from "#lib/query";
+import { type Cell, type Condition, type Query, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Chunk, Exercise } from "#protocol/15-htap";
 import type { QuestionTemplate } from "../../course/question.ts";
@@ -93,7 +93,7 @@ const chunks: QuestionTemplate<Exercise> = {
             `chunk ${i + 1}   day ${`${day?.least} to ${day?.greatest}`.padEnd(10)}  amount ${amount?.least} to ${amount?.greatest}`,
         ),
         "",
-        sqlOf(query),
+        toSql(query),
       ],
       question: "Which chunks does the store have to read?",
       answer: formatList(found),
@@ -135,7 +135,7 @@ const engine: QuestionTemplate<Exercise> = {
     const said = { rows: "the rows", columns: "the columns" };
     return {
       setting: `A table has ${rowCount} rows with ${columnCount} columns. It is kept by rows, with an index on the customer, and also by columns, where no chunk can be skipped. Each customer has ${perCustomer} ${perCustomer === 1 ? "row" : "rows"}.`,
-      run: [sqlOf(query)],
+      run: [toSql(query)],
       question: "Which copy has to read fewer cells?",
       answer: said[choice.engine],
       distractors: Object.values(said),

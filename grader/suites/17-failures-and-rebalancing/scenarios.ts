@@ -1,4 +1,4 @@
-import { faultKinds, type RunSetting, type Scenario, scenario } from "#lib/nemesis";
+import { faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { Members, type MemberWork, namesOf } from "./cluster/members.ts";
 import { calm, cutOff, five, obituary, oneLink, twoHalves } from "./cluster/scripted-scenarios.ts";
 
@@ -7,7 +7,7 @@ const faultsMs = 3_000;
 const calmMs = 2_000;
 
 /** One or two members die for good, while everything goes wrong. */
-function dying(setting: RunSetting, newsLimit: number, checksItself = false): Members {
+function dying(setting: ScenarioContext, newsLimit: number, checksItself = false): Members {
   const random = setting.random("deaths");
   const ids = namesOf(random.between(4, 6));
   const victims = random.shuffle(ids).slice(0, random.between(1, 2));

@@ -1,4 +1,4 @@
-import { forgetTodos, reachedTodos, resetRounds } from "#lib/exercise";
+import { clearReachedTodos, getReachedTodos, resetStepBudget } from "#lib/exercise";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
 import { record, type Scenarios } from "./record-run.ts";
@@ -31,12 +31,12 @@ export async function answerWith(work: object, { slug, name, order }: Question):
       ? await runsOf(slug)
       : (await computed[`./chapters/${slug}-compute.ts`]?.())?.answers[name];
   if (!compute) throw new Error(`${slug}-compute.ts has no ${name}`);
-  forgetTodos();
-  resetRounds();
+  clearReachedTodos();
+  resetStepBudget();
   try {
     return compute(work as never, order as never);
   } finally {
-    const [part] = reachedTodos();
+    const [part] = getReachedTodos();
     // biome-ignore lint/correctness/noUnsafeFinally: whatever came of it, it came of a missing part.
     if (part !== undefined) throw new Unwritten(part);
   }

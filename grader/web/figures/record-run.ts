@@ -7,7 +7,7 @@ export type Scenarios = { readonly [name: string]: Scenario<object> };
 
 /** Makes the run that the reader ordered, from its beginning. */
 export function record(scenarios: Scenarios, work: object, { replay, untilMs }: RunOrder): Run {
-  const { scenario: name, seed, deviations } = parseReplay(replay);
+  const { scenario: name, seed, injectedFaults: deviations } = parseReplay(replay);
   const scenario = Object.values(scenarios).find((it) => it.name === name);
   if (!scenario) throw new Error(`There is no scenario ${name}`);
   const recorder = new Trace({ states: true });
@@ -21,7 +21,12 @@ export function record(scenarios: Scenarios, work: object, { replay, untilMs }: 
       return { ...cluster, invariants: [watch, ...claims] };
     },
   };
-  const result = run(watched, work, { seed, recorder, untilMs, ...(deviations && { deviations }) });
+  const result = run(watched, work, {
+    seed,
+    recorder,
+    untilMs,
+    ...(deviations && { injectedFaults: deviations }),
+  });
   const rows = [...recorder.rows()];
   const endMs = Math.min(untilMs, result.virtualMs);
   const { failure } = result;
@@ -30,7 +35,7 @@ export function record(scenarios: Scenarios, work: object, { replay, untilMs }: 
     endMs,
     hash: result.hash,
     eventCount: result.eventCount,
-    deviations: result.deviations ?? [],
+    deviations: result.injectedFaults ?? [],
     flights: flightsOf(rows, watch, endMs),
     steps: watch.steps,
     changes: recorder.states.map(({ row, actor, field, text }) => ({
@@ -41,7 +46,7 @@ export function record(scenarios: Scenarios, work: object, { replay, untilMs }: 
     })),
     timers: watch.timers,
     claims: claims.map((it) => it.name),
-    failure: failure && { claim: failure.claim, message: failure.message, ms: failure.ms },
+    failure: failure && { claim: failure.invariant, message: failure.message, ms: failure.ms },
   };
 }
 

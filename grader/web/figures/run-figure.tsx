@@ -1,5 +1,5 @@
 import { useMemo, useState } from "preact/hooks";
-import { type InjectedFault, parseReplay, replayString } from "#lib/nemesis";
+import { formatReplay, type InjectedFault, parseReplay } from "#lib/nemesis";
 import { formatViolation } from "#lib/trace";
 import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
 import { Playhead, useReading } from "./playhead.ts";
@@ -33,7 +33,7 @@ export function runFigure(options: RunFigureOptions): Figure {
     questions: Object.values(runs).map(({ replay, wrong }) => askFor(replay, wrong, untilMs)),
     next({ order, wrong }, value) {
       const { replay } = order as RunOrder;
-      const given = parseReplay(replay).deviations ?? [];
+      const given = parseReplay(replay).injectedFaults ?? [];
       const others = [
         ...given.map((it) => given.filter((other) => other !== it)),
         ...stage.acts(value as Run, fromMs).map((act) => withAct(given, act)),
@@ -49,7 +49,7 @@ function askFor(replay: string, wrong: string | undefined, untilMs: number): Ask
 }
 
 function withFaults(replay: string, deviations: readonly InjectedFault[]): string {
-  return replayString({ ...parseReplay(replay), deviations });
+  return formatReplay({ ...parseReplay(replay), injectedFaults: deviations });
 }
 
 const isSame = (a: InjectedFault, b: InjectedFault) =>
@@ -95,7 +95,7 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
       // And they know one act at a time.
       const given =
         answer?.by === "recording"
-          ? (parseReplay(runs[chosen ?? ""]?.replay ?? replay).deviations ?? [])
+          ? (parseReplay(runs[chosen ?? ""]?.replay ?? replay).injectedFaults ?? [])
           : deviations;
       const act = { kind, entity, count, value: value ?? 0 };
       change(value === undefined ? given.filter((it) => !isSame(it, act)) : withAct(given, act));

@@ -27,7 +27,7 @@ const firstSlice = 1000;
  * Takes n log n steps for a register whose written values all differ. For everything else the worst case is
  * exponential in how many operations overlap (Gibbons and Korach, 1997), so the search has a budget.
  *
- * Throws Misuse if the operations or the model are no such thing.
+ * Throws MisuseError if the operations or the model are no such thing.
  */
 export function linearizable<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],

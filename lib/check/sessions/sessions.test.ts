@@ -10,7 +10,7 @@ import {
   type Verdict,
   writesFollowReads,
 } from "#lib/check";
-import { History, type Outcome } from "#lib/history";
+import { History, type OperationOutcome } from "#lib/history";
 import type { Json } from "#lib/sim";
 
 /** "c1 x=1" puts, "c1 x? 1" gets 1, one after another, 10 ms each. `!fail` or `!info` at the end is the outcome. */
@@ -22,7 +22,7 @@ function history(...lines: string[]): SessionOperation[] {
     const value = JSON.parse(text) as Json;
     const input: SessionInput = kind === "=" ? { type: "put", key, value } : { type: "get", key };
     const operation = record.invoke(process, input, 10 * i);
-    record.complete(operation, outcome as Outcome, 10 * i + 5, kind === "=" ? undefined : value);
+    record.complete(operation, outcome as OperationOutcome, 10 * i + 5, kind === "=" ? undefined : value);
   });
   return record.operations;
 }

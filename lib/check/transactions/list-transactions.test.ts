@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type IsolationLevel, type ListStep, listTransactions, type TransactionOperation } from "#lib/check";
-import { History, type Outcome } from "#lib/history";
+import { History, type OperationOutcome } from "#lib/history";
 
 type Steps = readonly ListStep[];
 
@@ -10,11 +10,11 @@ const asked = (steps: Steps) =>
   steps.map((it): ListStep => (it.type === "read" ? { type: "read", key: it.key } : it));
 
 /** Transactions of clients of their own, all at the same time. Before the steps may stand an outcome. */
-function together(...transactions: (Steps | [Outcome, Steps])[]): TransactionOperation<ListStep>[] {
+function together(...transactions: (Steps | [OperationOutcome, Steps])[]): TransactionOperation<ListStep>[] {
   const history = new History<Steps, Steps>();
   const open = transactions.map((it, i) => {
     const [outcome, steps] =
-      typeof it[0] === "string" ? (it as [Outcome, Steps]) : (["ok", it as Steps] as const);
+      typeof it[0] === "string" ? (it as [OperationOutcome, Steps]) : (["ok", it as Steps] as const);
     return { operation: history.invoke(`c${i}`, asked(steps), 10 * i), outcome, steps };
   });
   for (const { operation, outcome, steps } of open) {

@@ -27,7 +27,7 @@ type Reader = { readonly by: Transaction<ListStep>; readonly list: readonly List
  * nobody read comes after all that were read. An `info` transaction was committed if somebody read an append of it, and
  * otherwise it is taken for one that was not.
  *
- * Throws a Misuse if a value is appended to one list twice, or if an `ok` transaction's output is not its input with what
+ * Throws a MisuseError if a value is appended to one list twice, or if an `ok` transaction's output is not its input with what
  * its reads returned.
  */
 export function listTransactions(

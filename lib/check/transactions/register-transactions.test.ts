@@ -6,7 +6,7 @@ import {
   registerTransactions,
   type TransactionOperation,
 } from "#lib/check";
-import { History, type Outcome } from "#lib/history";
+import { History, type OperationOutcome } from "#lib/history";
 
 type Steps = readonly RegisterStep[];
 
@@ -16,12 +16,12 @@ const w = (key: string, value: number): RegisterStep => ({ type: "write", key, v
 /** Transactions of clients of their own, one after another, or all at once. */
 function history(
   isAtOnce: boolean,
-  ...transactions: (Steps | [Outcome, Steps])[]
+  ...transactions: (Steps | [OperationOutcome, Steps])[]
 ): TransactionOperation<RegisterStep>[] {
   const record = new History<Steps, Steps>();
   const ends = transactions.map((it, i) => {
     const [outcome, steps] =
-      typeof it[0] === "string" ? (it as [Outcome, Steps]) : (["ok", it as Steps] as const);
+      typeof it[0] === "string" ? (it as [OperationOutcome, Steps]) : (["ok", it as Steps] as const);
     const input = steps.map(
       (step): RegisterStep => (step.type === "read" ? { type: "read", key: step.key } : step),
     );
@@ -35,8 +35,8 @@ function history(
   return record.operations;
 }
 
-const together = (...transactions: (Steps | [Outcome, Steps])[]) => history(true, ...transactions);
-const inTurn = (...transactions: (Steps | [Outcome, Steps])[]) => history(false, ...transactions);
+const together = (...transactions: (Steps | [OperationOutcome, Steps])[]) => history(true, ...transactions);
+const inTurn = (...transactions: (Steps | [OperationOutcome, Steps])[]) => history(false, ...transactions);
 
 function told(
   operations: readonly TransactionOperation<RegisterStep>[],

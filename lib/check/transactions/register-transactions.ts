@@ -38,7 +38,7 @@ export interface RegisterTransactionOptions extends TransactionOptions {
  *
  * `read-committed` is Adya's: the order of a session does not count.
  *
- * Throws a Misuse if a value is written to one key twice, or if an `ok` transaction's output is not its input with what its
+ * Throws a MisuseError if a value is written to one key twice, or if an `ok` transaction's output is not its input with what its
  * reads returned.
  */
 export function registerTransactions(

@@ -4,12 +4,12 @@ import {
   type AnyNode,
   app,
   canonical,
+  createActor,
   DurableDisk,
   type Effect,
-  handle,
-  newActor,
+  inspectState,
   RecordingContext,
-  snapshotOf,
+  runHandler,
   timerKey,
 } from "#lib/sim";
 
@@ -21,7 +21,7 @@ import {
 interface Machine {
   readonly id: string;
   readonly make: () => AnyNode;
-  actor: ReturnType<typeof newActor> | undefined;
+  actor: ReturnType<typeof createActor> | undefined;
   hasLived: boolean;
   disk: DurableDisk;
   readonly timers: Map<string, unknown>;
@@ -91,7 +91,7 @@ function happen(options: ExploreOptions, world: World, step: PathStep): void {
   machine.hasLived = true;
   if (step.kind !== "crash" && step.crashAfter === undefined) return;
   world.crashes++;
-  machine.disk.survive(0);
+  machine.disk.crash(0);
   machine.timers.clear();
   machine.actor = undefined;
 }
@@ -99,18 +99,18 @@ function happen(options: ExploreOptions, world: World, step: PathStep): void {
 function run(options: ExploreOptions, machine: Machine, step: PathStep): readonly Effect[] {
   const { id, make, disk } = machine;
   if (!machine.actor) {
-    machine.actor = newActor(id, 0, make);
+    machine.actor = createActor(id, 0, make);
     const ids = Object.keys(options.nodes);
     machine.actor.ctx = new RecordingContext(
       id,
       new Stream(1),
-      disk.safe.copy(),
+      disk.durable.copy(),
       (to) => to === app || ids.includes(to),
     );
   }
   const kind = step.kind === "request" ? "message" : (step.kind as "start" | "message" | "timer");
   const { from, message, timer } = step;
-  const handled = handle(machine.actor, { kind, node: id, inApp: false, from, message, timer }, 0, 0);
+  const handled = runHandler(machine.actor, { kind, node: id, inApp: false, from, message, timer }, 0, 0);
   return "effects" in handled ? handled.effects : [];
 }
 
@@ -149,8 +149,8 @@ function stepsFrom(options: ExploreOptions, world: World): PathStep[] {
 
 function keyOf({ machines, sent }: World): string {
   const nodes = machines.map(({ actor, hasLived, disk, timers }) => [
-    actor?.node ? snapshotOf(actor.node).fields : hasLived,
-    [...disk.safe.cells],
+    actor?.node ? inspectState(actor.node).fields : hasLived,
+    [...disk.durable.records],
     disk.unsynced,
     [...timers.keys()].sort(),
   ]);

@@ -1,6 +1,6 @@
 import { historyInvariant, type KvInput, kv, linearizable, registerTransactions } from "#lib/check";
-import { History, SequentialClient, type SequentialClientPlan } from "#lib/history";
-import { type Cluster, faultKinds, type RunSetting, type Scenario, scenario } from "#lib/nemesis";
+import { History, SequentialClient, type SequentialClientOptions } from "#lib/history";
+import { type Cluster, faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { AnyApplication, Application, Context, Invariant, Json, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
@@ -11,7 +11,7 @@ import {
   nextTransaction,
   openBank,
   type Steps,
-  sqlOf,
+  toSql,
 } from "../workload/bank.ts";
 import { Shop } from "../workload/orders.ts";
 import { homesOf, move } from "./migration-store.ts";
@@ -30,7 +30,7 @@ const namesOf = (count: number) => Array.from({ length: count }, (_, i) => `n${i
 const isRead = ({ type }: Steps[number]) => type === "read";
 
 interface Client<Input, Output> {
-  readonly next: SequentialClientPlan<Input, Output, Ask | Reply>["next"];
+  readonly next: SequentialClientOptions<Input, Output, Ask | Reply>["next"];
   wishOf(input: Input): Ask["input"];
   /** What the checker sees of an output. */
   outputOf(input: Input, output: Json): Output | undefined;
@@ -39,7 +39,7 @@ interface Client<Input, Output> {
 interface ClusterPlan<Input, Output> {
   readonly store: Store;
   readonly has: (part: string) => boolean;
-  readonly setting: RunSetting;
+  readonly setting: ScenarioContext;
   readonly count: number;
   readonly history: History<Input, Output>;
   readonly clientOf: (self: NodeId) => Client<Input, Output>;
@@ -130,7 +130,7 @@ export function bankScenario(store: Store): Scenario<Works> {
       const clientOf = (self: NodeId): Client<Steps, Steps> => ({
         next: (index, random) => (index < 8 ? nextTransaction(`${self}.${index + 1}`, random) : undefined),
         // What only reads finds the same if nothing may change.
-        wishOf: (steps) => (self === "n1" && steps.every(isRead) ? `${sqlOf(steps)};ROLLBACK` : sqlOf(steps)),
+        wishOf: (steps) => (self === "n1" && steps.every(isRead) ? `${toSql(steps)};ROLLBACK` : toSql(steps)),
         outputOf(steps, output) {
           const rows = (output as readonly Json[]).flatMap((it) => (Array.isArray(it) ? (it as Row[]) : []));
           missing ??= missingMoney(steps, rows);
@@ -159,7 +159,7 @@ function clusterOf<Input, Output>(plan: ClusterPlan<Input, Output>): Cluster<Wor
       process: self,
       history,
       random: setting.random(self),
-      asks: (index) => setting.asks(self, index),
+      shouldIssue: (index) => setting.shouldIssue(self, index),
       next,
       request({ id, input }) {
         return { to: self, message: { type: "Ask", client: `${self}/${id}`, seq: 1, input: wishOf(input) } };

@@ -26,7 +26,7 @@ export function nextTransaction(ref: string, random: Pick<Random, "next" | "shuf
 }
 
 /** A transaction as SQL. If it writes into two accounts, it moves money from the first to the second. */
-export function sqlOf(steps: Steps): string {
+export function toSql(steps: Steps): string {
   const written = steps.filter(({ type }) => type === "write");
   if (written.length === 0) return "SELECT * FROM accounts";
   const statements = steps.map((step) => {

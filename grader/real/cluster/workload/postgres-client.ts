@@ -11,7 +11,7 @@ import {
   nextTransaction,
   openBank,
   type Steps,
-  sqlOf,
+  toSql,
 } from "./bank.ts";
 import type { Connection, Outcome, Workload } from "./generator.ts";
 
@@ -32,7 +32,7 @@ class PostgresLine implements Connection {
 
   async ask(input: unknown): Promise<Outcome> {
     const steps = input as Steps;
-    const rows = await this.query(sqlOf(steps));
+    const rows = await this.query(toSql(steps));
     if (typeof rows === "string") return rows;
     const missing = missingMoney(steps, rows);
     if (missing !== undefined) this.#onMissing(missing);

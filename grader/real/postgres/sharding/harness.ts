@@ -1,7 +1,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
-import { type Cell, type Query, type Row, sqlOf } from "#lib/query";
+import { type Cell, type Query, type Row, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { type AnyNode, app, type NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
@@ -116,7 +116,7 @@ export class ShardingHarness {
   async query(query: Query): Promise<Answer> {
     const table = { name: "orders", shardKey: "customer" };
     const shards = this.decide("shardsFor", () => this.#options.work.shardsFor(query, table, shardNames));
-    this.story.add(`app → r1   ${sqlOf(query)}`);
+    this.story.add(`app → r1   ${toSql(query)}`);
     const told = new Promise<Answer | Error>((done) => {
       this.#hear = done;
     });
@@ -133,7 +133,7 @@ export class ShardingHarness {
 
   /** What one table with all the orders gives. */
   async whole(query: Query): Promise<Row[]> {
-    return await this.ask("s0", sqlOf({ ...query, from: "whole.orders" }));
+    return await this.ask("s0", toSql({ ...query, from: "whole.orders" }));
   }
 
   /** Calls one of the learner's functions. */
@@ -152,8 +152,8 @@ export class ShardingHarness {
     if (message.type === "Answer" || message.type === "Failed") this.#hear(message);
     if (message.type !== "Select") return;
     const { seq, query } = message;
-    const line = this.story.add(`r1 → ${to}   ${sqlOf(query)}`);
-    this.ask(to, sqlOf(query)).then(
+    const line = this.story.add(`r1 → ${to}   ${toSql(query)}`);
+    this.ask(to, toSql(query)).then(
       (rows) => {
         this.sentCount += rows.length;
         line.text += `   ${pluralize(rows.length, "row")}`;
@@ -162,7 +162,7 @@ export class ShardingHarness {
       (error: Error & { readonly code?: string }) => {
         // A database that is down is silent. One that refuses a query says why.
         if (/^42/.test(error.code ?? ""))
-          this.#hear(new Broken(`${to} refuses ${sqlOf(query)}: ${error.message}.`));
+          this.#hear(new Broken(`${to} refuses ${toSql(query)}: ${error.message}.`));
         else this.story.settle(line, true);
       },
     );

@@ -1,4 +1,4 @@
-import { type Query, type Row, sqlOf } from "#lib/query";
+import { type Query, type Row, toSql } from "#lib/query";
 import { type Random, Stream } from "#lib/random";
 import { canonical } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
@@ -60,13 +60,13 @@ async function expectWhole(shop: ShardingHarness, query: Query): Promise<Row[]> 
   const [answer, expected] = [await shop.query(query), await shop.whole(query)];
   if (answer.type === "Failed") {
     throw new Broken(
-      `${sqlOf(query)} has failed, because ${answer.missing.join(", ")} didn't reply in time.`,
+      `${toSql(query)} has failed, because ${answer.missing.join(", ")} didn't reply in time.`,
       "late",
     );
   }
   if (canonical(answer.rows) === canonical(expected)) return expected;
   throw new Broken(
-    `${sqlOf(query)} was answered ${formatValue(answer.rows, 200)}, but one table with all the orders gives ${formatValue(expected, 200)} (invariant 2).`,
+    `${toSql(query)} was answered ${formatValue(answer.rows, 200)}, but one table with all the orders gives ${formatValue(expected, 200)} (invariant 2).`,
   );
 }
 

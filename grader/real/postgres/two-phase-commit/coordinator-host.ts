@@ -1,7 +1,7 @@
 import { mkdtempSync } from "node:fs";
 import { join } from "node:path";
 import pg from "pg";
-import { type Query, type Row, sqlOf } from "#lib/query";
+import { type Query, type Row, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { type AnyNode, app, canonical, type Effect, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -113,23 +113,23 @@ export class CoordinatorHost {
   /** Asks the learner's reader. Fails unless the answer is PostgreSQL's own. */
   async query(query: Query, engine: Engine = "columns"): Promise<void> {
     const seq = ++this.#seq;
-    this.story.add(`app → r1   ${sqlOf(query)}`);
+    this.story.add(`app → r1   ${toSql(query)}`);
     const told = new Promise<Answer | Error>((done) => {
       this.#hear = done;
     });
     this.#machines.r1?.receive(app, { type: "Ask", seq, query, engine });
     const late = new Broken(
-      `r1 hasn't answered ${sqlOf(query)} in ${answerMs / 1_000} s (invariant 7).`,
+      `r1 hasn't answered ${toSql(query)} in ${answerMs / 1_000} s (invariant 7).`,
       "late",
     );
     const timer = setTimeout(() => this.#hear(late), answerMs);
     const answer = await told;
     clearTimeout(timer);
     if (answer instanceof Error) throw answer;
-    const [expected, end] = [await this.ask(sqlOf(query)), await this.#changes!.end()];
+    const [expected, end] = [await this.ask(toSql(query)), await this.#changes!.end()];
     if (canonical(answer.rows) === canonical(expected) && answer.position === end) return;
     throw new Broken(
-      `${sqlOf(query)} was answered ${formatValue(answer.rows, 200)} from the ${engine}, at position ${answer.position}. PostgreSQL is at position ${end}, and gives ${formatValue(expected, 200)} (invariants 4 and 6).`,
+      `${toSql(query)} was answered ${formatValue(answer.rows, 200)} from the ${engine}, at position ${answer.position}. PostgreSQL is at position ${end}, and gives ${formatValue(expected, 200)} (invariants 4 and 6).`,
     );
   }
 
@@ -187,7 +187,7 @@ export class CoordinatorHost {
         return reply({ type: "ReadState", seq: message.seq, position });
       }
       case "Select": {
-        const rows = await this.ask(sqlOf(message.query));
+        const rows = await this.ask(toSql(message.query));
         return reply({ type: "Rows", seq: message.seq, position: await changes.end(), rows });
       }
     }

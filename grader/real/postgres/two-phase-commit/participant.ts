@@ -1,5 +1,5 @@
 import pg from "pg";
-import { frozenCopy, type NodeId } from "#lib/sim";
+import { copyAndFreeze, type NodeId } from "#lib/sim";
 import type {
   Action,
   ParticipantMessage,
@@ -171,7 +171,7 @@ export class Participant {
 
   #send(message: ParticipantMessage): void {
     const { self, send } = this.#options;
-    if (this.#pool) send(frozenCopy(message, `${self} sent`, () => message.type));
+    if (this.#pool) send(copyAndFreeze(message, `${self} sent`, () => message.type));
   }
 
   #gid(id: TransactionId): string {

@@ -59,10 +59,10 @@ function doneBy(row: TraceRow): string | undefined {
 export function writeWords(change: DiskWrite): readonly [verb: string, what: string] {
   switch (change.write) {
     case "set":
-      return ["writes", cells(change.cells)];
+      return ["writes", cells(change.records)];
     case "delete": {
       const also = Object.keys(change.set).length > 0 ? ` and writes ${cells(change.set)}` : "";
-      return ["deletes", short(change.cells.join(", "), 160) + also];
+      return ["deletes", short(change.records.join(", "), 160) + also];
     }
     case "append":
       return ["appends", short(formatMessage(change.entry), 160)];

@@ -34,7 +34,7 @@ const rows: readonly PackedRow[] = [
   ["send", 5, n2, 2, n1, "", { type: "Hello" }],
   ["message", 15, n1, 3, n2, ""],
   ["message", 45, n1, 1, c1, ""],
-  ["write", 45, n1, 5, 0, "", { write: "set", cells: { x: 7 } }],
+  ["write", 45, n1, 5, 0, "", { write: "set", records: { x: 7 } }],
   ["send", 45, n1, 5, c1, "", { type: "PutOk" }],
   ["lost", 45, c1, 7, n1, "lost by the network"],
   ["message", 46, n1, 1, c1, ""],
@@ -112,7 +112,7 @@ test("a node's memory and disk are known before and after an event, and so is wh
       { name: "heard", before: "1", after: "2" },
     ],
     disk: [],
-    unsynced: [{ write: "set", cells: { x: 7 } }],
+    unsynced: [{ write: "set", records: { x: 7 } }],
   });
   expect(memories.around("n1", 5)).toEqual({
     memory: [{ name: "heard", before: "2", after: "2" }],

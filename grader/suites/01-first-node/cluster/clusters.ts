@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, FrontMessage } from "#protocol/01-first-node";
@@ -44,13 +44,13 @@ export function losing(lost: {
   from: NodeId;
   to: NodeId;
   n: readonly number[];
-}): NonNullable<Cluster<Exercise>["loses"]> {
+}): NonNullable<Cluster<Exercise>["shouldDrop"]> {
   return (from, to, _message, n) => from === lost.from && to === lost.to && lost.n.includes(n);
 }
 
 /** Clients c1 … of the front f1, with the claims about it. */
 export function manyAsks(
-  { random, asks }: RunSetting,
+  { random, shouldIssue: asks }: ScenarioContext,
   plan: {
     readonly clients: number;
     /** How many requests each client makes. */

@@ -175,10 +175,10 @@ function checkOrder(history: History<Asked, number>): Violation | undefined {
 const characterLimit = 2000 + 200 * (2 + 3 + 12);
 
 function checkSize(
-  disk: { cells: ReadonlyMap<string, unknown>; entries: readonly unknown[] },
+  disk: { records: ReadonlyMap<string, unknown>; entries: readonly unknown[] },
   server: NodeId,
 ): string | undefined {
-  const size = JSON.stringify([...disk.cells]).length + JSON.stringify(disk.entries).length;
+  const size = JSON.stringify([...disk.records]).length + JSON.stringify(disk.entries).length;
   if (size <= characterLimit) return undefined;
   return `At the end ${server}'s disk holds ${size} characters, where ${characterLimit} are plenty for two counters and what three clients wait for`;
 }

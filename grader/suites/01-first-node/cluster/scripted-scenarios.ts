@@ -30,7 +30,7 @@ export const twice = scenario<Exercise>({
     return {
       nodes: { s1: (work) => new work.Server() },
       applications: { c1 },
-      loses: losing({ from: "s1", to: "c1", n: [1] }),
+      shouldDrop: losing({ from: "s1", to: "c1", n: [1] }),
       eventually: allEnd([c1]),
       history,
       completed: () => history.count("ok"),
@@ -62,7 +62,7 @@ export const twinSeed = 25;
 function takeTwo(
   faultsMs: number,
   name: string,
-  story: Pick<Cluster<Exercise>, "script" | "loses">,
+  story: Pick<Cluster<Exercise>, "script" | "shouldDrop">,
 ): Scenario<Exercise> {
   return scenario<Exercise>({
     name,
@@ -100,7 +100,7 @@ export const dead = takeTwo(storyMs, "01/dead", {
   },
 });
 
-export const lost = takeTwo(1000, "01/lost", { loses: losing({ from: "s1", to: "c1", n: [0, 1] }) });
+export const lost = takeTwo(1000, "01/lost", { shouldDrop: losing({ from: "s1", to: "c1", n: [0, 1] }) });
 
 // ---- 01.4: the server that counts once --------------------------------------------------------------------------------
 
@@ -128,7 +128,7 @@ function takeOnce(name: string, crashesAfterTaking: boolean): Scenario<Exercise>
         nodes: { s1: (work) => new work.OnceServer() },
         applications: { c1 },
         invariants: onceClaims(history, "s1"),
-        loses: losing({ from: "s1", to: "c1", n: [1] }),
+        shouldDrop: losing({ from: "s1", to: "c1", n: [1] }),
         eventually: {
           ...allEnd([c1]),
           "an Add counts at most once (invariant 6)": () =>

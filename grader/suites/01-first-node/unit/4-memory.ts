@@ -9,7 +9,7 @@ export function checkNames(make: Make): void {
   const server = new ServerBench(make);
   const first = server.add("c1", 1, "seats", 5);
   server.add("c2", 1, "seats", -50);
-  const names = new Set([...server.solo.disk.cells.keys(), ...counterNames]);
+  const names = new Set([...server.solo.disk.records.keys(), ...counterNames]);
   names.delete("seats");
   for (const [i, name] of [...names].entries()) {
     const before = server.valueOf(name);

@@ -8,7 +8,7 @@ import { clientNames } from "./names.ts";
 /** What a crash may leave of the writes that were not synced: none, all, or some that are not the first ones. */
 export const remains: readonly Survivors[] = ["none", "all", 0b10, 0b100, 0b110];
 
-/** What a crash may leave, as Solo takes it. */
+/** What a crash may leave, as NodeHarness takes it. */
 type Survivors = NonNullable<Parameters<NodeHarness<ServerMessage>["crash"]>[0]>;
 
 export type Make = () => InstanceType<Exercise["Server"]>;

@@ -1,4 +1,4 @@
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyApplication, AnyNode, SimEvent, Simulation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Ask, Exercise } from "#protocol/02-why-distribute";
@@ -36,12 +36,12 @@ export function loadCluster({ rates, connections, serviceMs }: LoadPlan): Measur
     },
     completed: () => program.reports.length,
     // The generator's own pauses are no faults of the server: a rule of its own is about them.
-    spared: ["g"],
+    immuneNodes: ["g"],
   };
 }
 
 /** A measurement at a moderate rate and a slower one, with few connections or with many. */
-export function loadUnderFaults(setting: RunSetting): Cluster<Exercise> {
+export function loadUnderFaults(setting: ScenarioContext): Cluster<Exercise> {
   return loadCluster({
     rates: [
       { count: 200, everyMs: 7 },

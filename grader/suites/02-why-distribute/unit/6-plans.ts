@@ -1,4 +1,4 @@
-import { resetRounds } from "#lib/exercise";
+import { resetStepBudget } from "#lib/exercise";
 import { Stream } from "#lib/random";
 import {
   type Demand,
@@ -140,7 +140,7 @@ export function eachRecommended(
     const lowest = stageFor(task.demand, task.machines);
     if (lowest === undefined) continue;
     // A search through all plans takes many rounds, so each demand may use as many as a whole test.
-    resetRounds();
+    resetStepBudget();
     const found = recommend(task.demand, task.machines);
     assertThat(
       found !== null && found !== undefined,

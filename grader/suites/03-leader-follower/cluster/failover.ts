@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, Replaced } from "#protocol/03-leader-follower";
 import { Offices } from "./leader-terms.ts";
@@ -20,13 +20,13 @@ export interface FailoverPlan {
 }
 
 /** Three servers of the grader's with shops beside them, an arbiter, and the learner's failovers with an operator each. */
-export function failoverCluster(setting: RunSetting, plan: FailoverPlan): Cluster<Exercise> {
+export function failoverCluster(setting: ScenarioContext, plan: FailoverPlan): Cluster<Exercise> {
   const history = new History<number, number>();
   const shops = Object.entries(plan.shops).map(
     ([id, orders]) => [id, shop(id, orders, plan, history, setting)] as const,
   );
   const operators = Object.entries(plan.failovers).map(
-    ([id, pauses]) => [id, new Operator(id, pauses, (index) => setting.asks(id, index))] as const,
+    ([id, pauses]) => [id, new Operator(id, pauses, (index) => setting.shouldIssue(id, index))] as const,
   );
   const offices = new Offices(plan);
   const { waitFor, allowLoss, patienceMs } = plan;
@@ -61,7 +61,7 @@ function shop(
   orders: number,
   { thinkMs }: FailoverPlan,
   history: History<number, number>,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<number, number, ServerMessage> {
   return new SequentialClient<number, number, ServerMessage>({
     process: id,
@@ -69,7 +69,7 @@ function shop(
     random: setting.random(id),
     thinkMs,
     timeoutMs: 400,
-    asks: (index) => setting.asks(id, index),
+    shouldIssue: (index) => setting.shouldIssue(id, index),
     next: (index) => (index < orders ? index + 1 : undefined),
     request: (operation) => ({ to: id, message: { type: "Order", id: operation.id + 1 } }),
     response(message, operation) {

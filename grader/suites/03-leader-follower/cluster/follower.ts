@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
@@ -12,7 +12,7 @@ type Wish = Entry | { readonly key: string };
 type StreamHistory = History<Wish, Position>;
 
 /** The grader's leader with two of the learner's followers. One client writes; one beside each follower reads. */
-export function followerCluster(setting: RunSetting, writes: number, reads: number): Cluster<Exercise> {
+export function followerCluster(setting: ScenarioContext, writes: number, reads: number): Cluster<Exercise> {
   const history: StreamHistory = new History();
   const clients = ["n1", ...followers].map((id) =>
     client(id, id === "n1" ? writes : reads, history, setting),
@@ -45,7 +45,7 @@ function client(
   id: NodeId,
   count: number,
   history: StreamHistory,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<Wish, Position, StreamMessage> {
   return new SequentialClient<Wish, Position, StreamMessage>({
     process: id,
@@ -53,7 +53,7 @@ function client(
     random: setting.random(id),
     thinkMs: id === "n1" ? 50 : 80,
     timeoutMs: 500,
-    asks: (index) => setting.asks(id, index),
+    shouldIssue: (index) => setting.shouldIssue(id, index),
     next(index, random) {
       if (index >= count) return undefined;
       const key = random.pick(keys);
@@ -111,7 +111,7 @@ class Copies implements Invariant {
     const before = this.#confirmed.get(node) ?? 0;
     if (message.type === "StartReplication" && message.after < before) {
       const text = `${node} had confirmed ${before === 1 ? "1 entry" : `${before} entries`}. Now it asks again for what comes after entry ${message.after}, because its disk has no more.`;
-      return { text, claim: claims.kept };
+      return { text, invariant: claims.kept };
     }
     const at =
       message.type === "Status" ? message.flushed : message.type === "StartReplication" ? message.after : 0;

@@ -97,17 +97,17 @@ export class Offices {
     if (lost.length > 0 && !mayLose) {
       const some = `${lost.slice(0, 3).join(", ")}${lost.length > 3 ? ", …" : ""}`;
       const text = `${node} told its operator that ${leader} leads epoch ${epoch} and that nothing is lost. ${leader} lacks ${lost.length === 1 ? "an accepted order" : `${lost.length} accepted orders`}: ${some}.`;
-      return { text, claim: claims.kept };
+      return { text, invariant: claims.kept };
     }
     const { waitFor, allowLoss } = this.#promise;
     if (waitFor === 0 && !mayLose) {
       const text = `${node} told its operator that nothing is lost. But waitFor is 0, so the old leader may have accepted orders that no follower has.`;
-      return { text, claim: claims.kept };
+      return { text, invariant: claims.kept };
     }
     if (!mayLose || waitFor === 0 || allowLoss) return undefined;
     return {
       text: `${node} warned its operator of a loss, though allowLoss is false.`,
-      claim: claims.warned,
+      invariant: claims.warned,
     };
   }
 }

@@ -1,5 +1,5 @@
 import { History, type Operation, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Position, StreamMessage } from "#protocol/03-leader-follower";
 import { PlainFollower, positionOn, tableOf } from "./reference-nodes.ts";
@@ -21,7 +21,7 @@ interface LeaderPlan {
 type WriteHistory = History<Entry, Position>;
 
 /** The learner's leader with two followers of the grader's, and two clients that write to the same keys. */
-export function leaderCluster(setting: RunSetting, plan: LeaderPlan): Cluster<Exercise> {
+export function leaderCluster(setting: ScenarioContext, plan: LeaderPlan): Cluster<Exercise> {
   const history: WriteHistory = new History();
   const clients = writers.map((id) => writer(id, plan, history, setting));
   const config = { waitFor: plan.waitFor, keep: 10, entriesPerMessage: 4 };
@@ -55,7 +55,7 @@ function writer(
   id: NodeId,
   { writes }: LeaderPlan,
   history: WriteHistory,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<Entry, Position, StreamMessage> {
   return new SequentialClient<Entry, Position, StreamMessage>({
     process: id,
@@ -63,7 +63,7 @@ function writer(
     random: setting.random(id),
     thinkMs: 60,
     timeoutMs: 2_000,
-    asks: (index) => setting.asks(id, index),
+    shouldIssue: (index) => setting.shouldIssue(id, index),
     next(index, random) {
       if (index >= writes) return undefined;
       return { key: random.pick(keys), value: random.chance(0.2) ? null : `${id}.${index}` };
@@ -125,7 +125,7 @@ class Ledger implements Invariant {
     const most = followers.length * (this.#entries.length - 1);
     if (!this.#plan.asksOnce || this.#sentCount <= most) return undefined;
     const text = `Nothing was lost, and n1 sent its ${this.#entries.length - 1} entries to 2 followers. That takes ${most} entries in its messages, and n1 sent ${this.#sentCount}.`;
-    return { text, claim: claims.once };
+    return { text, invariant: claims.once };
   }
 
   #judge(message: StreamMessage, sim: Simulation): Violation | undefined {
@@ -145,7 +145,7 @@ class Ledger implements Invariant {
     const has = followers.filter((follower) => positionOn(sim.disk(follower)) >= at);
     if (has.length < this.#plan.waitFor) {
       const text = `n1 acknowledged ${told(operation.input)} as entry ${at}, and ${has.join(", ") || "no follower"} has it on disk: it waits for ${this.#plan.waitFor}.`;
-      return { text, claim: claims.safe };
+      return { text, invariant: claims.safe };
     }
     return this.#learn(at, operation.input);
   }
@@ -167,7 +167,7 @@ class Ledger implements Invariant {
       const [is, should] = [sent.get(key) ?? null, right.get(key) ?? null];
       if (is === should) continue;
       const text = `n1 sent a snapshot of position ${at} with ${told({ key, value: is })}. After ${at} entries it is ${told({ key, value: should })}.`;
-      return { text, claim: claims.table };
+      return { text, invariant: claims.table };
     }
     return undefined;
   }

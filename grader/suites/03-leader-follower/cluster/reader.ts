@@ -1,6 +1,6 @@
 import { historyInvariant, type SessionInput, sessions } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, Json, NodeId } from "#lib/sim";
 import type { Exercise, Got, Position, ReaderMessage, ReadReply } from "#protocol/03-leader-follower";
 import { PlainFollower, PlainLeader } from "./reference-nodes.ts";
@@ -17,7 +17,7 @@ interface ReaderPlan {
 }
 
 /** Two readers with an application each, and three servers of the grader's. Followers fetch what is new every 150 ms, so they are behind. */
-export function readerCluster(setting: RunSetting, plan: ReaderPlan): Cluster<Exercise> {
+export function readerCluster(setting: ScenarioContext, plan: ReaderPlan): Cluster<Exercise> {
   const history = new History<SessionInput, Json>();
   const ids = Object.keys(orders);
   const clients = ids.map((id) => client(id, plan, history, setting));
@@ -35,7 +35,7 @@ export function readerCluster(setting: RunSetting, plan: ReaderPlan): Cluster<Ex
       ),
     },
     applications: Object.fromEntries(ids.map((id, i) => [id, clients[i]])) as never,
-    spared: ids,
+    immuneNodes: ids,
     invariants: [
       reads,
       historyInvariant(inSession, () =>
@@ -59,14 +59,14 @@ function client(
   id: NodeId,
   { operations, thinkMs }: ReaderPlan,
   history: History<SessionInput, Json>,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<SessionInput, Json, ReaderMessage> {
   return new SequentialClient<SessionInput, Json, ReaderMessage>({
     process: id,
     history,
     random: setting.random(id),
     thinkMs,
-    asks: (index) => setting.asks(id, index),
+    shouldIssue: (index) => setting.shouldIssue(id, index),
     next(index, random) {
       if (index >= operations) return undefined;
       const key = random.pick(keys);
@@ -136,7 +136,7 @@ class Reads implements Invariant {
       if (sent.type !== "Got") continue;
       this.#reads++;
       const back = this.#goesBack(node, sent);
-      if (back) return { text: back, claim: inSession };
+      if (back) return { text: back, invariant: inSession };
       const bound = this.#least.get(sent.id);
       if (!bound || sent.at >= bound.least) continue;
       return `${node} had heard of ${bound.heard} entries when its application asked for a read with mostBehind = ${bound.mostBehind}. It answered from a table with ${sent.at} entries.`;
@@ -162,9 +162,12 @@ class Reads implements Invariant {
     const claim = "followers take reads off the leader (invariant 7)";
     const cost = `${this.#reads} reads took ${this.#asks} Read messages, and ${this.#leaderAsks} of these went to the leader`;
     if (this.#leaderAsks > most.leaderShare * this.#reads)
-      return { text: `${cost}: it should be at most ${100 * most.leaderShare} % of the reads.`, claim };
+      return {
+        text: `${cost}: it should be at most ${100 * most.leaderShare} % of the reads.`,
+        invariant: claim,
+      };
     if (this.#asks > most.asksPerRead * this.#reads)
-      return { text: `${cost}: it should be at most ${most.asksPerRead} messages a read.`, claim };
+      return { text: `${cost}: it should be at most ${most.asksPerRead} messages a read.`, invariant: claim };
     return undefined;
   }
 }

@@ -173,5 +173,5 @@ function taken(kept: Kept, { at, rows }: Snapshot): Kept {
 
 /** How far a plain follower is, by its disk. */
 export function positionOn(disk: DiskImage): Position {
-  return ((disk.cells.get("kept") ?? nothing) as unknown as Kept).at;
+  return ((disk.records.get("kept") ?? nothing) as unknown as Kept).at;
 }

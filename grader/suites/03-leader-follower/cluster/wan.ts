@@ -62,7 +62,7 @@ function wanCluster(rule: Rule, watch: Watch): Cluster<Exercise> {
       isFar = true;
       // A message takes 10 ms each way, and what comes to a follower takes the rest.
       sim.at(1, () => {
-        for (const id of followers) sim.slow(id, roundTripMs[id]! - 20);
+        for (const id of followers) sim.slowDown(id, roundTripMs[id]! - 20);
       });
     },
   };

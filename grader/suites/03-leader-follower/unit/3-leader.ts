@@ -189,7 +189,7 @@ export function keepsTheLogShort(Leader: LeaderClass): void {
   const n1 = new LeaderBench(Leader, { keep: 5, waitFor: 0 });
   for (let i = 1; i <= 40; i++) {
     n1.write(`k${i % 7}`, `${i}`);
-    const count = n1.solo.written.entries.length;
+    const count = n1.solo.bufferedDisk.entries.length;
     assertThat(
       count <= 10,
       `keep is 5, and after ${i} writes the log on n1's disk has ${count} entries: at most 10 (invariant 7)`,

@@ -1,4 +1,4 @@
-import type { RunSetting } from "#lib/nemesis";
+import type { ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Answer, Message } from "#protocol/04-quorum-store";
@@ -10,7 +10,7 @@ export interface Pace {
   readonly thinkMs: number;
   /** After this it gives up. */
   readonly patienceMs: number;
-  readonly asks: RunSetting["asks"];
+  readonly asks: ScenarioContext["shouldIssue"];
 }
 
 /** For a story, of which nothing can be left out. */
@@ -26,7 +26,7 @@ export class Client implements Application<Message, Wake> {
   readonly #random: Random;
   readonly #thinkMs: number;
   readonly #patienceMs: number;
-  readonly #asks: RunSetting["asks"];
+  readonly #asks: ScenarioContext["shouldIssue"];
   #index = 0;
   #isThinking = false;
   readonly #open = new Map<number, KeyOperation>();

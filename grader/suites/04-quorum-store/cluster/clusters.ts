@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { Client, mixed, type Step } from "./clients.ts";
@@ -39,7 +39,7 @@ export interface Made {
  * which must succeed. `more` adds what one client does after that.
  */
 export function clientsOf(
-  setting: RunSetting,
+  setting: ScenarioContext,
   plan: Plan,
   more: ReadonlyMap<NodeId, readonly Step[]> = new Map(),
 ): Made {
@@ -64,7 +64,7 @@ export function clientsOf(
         random,
         thinkMs,
         patienceMs: 4 * config.timeoutMs,
-        asks: setting.asks,
+        asks: setting.shouldIssue,
       }),
     );
   }
@@ -95,7 +95,7 @@ function answered(clients: ReadonlyMap<NodeId, Client>, history: KeyHistory, hea
 }
 
 /** When all clients are through, n1 reads every key once, and then the replicas that answered it must agree. */
-export function withLastReads(setting: RunSetting, plan: Plan): Cluster<Exercise> {
+export function withLastReads(setting: ScenarioContext, plan: Plan): Cluster<Exercise> {
   const first = plan.nodes[0] as NodeId;
   let made: Made;
   const othersDone = () =>
@@ -146,7 +146,7 @@ export function withLastReads(setting: RunSetting, plan: Plan): Cluster<Exercise
 }
 
 /** When all clients are through, n1 puts and deletes one more key, and in the end nobody has a row of it. */
-export function withCollection(setting: RunSetting, plan: Plan): Cluster<Exercise> {
+export function withCollection(setting: ScenarioContext, plan: Plan): Cluster<Exercise> {
   const first = plan.nodes[0] as NodeId;
   const steps: Step[] = [
     { action: { op: "put", key: "brief", value: "once" } },
@@ -175,7 +175,7 @@ export function withCollection(setting: RunSetting, plan: Plan): Cluster<Exercis
 
 /** Every replica must agree in the end about every key. */
 export function withAgreement(
-  setting: RunSetting,
+  setting: ScenarioContext,
   plan: Plan,
   claim: string,
   quiet?: readonly string[],

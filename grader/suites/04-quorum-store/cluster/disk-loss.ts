@@ -40,7 +40,7 @@ function afterLoss({ config, missed, lost }: Loss): Scenario<Exercise> {
         ),
         applications: { n1: writer, n6: reader } as never,
         invariants: new Ledger(config, history).invariants(),
-        loses: (_from, to, message) =>
+        shouldDrop: (_from, to, message) =>
           !isLost && missed.includes(to) && (message as Message).type === "Store",
         script(sim) {
           if (isLost || history.count("ok") < 2) return;
@@ -62,7 +62,7 @@ function afterLoss({ config, missed, lost }: Loss): Scenario<Exercise> {
 function loseDisk(sim: Simulation, id: NodeId): void {
   sim.crash(id);
   const disk = sim.disk(id);
-  disk.cells.clear();
+  disk.records.clear();
   disk.entries = [];
   sim.note(id, `${id} loses its disk, and does not come back`);
 }

@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
 import { always, Client, type Step } from "./clients.ts";
 import { clientsOf, type Plan } from "./clusters.ts";
@@ -11,7 +11,10 @@ const config = { ...plain, spares: ["n4", "n5"], sloppy: true };
 const nodes = ["n1", "n2", "n3", "n4", "n5"];
 
 /** Every hint that a spare confirmed is with its home in the end, or something newer is. */
-export function sloppyCluster(setting: RunSetting, plan: Omit<Plan, "config" | "nodes">): Cluster<Exercise> {
+export function sloppyCluster(
+  setting: ScenarioContext,
+  plan: Omit<Plan, "config" | "nodes">,
+): Cluster<Exercise> {
   const { cluster, clients, ledger } = clientsOf(setting, { ...plan, config, nodes });
   const prober = new Prober(config.replicas, plan.keys, () => [...clients.values()].every((it) => it.isDone));
   return {
@@ -34,7 +37,7 @@ function homeless(prober: Prober, ledger: Ledger): true | string {
 }
 
 /** n2 and n3 are away for a while, and n1 goes on writing with the spares. */
-export function away(setting: RunSetting): Cluster<Exercise> {
+export function away(setting: ScenarioContext): Cluster<Exercise> {
   const history: KeyHistory = new History<Action, Told>();
   const done = () => history.count("ok");
   let [nowMs, backMs] = [0, Number.POSITIVE_INFINITY];
@@ -61,7 +64,7 @@ export function away(setting: RunSetting): Cluster<Exercise> {
     nodes: Object.fromEntries(nodes.map((id) => [id, (work: Exercise) => new work.Replica(config)])),
     applications: { n1, n3, p: prober } as never,
     invariants: ledger.invariants(),
-    loses: (from, to) => isAway() && [from, to].some((id) => id === "n2" || id === "n3"),
+    shouldDrop: (from, to) => isAway() && [from, to].some((id) => id === "n2" || id === "n3"),
     script(sim) {
       nowMs = sim.now;
       // Long enough for n1 to give up: from then on, only the spares know what n2 and n3 have missed.

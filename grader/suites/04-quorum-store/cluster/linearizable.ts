@@ -1,6 +1,6 @@
 import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, type Operation } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
 import { canonical, type Json } from "#lib/sim";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
@@ -29,14 +29,14 @@ const isLinear = (history: KeyHistory) =>
 const lostStores = 0.6;
 
 /** Every fault, and the checker has the last word. */
-export function linearCluster(setting: RunSetting, plan: Plan): Cluster<Exercise> {
+export function linearCluster(setting: ScenarioContext, plan: Plan): Cluster<Exercise> {
   const { cluster, history } = clientsOf(setting, plan);
   const links = new Map<string, Stream>();
   let isHealed = false;
   return {
     ...cluster,
     invariants: [...(cluster.invariants ?? []), isLinear(history)],
-    loses(from, to, message, n) {
+    shouldDrop(from, to, message, n) {
       if (isHealed || (message as Message).type !== "Store") return false;
       const link = links.get(`${from}>${to}`) ?? setting.random(`${from}>${to}`);
       links.set(`${from}>${to}`, link);
@@ -52,7 +52,7 @@ export function linearCluster(setting: RunSetting, plan: Plan): Cluster<Exercise
  * n1 puts x = old, which all replicas get, and then x = new, which stays at n1 for a while. Meanwhile n2 reads, together with n1, and then
  * n3 reads, together with n2.
  */
-export function newThenOld(setting: RunSetting, writeBack: boolean): Cluster<Exercise> {
+export function newThenOld(setting: ScenarioContext, writeBack: boolean): Cluster<Exercise> {
   const config = { ...plain, writeBack };
   const history: KeyHistory = new History<Action, Told>();
   const gets = () =>
@@ -78,7 +78,7 @@ export function newThenOld(setting: RunSetting, writeBack: boolean): Cluster<Exe
       n3: client("n3", "get", [null], () => gets() === 1),
     } as never,
     invariants: [...new Ledger(config, history).invariants(), isLinear(history)],
-    loses(from, to, message) {
+    shouldDrop(from, to, message) {
       if (gets() === 2) return false;
       const sent = message as Message;
       if (from === "n1" && sent.type === "Store" && sent.value === "new") return true;
@@ -86,7 +86,7 @@ export function newThenOld(setting: RunSetting, writeBack: boolean): Cluster<Exe
       return isHalfWritten && apart.includes(from) && apart.includes(to);
     },
     script(sim) {
-      const { cells, entries } = sim.disk("n1");
+      const { records: cells, entries } = sim.disk("n1");
       isHalfWritten ||= canonical([[...cells], entries]).includes('"new"');
     },
     eventually: {

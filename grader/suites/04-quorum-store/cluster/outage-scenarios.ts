@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
 import { always, Client } from "./clients.ts";
@@ -18,7 +18,7 @@ const nodesOf = (config: ReplicaConfig) =>
  * All replicas have x. n3 is away while n1 deletes it. When every grace is over, n3 comes back, and x is read. If there are spares, they may
  * take hints for n3, and are away for good soon after the delete.
  */
-export function comeback(setting: RunSetting, spares: readonly NodeId[] = []): Cluster<Exercise> {
+export function comeback(setting: ScenarioContext, spares: readonly NodeId[] = []): Cluster<Exercise> {
   const config = { ...plain, graceMs, spares };
   const history: KeyHistory = new History<Action, Told>();
   const done = () => history.count("ok");
@@ -48,7 +48,7 @@ export function comeback(setting: RunSetting, spares: readonly NodeId[] = []): C
     nodes: nodesOf(config),
     applications: clients as never,
     invariants: new Ledger(config, history).invariants(),
-    loses(from, to) {
+    shouldDrop(from, to) {
       if (isAway() && !isBack() && (from === "n3" || to === "n3")) return true;
       return nowMs > deletedMs + config.timeoutMs && spares.some((id) => id === from || id === to);
     },
@@ -72,7 +72,7 @@ export function comeback(setting: RunSetting, spares: readonly NodeId[] = []): C
  * n3 misses a put for a moment, and n4 takes a hint of it. n4 is away, with the hint, while n1 deletes x, all replicas have the tombstone, and every
  * grace passes. Then n4 is back, and hands over what it has.
  */
-export function oldHint(setting: RunSetting): Cluster<Exercise> {
+export function oldHint(setting: ScenarioContext): Cluster<Exercise> {
   const config = { ...plain, graceMs, spares: ["n4"] };
   const history: KeyHistory = new History<Action, Told>();
   const done = () => history.count("ok");
@@ -95,7 +95,7 @@ export function oldHint(setting: RunSetting): Cluster<Exercise> {
       n3: client("n3", [["get", null, () => nowMs > deletedMs + 2 * graceMs + 10 * config.handOffMs]]),
     } as never,
     invariants: new Ledger(config, history).invariants(),
-    loses(from, to) {
+    shouldDrop(from, to) {
       const isHinted = nowMs > hintedMs;
       return isHinted ? !isBack() && (from === "n4" || to === "n4") : from === "n3" || to === "n3";
     },
@@ -121,7 +121,7 @@ export function oldHint(setting: RunSetting): Cluster<Exercise> {
 }
 
 /** n3 misses a put of n1. Then it reads, and can reach n1 and not n2. */
-export function missed(setting: RunSetting): Cluster<Exercise> {
+export function missed(setting: ScenarioContext): Cluster<Exercise> {
   const config = { ...plain, readRepair: true };
   const history: KeyHistory = new History<Action, Told>();
   const done = () => history.count("ok");
@@ -142,7 +142,7 @@ export function missed(setting: RunSetting): Cluster<Exercise> {
       p: prober,
     } as never,
     invariants: new Ledger(config, history).invariants(),
-    loses(from, to) {
+    shouldDrop(from, to) {
       if (done() >= 1 && nowMs < backMs) return from === "n3" || to === "n3";
       return nowMs >= backMs && done() < 3 && [from, to].includes("n2") && [from, to].includes("n3");
     },

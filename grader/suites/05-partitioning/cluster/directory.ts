@@ -1,4 +1,4 @@
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId, Violation } from "#lib/sim";
 import {
@@ -56,7 +56,7 @@ class World {
 }
 
 /** The directory and two routers of the work under test; servers, administrators and applications are the grader's. */
-export function directoryCluster(setting: RunSetting, plan: DirectoryPlan): Cluster<Exercise> {
+export function directoryCluster(setting: ScenarioContext, plan: DirectoryPlan): Cluster<Exercise> {
   const world = new World();
   const users = ["r1", "r2"].map((id) => new User(id, plan, setting));
   const admins = ["a1", "a2"].map((id) => new Administrator(id, plan.assigns, world, setting));
@@ -81,7 +81,7 @@ export function directoryCluster(setting: RunSetting, plan: DirectoryPlan): Clus
     nodes: { d: (work) => new work.Directory({ map: map1 }), r1: router, r2: router },
     applications: applications as never,
     // A router has nothing to remember, so its crash would only interrupt its application.
-    spared: ["r1", "r2"],
+    immuneNodes: ["r1", "r2"],
     invariants: [
       mapOnlyForward("d"),
       assignedOnce(),
@@ -106,12 +106,12 @@ class User implements Application<Message, { readonly wake: number }> {
   readonly #id: NodeId;
   readonly #plan: DirectoryPlan;
   readonly #random: Random;
-  readonly #asks: RunSetting["asks"];
+  readonly #asks: ScenarioContext["shouldIssue"];
   readonly #open = new Map<number, Ask>();
   #seq = 0;
   #leftOutCount = 0;
 
-  constructor(id: NodeId, plan: DirectoryPlan, { random, asks }: RunSetting) {
+  constructor(id: NodeId, plan: DirectoryPlan, { random, shouldIssue: asks }: ScenarioContext) {
     this.#id = id;
     this.#plan = plan;
     this.#random = random(id);
@@ -168,13 +168,13 @@ class Administrator implements Application<Message, { readonly wake: string }> {
   readonly #id: NodeId;
   readonly #world: World;
   readonly #random: Random;
-  readonly #asks: RunSetting["asks"];
+  readonly #asks: ScenarioContext["shouldIssue"];
   readonly #count: number;
   #index = 0;
   #known = 1;
   #wish: { shard: ShardId; to: NodeId } | undefined;
 
-  constructor(id: NodeId, count: number, world: World, { random, asks }: RunSetting) {
+  constructor(id: NodeId, count: number, world: World, { random, shouldIssue: asks }: ScenarioContext) {
     this.#id = id;
     this.#count = count;
     this.#world = world;

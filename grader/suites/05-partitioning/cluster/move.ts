@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId } from "#lib/sim";
 import {
   type Action,
@@ -39,11 +39,11 @@ export function keysIn(shard: ShardId, count: number): string[] {
 }
 
 /** Three servers, a mover with its operator, and three clients that change keys of their own and read everyone's. */
-export function moveCluster(setting: RunSetting, plan: MovePlan): Cluster<Exercise> {
+export function moveCluster(setting: ScenarioContext, plan: MovePlan): Cluster<Exercise> {
   const history = new History<Action, string | null>();
   const values = new AcknowledgedValues();
   const operator = new Operator(plan.moves, setting.random("operator").between(40, 200), (index) =>
-    setting.asks("d", index),
+    setting.shouldIssue("d", index),
   );
   const keys = [...keysIn("s1", 9), ...keysIn("s2", 3)];
   const ids = ["c1", "c2", "c3"];
@@ -92,7 +92,7 @@ function client(
   plan: MovePlan,
   history: History<Action, string | null>,
   values: AcknowledgedValues,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<Action, string | null, MoveMessage> {
   let map = firstMap;
   let asks = false;
@@ -103,7 +103,7 @@ function client(
     random: setting.random(id),
     thinkMs: plan.thinkMs,
     retryMs: 150,
-    asks: (index) => setting.asks(id, index),
+    shouldIssue: (index) => setting.shouldIssue(id, index),
     next(index, random) {
       if (index >= plan.operations) return undefined;
       // First each key gets a value, so that there is something to move.

@@ -49,7 +49,7 @@ export class ServerBench {
   constructor(Server: Exercise["Server"], self: NodeId, shards: readonly string[], firstCrash?: CrashPoint) {
     this.#make = () => new Server({ mover: "d", shards, ...moveConfig });
     const peers = ["d", "n1", "n2", "n3", ...clients];
-    this.solo = new NodeHarness(this.#make(), { self, peers, isDown: firstCrash !== undefined });
+    this.solo = new NodeHarness(this.#make(), { self, peers, startsDown: firstCrash !== undefined });
     if (firstCrash) this.solo.restartAndCrash(this.#make(), firstCrash.count, firstCrash.kept);
   }
 
@@ -164,7 +164,7 @@ export class ServerBench {
 
   /** Whether a text stands anywhere on the disk, in the name of a cell or in its value. */
   hasOnDisk(text: string): boolean {
-    const { cells, entries } = this.solo.disk;
+    const { records: cells, entries } = this.solo.disk;
     return JSON.stringify([[...cells], entries]).includes(text);
   }
 }

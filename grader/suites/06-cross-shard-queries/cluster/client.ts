@@ -1,4 +1,4 @@
-import type { RunSetting } from "#lib/nemesis";
+import type { ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId, SimEvent } from "#lib/sim";
 
@@ -31,7 +31,7 @@ export class Caller<Message extends Asked> implements Application<Message, { rea
   #seq = 0;
   #isDown = false;
 
-  constructor(plan: CallerPlan<Message>, { random, asks }: RunSetting) {
+  constructor(plan: CallerPlan<Message>, { random, shouldIssue: asks }: ScenarioContext) {
     this.#plan = plan;
     this.#random = random(plan.self);
     this.#asks = (index) => asks(plan.self, index);

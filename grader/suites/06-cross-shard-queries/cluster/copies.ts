@@ -1,4 +1,4 @@
-import { type Cluster, type RunSetting, type Scenario, scenario } from "#lib/nemesis";
+import { type Cluster, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { type Query, type Row, select } from "#lib/query";
 import type { Random } from "#lib/random";
 import {
@@ -29,7 +29,7 @@ export interface CopiesPlan {
 }
 
 /** Four shards of two copies each, and a router that gets their rows by the hedger under test. */
-export function copiesCluster(setting: RunSetting, plan: CopiesPlan): Cluster<Exercise> {
+export function copiesCluster(setting: ScenarioContext, plan: CopiesPlan): Cluster<Exercise> {
   const router = new FetchingRouter(plan, setting);
   const parts = spread(plan.rows);
   const copies = shards.flatMap((shard, i) =>
@@ -73,7 +73,7 @@ class FetchingRouter implements Application<HedgerMessage, Timer> {
   readonly #owed = new Map<number, number>();
   #next = 0;
 
-  constructor(plan: CopiesPlan, { asks }: RunSetting) {
+  constructor(plan: CopiesPlan, { shouldIssue: asks }: ScenarioContext) {
     this.#plan = plan;
     this.#parts = spread(plan.rows);
     this.#asks = (index) => asks("r1", index);

@@ -1,6 +1,6 @@
 import { historyInvariant, linearizable, type Model } from "#lib/check";
 import { History, type Operation as Seen } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Invariant, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
@@ -42,7 +42,7 @@ export interface IndexPlan {
 }
 
 /** Four shards with users and index entries, and indexers of the work under test. */
-export function indexCluster(setting: RunSetting, plan: IndexPlan): Cluster<Exercise> {
+export function indexCluster(setting: ScenarioContext, plan: IndexPlan): Cluster<Exercise> {
   const history: IndexHistory = new History();
   const store = new Store();
   const saves = new SavedRows(store);
@@ -73,7 +73,7 @@ function callerOf(
   { users, emails, count }: IndexPlan,
   history: IndexHistory,
   saves: SavedRows,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): Caller<IndexMessage> {
   const random = setting.random(`${self}'s requests`);
   const open = new Map<number, Seen<EmailInput, boolean>[]>();

@@ -1,5 +1,5 @@
-import type { Cluster, RunSetting } from "#lib/nemesis";
-import { type Query, type Row, select, sqlOf } from "#lib/query";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
+import { type Query, type Row, select, toSql } from "#lib/query";
 import type { Random } from "#lib/random";
 import { type Application, canonical, type Invariant, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -19,7 +19,7 @@ export interface ScatterPlan {
 }
 
 /** Four shards with their rows, and routers of the work under test. */
-export function scatterCluster(setting: RunSetting, plan: ScatterPlan): Cluster<Exercise> {
+export function scatterCluster(setting: ScenarioContext, plan: ScatterPlan): Cluster<Exercise> {
   const { rows, routers, count, deadlineMs, asked = shards, next } = plan;
   let wrong: string | undefined;
   const callers = routers.map((self) => {
@@ -82,7 +82,7 @@ function shardWith(rows: readonly Row[]): Application<RouterMessage> {
 function objection(rows: readonly Row[], query: Query, answer: readonly Row[]): string | undefined {
   const expected = select(rows, query);
   if (canonical(answer) === canonical(expected)) return undefined;
-  return `${sqlOf(query)} was answered ${formatValue(answer, 200)}, but on one table with all the rows it gives ${formatValue(expected, 200)}.`;
+  return `${toSql(query)} was answered ${formatValue(answer, 200)}, but on one table with all the rows it gives ${formatValue(expected, 200)}.`;
 }
 
 export function answeredOnce(callers: readonly { readonly extra: string | undefined }[]): Invariant {

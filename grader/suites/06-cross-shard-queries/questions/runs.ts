@@ -1,4 +1,4 @@
-import { type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Query, type Row, select, toSql } from "#lib/query";
 import type { AnyNode, Context, NodeId } from "#lib/sim";
 import type { Exercise, IndexMessage, RouterMessage } from "#protocol/06-cross-shard-queries";
 import type { QuestionTemplate } from "../../../course/question.ts";
@@ -65,7 +65,7 @@ export const missing: QuestionTemplate<Exercise> = {
       said(select(ids.filter((id) => !some.includes(id)).flatMap(rowsOf), query));
     const failed = "The query has failed.";
     return {
-      setting: `The router r asks silent shards again until its deadline. The query is ${sqlOf(query)}.`,
+      setting: `The router r asks silent shards again until its deadline. The query is ${toSql(query)}.`,
       run: play.run,
       question: `Now ${down} crashes for good, and the network loses nothing more. What does the application hear?`,
       answer: end.type === "Answer" ? said(end.rows) : failed,

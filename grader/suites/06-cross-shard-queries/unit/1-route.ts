@@ -1,4 +1,4 @@
-import { type Cell, type Condition, type Query, select, sqlOf } from "#lib/query";
+import { type Cell, type Condition, type Query, select, toSql } from "#lib/query";
 import type { NodeId } from "#lib/sim";
 import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
@@ -15,7 +15,7 @@ function asks(shardsFor: ShardsFor, query: Query, expected: readonly NodeId[]): 
   assertEqual(
     [...shardsFor(query, orders, shards)].sort(),
     expected,
-    `${sqlOf(query)}, where orders is cut by customer. The shards to ask (invariant 1)`,
+    `${toSql(query)}, where orders is cut by customer. The shards to ask (invariant 1)`,
   );
 }
 
@@ -33,7 +33,7 @@ export function asksOneShard({ shardsFor }: Exercise): void {
   assertEqual(
     shardsFor(query, items, shards),
     [shardOf(0, shards)],
-    `${sqlOf(query)}, where items is cut by id. The shards to ask (invariant 1)`,
+    `${toSql(query)}, where items is cut by id. The shards to ask (invariant 1)`,
   );
 }
 
@@ -82,7 +82,7 @@ export function leavesNoneOut({ shardsFor }: Exercise): void {
     const shard = shardOf(lost.customer as Cell, shards);
     assertThat(
       false,
-      `${sqlOf(query)} finds an order of ${JSON.stringify(lost.customer)} on ${shard}, but shardsFor names ${asked.join(", ") || "no shard"} (invariant 1)`,
+      `${toSql(query)} finds an order of ${JSON.stringify(lost.customer)} on ${shard}, but shardsFor names ${asked.join(", ") || "no shard"} (invariant 1)`,
     );
   }
 }

@@ -1,4 +1,4 @@
-import { type Aggregate, type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Aggregate, type Query, type Row, select, toSql } from "#lib/query";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import { assertEqual } from "../../../testkit/index.ts";
 import { bestSellers, saleRows } from "../cluster/figure-scenarios.ts";
@@ -68,7 +68,7 @@ export function countsNothing(work: Exercise): void {
     assertEqual(
       work.gatherGroups(query, orders, []),
       select([], query),
-      `No shard was asked, because customer = 'ann' AND customer = 'bob' leaves none. The answer to ${sqlOf(query)} (invariant 2)`,
+      `No shard was asked, because customer = 'ann' AND customer = 'bob' leaves none. The answer to ${toSql(query)} (invariant 2)`,
     );
     const none: Query = { ...query, where: [{ column: "city", is: "=", to: "Rome" }] };
     answersLikeOneTable(planOf(work), none, rows);

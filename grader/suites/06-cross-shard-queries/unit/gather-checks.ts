@@ -1,4 +1,4 @@
-import { type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Query, type Row, select, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { AssertionFailure, assertThat } from "../../../testkit/index.ts";
@@ -40,7 +40,7 @@ export function answersLikeOneTable(plan: Plan, query: Query, rows: readonly Row
 }
 
 function asked(query: Query, part: Query): string {
-  return `The query is ${sqlOf(query)}. Each shard was asked ${sqlOf(part)}.`;
+  return `The query is ${toSql(query)}. Each shard was asked ${toSql(part)}.`;
 }
 
 /** Without an order, any order is right. */

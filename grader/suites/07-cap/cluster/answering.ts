@@ -1,5 +1,5 @@
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, RegisterConfig } from "#protocol/07-cap";
 import { type Action, type ActionHistory, Shopper, type ShopperPlan } from "./shopper.ts";
@@ -14,7 +14,11 @@ export const answeringConfig: RegisterConfig = {
 export type Actions = { readonly [node: NodeId]: ShopperPlan["actions"] };
 
 /** Each node has a client that follows its list. In the end all must agree, and nothing may be lost or come back. */
-export function answeringCluster(setting: RunSetting, actions: Actions, thinkMs: number): Cluster<Exercise> {
+export function answeringCluster(
+  setting: ScenarioContext,
+  actions: Actions,
+  thinkMs: number,
+): Cluster<Exercise> {
   const config = { ...answeringConfig, nodes: Object.keys(actions) };
   const history: ActionHistory = new History();
   const ledger = new Ledger();
@@ -27,7 +31,7 @@ export function answeringCluster(setting: RunSetting, actions: Actions, thinkMs:
         ledger,
         random: setting.random(self),
         thinkMs,
-        asks: (index) => setting.asks(self, index),
+        asks: (index) => setting.shouldIssue(self, index),
       }),
   );
   const namesOf = (client: Shopper) =>
@@ -71,7 +75,7 @@ function textOf({ last }: Shopper): string {
 }
 
 /** Reads and writes in any order. One write in five doesn't look at what is there. */
-export function mixed(setting: RunSetting, nodes: readonly NodeId[], count: number): Actions {
+export function mixed(setting: ScenarioContext, nodes: readonly NodeId[], count: number): Actions {
   const actionOf = (self: NodeId, index: number): Action => {
     const random = setting.random(`${self}.${index}`);
     if (random.next() < 0.4) return { op: "read" };

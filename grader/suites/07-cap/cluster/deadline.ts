@@ -27,8 +27,8 @@ export function writeInACut({ RefusingRegister }: Exercise, lastsMs: number, dea
   });
   const links = ["n2", "n3"].flatMap((id) => [["n1", id] as const, [id, "n1"] as const]);
   for (const [from, to] of links) {
-    sim.at(cutMs - 10, () => sim.cut(from, to));
-    sim.at(cutMs + lastsMs, () => sim.mend(from, to));
+    sim.at(cutMs - 10, () => sim.blockLink(from, to));
+    sim.at(cutMs + lastsMs, () => sim.unblockLink(from, to));
   }
   sim.runUntil(cutMs + 10_000);
   return got;

@@ -91,7 +91,7 @@ export function observe(system: System): Observed {
     nodes: Object.fromEntries(machines.map((id) => [id, () => machineOf(system, say) as never])),
     applications: { c1: alone, r1: reader, c2: together, c3: later } as never,
   });
-  const cut = (how: "cut" | "mend") => {
+  const cut = (how: "blockLink" | "unblockLink") => {
     for (const one of ["n1", "c1", "r1"]) {
       for (const other of ["n2", "n3", "c2", "c3"]) {
         sim[how](one, other);
@@ -99,8 +99,8 @@ export function observe(system: System): Observed {
       }
     }
   };
-  sim.at(cutMs, () => cut("cut"));
-  sim.at(healMs, () => cut("mend"));
+  sim.at(cutMs, () => cut("blockLink"));
+  sim.at(healMs, () => cut("unblockLink"));
   sim.runUntil(endMs);
 
   const writes = [...alone.answers, ...together.answers.slice(1)];

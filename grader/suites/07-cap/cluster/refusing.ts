@@ -1,6 +1,6 @@
 import { historyInvariant, linearizable, type RegisterInput, register } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Json, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, RegisterConfig, Reply } from "#protocol/07-cap";
 
@@ -10,7 +10,7 @@ type RegisterHistory = History<RegisterInput, Json>;
 
 /** A client beside a node. It is more patient than the node's deadline, because a node may have paused. */
 function clientOf(
-  { random, asks }: RunSetting,
+  { random, shouldIssue: asks }: ScenarioContext,
   self: NodeId,
   history: RegisterHistory,
   plan: { readonly operations: number; readonly thinkMs: number },
@@ -21,7 +21,7 @@ function clientOf(
     random: random(self),
     thinkMs: plan.thinkMs,
     timeoutMs: 4 * timesMs.deadlineMs,
-    asks: (index) => asks(self, index),
+    shouldIssue: (index) => asks(self, index),
     next(index, stream) {
       if (index >= plan.operations) return undefined;
       return stream.next() < 0.5 ? { type: "read" } : { type: "write", value: `${self}.${index}` };
@@ -54,7 +54,7 @@ export interface RefusingPlan {
 }
 
 /** A client beside each node. A node that never answers is found out by rules: here its client only gives up. */
-export function refusingCluster(setting: RunSetting, plan: RefusingPlan): Cluster<Exercise> {
+export function refusingCluster(setting: ScenarioContext, plan: RefusingPlan): Cluster<Exercise> {
   const { nodes, healedMs } = plan;
   const config: RegisterConfig = { nodes, ...timesMs };
   const history: RegisterHistory = new History();
@@ -85,7 +85,11 @@ export interface Cut {
 }
 
 /** Cuts the network into groups, and into others later. In each, only a majority of five is served. */
-export function cutCluster(setting: RunSetting, cuts: readonly Cut[], operations: number): Cluster<Exercise> {
+export function cutCluster(
+  setting: ScenarioContext,
+  cuts: readonly Cut[],
+  operations: number,
+): Cluster<Exercise> {
   const nodes = ["n1", "n2", "n3", "n4", "n5"];
   const healedMs = cuts.at(-1)?.fromMs ?? 0;
   const cluster = refusingCluster(setting, { nodes, operations, thinkMs: 200, healedMs });
@@ -124,9 +128,9 @@ function apply(sim: Simulation, nodes: readonly NodeId[], groups: readonly (read
     for (const to of nodes) {
       if (from === to) continue;
       const together = groups.some((group) => group.includes(from) && group.includes(to));
-      // `cut` counts, so mend what an earlier cut has left.
-      sim.mend(from, to);
-      if (!together) sim.cut(from, to);
+      // `blockLink` is counted, so undo any earlier blocks.
+      sim.unblockLink(from, to);
+      if (!together) sim.blockLink(from, to);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Sold, TicketConfig } from "#protocol/07-cap";
 
@@ -12,7 +12,7 @@ export interface TicketPlan {
   readonly thinkMs: number;
 }
 
-export function ticketCluster(setting: RunSetting, plan: TicketPlan): Cluster<Exercise> {
+export function ticketCluster(setting: ScenarioContext, plan: TicketPlan): Cluster<Exercise> {
   const nodes = Object.keys(plan.customers);
   const config: TicketConfig = { nodes, ...times, tickets: plan.tickets };
   const ticketCount = Object.values(plan.tickets).reduce((sum, count) => sum + count, 0);
@@ -25,7 +25,7 @@ export function ticketCluster(setting: RunSetting, plan: TicketPlan): Cluster<Ex
         random: setting.random(self),
         thinkMs: plan.thinkMs,
         timeoutMs: 4 * times.deadlineMs,
-        asks: (index) => setting.asks(self, index),
+        shouldIssue: (index) => setting.shouldIssue(self, index),
         next: (index) => (index < plan.customers[self]! ? { type: "sell" } : undefined),
         request: ({ id }) => ({ to: self, message: { type: "Sell", id } }),
         response(message, { id }) {

@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { frozenCopy, type Json, type NodeId } from "#lib/sim";
+import { copyAndFreeze, type Json, type NodeId } from "#lib/sim";
 
 /** What a kind of value does, and what it should show: the same for counters and carts. */
 export interface Kind<Change> {
@@ -27,7 +27,7 @@ interface Copy<Change> {
 
 /** The work must not change what it is given, and has to make JSON values, since copies travel in messages. */
 export function frozen(state: Json): Json {
-  return frozenCopy(state, "Your function gave", () => "");
+  return copyAndFreeze(state, "Your function gave", () => "");
 }
 
 /**

@@ -1,4 +1,4 @@
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Context, Invariant, Node, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/08-clocks";
@@ -29,7 +29,7 @@ export interface ClockworkPlan<Stamp> {
  * Nodes of the grader's that do nothing but have events, each with one clock of the work under test. What happened before what is taken
  * from the kernel's messages.
  */
-export function clockwork<Stamp>(setting: RunSetting, plan: ClockworkPlan<Stamp>): Cluster<Exercise> {
+export function clockwork<Stamp>(setting: ScenarioContext, plan: ClockworkPlan<Stamp>): Cluster<Exercise> {
   const execution = new Execution<Stamp>();
   const broken: string[] = [];
   const ticking = new Map<NodeId, number>();

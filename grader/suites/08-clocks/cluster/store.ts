@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Exercise, GetReply, StoreMessage, Vector } from "#protocol/08-clocks";
 import { storeClaims, Writes } from "./store-invariants.ts";
@@ -29,7 +29,7 @@ export interface StorePlan {
 }
 
 /** The servers of the work under test, clients that read and write at any of them, and one that compares them in the end. */
-export function storeCluster(setting: RunSetting, plan: StorePlan): Cluster<Exercise> {
+export function storeCluster(setting: ScenarioContext, plan: StorePlan): Cluster<Exercise> {
   const history: StoreHistory = new History();
   const writes = new Writes();
   const ids = ["c1", "c2", "c3"];
@@ -69,7 +69,7 @@ function client(
   plan: StorePlan,
   history: StoreHistory,
   writes: Writes,
-  setting: RunSetting,
+  setting: ScenarioContext,
 ): SequentialClient<StoreInput, readonly string[], StoreMessage> {
   /** What the client has read last of each key. */
   const readings = new Map<string, GetReply>();

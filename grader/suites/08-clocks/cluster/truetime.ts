@@ -1,5 +1,5 @@
 import { History, type Operation, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { Committed, Exercise, Transact, TransactionMessage } from "#protocol/08-clocks";
@@ -27,7 +27,7 @@ export function transactOf(txn: string, keys: readonly string[]): Transact {
 }
 
 /** Two servers with keys of their own, and three clients that make transactions at one or the other. */
-export function transactionCluster(setting: RunSetting, plan: TransactionPlan): Cluster<Exercise> {
+export function transactionCluster(setting: ScenarioContext, plan: TransactionPlan): Cluster<Exercise> {
   const history = new History<Asked, Committed>();
   const timestamps = new Timestamps();
   const ids = ["c1", "c2", "c3"];

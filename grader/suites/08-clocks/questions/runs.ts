@@ -122,7 +122,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
           ? "c2 has read b, and tells n2 the timestamp of b. So the hybrid clock gives c a larger one, whatever n2's machine shows."
           : isHybrid && seen?.value === "a" && answer === "b"
             ? `c2 has read only a, so n2's hybrid clock knows nothing of b. b got the time ${stampMs} from n1's clock, which is later than both a and n2's clock. So the later write loses.`
-            : `${isHybrid ? "c2 hasn't read b, so n2's hybrid clock knows nothing of b. " : ""}b got the time ${stampMs} from n1's clock, and n2's clock shows ${nowMs}. So the later write ${answer === "c" ? "wins, but only because the clocks are close enough" : "loses"}.`,
+            : `${isHybrid ? "c2 hasn't read b, so n2's hybrid clock knows nothing of b. " : ""}b got the time ${stampMs} from n1's clock, and n2's clock shows ${nowMs}. So the later write ${answer === "c" ? "wins, but only because the clocks are close enough" : "shouldDrop"}.`,
     };
   },
 };

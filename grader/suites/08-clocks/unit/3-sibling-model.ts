@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { frozenCopy, type NodeId } from "#lib/sim";
+import { copyAndFreeze, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, Siblings, Vector } from "#protocol/08-clocks";
 import { AssertionFailure } from "../../../testkit/index.ts";
@@ -74,7 +74,7 @@ function readingOf({ id, truth, siblings }: Replica): Reading {
 }
 
 function copied(siblings: Siblings, what: string): Siblings {
-  const copy = frozenCopy(siblings, what, () => "");
+  const copy = copyAndFreeze(siblings, what, () => "");
   if (typeof copy?.seen !== "object" || !Array.isArray(copy.versions)) {
     throw new AssertionFailure(`${what} ${formatValue(copy)}: it should be { seen, versions }`);
   }

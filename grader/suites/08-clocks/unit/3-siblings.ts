@@ -1,4 +1,4 @@
-import { frozenCopy } from "#lib/sim";
+import { copyAndFreeze } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Siblings, Vector, Version } from "#protocol/08-clocks";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
@@ -12,13 +12,13 @@ export const version = (node: string, counter: number, value: string): Version =
   value,
 });
 export const state = (seen: Vector, ...versions: Version[]): Siblings =>
-  frozenCopy({ seen, versions }, "", () => "");
+  copyAndFreeze({ seen, versions }, "", () => "");
 const write = (rules: Rules, before: Siblings, value: string, context: Vector) =>
   rules.writeVersion(
     before,
     "n1",
     value,
-    frozenCopy(context, "", () => ""),
+    copyAndFreeze(context, "", () => ""),
   );
 
 const one = state({ n1: 1 }, version("n1", 1, "a"));

@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { frozenCopy, type NodeId } from "#lib/sim";
+import { copyAndFreeze, type NodeId } from "#lib/sim";
 import { AssertionFailure } from "../../../testkit/index.ts";
 import { type AnyClock, Execution, type Happening } from "../cluster/execution.ts";
 import { epochMs, type Judge, judgeRefusal } from "../cluster/timestamp-checks.ts";
@@ -62,7 +62,7 @@ export function execute<Stamp>(
     clockMs: number,
     cause?: Happening<Stamp>,
   ) => {
-    const copy = frozenCopy(stamp, "The clock gave", () => "");
+    const copy = copyAndFreeze(stamp, "The clock gave", () => "");
     const event = execution.add(node, kind, copy, cause, clockMs);
     const sentence = judge(event, execution);
     if (sentence) throw new AssertionFailure(sentence);

@@ -1,6 +1,6 @@
 import { causal, historyInvariant, type SessionInput } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Invariant, Json, NodeId, Simulation, Violation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
@@ -45,7 +45,7 @@ export function conversation(self: NodeId, count: number, history: PostHistory):
 
 /** Three replicas, each with a user. When all are through, each looks at every key. */
 export function discussion(
-  setting: RunSetting,
+  setting: ScenarioContext,
   nextOf: (self: NodeId, history: PostHistory) => Next,
 ): Cluster<Exercise> {
   const history: PostHistory = new History();
@@ -57,7 +57,7 @@ export function discussion(
         random: setting.random(self),
         thinkMs: 40,
         timeoutMs: 500,
-        asks: (index) => setting.asks(self, index),
+        shouldIssue: (index) => setting.shouldIssue(self, index),
         next: nextOf(self, history),
         request: ({ id, input }) => ({
           to: self,

@@ -1,6 +1,6 @@
 import { historyInvariant, type SessionGuarantee, type SessionInput, sessions } from "#lib/check";
 import { History, type Operation } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import type { Answer, Exercise, GatewayMessage, Guarantee } from "#protocol/09-consistency-models";
@@ -25,7 +25,7 @@ const patienceMs = 3_000;
 /** One person with a browser. For each request, chance sends the person to one of the gateways. The token is all that goes along. */
 class User {
   readonly id: string;
-  readonly #setting: RunSetting;
+  readonly #setting: ScenarioContext;
   readonly #random: Stream;
   readonly #count: number;
   #index = 0;
@@ -34,7 +34,7 @@ class User {
   nextMs = 0;
   open: Operation<SessionInput, Json> | undefined;
 
-  constructor(id: string, setting: RunSetting, count: number) {
+  constructor(id: string, setting: ScenarioContext, count: number) {
     this.id = id;
     this.#setting = setting;
     this.#random = setting.random(id);
@@ -51,7 +51,7 @@ class User {
     const index = this.#index++;
     const key = this.#random.next() < 0.5 ? "x" : "y";
     const isGet = this.#random.next() < 0.55;
-    if (index >= this.#count || !this.#setting.asks(this.id, index)) return undefined;
+    if (index >= this.#count || !this.#setting.shouldIssue(this.id, index)) return undefined;
     return isGet ? { type: "get", key } : { type: "put", key, value: `${this.id}.${index}` };
   }
 
@@ -116,7 +116,7 @@ export interface UsersPlan {
   readonly healedMs: number;
 }
 
-export function gatewayCluster(setting: RunSetting, plan: UsersPlan): Cluster<Exercise> {
+export function gatewayCluster(setting: ScenarioContext, plan: UsersPlan): Cluster<Exercise> {
   const { promised, operations, healedMs } = plan;
   const history = new History<SessionInput, Json>();
   const users = ["u1", "u2", "u3"].map((id) => new User(id, setting, operations));

@@ -64,8 +64,8 @@ export const waitsFor: QuestionTemplate<Exercise> = {
       if (step === "write" && ask("g1", value)) wrote = value;
       if (step === "read") read = String(ask("g1")?.value);
       if (step === "cut") {
-        play.sim.cut("n1", "n2");
-        play.sim.cut("n2", "n1");
+        play.sim.blockLink("n1", "n2");
+        play.sim.blockLink("n2", "n1");
         play.sim.note("n2", "is cut off from n1");
         copied = value;
       }

@@ -1,6 +1,6 @@
 import { historyInvariant, registerTransactions, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
 import type { Exercise, Placement } from "#protocol/10-two-phase-commit";
@@ -19,13 +19,13 @@ export interface BankPlan {
 }
 
 /** Three participants with two accounts each, coordinators, and the tellers beside these. */
-export function bankCluster(setting: RunSetting, plan: BankPlan): Cluster<Exercise> {
+export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<Exercise> {
   const history: BankHistory = new History();
   const total = opening * names.length;
   const sides = Object.entries(plan.tellers).map(([coordinator, plans]): [NodeId, Tellers] => {
     const all = plans.map((teller) => ({
       ...teller,
-      asks: (index: number) => teller.insists === true || setting.asks(teller.name, index),
+      asks: (index: number) => teller.insists === true || setting.shouldIssue(teller.name, index),
       random: setting.random(teller.name),
     }));
     return [coordinator, new Tellers(all, placement, total, history)];

@@ -117,7 +117,7 @@ export class PlainParticipant {
   }
 
   onStart(ctx: Ctx): void {
-    for (const id of ctx.disk.cells()) this.askLater(ctx, id);
+    for (const id of ctx.disk.keys()) this.askLater(ctx, id);
   }
 
   onMessage(ctx: Ctx, from: NodeId, message: Message): void {

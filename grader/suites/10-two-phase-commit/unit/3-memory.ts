@@ -125,7 +125,7 @@ export function forgets(Coordinator: CoordinatorClass): void {
     c.no(id, "p3");
   };
   commit("r0");
-  const size = (): number => JSON.stringify([[...c.solo.disk.cells], c.solo.disk.entries]).length;
+  const size = (): number => JSON.stringify([[...c.solo.disk.records], c.solo.disk.entries]).length;
   const before = size();
   for (let i = 1; i <= 40; i++) commit(`r${i}`, i % 2 === 0);
   assertThat(

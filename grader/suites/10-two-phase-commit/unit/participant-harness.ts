@@ -47,7 +47,11 @@ export class ParticipantBench {
     const { asksOthers = false, kept = accounts, firstStart } = options;
     this.#make = () => new Participant({ accounts: kept, retryMs, asksOthers });
     const isDown = firstStart !== undefined;
-    this.solo = new NodeHarness(this.#make(), { self: "p1", peers: ["c", "d", "p2", "p3"], isDown });
+    this.solo = new NodeHarness(this.#make(), {
+      self: "p1",
+      peers: ["c", "d", "p2", "p3"],
+      startsDown: isDown,
+    });
     if (!firstStart) return;
     this.solo.restartAndCrash(this.#make(), firstStart.count, firstStart.kept);
     this.#restart();

@@ -1,5 +1,5 @@
 import { toInvariants } from "#lib/check";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, LeaderMessage } from "#protocol/11-paxos";
@@ -54,7 +54,7 @@ export interface LogPlan {
 }
 
 /** Leaders whose applications propose commands all the time, and are often told to lead when another leader works. */
-export function log(setting: RunSetting, plan: LogPlan): Cluster<Exercise> {
+export function log(setting: ScenarioContext, plan: LogPlan): Cluster<Exercise> {
   const { acceptorCount, leaderCount, healedMs } = plan;
   const [acceptors, leaders] = [names("a", acceptorCount), names("l", leaderCount)];
   const config = { acceptors, leaders, ...quorums(acceptorCount, plan.phase2Count), retryMs };

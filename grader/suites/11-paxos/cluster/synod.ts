@@ -1,5 +1,5 @@
 import { toInvariants } from "#lib/check";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import type { Exercise, ProposerMessage } from "#protocol/11-paxos";
 import { claims } from "./invariants.ts";
@@ -67,7 +67,7 @@ export interface SynodPlan {
 }
 
 /** Several proposers that want different values, and acceptors that decide for one of them. */
-export function synod(setting: RunSetting, plan: SynodPlan): Cluster<Exercise> {
+export function synod(setting: ScenarioContext, plan: SynodPlan): Cluster<Exercise> {
   const { acceptorCount, proposerCount, wishesMs = [] } = plan;
   const acceptors = names("a", acceptorCount);
   const config = { acceptors, ...quorums(acceptorCount), retryMs };

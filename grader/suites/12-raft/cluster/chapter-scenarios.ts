@@ -23,7 +23,7 @@ function onlyClaim(number: number, story: Scenario<Exercise>): Scenario<Exercise
       name: it.name,
       onEvent: (event, sim) => {
         const found = it.onEvent?.(event, sim);
-        const claim = (typeof found === "object" && found.claim) || it.name;
+        const claim = (typeof found === "object" && found.invariant) || it.name;
         return claim.includes(`(invariant ${number})`) ? found : undefined;
       },
     });

@@ -51,7 +51,9 @@ export class ClusterWatch {
       name: "the promises about all logs together",
       onEvent: (event, sim) => {
         const found = event.inApp ? undefined : this.#follow(event, sim);
-        return found && { ...found, claim: claimNames[found.claim] };
+        if (!found) return undefined;
+        const { claim, ...details } = found;
+        return { ...details, invariant: claimNames[claim] };
       },
     };
   }

@@ -1,6 +1,6 @@
 import { historyInvariant, kv, linearizable, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { Exercise, RaftConfig, RaftMessage } from "#protocol/12-raft";
 import { config } from "./config.ts";
@@ -47,7 +47,7 @@ export class RaftCluster {
   /** All members must apply this index, because it belongs to a command from the time after the faults. */
   #goal = Number.POSITIVE_INFINITY;
 
-  constructor(setting: RunSetting, plan: ClusterPlan) {
+  constructor(setting: ScenarioContext, plan: ClusterPlan) {
     this.#plan = plan;
     this.members = plan.members;
     this.ids = [...plan.members, ...(plan.joining ?? [])];
@@ -61,7 +61,7 @@ export class RaftCluster {
         workload: plan.workload ?? idle,
         history: this.history,
         random: setting.random(id),
-        asks: (index) => setting.asks(id, index),
+        asks: (index) => setting.shouldIssue(id, index),
         insistsFromMs: plan.faultsMs ?? 0,
         change: (random) => this.#change(random),
         applied: (index, command) => this.#indexes.set(command, index),
@@ -94,7 +94,7 @@ export class RaftCluster {
         this.#isHealed ||= sim.now >= (this.#plan.faultsMs ?? 0);
         this.stopRemoved(sim, event);
       },
-      loses: (from, _, message) => this.#isHealed && this.#onlyDisturbs(from, message as RaftMessage),
+      shouldDrop: (from, _, message) => this.#isHealed && this.#onlyDisturbs(from, message as RaftMessage),
     };
   }
 
@@ -182,7 +182,7 @@ function isLater(a: ServerMirror, b: ServerMirror): boolean {
 
 /** The random workload of a run. */
 export function drawWorkload(
-  setting: RunSetting,
+  setting: ScenarioContext,
   some: { readonly snapshots?: boolean; readonly changes?: boolean } = {},
 ): Workload {
   const random = setting.random("mixture");

@@ -81,7 +81,7 @@ export class Stage {
 
   /** Fails the run unless this holds. */
   claim(holds: boolean, name: string, text: string): void {
-    if (!holds) this.sim.violate(name, text);
+    if (!holds) this.sim.reportViolation(name, text);
   }
 
   /** All servers except these. */
@@ -173,7 +173,7 @@ export class Stage {
     ] as const) {
       if (this.#cuts.has(`${from} ${to}`)) continue;
       this.#cuts.add(`${from} ${to}`);
-      this.sim.cut(from, to);
+      this.sim.blockLink(from, to);
     }
   }
 
@@ -181,7 +181,7 @@ export class Stage {
   mend(): void {
     for (const link of this.#cuts) {
       const [from = "", to = ""] = link.split(" ");
-      this.sim.mend(from, to);
+      this.sim.unblockLink(from, to);
     }
     this.#cuts.clear();
   }
@@ -244,7 +244,7 @@ export function told(
         },
         completed: () => (stage.isOver ? Math.max(1, raft.completed) : 0),
         script: (sim, event) => stage.onEvent(sim, event),
-        loses: (from, to, message) => stage.isLost(from, to, message as RaftMessage),
+        shouldDrop: (from, to, message) => stage.isLost(from, to, message as RaftMessage),
       };
     },
   });

@@ -111,7 +111,7 @@ export function takesWhatFollows(Raft: RaftClass): void {
     same({ success, matchIndex, hintIndex, term }, expected, `${text}. n1's answer`);
     sameLog(n1.log(), log.slice(0, to), `${text}. n1's log`);
   }
-  same(n1.solo.written.first, 1, "The index of the first entry on n1's disk");
+  same(n1.solo.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
 }
 
 /** n1's answer must be true for the leader's log too. */

@@ -51,7 +51,7 @@ export function sendsAtOnce(Raft: RaftClass): void {
         index,
         `${leader.text}. Its application proposed ${text}. The index of the last entry in n1's log`,
       );
-      same(n1.solo.written.first, 1, "The index of the first entry on n1's disk");
+      same(n1.solo.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
       for (const to of leader.others) {
         assertThat(
           brings(now, to, index),

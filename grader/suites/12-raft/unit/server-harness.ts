@@ -47,7 +47,7 @@ export class ServerBench {
 
   /** The entries of its log, safe or not. */
   log(): readonly Entry[] {
-    return this.solo.written.entries as never;
+    return this.solo.bufferedDisk.entries as never;
   }
 
   /** A message arrives. Gives what n1 sends then: at once, or a little later if the design gathers messages. */

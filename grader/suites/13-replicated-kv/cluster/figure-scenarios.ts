@@ -147,7 +147,7 @@ function oneStore(history: StoreHistory): Invariant[] {
 function oneMove(
   name: string,
   wishes: Plan["wishes"],
-  story: Pick<Cluster<Exercise>, "loses"> = {},
+  story: Pick<Cluster<Exercise>, "shouldDrop"> = {},
 ): Scenario<Exercise> {
   return scenario<Exercise>({
     name,
@@ -237,6 +237,6 @@ export const playgrounds = {
       [20, { op: "cas", key: "x", from: null, to: "a" }],
       [200, get],
     ],
-    { loses: (from, to) => from === "a1" && to === "c1" },
+    { shouldDrop: (from, to) => from === "a1" && to === "c1" },
   ),
 };

@@ -1,7 +1,7 @@
 import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, Json, NodeId } from "#lib/sim";
 import {
@@ -58,7 +58,7 @@ interface GroupsPlan {
 
 /** The groups with their logs, and the directory: a cluster that only lacks its clients. */
 export function groupsOf(
-  setting: RunSetting,
+  setting: ScenarioContext,
   { groups, moves, untilMs }: GroupsPlan,
 ): Omit<Cluster<Exercise>, "completed"> {
   const keeper = new Directory(groups, moves);
@@ -68,7 +68,7 @@ export function groupsOf(
       servers,
       random: setting.random(name),
       untilMs,
-      asks: (index) => setting.asks(name, index),
+      shouldChangeLeader: (index) => setting.shouldIssue(name, index),
     });
   });
   const nodes = Object.entries(groups).flatMap(([group, servers]) => {
@@ -108,7 +108,7 @@ interface ShardsPlan {
 
 /** Two groups of three servers, and three clients whose shards go back and forth. */
 export function shardsCluster(
-  setting: RunSetting,
+  setting: ScenarioContext,
   { operations, moveCount, untilMs }: ShardsPlan,
 ): Cluster<Exercise> {
   const history = new History<KvInput, Json>();
@@ -116,11 +116,11 @@ export function shardsCluster(
   const moves = Array.from({ length: moveCount }, () => ({
     shard: shardOf(random.pick(keys)),
     afterMs: 1 + random.int(400),
-  })).filter((_, index) => setting.asks(directory, index));
+  })).filter((_, index) => setting.shouldIssue(directory, index));
   const cluster = groupsOf(setting, { groups: twoGroups, moves, untilMs });
   const clients = Object.entries({ c1: 0, c11: false, c2: "" }).map(([self, first]) => {
     const next = workload(self, first, operations, setting.random(`${self}'s plan`));
-    const asks = (index: number) => setting.asks(self, index);
+    const asks = (index: number) => setting.shouldIssue(self, index);
     return [
       self,
       new ShardClient({ self, history, random: setting.random(self), next, asks, thinkMs: 40 }),

@@ -1,7 +1,7 @@
 import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, type Operation as Seen } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { Application, Context, Json, NodeId, Simulation } from "#lib/sim";
 import type { Exercise, Operation, ServerConfig, ServerMessage } from "#protocol/13-replicated-kv";
@@ -119,7 +119,7 @@ export interface StorePlan {
 }
 
 /** Three servers on a replicated log, and three clients. */
-export function storeCluster(setting: RunSetting, plan: StorePlan): Cluster<Exercise> {
+export function storeCluster(setting: ScenarioContext, plan: StorePlan): Cluster<Exercise> {
   const { config, operations, untilMs, leaseMs } = plan;
   const history: StoreHistory = new History();
   const log = new ReplicatedLog({
@@ -127,13 +127,13 @@ export function storeCluster(setting: RunSetting, plan: StorePlan): Cluster<Exer
     random: setting.random("log"),
     untilMs,
     ...(leaseMs !== undefined && { leaseMs }),
-    asks: (index) => setting.asks("log", index),
+    shouldChangeLeader: (index) => setting.shouldIssue("log", index),
   });
   const clients = new Map(
     ["c1", "c2", "c3"].map((self) => {
       const random = setting.random(self);
       const next = mixed(self, operations, setting.random(`${self}'s plan`));
-      const asks = (index: number) => setting.asks(self, index);
+      const asks = (index: number) => setting.shouldIssue(self, index);
       return [self, new StoreClient({ self, history, random, next, asks, thinkMs: 60 })];
     }),
   );
@@ -160,7 +160,7 @@ export function storeCluster(setting: RunSetting, plan: StorePlan): Cluster<Exer
 }
 
 /** c1 puts x = 1, and the reply gets lost. Meanwhile c2 puts x = 2, and then it reads. */
-export function lostReply(setting: RunSetting, config: ServerConfig): Cluster<Exercise> {
+export function lostReply(setting: ScenarioContext, config: ServerConfig): Cluster<Exercise> {
   const history: StoreHistory = new History();
   const log = new ReplicatedLog({ servers, random: setting.random("log"), untilMs: 0 });
   const put = (value: number): Operation => ({ op: "put", key: "x", value });
@@ -180,7 +180,8 @@ export function lostReply(setting: RunSetting, config: ServerConfig): Cluster<Ex
     ),
     applications: { ...log.applications, ...Object.fromEntries(clients) } as never,
     history: history as never,
-    loses: (_from, to, message, n) => to === "c1" && (message as ServerMessage).type === "Reply" && n < 2,
+    shouldDrop: (_from, to, message, n) =>
+      to === "c1" && (message as ServerMessage).type === "Reply" && n < 2,
     invariants: [
       historyInvariant("clients see one store (invariant 1)", () => linearizable(history.operations, kv)),
     ],

@@ -1,6 +1,6 @@
 import { History } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import { type Application, type Context, canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
@@ -63,12 +63,16 @@ function text({ key, value }: Pick<Change, "key" | "value">): string {
 }
 
 /** Clients that put values for a while, and watchers that see every change. */
-export function watchCluster(setting: RunSetting, config: ServerConfig, untilMs: number): Cluster<Exercise> {
+export function watchCluster(
+  setting: ScenarioContext,
+  config: ServerConfig,
+  untilMs: number,
+): Cluster<Exercise> {
   const log = new ReplicatedLog({
     servers,
     random: setting.random("log"),
     untilMs,
-    asks: (index) => setting.asks("log", index),
+    shouldChangeLeader: (index) => setting.shouldIssue("log", index),
   });
   const history = new History<never, never>();
   const clients = ["c1", "c2"].map((self) => {
@@ -79,7 +83,7 @@ export function watchCluster(setting: RunSetting, config: ServerConfig, untilMs:
       if (drawn < 0.15) return { op: "delete", key };
       return { op: "put", key, value: `${self}.${index}`, ...(drawn < 0.6 && { ttlMs }) };
     };
-    const asks = (index: number) => setting.asks(self, index);
+    const asks = (index: number) => setting.shouldIssue(self, index);
     const client = new StoreClient({ self, history, random: setting.random(self), next, asks, thinkMs: 120 });
     return [self, client] as const;
   });

@@ -1,6 +1,6 @@
 import { historyInvariant, registerTransactions, toInvariants } from "#lib/check";
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, GatewayConfig, Rows } from "#protocol/14-distributed-sql";
@@ -20,12 +20,12 @@ export interface BankPlan {
 }
 
 /** Three shards, the timestamp oracle, and gateways with tellers. */
-export function bank(setting: RunSetting, plan: BankPlan): Cluster<Exercise> {
+export function bank(setting: ScenarioContext, plan: BankPlan): Cluster<Exercise> {
   const { ids, tellers, begins = { rows: accounts(ids), total: opening * ids.length } } = plan;
   const { rows, total } = begins;
   const history: BankHistory = new History();
   const sides = Object.entries(tellers).map(([gateway, plans]) => {
-    const { random, asks } = setting;
+    const { random, shouldIssue: asks } = setting;
     return [gateway, new Tellers({ plans, history, ids, total, random, asks })] as const;
   });
   const config = { shards, oracle: "oracle", ...(plan.times ?? times) };

@@ -1,5 +1,5 @@
 import { historyInvariant, registerTransactions } from "#lib/check";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyNode, Invariant, NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import { formatValue } from "#lib/trace";
@@ -17,7 +17,7 @@ export interface ClockPlan extends BankPlan {
 }
 
 /** The bank without a central oracle: g1 uses the clock oracle k1, g2 uses k2, and so on. */
-export function bankOnClocks(setting: RunSetting, plan: ClockPlan): Cluster<Exercise> {
+export function bankOnClocks(setting: ScenarioContext, plan: ClockPlan): Cluster<Exercise> {
   const { invariants = [], ...cluster } = bank(setting, plan);
   const random = setting.random("clocks");
   const sides = Object.keys(plan.tellers).map((gateway, i) => {
@@ -58,7 +58,7 @@ const inTime = "a transaction sees every commit acknowledged before it began (in
 
 /** Ann moves money to Bob at g1, hears that it's done, and calls Bob. Bob looks at his account at g2. */
 export function phoneCall(
-  setting: RunSetting,
+  setting: ScenarioContext,
   aheadMs: ClockPlan["aheadMs"] = { g1: uncertaintyMs, g2: -uncertaintyMs },
 ): Cluster<Exercise> {
   const add = (id: string, sign: string) =>

@@ -67,7 +67,7 @@ function circle(): Scenario<Exercise> {
       const lost = new Set(["g1 s2", "g2 s1"]);
       return {
         ...build(setting),
-        loses: (from, to, message) =>
+        shouldDrop: (from, to, message) =>
           (message as GatewayMessage).type === "Prewrite" && lost.delete(`${from} ${to}`),
       };
     },

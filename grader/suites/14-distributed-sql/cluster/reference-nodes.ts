@@ -31,7 +31,7 @@ export class Group implements Node<GatewayMessage> {
   }
 
   onStart(ctx: Context<GatewayMessage>): void {
-    const entries = ctx.disk.cells();
+    const entries = ctx.disk.keys();
     for (const entry of entries) this.#shard.apply(JSON.parse(ctx.disk.get<string>(entry)!));
     this.#entryCount = entries.length;
   }

@@ -195,7 +195,7 @@ export const circle: QuestionTemplate<Exercise> = {
     const gone = random.pick([undefined, older, younger]);
     play.loses = (from, to, { type }) => type === "Prewrite" && to === (from === "g1" ? one : other);
     // If the older gateway is slow, the younger one has its lock first.
-    play.sim.slow(older, random.pick([0, 20]));
+    play.sim.slowDown(older, random.pick([0, 20]));
     for (const id of [older, younger]) {
       execute(play, id, id === "g1" ? transfer("A", "B", 10) : transfer("B", "A", 10));
       play.advance(15);

@@ -29,7 +29,7 @@ export class ClockBench {
         self: `k${i + 1}`,
         peers: [gateway(i)],
         nowMs: 1_000,
-        isDown: true,
+        startsDown: true,
       });
       Object.assign(keeper, { clockErrorMs, uncertaintyMs });
       keeper.restart(node);

@@ -1,4 +1,4 @@
-import { type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Query, type Row, select, toSql } from "#lib/query";
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Change, Entry } from "#protocol/15-htap";
@@ -43,7 +43,7 @@ export class Ledger {
   objection(who: string, query: Query, { position, rows }: Given): string | undefined {
     const expected = this.answer(query, position);
     if (this.#tables[position] !== undefined && canonical(rows) === canonical(expected)) return undefined;
-    const says = `${who} was asked ${sqlOf(query)}. ${who} says that its copy is at position ${formatValue(position)}`;
+    const says = `${who} was asked ${toSql(query)}. ${who} says that its copy is at position ${formatValue(position)}`;
     if (this.#tables[position] === undefined) return `${says}, but the log ends at ${this.end}.`;
     return `${says}, and answers ${formatValue(rows, 160)}. At this position, the row store answers ${formatValue(expected, 160)}.`;
   }

@@ -1,4 +1,4 @@
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyNode, Application, Invariant, NodeId } from "#lib/sim";
 import type { Engine, Exercise, StoreMessage } from "#protocol/15-htap";
 import { transfer } from "./accounts.ts";
@@ -20,7 +20,7 @@ export interface BankPlan {
 }
 
 /** A bank with its accounts in a row store, and two column stores of the work under test. */
-export function bankCluster(setting: RunSetting, plan: BankPlan): Cluster<Exercise> {
+export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<Exercise> {
   const ledger = new Ledger();
   const writer = new Writer(ledger, plan.transfers, setting);
   const withReaders = plan.asked === "readers";
@@ -61,7 +61,7 @@ export function bankCluster(setting: RunSetting, plan: BankPlan): Cluster<Exerci
         readers.map((id) => [id, ({ Reader }: Exercise) => new Reader(readerConfig) as AnyNode]),
       ),
     },
-    spared: ["db"],
+    immuneNodes: ["db"],
     applications: { db: writer, ...Object.fromEntries(callers) } as never,
     invariants: [
       {
@@ -90,10 +90,10 @@ class Writer implements Application<RowMessage, "next"> {
   told = 0;
   readonly #ledger: Ledger;
   readonly #count: number;
-  readonly #setting: RunSetting;
+  readonly #setting: ScenarioContext;
   #index = 0;
 
-  constructor(ledger: Ledger, count: number, setting: RunSetting) {
+  constructor(ledger: Ledger, count: number, setting: ScenarioContext) {
     this.#ledger = ledger;
     this.#count = count;
     this.#setting = setting;
@@ -108,7 +108,7 @@ class Writer implements Application<RowMessage, "next"> {
   onTimer: NonNullable<Application<RowMessage, "next">["onTimer"]> = (ctx) => {
     const random = this.#setting.random(`transfer ${this.#index}`);
     const changes = transfer(this.#ledger.table(), random);
-    if (this.#setting.asks("db", this.#index)) ctx.send("db", { type: "Write", changes });
+    if (this.#setting.shouldIssue("db", this.#index)) ctx.send("db", { type: "Write", changes });
     if (++this.#index < this.#count) ctx.setTimer("next", 1 + random.int(80));
   };
 

@@ -1,4 +1,4 @@
-import type { RunSetting } from "#lib/nemesis";
+import type { ScenarioContext } from "#lib/nemesis";
 import type { Query } from "#lib/query";
 import type { Random } from "#lib/random";
 import type { Application, Context, NodeId, SimEvent } from "#lib/sim";
@@ -42,7 +42,7 @@ export class Caller implements Application<Wish | Answer | Rows, Timer> {
   #seq = 0;
   #isDown = false;
 
-  constructor(plan: CallerPlan, { random, asks }: RunSetting) {
+  constructor(plan: CallerPlan, { random, shouldIssue: asks }: ScenarioContext) {
     this.#plan = plan;
     this.#random = random(plan.self);
     this.#asks = (index) => asks(plan.self, index);

@@ -1,4 +1,4 @@
-import { type Cell, type Condition, type Query, type Row, select, sqlOf } from "#lib/query";
+import { type Cell, type Condition, type Query, type Row, select, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { formatValue } from "#lib/trace";
 import type { Chunk, Exercise } from "#protocol/15-htap";
@@ -60,7 +60,7 @@ export function readsNeededColumns(work: Exercise): void {
     ],
   ];
   for (const [query, columns] of cases)
-    assertEqual([...work.columnsFor(query)].sort(), columns, `The columns for ${sqlOf(query)} (invariant 3)`);
+    assertEqual([...work.columnsFor(query)].sort(), columns, `The columns for ${toSql(query)} (invariant 3)`);
 }
 
 /** Chunks with these days, and no other column. */
@@ -103,7 +103,7 @@ function found(
   assertEqual(
     [...work.chunksFor(where, chunks)].sort((a, b) => a - b),
     expected,
-    `The chunks have the bounds ${bounds.join(", ")}. The chunks for ${sqlOf({ from, columns: ["id"], where })} (invariants 2 and 3)`,
+    `The chunks have the bounds ${bounds.join(", ")}. The chunks for ${toSql({ from, columns: ["id"], where })} (invariants 2 and 3)`,
   );
 }
 
@@ -160,7 +160,7 @@ export function leavesNoneOut(work: Exercise): void {
     rows.forEach((part, index) => {
       assertThat(
         wanted.includes(index) || select(part, query).length === 0,
-        `A chunk has the rows ${formatValue(part, 200)}, with the bounds ${formatValue(chunks[index]?.columns[column])}. ${sqlOf(query)} needs one of these rows, but chunksFor leaves the chunk out (invariant 2)`,
+        `A chunk has the rows ${formatValue(part, 200)}, with the bounds ${formatValue(chunks[index]?.columns[column])}. ${toSql(query)} needs one of these rows, but chunksFor leaves the chunk out (invariant 2)`,
       );
     });
   }

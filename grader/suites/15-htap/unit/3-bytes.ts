@@ -1,4 +1,4 @@
-import { sqlOf } from "#lib/query";
+import { toSql } from "#lib/query";
 import { pluralize } from "#lib/trace";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
@@ -58,7 +58,7 @@ function readsLittleAfter(work: Exercise, mergeCount: number): void {
     const most = Math.round(tableBytes / share);
     assertThat(
       bytes <= most,
-      `${story}, and take up ${tableBytes} bytes as rows. They came in ${pluralize(mergeCount, "merge")}. For ${sqlOf(query)}, col needs ${why}. So 1/${share} of these bytes is enough: ${most} bytes. But col has read ${bytes} bytes, ${largest(cells)} (invariant 3)`,
+      `${story}, and take up ${tableBytes} bytes as rows. They came in ${pluralize(mergeCount, "merge")}. For ${toSql(query)}, col needs ${why}. So 1/${share} of these bytes is enough: ${most} bytes. But col has read ${bytes} bytes, ${largest(cells)} (invariant 3)`,
     );
   }
 }
@@ -103,7 +103,7 @@ export function forgetsOldEntries(work: Exercise, config: Partial<StoreConfig> =
 }
 
 function bytesOnDisk(col: StoreBench): number {
-  const { cells, entries } = col.solo.written;
+  const { records: cells, entries } = col.solo.bufferedDisk;
   return bytesOf([...cells]) + bytesOf(entries);
 }
 

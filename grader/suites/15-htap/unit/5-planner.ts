@@ -1,4 +1,4 @@
-import { type Query, sqlOf } from "#lib/query";
+import { type Query, toSql } from "#lib/query";
 import type { Choice, Chunk, Exercise, Statistics } from "#protocol/15-htap";
 import { assertEqual } from "../../../testkit/index.ts";
 
@@ -36,7 +36,7 @@ function choices(
     assertEqual(
       work.chooseEngine(query, { ...shop, waitingCount }),
       choice,
-      `A table has 1,000 rows, 10 columns and 10 chunks. A value of id, customer or city has 1, 20 or 250 rows, and no other column has an index. waitingCount is ${waitingCount}. The engine for ${sqlOf(query)} (invariant 9)`,
+      `A table has 1,000 rows, 10 columns and 10 chunks. A value of id, customer or city has 1, 20 or 250 rows, and no other column has an index. waitingCount is ${waitingCount}. The engine for ${toSql(query)} (invariant 9)`,
     );
   }
 }

@@ -1,4 +1,4 @@
-import { type Query, type Row, sqlOf } from "#lib/query";
+import { type Query, type Row, toSql } from "#lib/query";
 import { type Effect, type Node, NodeHarness, type NodeId } from "#lib/sim";
 import {
   bytesOf,
@@ -70,7 +70,7 @@ export class StoreBench {
     const reply = this.select(query);
     assertThat(
       reply !== undefined,
-      `${story} Then col was asked ${sqlOf(query)} with after = 0, but gave no Rows at once (invariant 7)`,
+      `${story} Then col was asked ${toSql(query)} with after = 0, but gave no Rows at once (invariant 7)`,
     );
     const objection = this.ledger.objection("col", query, reply);
     assertThat(objection === undefined, `${story} Then ${objection} (invariant 4)`);
@@ -97,7 +97,7 @@ export class StoreBench {
     for (const it of effects) {
       if (it.effect !== "write") continue;
       const { change } = it;
-      const cells = change.write === "set" ? change.cells : change.write === "delete" ? change.set : {};
+      const cells = change.write === "set" ? change.records : change.write === "delete" ? change.set : {};
       for (const cell in cells)
         this.written.set(cell, (this.written.get(cell) ?? 0) + bytesOf({ [cell]: cells[cell] }));
     }

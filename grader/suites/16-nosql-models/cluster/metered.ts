@@ -45,7 +45,7 @@ export class Metered<Message, Timer> implements Node<Message, Timer> {
         if (value !== undefined) this.read.push(value as Json);
         return value;
       },
-      cells: (prefix) => disk.cells(prefix),
+      keys: (prefix) => disk.keys(prefix),
       set: (...write: [string, unknown] | [{ readonly [cell: string]: unknown }]) =>
         disk.set(...(write as [string, unknown])),
       delete: (cell) => disk.delete(cell),

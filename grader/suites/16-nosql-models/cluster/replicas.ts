@@ -1,5 +1,5 @@
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
@@ -27,7 +27,7 @@ class Person {
   isDone = false;
   readonly #editCount: number;
 
-  constructor(self: NodeId, setting: RunSetting, history: History<Asked, Json>, editCount: number) {
+  constructor(self: NodeId, setting: ScenarioContext, history: History<Asked, Json>, editCount: number) {
     this.self = self;
     this.#editCount = editCount;
     this.client = new SequentialClient({
@@ -35,7 +35,7 @@ class Person {
       history,
       random: setting.random(self),
       next: (index, random) => this.#next(index, random),
-      asks: (index) => !this.#isEdit(index) || setting.asks(self, index),
+      shouldIssue: (index) => !this.#isEdit(index) || setting.shouldIssue(self, index),
       request({ id: seq, input }) {
         const { type, ...rest } = input;
         return {
@@ -79,7 +79,7 @@ class Person {
 }
 
 /** Three devices, each with a person who edits two documents, online or not. */
-export function replicaCluster(setting: RunSetting, editCount: number): Cluster<Exercise> {
+export function replicaCluster(setting: ScenarioContext, editCount: number): Cluster<Exercise> {
   const history = new History<Asked, Json>();
   const people = devices.map((self) => new Person(self, setting, history, editCount));
   return {

@@ -51,7 +51,7 @@ export class StoreBench {
 
   /** All that is on the disk, as text. */
   get disk(): string {
-    const { cells, entries } = this.solo.written;
+    const { records: cells, entries } = this.solo.bufferedDisk;
     return JSON.stringify([[...cells], entries]);
   }
 

@@ -1,12 +1,12 @@
 import { historyInvariant, type KvInput, kv, linearizable } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Json, Node } from "#lib/sim";
 import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
 
 /** A store, and the application beside it, which puts, gets and deletes a few keys. */
 export function storeCluster(
-  setting: RunSetting,
+  setting: ScenarioContext,
   make: (work: Exercise) => Node<StoreMessage, unknown>,
   keyCount: number,
   count: number,
@@ -22,7 +22,7 @@ export function storeCluster(
       if (drawn < 0.4) return { type: "get", key };
       return drawn < 0.6 ? { type: "delete", key } : { type: "put", key, value: `v${index}` };
     },
-    asks: (index) => setting.asks("n1", index),
+    shouldIssue: (index) => setting.shouldIssue("n1", index),
     request({ id: seq, input }) {
       const { type, key } = input;
       if (type === "get") return { to: "n1", message: { type: "Get", seq, key } };

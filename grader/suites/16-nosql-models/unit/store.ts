@@ -122,7 +122,7 @@ export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: P
       }
       for (let i = 0; i < 3; i++) n1.put(`later${i}`, "x");
     }
-    const logLength = n1.solo.written.entries.length;
+    const logLength = n1.solo.bufferedDisk.entries.length;
     assertThat(
       logLength <= config.memtableSize,
       `${told}, six more pairs were put, and the log has ${logLength} pairs. With ${config.memtableSize} keys or more in the memtable, the store should write a segment and empty the log (invariant 10)`,

@@ -44,7 +44,7 @@ export function gossip({ Member }: Pick<Exercise, "Member">, plan: GossipPlan): 
     seed: 1,
     nodes: Object.fromEntries(members.map((id) => [id, () => new Member(config)])),
     applications: Object.fromEntries(members.map((id) => [id, watcher(id)])) as never,
-    loses() {
+    shouldDrop() {
       sentCount++;
       return loss > 0 && luck.chance(loss);
     },

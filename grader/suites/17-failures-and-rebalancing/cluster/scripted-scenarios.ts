@@ -24,7 +24,7 @@ export const oneLink: Scenario<MemberWork> = scenario<MemberWork>({
           },
         },
       ]),
-      loses: isEachOther,
+      shouldDrop: isEachOther,
     };
   },
 });
@@ -160,8 +160,8 @@ export const twoHalves: Scenario<MemberWork> = mistaken({
   ids: namesOf(6),
   // By then, each member has begun a new round, so no round is left from before the cut.
   lastsMs: 6 * times.periodMs,
-  begin: (sim) => eachLink(sim.ids, isLeft, (from, to) => sim.cut(from, to)),
-  end: (sim) => eachLink(sim.ids, isLeft, (from, to) => sim.mend(from, to)),
+  begin: (sim) => eachLink(sim.ids, isLeft, (from, to) => sim.blockLink(from, to)),
+  end: (sim) => eachLink(sim.ids, isLeft, (from, to) => sim.unblockLink(from, to)),
   isBetween: (id, other) => isLeft(id) !== isLeft(other),
 });
 
@@ -171,8 +171,8 @@ export const cutOff: Scenario<MemberWork> = mistaken({
   ids: namesOf(5),
   checksItself: true,
   lastsMs: 10 * times.periodMs,
-  begin: (sim) => eachLink(sim.ids, isN3, (from, to) => sim.cut(from, to)),
-  end: (sim) => eachLink(sim.ids, isN3, (from, to) => sim.mend(from, to)),
+  begin: (sim) => eachLink(sim.ids, isN3, (from, to) => sim.blockLink(from, to)),
+  end: (sim) => eachLink(sim.ids, isN3, (from, to) => sim.unblockLink(from, to)),
   isBetween: (id, other) => isN3(other) && !isN3(id),
 });
 

@@ -1,6 +1,6 @@
 import { historyInvariant, kv, linearizable } from "#lib/check";
 import { History } from "#lib/history";
-import type { Cluster, RunSetting } from "#lib/nemesis";
+import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
 import type { Exercise, GatewayConfig, GatewayMessage, Row } from "#protocol/18-from-one-node-to-many";
 import { type ClientHistory, type ClientPlan, Clients, type Wish } from "./clients.ts";
@@ -28,7 +28,7 @@ export interface MovePlan {
 }
 
 /** Two stores, some gateways with their clients, and an operator that moves them from one store to the other. */
-export function move(setting: RunSetting, plan: MovePlan): Cluster<Exercise> {
+export function move(setting: ScenarioContext, plan: MovePlan): Cluster<Exercise> {
   const [old, next] = [new Store(quietRows), new Store()];
   const gateways = Object.keys(plan.clients);
   const copy = () => {
@@ -101,7 +101,7 @@ function lacks(store: Store): string | undefined {
 }
 
 /** Reads and writes two keys, and looks at a quiet row now and then. When all is over, it reads both keys once more. */
-function mixed(setting: RunSetting, id: NodeId, isOver: (index: number) => boolean): ClientPlan {
+function mixed(setting: ScenarioContext, id: NodeId, isOver: (index: number) => boolean): ClientPlan {
   const random = setting.random(`${id}'s plan`);
   let lastReads = 0;
   const next = (index: number): Wish | undefined => {
@@ -114,5 +114,5 @@ function mixed(setting: RunSetting, id: NodeId, isOver: (index: number) => boole
     if (drawn < 0.5) return { type: "get", key: quiet.key };
     return drawn < 0.95 ? { type: "put", key, value: `${id}.${index}` } : { type: "delete", key };
   };
-  return { next, asks: (index) => setting.asks(id, index), random: setting.random(id), thinkMs: 40 };
+  return { next, asks: (index) => setting.shouldIssue(id, index), random: setting.random(id), thinkMs: 40 };
 }

@@ -109,12 +109,12 @@ export function failureOf(stage: Stage, copyMs: number): Failure {
   const clients = new Shop(stage, shards);
   const sim: Simulation = new Simulation({
     seed: 1,
-    loses: (from, to) => from === failing && to !== shop && sim.now > failedMs - copyMs,
+    shouldDrop: (from, to) => from === failing && to !== shop && sim.now > failedMs - copyMs,
     nodes: Object.fromEntries(shards.flat().map((id) => [id, () => new Machine() as never])),
     applications: { [shop]: clients as never },
     delayMs: (from, to) => (from === shop || to === shop ? 1 : copyMs),
   });
-  const rowsOf = (id: NodeId) => [...sim.disk(id).cells.values()] as unknown as Row[];
+  const rowsOf = (id: NodeId) => [...sim.disk(id).records.values()] as unknown as Row[];
   sim.runUntil(failedMs);
   sim.crash(failing);
   sim.runUntil(failedMs + stage.awayMs);

@@ -36,14 +36,14 @@ function patience(work: Exercise, { baseMs }: { readonly baseMs: number }): Call
       },
       applications: { c1: program as never },
       adversary: {
-        message(from, _to, n) {
+        decideFate(from, _to, n) {
           if (from === "c1") requestCount++;
           const index = 2 * n + (from === "c1" ? 1 : 0);
-          return { lost: luck.at(index) < 0.1, extraMs: Math.floor(delay.at(index) * 60), copyMs: -1 };
+          return { lost: luck.at(index) < 0.1, extraMs: Math.floor(delay.at(index) * 60), duplicateMs: -1 };
         },
-        crash: () => undefined,
-        downMs: () => 0,
-        survivors: () => 0,
+        decideCrash: () => undefined,
+        decideDownMs: () => 0,
+        decideSurvivingWrites: () => 0,
       },
     });
     sim.runUntil(mostMs, () => endedMs < mostMs);

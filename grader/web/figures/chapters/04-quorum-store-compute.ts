@@ -54,14 +54,14 @@ function staleness(work: Exercise, { n, w, r }: Sizes): Staleness {
       delayMs: 5,
       adversary: {
         // Most are quick, and a few take long, as on real networks.
-        message: () => ({
+        decideFate: () => ({
           lost: false,
           extraMs: Math.floor(delays.at(messageCount++) ** 6 * 150),
-          copyMs: -1,
+          duplicateMs: -1,
         }),
-        crash: () => undefined,
-        downMs: () => 0,
-        survivors: () => 0,
+        decideCrash: () => undefined,
+        decideDownMs: () => 0,
+        decideSurvivingWrites: () => 0,
       },
     });
     sim.runUntil(900);

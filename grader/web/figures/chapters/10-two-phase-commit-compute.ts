@@ -63,7 +63,8 @@ function watched(
     ...scenario.build(setting),
     invariants: [witness],
   });
-  return run({ ...scenario, build }, work, { seed: 1, deviations, untilMs: awayMs + 1_000 }).virtualMs;
+  return run({ ...scenario, build }, work, { seed: 1, injectedFaults: deviations, untilMs: awayMs + 1_000 })
+    .virtualMs;
 }
 
 export const answers = { waits };

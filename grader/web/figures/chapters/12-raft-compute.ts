@@ -1,4 +1,4 @@
-import { resetRounds } from "#lib/exercise";
+import { resetStepBudget } from "#lib/exercise";
 import { Simulation } from "#lib/sim";
 import type { Exercise, RaftMessage } from "#protocol/12-raft";
 import { config, numbered } from "../../../suites/12-raft/cluster/config.ts";
@@ -26,7 +26,7 @@ function patience(work: Exercise, { spreadMs }: { readonly spreadMs: number }): 
       seed: seed + 1,
       nodes: Object.fromEntries(members.map((id) => [id, () => new work.Raft(settings)])),
       applications: Object.fromEntries(members.map((id) => [id, application])),
-      script: resetRounds,
+      script: resetStepBudget,
     });
     sim.runUntil(mostMs, () => electedMs < mostMs || sim.failure !== undefined);
     if (sim.failure) throw new Error(sim.failure.message);

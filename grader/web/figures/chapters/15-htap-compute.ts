@@ -66,7 +66,7 @@ function merge(work: Exercise, { mergeAt }: { readonly mergeAt: number }): Merge
     store.receive("db", { type: "Entries", entries: [{ position: ++position, changes }] });
     for (const it of store.effects) {
       if (it.effect !== "write") continue;
-      if (it.change.write === "set") writtenBytes += bytesOf(it.change.cells);
+      if (it.change.write === "set") writtenBytes += bytesOf(it.change.records);
       if (it.change.write === "delete") writtenBytes += bytesOf(it.change.set);
     }
   };

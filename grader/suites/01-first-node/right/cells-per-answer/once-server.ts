@@ -8,10 +8,10 @@ export class OnceServer implements Node<ServerMessage> {
   readonly #oldest = new Map<NodeId, number>();
 
   onStart(ctx: Context<ServerMessage>): void {
-    for (const cell of ctx.disk.cells("counter/")) {
+    for (const cell of ctx.disk.keys("counter/")) {
       this.#counters.set(cell.slice("counter/".length), ctx.disk.get<number>(cell) as number);
     }
-    for (const cell of ctx.disk.cells("oldest/")) {
+    for (const cell of ctx.disk.keys("oldest/")) {
       this.#oldest.set(cell.slice("oldest/".length), ctx.disk.get<number>(cell) as number);
     }
   }
@@ -41,7 +41,7 @@ export class OnceServer implements Node<ServerMessage> {
     if (oldest > before) {
       this.#oldest.set(from, oldest);
       changes[`oldest/${from}`] = oldest;
-      for (const cell of ctx.disk.cells(`answer/${from}/`)) {
+      for (const cell of ctx.disk.keys(`answer/${from}/`)) {
         if (Number(cell.split("/")[2]) < oldest) changes[cell] = undefined;
       }
     }

@@ -37,12 +37,12 @@ export class Server implements Node<ServerMessage, ShardId> {
   }
 
   onStart(ctx: ServerContext): void {
-    if (ctx.disk.cells("").length === 0) {
+    if (ctx.disk.keys("").length === 0) {
       const role: Role = { is: "owner", version: 1, to: ctx.self };
       ctx.disk.set(Object.fromEntries(this.#config.shards.map((shard) => [`role ${shard}`, role])));
       ctx.disk.sync();
     }
-    for (const cell of ctx.disk.cells("role ")) this.onTimer(ctx, cell.slice("role ".length));
+    for (const cell of ctx.disk.keys("role ")) this.onTimer(ctx, cell.slice("role ".length));
   }
 
   /** Each shard that is sent has a timer: it runs until Drop. */
@@ -81,7 +81,7 @@ export class Server implements Node<ServerMessage, ShardId> {
         if (role.is === "closed") ctx.send(this.#config.mover, { type: "Copied", shard, version });
         return;
       case "Drop": {
-        const cells = [...ctx.disk.cells(`row ${shard} `), ...ctx.disk.cells(`session ${shard} `)];
+        const cells = [...ctx.disk.keys(`row ${shard} `), ...ctx.disk.keys(`session ${shard} `)];
         if (role.is === "closed") become("past", Object.fromEntries(cells.map((cell) => [cell, undefined])));
         return ctx.send(from, { type: "DropOk", shard, version });
       }
@@ -152,12 +152,12 @@ export class Server implements Node<ServerMessage, ShardId> {
       ctx.disk.sync();
     }
     if (length > 0 || (is !== "source" && is !== "closed")) return;
-    const sessions = ctx.disk.cells(`session ${shard} `).map((cell) => ctx.disk.get<Session>(cell)!);
+    const sessions = ctx.disk.keys(`session ${shard} `).map((cell) => ctx.disk.get<Session>(cell)!);
     ctx.send(to, { type: "Handover", shard, version, sessions });
   }
 
   #missing(ctx: ServerContext, shard: ShardId): Row[] {
-    const rows = ctx.disk.cells(`row ${shard} `).map((cell) => ctx.disk.get<Row>(cell)!);
+    const rows = ctx.disk.keys(`row ${shard} `).map((cell) => ctx.disk.get<Row>(cell)!);
     return rows.filter((row) => row.version > (this.#has.get(shard)?.get(row.key) ?? 0));
   }
 }

@@ -84,7 +84,7 @@ export class Server implements Node<ServerMessage, Tick> {
   /** Once in retryMs, for as long as it runs: whatever is leaving is sent again. */
   onTimer(ctx: ServerContext): void {
     ctx.setTimer("tick", this.#config.retryMs);
-    for (const cell of ctx.disk.cells("shard ")) {
+    for (const cell of ctx.disk.keys("shard ")) {
       const shard = cell.slice("shard ".length);
       if (load(ctx, shard)?.state === "leaving") this.#send(ctx, shard);
     }

@@ -1,4 +1,4 @@
-import { inOrder, type Query, type Row } from "#lib/query";
+import { compareRowsBy, type Query, type Row } from "#lib/query";
 
 export function partOfRows(query: Query): Query {
   const { offset, limit, ...part } = query;
@@ -12,7 +12,7 @@ export function partOfRows(query: Query): Query {
 /** Each part is sorted already. So the next row is always the first one of some part. */
 export function gatherRows(query: Query, parts: readonly (readonly Row[])[]): Row[] {
   const { columns, orderBy = [], offset = 0, limit = Number.POSITIVE_INFINITY } = query;
-  const before = inOrder(orderBy);
+  const before = compareRowsBy(orderBy);
   const places = parts.map(() => 0);
   const answer: Row[] = [];
   for (let skipped = 0; answer.length < limit; ) {

@@ -50,7 +50,7 @@ export class Store implements Node<StoreMessage, "tell"> {
   }
 
   onTimer(ctx: Context<StoreMessage, "tell">): void {
-    for (const cell of ctx.disk.cells("seen/")) {
+    for (const cell of ctx.disk.keys("seen/")) {
       const key = cell.slice("seen/".length);
       const siblings = this.#load(ctx, key);
       for (const peer of this.#config.peers) ctx.send(peer, { type: "Share", key, siblings });
@@ -59,7 +59,7 @@ export class Store implements Node<StoreMessage, "tell"> {
   }
 
   #load(ctx: Context<StoreMessage, "tell">, key: string): Siblings {
-    const cells = ctx.disk.cells(`version/${JSON.stringify(key)}/`);
+    const cells = ctx.disk.keys(`version/${JSON.stringify(key)}/`);
     const versions = cells.map((cell) => ctx.disk.get<Version>(cell) as Version);
     return { seen: ctx.disk.get<Vector>(`seen/${key}`) ?? {}, versions };
   }

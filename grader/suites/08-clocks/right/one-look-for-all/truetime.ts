@@ -19,7 +19,7 @@ export class TransactionServer implements Node<TransactionMessage, "look"> {
 
   /** After a crash, every answer may be one that was not sent. */
   onStart(ctx: Ctx): void {
-    this.#waiting = ctx.disk.cells("outcome/").map((cell) => ctx.disk.get<Outcome>(cell) as Outcome);
+    this.#waiting = ctx.disk.keys("outcome/").map((cell) => ctx.disk.get<Outcome>(cell) as Outcome);
     this.onTimer(ctx);
   }
 

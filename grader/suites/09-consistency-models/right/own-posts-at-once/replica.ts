@@ -47,7 +47,7 @@ export class Replica implements Node<ReplicaMessage, "Share"> {
   }
 
   #posts(ctx: Ctx): Post[] {
-    return ctx.disk.cells("post ").map((cell) => ctx.disk.get<Post>(cell)!);
+    return ctx.disk.keys("post ").map((cell) => ctx.disk.get<Post>(cell)!);
   }
 
   #keep(ctx: Ctx, post: Post): void {

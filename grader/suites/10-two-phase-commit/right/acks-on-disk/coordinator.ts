@@ -26,7 +26,7 @@ export class Coordinator implements Node<CoordinatorMessage, TransactionId> {
   onStart(ctx: Ctx): void {
     this.#reserved = ctx.disk.get<number>("reserved") ?? 0;
     this.#next = this.#reserved;
-    for (const cell of ctx.disk.cells("unacknowledged "))
+    for (const cell of ctx.disk.keys("unacknowledged "))
       ctx.setTimer(cell.slice("unacknowledged ".length), this.#config.retryMs);
   }
 

@@ -40,7 +40,7 @@ export class Participant implements Node<ParticipantMessage, "ask"> {
       ctx.disk.set({ ...Object.fromEntries(cells), opened: true });
       ctx.disk.sync();
     }
-    for (const cell of ctx.disk.cells("memo ")) this.#memos.set(cell.slice(5), ctx.disk.get<Memo>(cell)!);
+    for (const cell of ctx.disk.keys("memo ")) this.#memos.set(cell.slice(5), ctx.disk.get<Memo>(cell)!);
     if (this.#doubts().length > 0) ctx.setTimer("ask", this.#config.retryMs);
   }
 

@@ -37,9 +37,9 @@ export class Participant implements Node<ParticipantMessage, TransactionId> {
   }
 
   onStart(ctx: Ctx): void {
-    for (const cell of ctx.disk.cells("=")) this.#accounts.set(cell.slice(1), ctx.disk.get<Account>(cell)!);
-    for (const cell of ctx.disk.cells("!")) this.#ended.set(cell.slice(1), ctx.disk.get<Outcome>(cell)!);
-    for (const cell of ctx.disk.cells("?")) {
+    for (const cell of ctx.disk.keys("=")) this.#accounts.set(cell.slice(1), ctx.disk.get<Account>(cell)!);
+    for (const cell of ctx.disk.keys("!")) this.#ended.set(cell.slice(1), ctx.disk.get<Outcome>(cell)!);
+    for (const cell of ctx.disk.keys("?")) {
       this.#doubts.set(cell.slice(1), ctx.disk.get<Doubt>(cell)!);
       ctx.setTimer(cell.slice(1), this.#config.retryMs);
     }

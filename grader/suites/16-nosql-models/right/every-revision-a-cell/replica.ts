@@ -110,11 +110,11 @@ export class Replica implements Node<ReplicaMessage, { readonly at: NodeId }> {
 }
 
 function keptOn({ disk }: Context<ReplicaMessage, never>): Kept[] {
-  return disk.cells().map((cell) => disk.get<Kept>(cell)!);
+  return disk.keys().map((cell) => disk.get<Kept>(cell)!);
 }
 
 function treeOf({ disk }: Context<ReplicaMessage, never>, id: string): Tree {
-  const own = disk.cells().filter((cell) => disk.get<Kept>(cell)!.id === id);
+  const own = disk.keys().filter((cell) => disk.get<Kept>(cell)!.id === id);
   return new Map(own.map((cell) => [cell.slice(0, cell.indexOf("/")), disk.get<Kept>(cell)!]));
 }
 

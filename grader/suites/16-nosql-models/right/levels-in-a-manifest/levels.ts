@@ -33,7 +33,7 @@ export class LeveledStore implements Node<StoreMessage> {
   onStart({ disk }: Context<StoreMessage>): void {
     this.#manifest = disk.get<Manifest>("manifest") ?? this.#manifest;
     const named = new Set(this.#manifest.levels.flat().map(({ name }) => name));
-    for (const cell of disk.cells("file")) if (!named.has(cell)) disk.delete(cell);
+    for (const cell of disk.keys("file")) if (!named.has(cell)) disk.delete(cell);
     for (let i = disk.log.first; i < disk.log.end; i++) {
       const [key, value] = disk.log.get<Pair>(i)!;
       this.#memtable[key] = value;

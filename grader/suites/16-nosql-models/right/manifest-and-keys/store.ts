@@ -30,7 +30,7 @@ export class Store implements Node<StoreMessage> {
   onStart({ disk }: Context<StoreMessage>): void {
     this.#manifest = disk.get<Manifest>("manifest") ?? this.#manifest;
     const named = new Set(this.#manifest.files.map(({ name }) => name));
-    for (const cell of disk.cells("file/")) if (!named.has(cell)) disk.delete(cell);
+    for (const cell of disk.keys("file/")) if (!named.has(cell)) disk.delete(cell);
     for (let i = disk.log.first; i < disk.log.end; i++) {
       const [key, value] = disk.log.get<Pair>(i)!;
       this.#memtable.set(key, value);

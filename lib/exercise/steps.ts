@@ -1,4 +1,4 @@
-/** Thrown inside a loop or function that went on for more than `roundLimit` rounds. */
+/** Thrown inside a loop or function that went on for more than `maxSteps` rounds. */
 export class RunawayLoop extends Error {
   override readonly name = "RunawayLoop";
   /** The place of the loop: "file:line". */
@@ -10,23 +10,23 @@ export class RunawayLoop extends Error {
 }
 
 /** The most rounds of one loop, each time that it begins. Correct work has many loops, but none that long. */
-export const loopLimit = 10_000_000;
+export const maxLoopIterations = 10_000_000;
 
 /** The most rounds and function calls in one handler, or in one test, taken together. This stops loops within loops. */
-export const roundLimit = 200_000_000;
+export const maxSteps = 200_000_000;
 
-let left = roundLimit;
+let left = maxSteps;
 /** What was used before the count was last set back. */
 let before = 0;
 let stopped: string | undefined;
 
 /** The grader adds this call to the top of each loop body in your files. `count` is the number of rounds since the loop began. */
-export function round(where: string, count: number): void {
-  if (--left < 0 || count > loopLimit) runaway(where);
+export function countIteration(where: string, count: number): void {
+  if (--left < 0 || count > maxLoopIterations) runaway(where);
 }
 
 /** The grader adds this call to the top of each function in your files. */
-export function enter(where: string): void {
+export function countCall(where: string): void {
   if (--left < 0) runaway(where);
 }
 
@@ -36,26 +36,26 @@ function runaway(where: string): never {
 }
 
 /** Sets the count back: before a handler, before a test, and after loading. */
-export function resetRounds(): void {
-  before = roundsUsed();
-  left = roundLimit;
+export function resetStepBudget(): void {
+  before = getStepCount();
+  left = maxSteps;
 }
 
 /** Adds what your code did in another process. */
-export function countRounds(count: number): void {
+export function addSteps(count: number): void {
   left -= count;
 }
 
 /**
  * All rounds and function calls until now, so two such numbers tell what lies between them: a cost that is the same on every machine.
- * `resetRounds` doesn't set this one back, because your code can cause that too, with a simulation of its own.
+ * `resetStepBudget` doesn't set this one back, because your code can cause that too, with a simulation of its own.
  */
-export function roundsUsed(): number {
-  return before + roundLimit - left;
+export function getStepCount(): number {
+  return before + maxSteps - left;
 }
 
 /** The place of a loop that was stopped since the last call, even if your code caught the error. */
-export function stoppedAt(): string | undefined {
+export function takeRunawayLocation(): string | undefined {
   const where = stopped;
   stopped = undefined;
   return where;

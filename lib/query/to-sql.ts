@@ -1,7 +1,7 @@
 import type { Aggregate, Cell, Condition, Query, SortKey } from "./query.ts";
 
 /** The query as SQL. */
-export function sqlOf(query: Query): string {
+export function toSql(query: Query): string {
   const { from, columns, aggregates, where = [], orderBy = [], limit, offset } = query;
   const isDistinct = aggregates?.length === 0;
   const isGrouped = aggregates && !isDistinct && columns.length > 0;
