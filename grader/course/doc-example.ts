@@ -10,15 +10,15 @@ export interface DocExample {
 /** The `ts example` fences of a document. */
 export function findDocExamples(path: string, text: string): DocExample[] {
   return [...text.matchAll(/^```ts example\b.*\n([\s\S]*?)^```$/gm)].map(({ index, 1: code = "" }) => ({
-    place: `${path}:${text.slice(0, index).split("\n").length}`,
+    location: `${path}:${text.slice(0, index).split("\n").length}`,
     code,
-    prints: code.split("\n").flatMap((line) => /\/\/ → (.*)$/.exec(line)?.[1] ?? []),
+    expectedOutput: code.split("\n").flatMap((line) => /\/\/ → (.*)$/.exec(line)?.[1] ?? []),
   }));
 }
 
 /** What is wrong with what an example printed: a sentence, or nothing. */
 export function describeOutputMismatch(
-  { expectedOutput }: Pick<DocExample, "prints">,
+  { expectedOutput }: Pick<DocExample, "expectedOutput">,
   printed: readonly string[],
 ): string | undefined {
   const at = expectedOutput.findIndex((line, i) => line !== printed[i]);

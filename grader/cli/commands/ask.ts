@@ -11,9 +11,17 @@ import { formatAnswer, formatQuestion } from "../../practice/quiz/terminal.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
-  count: { type: "string", means: "N", says: "asks so many questions (5 if you don't say)" },
-  answers: { type: "boolean", means: "", says: "prints questions with their answers, and waits for none" },
-  seed: { type: "string", means: "S", says: "with --answers: which questions (0 if you don't say)" },
+  count: { type: "string", placeholder: "N", description: "asks so many questions (5 if you don't say)" },
+  answers: {
+    type: "boolean",
+    placeholder: "",
+    description: "prints questions with their answers, and waits for none",
+  },
+  seed: {
+    type: "string",
+    placeholder: "S",
+    description: "with --answers: which questions (0 if you don't say)",
+  },
 } as const;
 
 /** Asks what a cluster will do. Without a chapter, it asks about those in which the reader has answered something. */

@@ -34,7 +34,7 @@ const levels: readonly IsolationLevel[] = [
 /** Judges the log of a store, one operation a line. */
 export async function command(args: string[]): Promise<number> {
   const options = {
-    level: { type: "string", means: "LEVEL", says: `of transactions: ${levels.join(", ")}` },
+    level: { type: "string", placeholder: "LEVEL", description: `of transactions: ${levels.join(", ")}` },
   } as const;
   const { positionals, values } = parseArguments("check", args, options, 1);
   const [path] = positionals;

@@ -14,7 +14,11 @@ import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
-  from: { type: "string", means: "FILE", says: "tries the claims of this file instead of yours" },
+  from: {
+    type: "string",
+    placeholder: "FILE",
+    description: "tries the claims of this file instead of yours",
+  },
 } as const;
 
 /** Tries the learner's claims on right designs, and shows which wrong answers they catch. */

@@ -26,16 +26,24 @@ export async function command(args: string[]): Promise<number> {
   const kinds = {
     nodes: {
       type: "string",
-      means: "N",
-      says: "how many processes there are: 5 unless told, or 4 for chapters 05 and 18",
+      placeholder: "N",
+      description: "how many processes there are: 5 unless told, or 4 for chapters 05 and 18",
     },
-    against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
+    against: {
+      type: "string",
+      placeholder: "solutions | DIR",
+      description: "runs these files instead of yours",
+    },
     maelstrom: {
       type: "boolean",
-      means: "",
-      says: "runs one node for Maelstrom, which talks to it on stdin and stdout",
+      placeholder: "",
+      description: "runs one node for Maelstrom, which talks to it on stdin and stdout",
     },
-    beside: { type: "string", means: "etcd", says: "kills the same nodes of etcd, and compares the two" },
+    beside: {
+      type: "string",
+      placeholder: "etcd",
+      description: "kills the same nodes of etcd, and compares the two",
+    },
   } as const;
   const { positionals, values } = parseArguments("cluster", args, kinds, 1);
   const store = storeFor(positionals[0]);

@@ -21,9 +21,9 @@ const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
 
 const kinds = {
-  watch: { type: "boolean", means: "", says: "again and again" },
-  seed: { type: "string", means: "S", says: "the base seed" },
-  against: { type: "string", means: "solutions | DIR", says: "whose work" },
+  watch: { type: "boolean", placeholder: "", description: "again and again" },
+  seed: { type: "string", placeholder: "S", description: "the base seed" },
+  against: { type: "string", placeholder: "solutions | DIR", description: "whose work" },
 } as const;
 
 const kept = { ...process.env };

@@ -20,31 +20,40 @@ import { parseArguments, parseInteger } from "../args.ts";
 const kinds = {
   out: {
     type: "string",
-    means: "OUT",
-    says: "where the results go; with the same folder, the command goes on where it was stopped",
+    placeholder: "OUT",
+    description: "where the results go; with the same folder, the command goes on where it was stopped",
   },
   class: {
     type: "string",
-    means: "class.json",
-    says: "the class's chapters, due dates, points and seed; docs/instructors.md shows one",
+    placeholder: "class.json",
+    description: "the class's chapters, due dates, points and seed; docs/instructors.md shows one",
   },
-  chapters: { type: "string", means: "01,05", says: "only these chapters" },
-  seed: { type: "string", means: "S", says: "the class's base seed, which learners must not know" },
-  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
+  chapters: { type: "string", placeholder: "01,05", description: "only these chapters" },
+  seed: {
+    type: "string",
+    placeholder: "S",
+    description: "the class's base seed, which learners must not know",
+  },
+  seeds: {
+    type: "string",
+    placeholder: "N",
+    description: "the number of runs in a campaign (200 if you don't say)",
+  },
   jobs: {
     type: "string",
-    means: "N",
-    says: "how many submissions are graded at once (one for each two processors)",
+    placeholder: "N",
+    description: "how many submissions are graded at once (one for each two processors)",
   },
   shard: {
     type: "string",
-    means: "I/N",
-    says: "grades only the I-th of N shares of the class, for several machines",
+    placeholder: "I/N",
+    description: "grades only the I-th of N shares of the class, for several machines",
   },
   queue: {
     type: "string",
-    means: "redis://HOST",
-    says: "shares the work with all machines that run this command with the same Redis; without DIR, a machine only helps",
+    placeholder: "redis://HOST",
+    description:
+      "shares the work with all machines that run this command with the same Redis; without DIR, a machine only helps",
   },
 } as const;
 

@@ -8,8 +8,8 @@ import { parseArguments } from "../args.ts";
 import { conclude } from "./grade-class.ts";
 
 const kinds = {
-  out: { type: "string", means: "OUT", says: "where the results of the whole class go" },
-  class: { type: "string", means: "class.json", says: "the same as for `grade:class`" },
+  out: { type: "string", placeholder: "OUT", description: "where the results of the whole class go" },
+  class: { type: "string", placeholder: "class.json", description: "the same as for `grade:class`" },
 } as const;
 
 /** For instructors: makes one class of the shares that several machines have graded. */

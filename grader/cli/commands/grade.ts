@@ -52,14 +52,26 @@ export async function command(args: string[]): Promise<number> {
 const kinds = {
   watch: {
     type: "boolean",
-    means: "",
-    says: "grades again whenever you save, and first the part that you changed",
+    placeholder: "",
+    description: "grades again whenever you save, and first the part that you changed",
   },
-  ui: { type: "boolean", means: "", says: "opens vitest's page, until you press Ctrl-C" },
-  against: { type: "string", means: "solutions | DIR", says: "grades these files instead of yours" },
-  seed: { type: "string", means: "S", says: "the base seed, for other runs (0 if you don't say)" },
-  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
-  json: { type: "string", means: "FILE", says: "also writes the report to this file" },
+  ui: { type: "boolean", placeholder: "", description: "opens vitest's page, until you press Ctrl-C" },
+  against: {
+    type: "string",
+    placeholder: "solutions | DIR",
+    description: "grades these files instead of yours",
+  },
+  seed: {
+    type: "string",
+    placeholder: "S",
+    description: "the base seed, for other runs (0 if you don't say)",
+  },
+  seeds: {
+    type: "string",
+    placeholder: "N",
+    description: "the number of runs in a campaign (200 if you don't say)",
+  },
+  json: { type: "string", placeholder: "FILE", description: "also writes the report to this file" },
 } as const;
 
 /** Everything that can be wrong with a request is found here, before anything starts. */

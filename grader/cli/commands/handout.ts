@@ -19,14 +19,14 @@ export async function command(args: string[]): Promise<number> {
   const kinds = {
     out: {
       type: "string",
-      means: "DIR",
-      says: "an empty folder, a new one, or a handout to be brought up to date",
+      placeholder: "DIR",
+      description: "an empty folder, a new one, or a handout to be brought up to date",
     },
     ...chaptersKind,
     suites: {
       type: "string",
-      means: "open|sealed|none",
-      says: "as they are, in a form that you can't read by accident, or left out; sealed unless told",
+      placeholder: "open|sealed|none",
+      description: "as they are, in a form that you can't read by accident, or left out; sealed unless told",
     },
   } as const;
   const { values } = parseArguments("handout", args, kinds, 0);

@@ -19,7 +19,11 @@ import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
-  every: { type: "string", means: "N", says: "only every Nth change, for a sample; 1 unless told" },
+  every: {
+    type: "string",
+    placeholder: "N",
+    description: "only every Nth change, for a sample; 1 unless told",
+  },
 } as const;
 
 /**

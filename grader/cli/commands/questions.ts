@@ -7,7 +7,11 @@ import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
-  count: { type: "string", means: "N", says: "how many questions a chapter gets (200 if you don't say)" },
+  count: {
+    type: "string",
+    placeholder: "N",
+    description: "how many questions a chapter gets (200 if you don't say)",
+  },
 } as const;
 
 /** For authors: writes each chapter's questions.json, and says why questions were refused. */

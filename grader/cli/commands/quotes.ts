@@ -6,7 +6,9 @@ import { parseArguments } from "../args.ts";
 
 /** For authors: makes what the documents quote anew. With --check it changes nothing and only tells. */
 export async function command(args: string[]): Promise<number> {
-  const kinds = { check: { type: "boolean", means: "", says: "changes nothing and only tells" } } as const;
+  const kinds = {
+    check: { type: "boolean", placeholder: "", description: "changes nothing and only tells" },
+  } as const;
   const { values } = parseArguments("quotes", args, kinds, 0);
   let troubleCount = 0;
   for (const { path, text, differences, errors: faults } of await regenerateSnippets()) {

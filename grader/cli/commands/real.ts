@@ -20,8 +20,12 @@ import { onTerminationSignal } from "../on-signal.ts";
 /** The learner's work on real servers. Gives no points: it shows what the points are worth. */
 export async function command(args: string[]): Promise<number> {
   const kinds = {
-    against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
-    story: { type: "boolean", means: "", says: "tells what happened in every scene" },
+    against: {
+      type: "string",
+      placeholder: "solutions | DIR",
+      description: "runs these files instead of yours",
+    },
+    story: { type: "boolean", placeholder: "", description: "tells what happened in every scene" },
   } as const;
   const { positionals, values } = parseArguments("real", args, kinds, 1);
   const play = playFor(positionals[0]);

@@ -11,7 +11,11 @@ import { onTerminationSignal } from "../on-signal.ts";
 /** Makes one run again from its string, and tells it as text. */
 export async function command(args: string[]): Promise<number> {
   const kinds = {
-    against: { type: "string", means: "solutions | DIR", says: "runs these files instead of yours" },
+    against: {
+      type: "string",
+      placeholder: "solutions | DIR",
+      description: "runs these files instead of yours",
+    },
   } as const;
   const { positionals, values } = parseArguments("replay", args, kinds, 1);
   const [line] = positionals;

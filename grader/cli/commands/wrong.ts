@@ -23,21 +23,25 @@ import { saveWrongAnswer } from "../save-wrong-answer.ts";
 const kinds = {
   keep: {
     type: "string",
-    means: "NAME",
-    says: "makes a wrong answer of the mistake that is now in solutions/",
+    placeholder: "NAME",
+    description: "makes a wrong answer of the mistake that is now in solutions/",
   },
   says: {
     type: "string",
-    means: "TEXT",
-    says: "with --keep: the message that it must get, also if no test says it yet",
+    placeholder: "TEXT",
+    description: "with --keep: the message that it must get, also if no test says it yet",
   },
   forks: {
     type: "boolean",
-    means: "",
-    says: "a new fork for each, so that none begins where another has ended",
+    placeholder: "",
+    description: "a new fork for each, so that none begins where another has ended",
   },
-  seed: { type: "string", means: "S", says: "the base seed (0 if you don't say)" },
-  seeds: { type: "string", means: "N", says: "the number of runs in a campaign (200 if you don't say)" },
+  seed: { type: "string", placeholder: "S", description: "the base seed (0 if you don't say)" },
+  seeds: {
+    type: "string",
+    placeholder: "N",
+    description: "the number of runs in a campaign (200 if you don't say)",
+  },
 } as const;
 
 /** Shows for each wrong answer which part it loses, and with what message; and that right answers lose none. */
