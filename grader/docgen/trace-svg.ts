@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { escapeHtml } from "../course/escape-html.ts";
 import { projectRoot } from "../course/paths.ts";
 import { parseTraceText } from "../replay/trace-text.ts";
-import { look } from "../replay/viewer/assets.ts";
+import { readThemeCss } from "../replay/viewer/assets.ts";
 import {
   layOutLanes,
   layOutRows,
@@ -118,7 +118,7 @@ function headOf(name: string, x: number): string {
 /** The book's own signs and colors, which know light and dark. */
 function style(): string {
   const run = readFileSync(join(projectRoot, "grader/web/client/trace.css"), "utf8").replace(/\s+/g, " ");
-  const variables = look();
+  const variables = readThemeCss();
   const signs = [...run.matchAll(/(?<=} )\.lanes [^{@]*{[^}]*}/g)].map(([rule]) => rule);
   const rules = [
     "text { font: 13px var(--sans); fill: var(--ink) }",

@@ -1,4 +1,4 @@
-import type { RunPicture } from "./viewer/data.ts";
+import type { RunViewerData } from "./viewer/data.ts";
 
 /** A failing run, made again as short as it could be made. */
 export interface FailureReport {
@@ -13,5 +13,5 @@ export interface FailureReport {
   /** What the nodes knew in the end. */
   readonly finalStates: readonly string[];
   readonly replay: string;
-  readonly picture: RunPicture;
+  readonly picture: RunViewerData;
 }

@@ -5,7 +5,7 @@ import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/tr
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { type CounterexampleRun, findCounterexample, recordRun, rerun, rerunExploration } from "./rerun.ts";
-import { type RunToShow, runPicture } from "./viewer/from-run.ts";
+import { buildViewerData, type ViewerRunInput } from "./viewer/from-run.ts";
 
 /** How many events the searches for shorter runs may make, for all failing runs together and for one: two seconds and one, or so. */
 const mostEvents = 500_000;
@@ -65,7 +65,7 @@ function tellFound(found: CounterexampleRun): FailureReport {
   return tell({ trace, result: { nodes }, failure, replay }, { earlier });
 }
 
-function tell(run: Omit<RunToShow, "told">, options: FailureTraceOptions): FailureReport {
+function tell(run: Omit<ViewerRunInput, "failureTrace">, options: FailureTraceOptions): FailureReport {
   const { invariant: claim, message, error, about, earlier } = run.failure;
   const told = buildFailureTrace(run.trace, {
     ...options,
@@ -82,6 +82,6 @@ function tell(run: Omit<RunToShow, "told">, options: FailureTraceOptions): Failu
     trace: told.lines,
     finalStates: told.finalStates,
     replay: run.replay,
-    picture: runPicture({ ...run, told }),
+    picture: buildViewerData({ ...run, failureTrace: told }),
   };
 }

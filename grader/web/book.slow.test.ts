@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { noBrowser, openBrowser } from "../replay/viewer/chromium.ts";
+import { missingBrowserReason, openBrowser } from "../replay/viewer/chromium.ts";
 import { type BookServer, serveBook } from "./test-server.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -44,14 +44,14 @@ test("the built book has no name that only solutions have", () => {
   expect(shown).toEqual([]);
 });
 
-if (noBrowser !== undefined) {
-  if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
-  test.skipIf(!process.env.CI)(`the book in a browser (${noBrowser})`, () => {
-    throw new Error(noBrowser);
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the book in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
   });
 }
 
-describe.skipIf(noBrowser !== undefined)("the book in a browser", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () => {
   let browser: Browser;
   let trouble: string[] = [];
   const pages = () => readdirSync(book).filter((name) => name.endsWith(".html"));

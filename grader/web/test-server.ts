@@ -41,7 +41,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
 }
 
 /** For tests: the book as it is now, built into a folder of its own and served. */
-export async function buildAndServe(): Promise<BookServer> {
+export async function buildAndServeBook(): Promise<BookServer> {
   const folder = mkdtempSync(join(tmpdir(), "workbook-book-"));
   const options = {
     configFile: join(import.meta.dirname, "vite.config.ts"),

@@ -8,7 +8,7 @@ import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { bookArchiveFile, extractArchive } from "../../course/book-archive.ts";
 import { projectRoot } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "workbook-handout-"));
 
@@ -27,14 +27,14 @@ test("a book of one chapter speaks of no other", () => {
   expect(new Set(cover.match(/\d\d-[a-z-]+/g))).toEqual(new Set(["05-partitioning"]));
 });
 
-if (noBrowser !== undefined) {
-  if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
-  test.skipIf(!process.env.CI)(`a handout's book in a browser (${noBrowser})`, () => {
-    throw new Error(noBrowser);
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`a handout's book in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
   });
 }
 
-describe.skipIf(noBrowser !== undefined)("the book of a handout, in a browser", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a browser", () => {
   test("runs the learner's own files, writes them, and asks about them", async () => {
     const server = spawn("node", ["grader/cli.mjs", "start"], { cwd: folder });
     onTestFinished(() => void server.kill());

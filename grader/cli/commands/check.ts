@@ -18,7 +18,7 @@ import { pluralize } from "#lib/trace";
 import { displayPath } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, statePath } from "../../course/paths.ts";
-import { historyHtml } from "../../replay/viewer/history-html.ts";
+import { renderHistoryHtml } from "../../replay/viewer/history-html.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments } from "../args.ts";
 import { type Log, readLog } from "../history-file.ts";
@@ -62,7 +62,13 @@ export function judge(path: string, asked?: string | boolean): number {
   const claim = `No ${promise} ${level ? "database" : log.kind} gives these answers.`;
   writeFileAtomic(
     picture,
-    historyHtml({ title: basename(path), claim, text, witness: operations, operations: log.operations }),
+    renderHistoryHtml({
+      title: basename(path),
+      heading: claim,
+      explanation: text,
+      witness: operations,
+      operations: log.operations,
+    }),
   );
   console.log(`Wrong: ${what}. ${claim}\n\n  ${text}\n`);
   console.log(

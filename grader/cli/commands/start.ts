@@ -7,8 +7,8 @@ import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { bookArchiveFile } from "../../course/book-archive.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { forwardedHost } from "../../web/server/local-api.ts";
-import { servesPacked } from "../../web/server/serve-archive.ts";
+import { getForwardedHost } from "../../web/server/local-api.ts";
+import { createArchiveServerConfig } from "../../web/server/serve-archive.ts";
 import { parseArguments } from "../args.ts";
 
 const firstPort = 4040;
@@ -20,10 +20,10 @@ export async function command(args: string[]): Promise<number> {
   const isHandout = !existsSync(join(projectRoot, "grader/web"));
   if (isHandout && !existsSync(join(projectRoot, bookArchiveFile)))
     throw new UsageError("This handout has no book. Ask your instructor whether it is on a web server.");
-  const book: InlineConfig = isHandout ? servesPacked(projectRoot) : await ownBook();
+  const book: InlineConfig = isHandout ? createArchiveServerConfig(projectRoot) : await ownBook();
   const server = await listen(book, firstPort);
   const address = `http://127.0.0.1:${server.config.server.port}`;
-  const forwarded = forwardedHost(server.config.server.port);
+  const forwarded = getForwardedHost(server.config.server.port);
   console.log(`The book is at ${forwarded ? `https://${forwarded}` : address} until you press Ctrl+C.`);
   // The first page takes longest, so it is made while the reader opens a browser.
   fetch(address).catch(() => {});
@@ -47,7 +47,7 @@ async function listen(book: InlineConfig, port: number): Promise<ViteDevServer> 
     );
   if (!(await isFree(port))) return await listen(book, port + 1);
   const { createServer } = await import("vite");
-  const forwarded = forwardedHost(port);
+  const forwarded = getForwardedHost(port);
   const server = await createServer({
     ...book,
     // Two books at once must not share what Vite keeps.

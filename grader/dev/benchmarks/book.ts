@@ -4,7 +4,7 @@ import { extname, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Browser } from "playwright-core";
 import { projectRoot, statePath } from "../../course/paths.ts";
-import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
 import type { Row } from "./result.ts";
 
@@ -127,8 +127,8 @@ export async function* bookRows(): AsyncGenerator<Row> {
       baseline: { value: mostStartMs, source: "the most that a reader should wait" },
     };
   });
-  if (noBrowser !== undefined) {
-    console.error(`book: no figures: ${noBrowser}`);
+  if (missingBrowserReason !== undefined) {
+    console.error(`book: no figures: ${missingBrowserReason}`);
     return;
   }
   spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "book"], { cwd: projectRoot });

@@ -1,8 +1,8 @@
 import { formatReplay, type ReplaySpec, run, type Scenario, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
-import type { Bar, ViewerData } from "../../replay/viewer/data.ts";
-import { runPicture } from "../../replay/viewer/from-run.ts";
+import type { OperationBar, ViewerData } from "../../replay/viewer/data.ts";
+import { buildViewerData } from "../../replay/viewer/from-run.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
 import { StoreNode, storeScenario } from "./simulator.ts";
@@ -57,14 +57,14 @@ function dataOf(
     ...(failure.about && { about: failure.about }),
   });
   const replay = formatReplay({ scenario: scenario.name, seed, ...(given && { injectedFaults: given }) });
-  const picture = runPicture({ trace, result, failure, told, replay });
+  const picture = buildViewerData({ trace, result, failure, failureTrace: told, replay });
   return { part: scenario.name.slice(0, 2), test, ...picture };
 }
 
 const bar = { process: "c1", input: "put k1 = 7", output: "6", isWitness: false };
 
 /** An operation of each outcome, at times at which c1 does something in "done-twice". */
-export const barsOfEachOutcome: readonly Bar[] = [
+export const barsOfEachOutcome: readonly OperationBar[] = [
   { ...bar, id: 0, outcome: "ok", invokedMs: 500, returnedMs: 560, isWitness: true },
   { ...bar, id: 1, outcome: "fail", invokedMs: 600, returnedMs: 700 },
   { ...bar, id: 2, outcome: "info", invokedMs: 700, returnedMs: 2000 },
@@ -82,6 +82,6 @@ export function buildLongRun(eventCount: number): ViewerData {
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
   const failure = { kind: "invariant", invariant: "what was told is so", message, eventIndex, ms } as const;
   const told = { faults: [], lines: [], finalStates: [] };
-  const picture = runPicture({ trace, result, failure, told, replay: "00/bench:1" });
+  const picture = buildViewerData({ trace, result, failure, failureTrace: told, replay: "00/bench:1" });
   return { part: "00.1 Store", test: "a long run", ...picture };
 }

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
-import { limits } from "../../replay/viewer/serialize.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { viewerLimits } from "../../replay/viewer/serialize.ts";
 import { renderTraceHtml } from "../../replay/viewer/trace-html.ts";
 import type { Row } from "./result.ts";
 import { buildLongRun } from "./sample-runs.ts";
@@ -28,7 +28,7 @@ const steps = `(() => {
 })()`;
 
 export async function* pictureRows(): AsyncGenerator<Row> {
-  const data = buildLongRun(limits.events);
+  const data = buildLongRun(viewerLimits.maxEvents);
   const html = await renderTraceHtml(data);
   let madeMs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < 5; i++) {
@@ -43,8 +43,8 @@ export async function* pictureRows(): AsyncGenerator<Row> {
     unit: "ms",
     baseline: { value: waitMs, source: "the most that a verdict should wait for it" },
   };
-  if (noBrowser !== undefined) {
-    console.error(`picture: no figures of its steps: ${noBrowser}`);
+  if (missingBrowserReason !== undefined) {
+    console.error(`picture: no figures of its steps: ${missingBrowserReason}`);
     return;
   }
   const folder = mkdtempSync(join(tmpdir(), "workbook-picture-"));

@@ -2,28 +2,31 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleViewer } from "../../build/bundle-cache.mjs";
 
-export interface PageParts {
+/** The script and stylesheet that are inlined into every trace viewer page. */
+export interface ViewerAssets {
   readonly script: string;
   readonly style: string;
 }
 
-/** The colors and fonts, as variables of CSS. */
-export function look(): string {
+/** Returns the shared colors and fonts as CSS custom properties. */
+export function readThemeCss(): string {
   return readFileSync(join(import.meta.dirname, "client/theme.css"), "utf8");
 }
 
-let parts: Promise<PageParts> | undefined;
+let cachedAssets: Promise<ViewerAssets> | undefined;
 
-/** The script and the style of every picture. */
-export function pageParts(): Promise<PageParts> {
-  parts ??= makeParts();
-  return parts;
+/** Returns the viewer's script and stylesheet, bundling the script on first use. */
+export function loadViewerAssets(): Promise<ViewerAssets> {
+  cachedAssets ??= readAssets();
+  return cachedAssets;
 }
 
-async function makeParts(): Promise<PageParts> {
-  const style = look() + readFileSync(join(import.meta.dirname, "client/page.css"), "utf8");
-  if (/<\/style/i.test(style)) throw new Error("the page's style would end its own element");
+async function readAssets(): Promise<ViewerAssets> {
+  const style = readThemeCss() + readFileSync(join(import.meta.dirname, "client/page.css"), "utf8");
+  if (/<\/style/i.test(style))
+    throw new Error("The viewer's stylesheet can't be inlined: it contains </style");
   const script = readFileSync(await bundleViewer(), "utf8");
-  if (/<\/script|<!--/i.test(script)) throw new Error("the page's script would end its own element");
+  if (/<\/script|<!--/i.test(script))
+    throw new Error("The viewer's script can't be inlined: it contains </script or <!--");
   return { script, style };
 }

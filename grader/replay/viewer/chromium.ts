@@ -3,16 +3,16 @@ import type { Browser } from "playwright-core";
 
 const path = process.env.CHROMIUM ?? "/usr/bin/chromium";
 
-/** Why there is no browser to look at pictures with; undefined if there is one. */
-export const noBrowser: string | undefined = existsSync(path)
+/** A message explaining why browser tests can't run, or undefined if Chromium is installed. */
+export const missingBrowserReason: string | undefined = existsSync(path)
   ? undefined
-  : `no Chromium at ${path}: apt-get install chromium, or say where it is in CHROMIUM`;
+  : `no Chromium at ${path}: run apt-get install chromium, or set CHROMIUM to its path`;
 
-/** A browser without a window. Rejects with `noBrowser` if there is none. */
+/** Launches headless Chromium. Rejects with `missingBrowserReason` if it isn't installed. */
 export async function openBrowser(): Promise<Browser> {
-  if (noBrowser !== undefined) throw new Error(noBrowser);
+  if (missingBrowserReason !== undefined) throw new Error(missingBrowserReason);
   const { chromium } = await import("playwright-core");
-  // Chromium does not isolate itself where root runs it, as in a container.
+  // Chromium's sandbox doesn't work for root, which is the usual user in a container.
   const args = process.getuid?.() === 0 ? ["--no-sandbox"] : [];
   return await chromium.launch({ executablePath: path, args });
 }

@@ -1,49 +1,51 @@
 import type { StateChange, TraceRow } from "#lib/trace";
 
-/** Everything that a picture shows, as JSON. */
+/** The JSON-serializable input of the trace viewer: one failing run and its explanation. */
 export interface ViewerData {
-  /** "05.5 Move". */
+  /** The number and title of the part, such as "05.5 Move". */
   readonly part: string;
   /** The title of the test. */
   readonly test: string;
-  /** The claim that fell, and what happened instead. */
-  readonly claim: string;
+  /** The description of the violated invariant. */
+  readonly invariant: string;
+  /** The failure message, which says how the invariant was violated. */
   readonly message: string;
-  /** What the failure depends on, a sentence each: "the 3rd message from n1 to n2 is lost". */
-  readonly deviations: readonly string[];
-  /** For `npm run replay`. */
+  /** One description per injected fault, such as "the 3rd message from n1 to n2 is lost". */
+  readonly faults: readonly string[];
+  /** The replay string that reproduces the run with `npm run replay`. */
   readonly replay: string;
-  /** The story of the verdict, a line an event. */
-  readonly story: readonly string[];
-  /** What the nodes knew in the end, a line each. */
-  readonly knew: readonly string[];
-  /** Who was there, in the order in which they are drawn. */
-  readonly lanes: readonly Lane[];
+  /** The failure trace as printed in the terminal, one line per event. */
+  readonly trace: readonly string[];
+  /** The final state of the nodes, one line per node. */
+  readonly finalStates: readonly string[];
+  /** The lanes of the diagram, from left to right. */
+  readonly lanes: readonly ViewerLane[];
   readonly rows: readonly TraceRow[];
   readonly states: readonly StateChange[];
-  readonly operations: readonly Bar[];
+  readonly operations: readonly OperationBar[];
 }
 
-export interface Lane {
-  /** As rows name it: "n1", "n1's app", "c1". */
+/** One actor's column in the space-time diagram. */
+export interface ViewerLane {
+  /** The actor's name in trace rows, such as "n1", "n1's app" or "c1". */
   readonly name: string;
   readonly kind: "node" | "app" | "client";
 }
 
-/** One operation of a client, as it saw it. */
-export interface Bar {
+/** A client operation, drawn as a bar from its invocation to its response. */
+export interface OperationBar {
   readonly id: number;
   readonly process: string;
-  /** "put k1 = 7". */
+  /** The formatted request, such as "put k1 = 7". */
   readonly input: string;
-  /** "6", or empty. */
+  /** The formatted response, or an empty string if there is none. */
   readonly output: string;
   readonly outcome: "ok" | "fail" | "info" | "open";
   readonly invokedMs: number;
   readonly returnedMs: number | undefined;
-  /** Whether the checker's witness names it. */
+  /** Whether the operation is part of the checker's witness for the failure. */
   readonly isWitness: boolean;
 }
 
-/** What a run leaves for its picture: the grader knows the part and the test. */
-export type RunPicture = Omit<ViewerData, "part" | "test">;
+/** The viewer data that can be derived from a run alone. The grader adds the part and the test title. */
+export type RunViewerData = Omit<ViewerData, "part" | "test">;

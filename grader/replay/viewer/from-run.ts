@@ -2,60 +2,67 @@ import type { Operation } from "#lib/history";
 import type { RunResult } from "#lib/nemesis";
 import type { Failure, NodeId } from "#lib/sim";
 import { type FailureTrace, formatMessage, formatValue, type Trace, type TraceRow } from "#lib/trace";
-import type { Bar, Lane, RunPicture } from "./data.ts";
+import type { OperationBar, RunViewerData, ViewerLane } from "./data.ts";
 
-export interface RunToShow {
-  /** The run, recorded with `states` if the picture is to show what nodes remember. */
+/** The recorded artifacts of a failing run. */
+export interface ViewerRunInput {
+  /** The full trace. Record it with `states: true` to let the viewer show node state. */
   readonly trace: Trace;
   readonly result: Pick<RunResult, "nodes" | "history">;
   readonly failure: Failure;
-  readonly told: FailureTrace;
-  /** The string that makes the run again. */
+  readonly failureTrace: FailureTrace;
+  /** The replay string that reproduces the run. */
   readonly replay: string;
 }
 
-/** What a picture shows of a run. */
-export function runPicture({ trace, result, failure, told, replay }: RunToShow): RunPicture {
+/** Converts a failing run into the data that the trace viewer displays. */
+export function buildViewerData({
+  trace,
+  result,
+  failure,
+  failureTrace,
+  replay,
+}: ViewerRunInput): RunViewerData {
   const rows = [...trace.rows()];
   const witness = new Set(failure.operations);
   return {
-    claim: failure.invariant,
+    invariant: failure.invariant,
     message: failure.message,
-    deviations: told.faults,
+    faults: failureTrace.faults,
     replay,
-    story: told.lines,
-    knew: told.finalStates,
-    lanes: lanesOf(rows, result.nodes),
+    trace: failureTrace.lines,
+    finalStates: failureTrace.finalStates,
+    lanes: listLanes(rows, result.nodes),
     rows,
     states: trace.states,
-    operations: (result.history?.operations ?? []).map((operation) => barOf(operation, witness)),
+    operations: (result.history?.operations ?? []).map((operation) => toOperationBar(operation, witness)),
   };
 }
 
-/** The clients first, then each node, with the application beside it: requests go from left to right. */
-function lanesOf(rows: readonly TraceRow[], nodes: readonly NodeId[]): Lane[] {
+/** Orders the lanes so that requests travel left to right: clients first, then each node preceded by its app. */
+function listLanes(rows: readonly TraceRow[], nodes: readonly NodeId[]): ViewerLane[] {
   const names = new Set(nodes);
   for (const { actor, peer } of rows) for (const name of [actor, peer]) if (name) names.add(name);
-  const apps = [...names].filter((name) => name.endsWith(appEnding));
+  const apps = [...names].filter((name) => name.endsWith(appSuffix));
   const clients = [...names].filter((name) => !nodes.includes(name) && !apps.includes(name));
   return [
-    ...clients.map((name): Lane => ({ name, kind: "client" })),
-    ...nodes.flatMap((name): Lane[] => {
-      const beside = name + appEnding;
-      const node: Lane = { name, kind: "node" };
-      return names.has(beside) ? [{ name: beside, kind: "app" }, node] : [node];
+    ...clients.map((name): ViewerLane => ({ name, kind: "client" })),
+    ...nodes.flatMap((name): ViewerLane[] => {
+      const app = name + appSuffix;
+      const node: ViewerLane = { name, kind: "node" };
+      return names.has(app) ? [{ name: app, kind: "app" }, node] : [node];
     }),
   ];
 }
 
-const appEnding = "'s app";
+const appSuffix = "'s app";
 
-function barOf(operation: Operation<unknown, unknown>, witness: ReadonlySet<number>): Bar {
+function toOperationBar(operation: Operation<unknown, unknown>, witness: ReadonlySet<number>): OperationBar {
   const { id, process, input, output, outcome, invokedMs, returnedMs } = operation;
   return {
     id,
     process,
-    input: inputText(input),
+    input: formatInput(input),
     output: output === undefined || output === null ? "" : formatValue(output),
     outcome,
     invokedMs,
@@ -64,8 +71,8 @@ function barOf(operation: Operation<unknown, unknown>, witness: ReadonlySet<numb
   };
 }
 
-/** "put k1 = 7" for an input with an op, a key and a value; any other as a message is written, without what is around the operation. */
-function inputText(input: unknown): string {
+/** Formats a key-value request as "put k1 = 7", and any other request like a message, minus its envelope. */
+function formatInput(input: unknown): string {
   const { op, key, value, operation, ...rest } = (input ?? {}) as { readonly [field: string]: unknown };
   if (typeof operation === "object" && operation !== null) return formatMessage(operation);
   if (typeof op !== "string" || typeof key !== "string" || Object.keys(rest).length > 0) {

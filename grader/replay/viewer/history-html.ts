@@ -1,22 +1,24 @@
 import type { Operation } from "#lib/history";
 import { formatMessage, formatValue } from "#lib/trace";
-import { look } from "./assets.ts";
+import { readThemeCss } from "./assets.ts";
 import { escapeLine } from "./trace-html.ts";
 
-export interface HistoryPicture {
+/** A client history that failed a consistency check, with the checker's explanation. */
+export interface HistoryPageOptions {
   readonly title: string;
-  /** What is wrong, as a sentence; and the witness in words. */
-  readonly claim: string;
-  readonly text: string;
-  /** The ids of the operations that show it. */
+  /** A one-sentence summary of the violation. */
+  readonly heading: string;
+  /** The checker's description of the witness. */
+  readonly explanation: string;
+  /** The IDs of the operations that demonstrate the violation. */
   readonly witness: readonly number[];
   readonly operations: readonly Operation<unknown, unknown>[];
 }
 
 type AnyOperation = Operation<unknown, unknown>;
 
-/** How many operations are shown beside the witness. */
-const mostOthers = 24;
+/** The maximum number of operations shown in addition to the witness. */
+const maxContextOperations = 24;
 
 const style = `
 body { background: var(--paper); color: var(--ink); font: 15px/1.5 var(--sans);
@@ -34,24 +36,32 @@ main b { border-bottom: 1px solid var(--quiet); }
 .fail { text-decoration: line-through; }`;
 
 /**
- * A page that shows who asked what, from when to when: a column for each client, and time runs down. The operations that
- * show the fault are framed; of the others there are those that began nearest to them. No script, and no network.
+ * Renders a history as a static HTML page, with one column per client and time running downward. The page highlights
+ * the witness and includes the operations that started closest to it.
  */
-export function historyHtml({ title, claim, text, witness, operations }: HistoryPicture): string {
-  const near = around(operations, new Set(witness));
-  const times = [...new Set(near.flatMap((it) => [it.invokedMs, endOf(it)]))].sort((a, b) => a - b);
-  const clients = [...new Set(near.map(({ process }) => process))].sort();
-  // The first row has the names, and the first column the times.
-  const rowOf = new Map(times.map((ms, i) => [ms, i + 2]));
+export function renderHistoryHtml({
+  title,
+  heading,
+  explanation,
+  witness,
+  operations,
+}: HistoryPageOptions): string {
+  const shown = selectOperations(operations, new Set(witness));
+  const times = [...new Set(shown.flatMap((operation) => [operation.invokedMs, getEndMs(operation)]))].sort(
+    (a, b) => a - b,
+  );
+  const clients = [...new Set(shown.map(({ process }) => process))].sort();
+  // Grid row 1 holds the client names and column 1 the timestamps, so operations start at 2.
+  const rowByMs = new Map(times.map((ms, i) => [ms, i + 2]));
   const cells = [
     ...clients.map((client, i) => `<b style="grid-area:1/${i + 2}">${escapeLine(client)}</b>`),
     ...times.map((ms, i) => `<span class="at" style="grid-area:${i + 2}/1">${ms} ms</span>`),
-    ...near.map((operation) => {
+    ...shown.map((operation) => {
       const column = clients.indexOf(operation.process) + 2;
-      const [first, last] = [rowOf.get(operation.invokedMs)!, rowOf.get(endOf(operation))!];
+      const [first, last] = [rowByMs.get(operation.invokedMs)!, rowByMs.get(getEndMs(operation))!];
       const area = `grid-area:${first}/${column}/${Math.max(last, first + 1)}`;
       const kind = `bar ${operation.outcome}${witness.includes(operation.id) ? " bad" : ""}`;
-      return `<div class="${kind}" style="${area}">${operation.id}: ${escapeLine(toldOf(operation))}</div>`;
+      return `<div class="${kind}" style="${area}">${operation.id}: ${escapeLine(formatOperation(operation))}</div>`;
     }),
   ];
   return `<!doctype html>
@@ -60,14 +70,15 @@ export function historyHtml({ title, claim, text, witness, operations }: History
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${escapeLine(title)}</title>
-<style>${look()}${style}
+<style>${readThemeCss()}${style}
 main { grid-template-columns: 6rem repeat(${clients.length}, minmax(9rem, 1fr)); }</style>
 </head>
 <body>
-<h1>${escapeLine(claim)}</h1>
-<p>${escapeLine(text)}</p>
-<p><small>Time runs down, and a row is a moment at which something began or ended. Each operation has its line's number
-in ${escapeLine(title)}. What shows the fault is framed; where the edge is dotted, no answer came. Shown are ${near.length} of
+<h1>${escapeLine(heading)}</h1>
+<p>${escapeLine(explanation)}</p>
+<p><small>Time runs downward, with one row for each moment at which an operation started or ended. Operations are
+labeled with their line numbers in ${escapeLine(title)}. The witness is outlined in red, and a dotted edge means that no
+response arrived. Showing ${shown.length} of
 ${operations.length} operations.</small></p>
 <main>
 ${cells.join("\n")}
@@ -77,32 +88,35 @@ ${cells.join("\n")}
 `;
 }
 
-/** When it was answered; if it never was, its beginning. */
-function endOf({ invokedMs, returnedMs }: AnyOperation): number {
+/** Returns the time of the response, or of the invocation if no response arrived. */
+function getEndMs({ invokedMs, returnedMs }: AnyOperation): number {
   return returnedMs ?? invokedMs;
 }
 
-/** The witness, and what began nearest to it, in the order of time. */
-function around(operations: readonly AnyOperation[], witness: ReadonlySet<number>): AnyOperation[] {
-  const shown = operations.filter(({ id }) => witness.has(id));
-  const distance = (it: AnyOperation) =>
-    shown.reduce((least, { invokedMs }) => Math.min(least, Math.abs(invokedMs - it.invokedMs)), Infinity);
-  const others = operations
+/** Returns the witness and the operations invoked closest to it, sorted by invocation time. */
+function selectOperations(operations: readonly AnyOperation[], witness: ReadonlySet<number>): AnyOperation[] {
+  const witnessed = operations.filter(({ id }) => witness.has(id));
+  const measureDistance = (operation: AnyOperation) =>
+    witnessed.reduce(
+      (min, { invokedMs }) => Math.min(min, Math.abs(invokedMs - operation.invokedMs)),
+      Infinity,
+    );
+  const context = operations
     .filter(({ id }) => !witness.has(id))
-    .map((it) => ({ it, far: distance(it) }))
-    .sort((a, b) => a.far - b.far);
-  return [...shown, ...others.slice(0, mostOthers).map(({ it }) => it)].sort(
-    (a, b) => a.invokedMs - b.invokedMs,
-  );
+    .map((operation) => ({ operation, distance: measureDistance(operation) }))
+    .sort((a, b) => a.distance - b.distance)
+    .slice(0, maxContextOperations)
+    .map(({ operation }) => operation);
+  return [...witnessed, ...context].sort((a, b) => a.invokedMs - b.invokedMs);
 }
 
-/** "put x = 1", "get x → 1", and a transaction step by step. */
-function toldOf({ input, output }: AnyOperation): string {
-  if (Array.isArray(input)) return ((output ?? input) as unknown[]).map(stepOf).join("; ");
-  return output === undefined ? stepOf(input) : `${stepOf(input)} → ${formatValue(output)}`;
+/** Formats an operation as "put x = 1" or "get x → 1", and a transaction as a list of such steps. */
+function formatOperation({ input, output }: AnyOperation): string {
+  if (Array.isArray(input)) return ((output ?? input) as unknown[]).map(formatStep).join("; ");
+  return output === undefined ? formatStep(input) : `${formatStep(input)} → ${formatValue(output)}`;
 }
 
-function stepOf(step: unknown): string {
+function formatStep(step: unknown): string {
   const { type, key, value, ...rest } = step as { readonly [field: string]: unknown };
   if (key === undefined || Object.keys(rest).length > 0) return formatMessage(step);
   return `${type} ${key}${value === undefined ? "" : ` = ${formatValue(value)}`}`;

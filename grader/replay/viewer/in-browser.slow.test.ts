@@ -10,28 +10,28 @@ import {
   getSampleRun,
   type SampleName,
 } from "../../dev/benchmarks/sample-runs.ts";
-import { noBrowser, openBrowser } from "./chromium.ts";
+import { missingBrowserReason, openBrowser } from "./chromium.ts";
 import type { ViewerData } from "./data.ts";
-import { limits } from "./serialize.ts";
+import { viewerLimits } from "./serialize.ts";
 import { renderTraceHtml } from "./trace-html.ts";
-import { hostileData, hostileTexts } from "./xss-fixtures.ts";
+import { buildHostileData, hostileStrings } from "./xss-fixtures.ts";
 
-if (noBrowser !== undefined) {
-  if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
-  test.skipIf(!process.env.CI)(`pictures in a browser (${noBrowser})`, () => {
-    throw new Error(noBrowser);
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the trace viewer in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
   });
 }
 
-describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the trace viewer in a browser", () => {
   let browser: Browser;
   let folder: string;
-  /** What no picture may do: ask for something, or complain. */
-  let trouble: string[] = [];
+  /** Console output, page errors and network requests, none of which the viewer may produce. */
+  let problems: string[] = [];
 
   beforeAll(async () => {
     browser = await openBrowser();
-    folder = mkdtempSync(join(tmpdir(), "workbook-picture-"));
+    folder = mkdtempSync(join(tmpdir(), "workbook-viewer-"));
   });
 
   afterAll(async () => {
@@ -40,13 +40,13 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
   });
 
   async function open(data: ViewerData, options: Parameters<Browser["newPage"]>[0] = {}): Promise<Page> {
-    trouble = [];
-    const path = join(folder, "picture.html");
+    problems = [];
+    const path = join(folder, "trace.html");
     writeFileSync(path, await renderTraceHtml(data));
     const page = await browser.newPage({ viewport: { width: 1400, height: 900 }, ...options });
-    page.on("console", (message) => trouble.push(message.text()));
-    page.on("pageerror", (error) => trouble.push(String(error)));
-    page.on("request", (request) => request.url().startsWith("file:") || trouble.push(request.url()));
+    page.on("console", (message) => problems.push(message.text()));
+    page.on("pageerror", (error) => problems.push(String(error)));
+    page.on("request", (request) => request.url().startsWith("file:") || problems.push(request.url()));
     await page.goto(pathToFileURL(path).href);
     return page;
   }
@@ -55,8 +55,8 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     return await open(await getSampleRun(name), options);
   }
 
-  /** The number of the chosen event. */
-  async function chosen(page: Page): Promise<number> {
+  /** Returns the number of the selected event. */
+  async function getSelectedNumber(page: Page): Promise<number> {
     return Number((await page.locator(".row.selected .number").innerText()).replace(",", ""));
   }
 
@@ -64,15 +64,13 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     for (const key of keys) await page.keyboard.press(key);
   }
 
-  test("opens at the violation, and says what fell, why, and how to see it again", async () => {
+  test("opens at the violation, and shows the invariant, the faults and the replay command", async () => {
     const data = await getSampleRun("done-twice");
     const page = await open(data);
-    expect(await page.title()).toBe(`${data.part}: ${data.claim}`);
-    expect(await page.locator("h1").innerText()).toBe(`Invariant violated: ${data.claim}`);
+    expect(await page.title()).toBe(`${data.part}: ${data.invariant}`);
+    expect(await page.locator("h1").innerText()).toBe(`Invariant violated: ${data.invariant}`);
     expect(await page.locator("header").innerText()).toContain(data.message);
-    expect(await page.locator(".deviations").innerText()).toContain(
-      `${data.deviations.length} injected faults`,
-    );
+    expect(await page.locator(".faults").innerText()).toContain(`${data.faults.length} injected faults`);
     expect(await page.locator(".replay code").innerText()).toBe(`npm run replay -- '${data.replay}'`);
     expect(await page.locator(".row.violation").getAttribute("class")).toContain("selected");
     const [row, diagram] = [
@@ -82,46 +80,46 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     expect(row?.y).toBeGreaterThan(diagram?.y ?? 0);
     expect((row?.y ?? 0) + 24).toBeLessThan((diagram?.y ?? 0) + (diagram?.height ?? 0));
     expect((diagram?.y ?? 0) + (diagram?.height ?? 0)).toBeLessThanOrEqual(900);
-    expect(trouble).toEqual([]);
+    expect(problems).toEqual([]);
     await page.close();
   });
 
-  test("steps on and back, to the ends, in a lane, and to the violation, with the keys alone", async () => {
+  test("supports keyboard navigation by event, by lane, to either end and to the violation", async () => {
     const page = await openSample("done-twice");
-    const last = await chosen(page);
+    const last = await getSelectedNumber(page);
     await press(page, "ArrowLeft", "k", "ArrowUp");
-    expect(await chosen(page)).toBe(last - 3);
+    expect(await getSelectedNumber(page)).toBe(last - 3);
     await press(page, "ArrowRight", "j");
-    expect(await chosen(page)).toBe(last - 1);
+    expect(await getSelectedNumber(page)).toBe(last - 1);
     const who = await page.locator(".panel h2").innerText();
     await press(page, "p");
-    const before = await chosen(page);
+    const before = await getSelectedNumber(page);
     expect(before).toBeLessThan(last - 1);
     await press(page, "n");
     expect(await page.locator(".panel h2").innerText()).toBe(who);
     await press(page, "Home");
-    expect(await chosen(page)).toBe(1);
+    expect(await getSelectedNumber(page)).toBe(1);
     await press(page, "ArrowLeft");
-    expect(await chosen(page)).toBe(1);
+    expect(await getSelectedNumber(page)).toBe(1);
     await press(page, "End");
-    expect(await chosen(page)).toBe(last);
+    expect(await getSelectedNumber(page)).toBe(last);
     await press(page, "Home", "v");
-    expect(await chosen(page)).toBe(last);
+    expect(await getSelectedNumber(page)).toBe(last);
     await press(page, "Escape");
     expect(await page.locator(".row.selected, .row.dim").count()).toBe(0);
-    expect(trouble).toEqual([]);
+    expect(problems).toEqual([]);
     await page.close();
   });
 
-  test("has buttons for what the keys do, and each can be reached with the keys", async () => {
+  test("has a focusable button for each keyboard shortcut", async () => {
     const page = await openSample("forgets-what-it-told");
-    const last = await chosen(page);
-    await page.getByRole("button", { name: /one event back/ }).click();
-    expect(await chosen(page)).toBe(last - 1);
-    await page.getByRole("button", { name: /the first event/ }).click();
-    expect(await chosen(page)).toBe(1);
-    await page.getByRole("button", { name: /to the broken promise/ }).click();
-    expect(await chosen(page)).toBe(last);
+    const last = await getSelectedNumber(page);
+    await page.getByRole("button", { name: /previous event \(/ }).click();
+    expect(await getSelectedNumber(page)).toBe(last - 1);
+    await page.getByRole("button", { name: /first event/ }).click();
+    expect(await getSelectedNumber(page)).toBe(1);
+    await page.getByRole("button", { name: /go to the violation/ }).click();
+    expect(await getSelectedNumber(page)).toBe(last);
     const reached = new Set<string>();
     for (let i = 0; i < 40; i++) {
       await press(page, "Tab");
@@ -131,7 +129,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
         )) as string,
       );
     }
-    for (const name of ["one event back", "one event on", "in time", "keys and signs", "Space-time"]) {
+    for (const name of ["previous event", "next event", "in time", "keys and symbols", "Space-time"]) {
       expect([...reached].join("; ")).toContain(name);
     }
     await press(page, "?");
@@ -141,7 +139,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     await page.close();
   });
 
-  test("filters by words, lanes and kinds, and keeps the numbers", async () => {
+  test("filters by text, lane and kind without renumbering events", async () => {
     const page = await openSample("done-twice");
     const all = await page.locator(".count").innerText();
     await press(page, "/");
@@ -151,7 +149,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     expect(numbers.length).toBeGreaterThan(3);
     expect(numbers.length).toBeLessThan(60);
     expect(numbers.at(-1)).toBeGreaterThan(numbers.length * 3);
-    // What sends it is shown with what gets it.
+    // The filter matches the sending event as well as the receiving one.
     expect(await page.locator(".row", { hasText: "Request" }).count()).toBeGreaterThan(numbers.length / 2);
     expect(await page.locator(".row.start").count()).toBe(0);
     await press(page, "Escape");
@@ -166,7 +164,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     await page.close();
   });
 
-  test("lights the causal past of a clicked event, and shows what its node remembers", async () => {
+  test("highlights the causal past of a clicked event and shows its node's state", async () => {
     const page = await openSample("done-twice");
     await page.locator(".row", { hasText: "Request" }).last().click();
     expect(await page.locator(".row.selected .words").innerText()).toContain("Request");
@@ -183,7 +181,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     await page.close();
   });
 
-  test("goes from an operation's bar, and from a line of the story, to the events", async () => {
+  test("links operation bars and failure trace lines to their events", async () => {
     const data = await getSampleRun("done-twice");
     const page = await open({ ...data, operations: barsOfEachOutcome });
     expect(await page.locator(".bar").count()).toBe(4);
@@ -195,19 +193,19 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     expect(Math.max(...times)).toBeLessThanOrEqual(560);
     await page.locator(".bar.witness").press("ArrowRight");
     expect(await page.evaluate("document.activeElement.className")).toBe("bar fail");
-    const first = await chosen(page);
-    await page.locator(".story button").last().click();
-    expect(await chosen(page)).toBeGreaterThan(first);
-    expect(await page.locator(".story ol li").count()).toBe(data.story.length);
+    const first = await getSelectedNumber(page);
+    await page.locator(".failure-trace button").last().click();
+    expect(await getSelectedNumber(page)).toBeGreaterThan(first);
+    expect(await page.locator(".failure-trace ol li").count()).toBe(data.trace.length);
     await page.close();
   });
 
-  test("changes between events and time, and keeps the chosen event in sight", async () => {
+  test("keeps the selected event visible when the layout mode changes", async () => {
     const page = await openSample("never-ends");
     await press(page, "k", "k", "t");
-    expect(
-      await page.getByRole("button", { name: /far apart as in time/ }).getAttribute("aria-pressed"),
-    ).toBe("true");
+    expect(await page.getByRole("button", { name: /spaced in time/ }).getAttribute("aria-pressed")).toBe(
+      "true",
+    );
     for (const key of ["+", "+", "-", "-", "-", "t"]) {
       await press(page, key);
       const [row, diagram] = [
@@ -220,7 +218,7 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     await page.close();
   });
 
-  test("keeps what is in the middle there when nothing is chosen", async () => {
+  test("preserves the scroll position when nothing is selected", async () => {
     const page = await openSample("never-ends");
     await press(page, "Home", ...Array.from({ length: 60 }, () => "j"), "Escape", "t", "+", "+", "+", "t");
     const numbers = (await page.locator(".row .number").allInnerTexts()).map((text) =>
@@ -230,43 +228,44 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     await page.close();
   });
 
-  test("shows any text as text", async () => {
-    const page = await open(hostileData());
-    await press(page, "Home", ...hostileTexts.flatMap(() => ["j", "j"]), "t", "t");
+  test("renders hostile strings as plain text", async () => {
+    const page = await open(buildHostileData());
+    await press(page, "Home", ...hostileStrings.flatMap(() => ["j", "j"]), "t", "t");
     expect(await page.locator("script").count()).toBe(2);
     expect(await page.locator("img").count()).toBe(0);
     expect(await page.title()).not.toBe("taken over");
-    const lines = await page.locator(".story ol li").allInnerTexts();
-    expect(lines.length).toBe(hostileTexts.length);
-    for (const [i, text] of hostileTexts.entries()) {
-      // Up to the first sign that cannot be seen, which is written as in code.
+    const lines = await page.locator(".failure-trace ol li").allInnerTexts();
+    expect(lines.length).toBe(hostileStrings.length);
+    for (const [i, text] of hostileStrings.entries()) {
+      // Compare only up to the first non-printable character, which the viewer shows as an escape sequence.
       expect(lines[i]).toContain(text.replace(/[^ -~].*/su, "").trim());
       expect(/[\p{Cc}\p{Bidi_C}\p{Zl}\p{Zp}]/u.test(lines[i] as string)).toBe(false);
     }
-    expect(await page.locator(".story").innerText()).toContain("\\u{202e}right to left");
-    expect(trouble).toEqual([]);
+    expect(await page.locator(".failure-trace").innerText()).toContain("\\u{202e}right to left");
+    expect(problems).toEqual([]);
     await page.close();
   });
 
-  test("is dark or light as the system says, until the reader says something else", async () => {
+  test("follows the system color scheme until the user overrides it", async () => {
     const page = await openSample("forgets-what-it-told", { colorScheme: "dark" });
-    const paper = () => page.evaluate("getComputedStyle(document.body).backgroundColor") as Promise<string>;
-    const brightness = async () => (await paper()).match(/\d+/g)?.map(Number)[0] ?? -1;
+    const getBackground = () =>
+      page.evaluate("getComputedStyle(document.body).backgroundColor") as Promise<string>;
+    const brightness = async () => (await getBackground()).match(/\d+/g)?.map(Number)[0] ?? -1;
     expect(await brightness()).toBeLessThan(60);
     await page.getByRole("button", { name: "light" }).click();
     expect(await brightness()).toBeGreaterThan(200);
     await page.close();
   });
 
-  test("prints the claim, the deviations and the story, and no diagram", async () => {
+  test("prints the invariant, the faults and the failure trace, but not the diagram", async () => {
     const page = await openSample("done-twice");
     await page.emulateMedia({ media: "print" });
-    for (const part of ["h1", ".deviations", ".story"])
+    for (const part of ["h1", ".faults", ".failure-trace"])
       expect(await page.locator(part).isVisible(), part).toBe(true);
     for (const part of [".diagram", ".toolbar", ".theme"])
       expect(await page.locator(part).isVisible(), part).toBe(false);
-    // The page unfolds the list when it hears of the printer.
-    await page.locator(".deviations li").last().waitFor();
+    // The page expands the list asynchronously, in response to the print media query.
+    await page.locator(".faults li").last().waitFor();
     await page.close();
   });
 
@@ -275,21 +274,19 @@ describe.skipIf(noBrowser !== undefined)("a picture in a browser", () => {
     expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
     const words = await page.locator(".row.selected .words").boundingBox();
     expect(words?.width).toBeGreaterThan(80);
-    expect(trouble).toEqual([]);
+    expect(problems).toEqual([]);
     await page.close();
   });
 
-  test("says what is left out of a run that is too long, and stays fluid", async () => {
-    const page = await open(buildLongRun(limits.events + 500));
-    expect(await page.locator(".count").innerText()).toMatch(
-      /^10,000 events; the first [\d,]+ are left out$/,
-    );
-    expect(await chosen(page)).toBeGreaterThan(10_000);
+  test("reports the omitted events of an oversized run and renders only visible rows", async () => {
+    const page = await open(buildLongRun(viewerLimits.maxEvents + 500));
+    expect(await page.locator(".count").innerText()).toMatch(/^10,000 events; the first [\d,]+ are omitted$/);
+    expect(await getSelectedNumber(page)).toBeGreaterThan(10_000);
     await press(page, "Home");
-    expect(await chosen(page)).toBeGreaterThan(500);
+    expect(await getSelectedNumber(page)).toBeGreaterThan(500);
     expect(await page.locator(".row").count()).toBeLessThan(120);
     await press(page, "t", "End", "Escape");
-    expect(trouble).toEqual([]);
+    expect(problems).toEqual([]);
     await page.close();
   });
 });

@@ -1,7 +1,7 @@
 import { formatValue, type StateChange, type TraceRow } from "#lib/trace";
 import type { ViewerData } from "./data.ts";
 
-/** A row as the page reads it: kind, ms, actor, cause, peer, note, payload. Names are places in `names`; the payload may be missing. */
+/** A trace row in compact form. `actor` and `peer` are indexes into `PackedViewerData.names`. */
 export type PackedRow = readonly [
   kind: TraceRow["kind"],
   ms: number,
@@ -12,7 +12,10 @@ export type PackedRow = readonly [
   payload?: unknown,
 ];
 
-/** A state change: the row, −1 if it happened before the first one; the actor; 1 if on the disk; the field; null if it is gone. */
+/**
+ * A state change in compact form. `row` is −1 if the change precedes the first row that was kept, and `text` is null if
+ * the field was deleted.
+ */
 export type PackedChange = readonly [
   row: number,
   actor: number,
@@ -21,62 +24,69 @@ export type PackedChange = readonly [
   text: string | null,
 ];
 
-/** What is inlined in the page. */
-export interface Packed extends Omit<ViewerData, "rows" | "states"> {
-  /** The first one is empty, and stands for no node. */
+/** The compact form of `ViewerData` that is embedded in the page. */
+export interface PackedViewerData extends Omit<ViewerData, "rows" | "states"> {
+  /** The table of actor names. Index 0 is the empty string, which means "no actor". */
   readonly names: readonly string[];
   readonly rows: readonly PackedRow[];
   readonly states: readonly PackedChange[];
-  /** How many events came before the first row. */
-  readonly eventsLeftOut: number;
+  /** The number of events that were dropped from the start of the run. */
+  readonly omittedEvents: number;
 }
 
-export interface Limits {
-  /** How many events are kept, the last ones. */
-  readonly events: number;
-  /** How long the text of all rows and states may be. */
-  readonly characters: number;
-  /** A longer payload is shown by its beginning. */
-  readonly payload: number;
+/** Size limits that keep the viewer responsive on very long runs. */
+export interface ViewerLimits {
+  /** The maximum number of events. The most recent ones are kept. */
+  readonly maxEvents: number;
+  /** The approximate maximum size of all rows and state changes, in characters of JSON. */
+  readonly maxCharacters: number;
+  /** The maximum size of one payload, in characters of JSON. Longer payloads are truncated. */
+  readonly maxPayloadLength: number;
 }
 
-export const limits: Limits = { events: 10_000, characters: 16_000_000, payload: 20_000 };
+/** The default size limits. */
+export const viewerLimits: ViewerLimits = {
+  maxEvents: 10_000,
+  maxCharacters: 16_000_000,
+  maxPayloadLength: 20_000,
+};
 
-/** Whether a row has a line of its own in the picture. The others are what its handler did. */
+/** Returns whether rows of this kind get their own line in the viewer. The other kinds are effects of a handler. */
 export function isEvent(kind: TraceRow["kind"]): boolean {
   return kind !== "send" && kind !== "write" && kind !== "sync" && kind !== "log";
 }
 
 /**
- * The JSON text of `Packed`, safe inside a script element. A run too long to be drawn loses its beginning: what fell is
- * at the end. States that were reached before are kept, and causes that were cut off are −1.
+ * Serializes the data as `PackedViewerData` JSON that is safe to embed in a script element. An oversized run is
+ * truncated at the start, because the violation is at the end. Node state from the dropped rows is preserved, and a
+ * cause that points to a dropped row becomes −1.
  */
-export function pack(data: ViewerData, within: Limits = limits): string {
+export function packViewerData(data: ViewerData, limits: ViewerLimits = viewerLimits): string {
   const { rows, states, ...rest } = data;
-  const payloads = new Payloads(within.payload);
-  const first = firstKept(rows, states, payloads, within);
+  const payloads = new PayloadEncoder(limits.maxPayloadLength);
+  const first = findFirstKeptRow(rows, states, payloads, limits);
   const base = rows[first]?.number ?? 0;
-  const names = new Names();
+  const names = new NameTable();
   const lines = rows.slice(first).map((row) => {
     const { kind, ms, actor, peer = "", note = "" } = row;
     const cause = Math.max(-1, row.cause - base);
-    const start = `"${kind}",${ms},${names.at(actor)},${cause},${names.at(peer)},${JSON.stringify(note)}`;
-    // What arrives is what was sent: the page takes it from there.
-    const isKnown = isArrival(row) && cause >= 0 && rows[first + cause]?.payload === row.payload;
-    const payload = isKnown ? undefined : payloads.text(row.payload);
+    const start = `"${kind}",${ms},${names.intern(actor)},${cause},${names.intern(peer)},${JSON.stringify(note)}`;
+    // A delivery has the same payload as its send, so the page reads it from the send row.
+    const isInherited = isArrival(row) && cause >= 0 && rows[first + cause]?.payload === row.payload;
+    const payload = isInherited ? undefined : payloads.text(row.payload);
     return payload === undefined ? `[${start}]` : `[${start},${payload}]`;
   });
   const changes = packStates(states, base, names);
-  const eventsLeftOut = rows.slice(0, first).filter(({ kind }) => isEvent(kind)).length;
-  const head = JSON.stringify({ ...rest, names: names.all, states: changes, eventsLeftOut });
-  return inScript(`${head.slice(0, -1)},"rows":[${lines.join(",\n")}]}`);
+  const omittedEvents = rows.slice(0, first).filter(({ kind }) => isEvent(kind)).length;
+  const head = JSON.stringify({ ...rest, names: names.all, states: changes, omittedEvents });
+  return escapeJsonForScript(`${head.slice(0, -1)},"rows":[${lines.join(",\n")}]}`);
 }
 
-/** JSON that may stand in a script element: nothing in it can end the element, or a line. */
-export function inScript(json: string): string {
+/** Escapes JSON so that it can't close an enclosing script element or introduce a line terminator. */
+export function escapeJsonForScript(json: string): string {
   return json.replace(
     /[<>&\u2028\u2029]/g,
-    (sign) => `\\u${sign.charCodeAt(0).toString(16).padStart(4, "0")}`,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }
 
@@ -84,24 +94,27 @@ function isArrival({ kind }: TraceRow): boolean {
   return kind === "message" || kind === "lost";
 }
 
-/** Backwards, until it is enough; from an event on, so that no effect stands without the event that it comes from. */
-function firstKept(
+/**
+ * Returns the index of the earliest row that fits the limits. That row is always an event, so no effect is kept without
+ * the event that caused it.
+ */
+function findFirstKeptRow(
   rows: readonly TraceRow[],
   states: readonly StateChange[],
-  payloads: Payloads,
-  { events, characters }: Limits,
+  payloads: PayloadEncoder,
+  { maxEvents: events, maxCharacters: characters }: ViewerLimits,
 ): number {
   let first = rows.length;
-  let left = characters;
+  let remaining = characters;
   let kept = 0;
   let change = states.length;
   for (let i = rows.length - 1; i >= 0 && kept < events; i--) {
     const row = rows[i] as TraceRow;
-    left -= 60 + (isArrival(row) ? 0 : (payloads.text(row.payload)?.length ?? 0));
+    remaining -= 60 + (isArrival(row) ? 0 : (payloads.text(row.payload)?.length ?? 0));
     for (; change > 0 && (states[change - 1] as StateChange).row >= row.number; change--) {
-      left -= 40 + ((states[change - 1] as StateChange).text?.length ?? 0);
+      remaining -= 40 + ((states[change - 1] as StateChange).text?.length ?? 0);
     }
-    if (left < 0 && kept > 0) break;
+    if (remaining < 0 && kept > 0) break;
     if (!isEvent(row.kind)) continue;
     kept++;
     first = i;
@@ -109,13 +122,19 @@ function firstKept(
   return first;
 }
 
-/** The changes from a row on; of what came before, the last of each field. */
-function packStates(states: readonly StateChange[], base: number, names: Names): PackedChange[] {
+/** Packs the changes from row `base` onward, preceded by the last earlier value of each field. */
+function packStates(states: readonly StateChange[], base: number, names: NameTable): PackedChange[] {
   const before = new Map<string, PackedChange>();
   const after: PackedChange[] = [];
   for (const { row, actor, where, field, text } of states) {
     const isOnDisk = where === "disk" ? 1 : 0;
-    const change = [row < base ? -1 : row - base, names.at(actor), isOnDisk, field, text ?? null] as const;
+    const change = [
+      row < base ? -1 : row - base,
+      names.intern(actor),
+      isOnDisk,
+      field,
+      text ?? null,
+    ] as const;
     if (row >= base) after.push(change);
     else if (text === undefined) before.delete(`${isOnDisk} ${actor} ${field}`);
     else before.set(`${isOnDisk} ${actor} ${field}`, change);
@@ -123,43 +142,43 @@ function packStates(states: readonly StateChange[], base: number, names: Names):
   return [...before.values(), ...after];
 }
 
-class Names {
+class NameTable {
   readonly all: string[] = [""];
-  readonly #places = new Map<string, number>([["", 0]]);
+  readonly #indexes = new Map<string, number>([["", 0]]);
 
-  at(name: string): number {
-    let place = this.#places.get(name);
-    if (place === undefined) {
-      place = this.all.push(name) - 1;
-      this.#places.set(name, place);
+  intern(name: string): number {
+    let index = this.#indexes.get(name);
+    if (index === undefined) {
+      index = this.all.push(name) - 1;
+      this.#indexes.set(name, index);
     }
-    return place;
+    return index;
   }
 }
 
-/** Payloads as JSON. One object is sent, arrives and is lost: it is written once. */
-class Payloads {
-  readonly #longest: number;
+/** Encodes payloads as JSON. Results are cached, because the same object appears in several rows. */
+class PayloadEncoder {
+  readonly #maxLength: number;
   readonly #texts = new WeakMap<object, string>();
 
-  constructor(longest: number) {
-    this.#longest = longest;
+  constructor(maxLength: number) {
+    this.#maxLength = maxLength;
   }
 
   text(payload: unknown): string | undefined {
-    if (typeof payload !== "object" || payload === null) return this.#write(payload);
+    if (typeof payload !== "object" || payload === null) return this.#encode(payload);
     let text = this.#texts.get(payload);
     if (text === undefined) {
-      text = this.#write(payload) ?? "null";
+      text = this.#encode(payload) ?? "null";
       this.#texts.set(payload, text);
     }
     return text;
   }
 
-  #write(payload: unknown): string | undefined {
+  #encode(payload: unknown): string | undefined {
     const text = JSON.stringify(payload);
-    return text === undefined || text.length <= this.#longest
+    return text === undefined || text.length <= this.#maxLength
       ? text
-      : JSON.stringify(`${formatValue(payload, this.#longest)} (${text.length} characters, cut short)`);
+      : JSON.stringify(`${formatValue(payload, this.#maxLength)} (${text.length} characters, truncated)`);
   }
 }

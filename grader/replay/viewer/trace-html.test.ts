@@ -3,20 +3,20 @@ import { History } from "#lib/history";
 import { type StateChange, Trace, type TraceRow } from "#lib/trace";
 import { getSampleRun, samples } from "../../dev/benchmarks/sample-runs.ts";
 import type { ViewerData } from "./data.ts";
-import { runPicture } from "./from-run.ts";
-import { limits, type Packed, pack } from "./serialize.ts";
+import { buildViewerData } from "./from-run.ts";
+import { type PackedViewerData, packViewerData, viewerLimits } from "./serialize.ts";
 import { renderTraceHtml } from "./trace-html.ts";
-import { hostileTexts } from "./xss-fixtures.ts";
+import { hostileStrings } from "./xss-fixtures.ts";
 
 const empty: ViewerData = {
   part: "05.5 Move",
   test: "a test",
-  claim: "a claim",
+  invariant: "an invariant",
   message: "what happened",
-  deviations: [],
+  faults: [],
   replay: "05/move:1",
-  story: [],
-  knew: [],
+  trace: [],
+  finalStates: [],
   lanes: [],
   rows: [],
   states: [],
@@ -27,9 +27,9 @@ function row(number: number, kind: TraceRow["kind"], cause = -1, payload?: unkno
   return { number, kind, ms: number, actor: "n1", peer: undefined, cause, payload, note: undefined };
 }
 
-const unpack = (text: string) => JSON.parse(text) as Packed;
+const unpack = (text: string) => JSON.parse(text) as PackedViewerData;
 
-test("a run's lanes are its clients, and its nodes with what stands beside them", async () => {
+test("lanes list the clients first, then each node preceded by its app", async () => {
   const { lanes } = await getSampleRun("done-twice");
   expect(lanes.map(({ name, kind }) => `${name}: ${kind}`)).toEqual([
     "c1: client",
@@ -43,12 +43,12 @@ test("a run's lanes are its clients, and its nodes with what stands beside them"
   ]);
 });
 
-test("a run's operations are told as its clients would tell them", () => {
+test("operations are formatted as requests and responses", () => {
   const history = new History<unknown, unknown>();
-  const ask = (input: unknown) => history.invoke("c1", input, 5);
-  history.complete(ask({ op: "put", key: "k1", value: 7 }), "ok", 30, "6");
-  history.complete(ask({ op: "get", key: "k1", value: null }), "info", 40);
-  ask({ request: 3, operation: { type: "Add", amount: 1 } });
+  const invoke = (input: unknown) => history.invoke("c1", input, 5);
+  history.complete(invoke({ op: "put", key: "k1", value: 7 }), "ok", 30, "6");
+  history.complete(invoke({ op: "get", key: "k1", value: null }), "info", 40);
+  invoke({ request: 3, operation: { type: "Add", amount: 1 } });
   const failure = {
     kind: "invariant",
     invariant: "",
@@ -57,9 +57,15 @@ test("a run's operations are told as its clients would tell them", () => {
     eventIndex: 0,
     ms: 0,
   } as const;
-  const told = { faults: [], lines: [], finalStates: [] };
+  const failureTrace = { faults: [], lines: [], finalStates: [] };
   const result = { nodes: [], history };
-  const { operations } = runPicture({ trace: new Trace(), result, failure, told, replay: "" });
+  const { operations } = buildViewerData({
+    trace: new Trace(),
+    result,
+    failure,
+    failureTrace: failureTrace,
+    replay: "",
+  });
   expect(
     operations.map(({ input, output, outcome, isWitness }) => [input, output, outcome, isWitness]),
   ).toEqual([
@@ -69,12 +75,12 @@ test("a run's operations are told as its clients would tell them", () => {
   ]);
 });
 
-describe("a packed run", () => {
-  test("can be read back as it was", async () => {
+describe("packViewerData", () => {
+  test("round-trips a run", async () => {
     const data = await getSampleRun("done-twice");
-    const { names, rows, states, ...rest } = unpack(pack(data));
+    const { names, rows, states, ...rest } = unpack(packViewerData(data));
     const { rows: oldRows, states: oldStates, ...oldRest } = data;
-    expect(rest).toEqual({ ...JSON.parse(JSON.stringify(oldRest)), eventsLeftOut: 0 });
+    expect(rest).toEqual({ ...JSON.parse(JSON.stringify(oldRest)), omittedEvents: 0 });
     expect(rows.length).toBe(oldRows.length);
     for (const [i, [kind, ms, actor, cause, peer, note, payload]] of rows.entries()) {
       const old = oldRows[i] as TraceRow;
@@ -100,17 +106,23 @@ describe("a packed run", () => {
       text ?? undefined,
     ]);
     expect(changes).toEqual(
-      oldStates.map((it) => [it.row, it.actor, it.where === "disk", it.field, it.text]),
+      oldStates.map((change) => [
+        change.row,
+        change.actor,
+        change.where === "disk",
+        change.field,
+        change.text,
+      ]),
     );
   });
 
-  test("that is too long keeps its end, and begins with an event", () => {
+  test("truncates a long run at the start, on an event boundary", () => {
     // Each event is a timer whose handler writes and sends.
     const rows = Array.from({ length: 300 }, (_, i) =>
       row(i, (["timer", "write", "send"] as const)[i % 3] ?? "timer", i - (i % 3), { i }),
     );
-    const packed = unpack(pack({ ...empty, rows }, { ...limits, events: 7 }));
-    expect(packed.eventsLeftOut).toBe(93);
+    const packed = unpack(packViewerData({ ...empty, rows }, { ...viewerLimits, maxEvents: 7 }));
+    expect(packed.omittedEvents).toBe(93);
     expect(packed.rows.map(([kind]) => kind)).toEqual(
       Array.from({ length: 7 }, () => ["timer", "write", "send"]).flat(),
     );
@@ -118,7 +130,7 @@ describe("a packed run", () => {
     expect(packed.rows.at(-1)?.[6]).toEqual({ i: 299 });
   });
 
-  test("that is too long has arrivals without a cause, and these keep their message", () => {
+  test("keeps the payload of a delivery whose send was dropped", () => {
     const message = { type: "Put" };
     const rows = [
       row(0, "start"),
@@ -126,14 +138,14 @@ describe("a packed run", () => {
       row(2, "timer"),
       row(3, "message", 1, message),
     ];
-    const packed = unpack(pack({ ...empty, rows }, { ...limits, events: 2 }));
+    const packed = unpack(packViewerData({ ...empty, rows }, { ...viewerLimits, maxEvents: 2 }));
     expect(packed.rows.map(([kind, , , cause, , , payload]) => [kind, cause, payload])).toEqual([
       ["timer", -1, undefined],
       ["message", -1, message],
     ]);
   });
 
-  test("that is too long begins with what its nodes remembered by then", () => {
+  test("preserves node state from the dropped rows", () => {
     const rows = [row(0, "start"), row(1, "timer"), row(2, "timer"), row(3, "timer")];
     const state = (at: number, field: string, text: string | undefined): StateChange => {
       return { row: at, actor: "n1", where: "memory", field, text };
@@ -145,33 +157,33 @@ describe("a packed run", () => {
       state(1, "b", undefined),
       state(3, "a", "3"),
     ];
-    const packed = unpack(pack({ ...empty, rows, states }, { ...limits, events: 2 }));
+    const packed = unpack(packViewerData({ ...empty, rows, states }, { ...viewerLimits, maxEvents: 2 }));
     expect(packed.states.map(([at, , , field, text]) => [at, field, text])).toEqual([
       [-1, "a", "2"],
       [1, "a", "3"],
     ]);
   });
 
-  test("is cut by how much there is to read, too", () => {
+  test("enforces the limit on total size", () => {
     const rows = Array.from({ length: 100 }, (_, i) => row(i, "timer", -1, "x".repeat(1000)));
-    const packed = unpack(pack({ ...empty, rows }, { ...limits, characters: 10_500 }));
+    const packed = unpack(packViewerData({ ...empty, rows }, { ...viewerLimits, maxCharacters: 10_500 }));
     expect(packed.rows.length).toBe(9);
-    const alone = unpack(pack({ ...empty, rows }, { ...limits, characters: 1 }));
+    const alone = unpack(packViewerData({ ...empty, rows }, { ...viewerLimits, maxCharacters: 1 }));
     expect(alone.rows.length).toBe(1);
   });
 
-  test("shows a very long message by its beginning", () => {
+  test("truncates an oversized payload", () => {
     const rows = [row(0, "timer", -1, { type: "Put", value: "x".repeat(1_000_000) })];
-    const text = pack({ ...empty, rows });
+    const text = packViewerData({ ...empty, rows });
     expect(text.length).toBeLessThan(25_000);
-    expect(unpack(text).rows[0]?.[6]).toContain("(1000025 characters, cut short)");
+    expect(unpack(text).rows[0]?.[6]).toContain("(1000025 characters, truncated)");
   });
 });
 
-describe("a picture", () => {
-  test.each(hostileTexts.map((text) => [text.slice(0, 40), text]))("holds %j as text", async (_, text) => {
-    const rows = [row(0, "start"), row(1, "send", 0, { type: text, [text]: text })].map((it) => ({
-      ...it,
+describe("renderTraceHtml", () => {
+  test.each(hostileStrings.map((text) => [text.slice(0, 40), text]))("escapes %j", async (_, text) => {
+    const rows = [row(0, "start"), row(1, "send", 0, { type: text, [text]: text })].map((entry) => ({
+      ...entry,
       actor: text,
       note: text,
     }));
@@ -180,10 +192,10 @@ describe("a picture", () => {
     const data = {
       ...empty,
       part: text,
-      claim: text,
+      invariant: text,
       message: text,
-      story: [text],
-      deviations: [text],
+      trace: [text],
+      faults: [text],
       lanes,
       rows,
       states,
@@ -194,15 +206,16 @@ describe("a picture", () => {
     expect(/<!--|<img|[\u2028\u2029\p{Surrogate}]/u.test(html)).toBe(false);
     const inlined = /id="data">(.*?)<\/script>/s.exec(html)?.[1] ?? "";
     const packed = unpack(inlined);
-    expect(packed.claim).toBe(text);
+    expect(packed.invariant).toBe(text);
     expect(packed.names[1]).toBe(text);
     expect(packed.states[0]?.[4]).toBe(text);
     const payload = packed.rows[1]?.[6];
-    if (text.length < limits.payload / 3) expect(Object.values(payload as object)).toContain(text);
-    else expect(payload).toContain("cut short");
+    if (text.length < viewerLimits.maxPayloadLength / 3)
+      expect(Object.values(payload as object)).toContain(text);
+    else expect(payload).toContain("truncated");
   });
 
-  test("lets its own script and style in, and nothing else", async () => {
+  test("allows only its own script and stylesheet", async () => {
     const html = await renderTraceHtml(empty);
     const policy = /Content-Security-Policy" content="([^"]+)"/.exec(html)?.[1] ?? "";
     expect(policy).toMatch(
@@ -211,7 +224,7 @@ describe("a picture", () => {
     expect(/\b(src|href)=|url\(|@import/.test(html)).toBe(false);
   });
 
-  test("is small for a small run", async () => {
+  test("produces a small page for a short run", async () => {
     const names = Object.keys(samples) as (keyof typeof samples)[];
     for (const name of names)
       expect((await renderTraceHtml(await getSampleRun(name))).length).toBeLessThan(400_000);

@@ -1,19 +1,19 @@
 import { createHash } from "node:crypto";
 import { escapeHtml } from "../../course/escape-html.ts";
-import { pageParts } from "./assets.ts";
+import { loadViewerAssets } from "./assets.ts";
 import type { ViewerData } from "./data.ts";
-import { pack } from "./serialize.ts";
+import { packViewerData } from "./serialize.ts";
 
 /**
- * A page that shows a failing run: one file that needs nothing else, asks the network for nothing, and takes whatever
- * nodes sent or stored as text. Rejects only if the page's own script cannot be built.
+ * Renders a failing run as a self-contained HTML page. The page makes no network requests, and treats everything that
+ * nodes sent or stored as untrusted text. Rejects only if the viewer's script can't be bundled.
  */
 export async function renderTraceHtml(data: ViewerData): Promise<string> {
-  const { script, style } = await pageParts();
+  const { script, style } = await loadViewerAssets();
   const policy = [
     "default-src 'none'",
-    `script-src ${hashOf(script)}`,
-    `style-src ${hashOf(style)}`,
+    `script-src ${toCspHash(script)}`,
+    `style-src ${toCspHash(style)}`,
     "base-uri 'none'",
     "form-action 'none'",
   ].join("; ");
@@ -24,19 +24,19 @@ export async function renderTraceHtml(data: ViewerData): Promise<string> {
 <meta http-equiv="Content-Security-Policy" content="${policy}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escapeLine(`${data.part}: ${data.claim}`)}</title>
+<title>${escapeLine(`${data.part}: ${data.invariant}`)}</title>
 <style>${style}</style>
 </head>
 <body>
-<noscript>This page draws the run with a script of its own, and scripts are turned off.</noscript>
-<script type="application/json" id="data">${pack(data)}</script>
+<noscript>The trace viewer requires JavaScript.</noscript>
+<script type="application/json" id="data">${packViewerData(data)}</script>
 <script>${script}</script>
 </body>
 </html>
 `;
 }
 
-function hashOf(text: string): string {
+function toCspHash(text: string): string {
   return `'sha256-${createHash("sha256").update(text).digest("base64")}'`;
 }
 

@@ -7,11 +7,11 @@ import { findFile, listOverlayFiles, type Overlay } from "../../compiler/overlay
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { explainFailures } from "../../replay/explain-failures.ts";
-import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
-import { type BookServer, buildAndServe } from "../test-server.ts";
+import { type BookServer, buildAndServeBook } from "../test-server.ts";
 
 type Texts = { readonly [file: string]: string };
 
@@ -38,9 +38,9 @@ function said({ points, parts }: ChapterVerdict): unknown[] {
 }
 
 // In CI, ../book.slow.test.ts fails without a browser.
-if (noBrowser !== undefined) console.log(`skipped: ${noBrowser}`);
+if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
 
-describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the terminal's", () => {
   let browser: Browser;
   let book: BookServer;
   let grader: Grader;
@@ -49,7 +49,7 @@ describe.skipIf(noBrowser !== undefined)("the page's verdict is the terminal's",
   beforeAll(async () => {
     [browser, book, grader] = await Promise.all([
       openBrowser(),
-      buildAndServe(),
+      buildAndServeBook(),
       Grader.open({ root: projectRoot }),
     ]);
   });

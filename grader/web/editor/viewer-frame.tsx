@@ -1,6 +1,6 @@
 import { useEffect, useState } from "preact/hooks";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { pack } from "../../replay/viewer/serialize.ts";
+import { packViewerData } from "../../replay/viewer/serialize.ts";
 
 /** A frame of its own has no storage, and the picture asks it for light or dark. */
 const noStorage =
@@ -25,7 +25,7 @@ export function Picture({ run, part, test, isOpen = false }: PictureProps) {
     const { parts } = await import("virtual:picture");
     const data = { part, test, ...run.picture };
     setPage(`<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><style>${parts.style}</style>
-<body><script>${noStorage}</script><script type="application/json" id="data">${pack(data)}</script><script>${parts.script}</script>`);
+<body><script>${noStorage}</script><script type="application/json" id="data">${packViewerData(data)}</script><script>${parts.script}</script>`);
   };
   useEffect(() => {
     if (isOpen) draw();

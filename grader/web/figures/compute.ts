@@ -1,18 +1,18 @@
 import { clearReachedTodos, getReachedTodos, resetStepBudget } from "#lib/exercise";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { record, type Scenarios } from "./record-run.ts";
-import type { Question, RunOrder } from "./worker-protocol.ts";
+import { record, type ScenarioTable } from "./record-run.ts";
+import type { FigureRequest, RunParams } from "./worker-protocol.ts";
 
 /** What a chapter computes for its figures beside runs: functions of the work and of what the reader chose. */
-export type Answers = { readonly [name: string]: (work: never, order: never) => unknown };
+export type FigureComputations = { readonly [name: string]: (work: never, input: never) => unknown };
 
 type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 const chapters = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
-  scenarios: Scenarios;
+  scenarios: ScenarioTable;
 }>;
-const computed = import.meta.glob("./chapters/*-compute.ts") as Modules<{ answers: Answers }>;
+const computed = import.meta.glob("./chapters/*-compute.ts") as Modules<{ computations: FigureComputations }>;
 
 /** Brings a piece of work to life, as the grader does. */
 export async function instantiate(work: CompiledSubmission): Promise<object> {
@@ -25,30 +25,30 @@ export async function instantiate(work: CompiledSubmission): Promise<object> {
 }
 
 /** Answers with this piece of work. Rejects with `Unwritten` if the work lacks a part that the answer needs. */
-export async function answerWith(work: object, { slug, name, order }: Question): Promise<unknown> {
+export async function computeResult(work: object, { slug, name, input }: FigureRequest): Promise<unknown> {
   const compute =
     name === "run"
       ? await runsOf(slug)
-      : (await computed[`./chapters/${slug}-compute.ts`]?.())?.answers[name];
+      : (await computed[`./chapters/${slug}-compute.ts`]?.())?.computations[name];
   if (!compute) throw new Error(`${slug}-compute.ts has no ${name}`);
   clearReachedTodos();
   resetStepBudget();
   try {
-    return compute(work as never, order as never);
+    return compute(work as never, input as never);
   } finally {
     const [part] = getReachedTodos();
     // biome-ignore lint/correctness/noUnsafeFinally: whatever came of it, it came of a missing part.
-    if (part !== undefined) throw new Unwritten(part);
+    if (part !== undefined) throw new NotImplementedError(part);
   }
 }
 
 async function runsOf(slug: string) {
   const { scenarios = {} } = (await chapters[`../../suites/${slug}/scenarios.ts`]?.()) ?? {};
-  return (work: object, order: RunOrder) => record(scenarios, work, order);
+  return (work: object, input: RunParams) => record(scenarios, work, input);
 }
 
 /** A body that the answer needs is still to be written. */
-export class Unwritten extends Error {
+export class NotImplementedError extends Error {
   override readonly name = "Unwritten";
   constructor(part: string) {
     super(`your ${part} is not written yet`);

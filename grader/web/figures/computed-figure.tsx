@@ -1,52 +1,52 @@
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { type Figure, type FigureProps, Frame } from "./frame.tsx";
-import { useAnswer } from "./worker-client.ts";
+import { type Figure, FigureFrame, type FigureProps } from "./frame.tsx";
+import { useFigureResult } from "./worker-client.ts";
 
-export interface AskFigureOptions<Order, Value> {
+export interface ComputedFigureOptions<Input, Value> {
   /** A function in the chapter's `-compute.ts`. It gets the reader's choices, and gives the value that is drawn. */
-  readonly ask: string;
-  readonly first: Order;
+  readonly compute: string;
+  readonly initial: Input;
   /** All that a reader can choose, as far as a book without code has to know the answers. */
-  readonly orders: readonly Order[];
+  readonly inputs: readonly Input[];
   /** Sliders and buttons. */
-  controls?(order: Order, change: (order: Order) => void): ComponentChildren;
-  draw(value: Value, order: Order, change: (order: Order) => void): ComponentChildren;
+  controls?(input: Input, change: (input: Input) => void): ComponentChildren;
+  draw(value: Value, input: Input, change: (input: Input) => void): ComponentChildren;
   /** The figure's point, said of what is drawn. */
-  says(value: Value, order: Order): string;
+  describe(value: Value, input: Input): string;
 }
 
 /** A drawing of something that the reader's work computes. What the reader chooses is computed anew. */
-export function askFigure<Order, Value>(options: AskFigureOptions<Order, Value>): Figure {
-  const { ask: name, first, orders } = options;
-  const isKnown = orders.some((order) => JSON.stringify(order) === JSON.stringify(first));
+export function createComputedFigure<Input, Value>(options: ComputedFigureOptions<Input, Value>): Figure {
+  const { compute: name, initial, inputs } = options;
+  const isKnown = inputs.some((input) => JSON.stringify(input) === JSON.stringify(initial));
   return {
-    questions: (isKnown ? orders : [first, ...orders]).map((order) => ({ name, order })),
-    View: (props) => <AskView {...options} {...props} />,
+    queries: (isKnown ? inputs : [initial, ...inputs]).map((input) => ({ name, input })),
+    View: (props) => <ComputedFigureView {...options} {...props} />,
   };
 }
 
-function AskView<Order, Value>({
+function ComputedFigureView<Input, Value>({
   slug,
   figure,
-  ask: name,
-  first,
+  compute: name,
+  initial,
   controls,
   draw,
-  says,
-}: AskFigureOptions<Order, Value> & FigureProps) {
-  const [order, change] = useState<{ readonly now: Order }>({ now: first });
-  const choose = (now: Order) => change({ now });
-  const { answer, trouble } = useAnswer<Value>({ slug, figure, name, order: order.now });
+  describe,
+}: ComputedFigureOptions<Input, Value> & FigureProps) {
+  const [input, change] = useState<{ readonly now: Input }>({ now: initial });
+  const choose = (now: Input) => change({ now });
+  const { answer, error } = useFigureResult<Value>({ slug, figure, name, input: input.now });
   return (
-    <Frame answer={answer} trouble={trouble}>
-      {controls?.(order.now, choose)}
-      {answer && draw(answer.value, order.now, choose)}
+    <FigureFrame answer={answer} error={error}>
+      {controls?.(input.now, choose)}
+      {answer && draw(answer.value, input.now, choose)}
       {answer && (
         <p class="says" role="status">
-          {says(answer.value, order.now)}
+          {describe(answer.value, input.now)}
         </p>
       )}
-    </Frame>
+    </FigureFrame>
   );
 }

@@ -8,28 +8,28 @@ import type { Browser, Locator, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
 import { listChapters } from "../../course/chapters.ts";
-import { noBrowser, openBrowser } from "../../replay/viewer/chromium.ts";
-import { answerWith, instantiate } from "./compute.ts";
-import type { Question, Run } from "./worker-protocol.ts";
+import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { computeResult, instantiate } from "./compute.ts";
+import type { FigureRequest, RecordedRun } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const axe = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
 
-if (noBrowser !== undefined) {
-  if (!process.env.CI) console.log(`skipped: ${noBrowser}`);
-  test.skipIf(!process.env.CI)(`the figures in a browser (${noBrowser})`, () => {
-    throw new Error(noBrowser);
+if (missingBrowserReason !== undefined) {
+  if (!process.env.CI) console.log(`skipped: ${missingBrowserReason}`);
+  test.skipIf(!process.env.CI)(`the figures in a browser (${missingBrowserReason})`, () => {
+    throw new Error(missingBrowserReason);
   });
 }
 
-describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", () => {
   /** A copy of the course: the tests write exercises, and nobody's own may be lost. */
   const copy = mkdtempSync(join(tmpdir(), "workbook-figures-"));
   let server: ReturnType<typeof spawn>;
   let browser: Browser;
   let page: Page;
   let base = "";
-  let trouble: string[] = [];
+  let problems: string[] = [];
 
   beforeAll(async () => {
     const isLeft = /^(node_modules|\.git|\.workbook)($|\/)/;
@@ -50,9 +50,9 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
 
   async function open(slug: string, options: Parameters<Browser["newPage"]>[0] = {}): Promise<void> {
     page = await browser.newPage({ viewport: { width: 1280, height: 900 }, ...options });
-    trouble = [];
-    page.on("console", (message) => message.type() === "error" && trouble.push(message.text()));
-    page.on("pageerror", (error) => trouble.push(error.message));
+    problems = [];
+    page.on("console", (message) => message.type() === "error" && problems.push(message.text()));
+    page.on("pageerror", (error) => problems.push(error.message));
     await page.goto(`${base}/${slug}.html`, { waitUntil: "load" });
   }
   /** A figure that has had its first answer. */
@@ -64,7 +64,7 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
   }
   async function end(): Promise<void> {
     await page.close();
-    expect(trouble).toEqual([]);
+    expect(problems).toEqual([]);
   }
   const replayOf = (place: Locator) => place.getByRole("textbox", { name: "replay" });
 
@@ -282,11 +282,11 @@ describe.skipIf(noBrowser !== undefined)("the figures in a browser", () => {
     await open("12-raft");
     await figure("12/majority");
     for (const [slug, replay] of runs) {
-      const question: Question = { slug, figure: "", name: "run", order: { replay, untilMs: 4_000 } };
+      const request: FigureRequest = { slug, figure: "", name: "run", input: { replay, untilMs: 4_000 } };
       const work = await instantiate(compile(slug, [join(root, "solutions", slug)]));
-      const own = (await answerWith(work, question)) as Run;
-      const answer = `import("/figures/worker-client.ts").then(({ ask }) => ask(${JSON.stringify(question)}))`;
-      const { answer: its } = (await page.evaluate(answer)) as { answer: { value: Run } };
+      const own = (await computeResult(work, request)) as RecordedRun;
+      const answer = `import("/figures/worker-client.ts").then(({ ask }) => ask(${JSON.stringify(request)}))`;
+      const { answer: its } = (await page.evaluate(answer)) as { answer: { value: RecordedRun } };
       expect([its.value.hash, its.value.eventCount], replay).toEqual([own.hash, own.eventCount]);
       expect(own.eventCount).toBeGreaterThan(50);
     }

@@ -3,20 +3,20 @@ import { join } from "node:path";
 import { describe, expect, inject, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
 import { listChapters } from "../../course/chapters.ts";
-import { layersOf } from "../server/local-api.ts";
-import { answerWith, instantiate } from "./compute.ts";
+import { findOverlay } from "../server/local-api.ts";
+import { computeResult, instantiate } from "./compute.ts";
 import type { Figure } from "./frame.tsx";
-import type { Question, Run, RunOrder } from "./worker-protocol.ts";
+import type { FigureRequest, RecordedRun, RunParams } from "./worker-protocol.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const chapters = import.meta.glob("./chapters/*.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 
-async function answer(question: Question): Promise<unknown> {
-  const { slug, wrong } = question;
-  const layers = layersOf(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
-  return await answerWith(await instantiate(compile(slug, layers)), question);
+async function answer(request: FigureRequest): Promise<unknown> {
+  const { slug, wrong } = request;
+  const layers = findOverlay(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
+  return await computeResult(await instantiate(compile(slug, layers)), request);
 }
 
 describe.each(listChapters(root))("%s", async (slug) => {
@@ -33,17 +33,17 @@ describe.each(listChapters(root))("%s", async (slug) => {
   });
 
   test.each(Object.keys(figures))("%s asks what the solution can answer", async (name) => {
-    const questions = figures[name]?.questions ?? [];
-    expect(questions.length).toBeGreaterThan(0);
-    for (const question of inject("thorough") ? questions : questions.slice(0, 2)) {
-      const value = await answer({ ...question, slug, figure: name });
+    const queries = figures[name]?.queries ?? [];
+    expect(queries.length).toBeGreaterThan(0);
+    for (const request of inject("thorough") ? queries : queries.slice(0, 2)) {
+      const value = await answer({ ...request, slug, figure: name });
       // What a worker gives back, and a recording keeps, is plain data.
       expect(JSON.parse(JSON.stringify(value))).toEqual(JSON.parse(JSON.stringify(structuredClone(value))));
-      if (question.name !== "run" || question.wrong !== undefined) continue;
+      if (request.name !== "run" || request.wrong !== undefined) continue;
       // The terminal tells a run to its end, where nothing may be missing either.
-      const { replay } = question.order as RunOrder;
-      const whole = { ...question, slug, figure: name, order: { replay, untilMs: 1e6 } };
-      expect(((await answer(whole)) as Run).failure?.message).toBeUndefined();
+      const { replay } = request.input as RunParams;
+      const whole = { ...request, slug, figure: name, input: { replay, untilMs: 1e6 } };
+      expect(((await answer(whole)) as RecordedRun).failure?.message).toBeUndefined();
     }
   });
 });
@@ -85,8 +85,8 @@ test.each([
   ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", "reads-install-nothing", "one store"],
   ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", undefined, undefined],
 ])("%s/%s with the mistake %s: %s", async (slug, run, wrong, claim) => {
-  const order = { replay: `${slug.slice(0, 2)}/${run}`, untilMs: 1_200 };
-  const { failure } = (await answer({ slug, figure: "", name: "run", order, wrong })) as Run;
+  const input = { replay: `${slug.slice(0, 2)}/${run}`, untilMs: 1_200 };
+  const { failure } = (await answer({ slug, figure: "", name: "run", input, wrong })) as RecordedRun;
   if (claim === undefined) expect(failure).toBeUndefined();
   else expect(failure?.claim ?? "").toContain(claim);
 });

@@ -1,44 +1,44 @@
 import type { ComponentChildren, JSX } from "preact";
-import type { Answer, Ask, Question } from "./worker-protocol.ts";
+import type { FigureQuery, FigureRequest, FigureResult } from "./worker-protocol.ts";
 
-export type FigureProps = Pick<Question, "slug" | "figure">;
+export type FigureProps = Pick<FigureRequest, "slug" | "figure">;
 
 /** One figure of a chapter. Its file exports them all, by the names that the text uses. */
 export interface Figure {
   /** What the figure asks at first and after each of its buttons: a book without code to run has recorded answers to these. */
-  readonly questions: readonly Ask[];
+  readonly queries: readonly FigureQuery[];
   /** What a reader can ask next, with one click in what this question has brought. */
-  next?(question: Ask, value: unknown): readonly Ask[];
+  next?(request: FigureQuery, value: unknown): readonly FigureQuery[];
   readonly View: (props: FigureProps) => JSX.Element;
 }
 
 interface FrameProps {
-  readonly answer: Omit<Answer, "value"> | undefined;
-  readonly trouble: string;
+  readonly answer: Omit<FigureResult, "value"> | undefined;
+  readonly error: string;
   /** True if one line of the solution was changed for this figure. */
-  readonly hasMistake?: boolean;
-  readonly foot?: ComponentChildren;
+  readonly isWrongAnswer?: boolean;
+  readonly footer?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
 /** What every figure has around it: whose code it runs, and what went wrong. */
-export function Frame({ answer, trouble, hasMistake, foot, children }: FrameProps) {
+export function FigureFrame({ answer, error, isWrongAnswer, footer, children }: FrameProps) {
   const whose = { yours: "your code", solution: "the solution's code", recording: "a recorded run" };
   return (
     <div class="live" data-by={answer?.by}>
-      {answer ? children : <p class="waiting">{trouble || "…"}</p>}
-      {trouble && answer && (
+      {answer ? children : <p class="waiting">{error || "…"}</p>}
+      {error && answer && (
         <p class="fallen" role="alert">
-          {trouble}
+          {error}
         </p>
       )}
       {answer && (
         <footer>
           <span title={answer.why}>
-            Runs {hasMistake ? "a solution with one mistake" : whose[answer.by]}
+            Runs {isWrongAnswer ? "a solution with one mistake" : whose[answer.by]}
             {answer.why && `: ${answer.why}`}
           </span>
-          {foot}
+          {footer}
         </footer>
       )}
     </div>

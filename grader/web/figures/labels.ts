@@ -1,16 +1,16 @@
-export interface Spot {
+export interface Point {
   readonly x: number;
   readonly y: number;
 }
 
-export interface Line {
-  readonly start: Spot;
-  readonly end: Spot;
+export interface LabeledLine {
+  readonly start: Point;
+  readonly end: Point;
   readonly text: string;
 }
 
 /** Where a text stands beside its line: how far along, from 0 to 1, and how many px below the line. */
-export interface Label {
+export interface LabelPlacement {
   readonly share: number;
   readonly below: number;
 }
@@ -21,18 +21,18 @@ const places = [-10, 10].flatMap((below) =>
   [0.5, 0.4, 0.6, 0.3, 0.7, 0.2, 0.8].map((share) => ({ share, below })),
 );
 
-export function between(start: Spot, end: Spot, share: number): Spot {
+export function interpolate(start: Point, end: Point, share: number): Point {
   return { x: start.x + share * (end.x - start.x), y: start.y + share * (end.y - start.y) };
 }
 
 /** The direction of a text along this line, in radians. A text is never upside down. */
-export function slopeOf(start: Spot, end: Spot): number {
+export function getTextAngle(start: Point, end: Point): number {
   return Math.atan((end.y - start.y) / (end.x - start.x)) || 0;
 }
 
 /** Puts each text where the fewest lines cross it. If a text would cover an earlier one in every place, it gets none. */
-export function labelsOf(lines: readonly Line[]): (Label | undefined)[] {
-  const written: Spot[] = [];
+export function placeLabels(lines: readonly LabeledLine[]): (LabelPlacement | undefined)[] {
+  const written: Point[] = [];
   return lines.map((line) => {
     if (line.text === "") return undefined;
     const [best] = places
@@ -49,9 +49,9 @@ export function labelsOf(lines: readonly Line[]): (Label | undefined)[] {
 }
 
 /** The middle of each letter. */
-function lettersOf({ start, end, text }: Line, { share, below }: Label): Spot[] {
-  const { x, y } = between(start, end, share);
-  const [cos, sin] = [Math.cos(slopeOf(start, end)), Math.sin(slopeOf(start, end))];
+function lettersOf({ start, end, text }: LabeledLine, { share, below }: LabelPlacement): Point[] {
+  const { x, y } = interpolate(start, end, share);
+  const [cos, sin] = [Math.cos(getTextAngle(start, end)), Math.sin(getTextAngle(start, end))];
   return Array.from(text, (_, i) => {
     const along = (i - (text.length - 1) / 2) * letterPx;
     return { x: x + along * cos - below * sin, y: y + along * sin + below * cos };
@@ -59,14 +59,14 @@ function lettersOf({ start, end, text }: Line, { share, below }: Label): Spot[] 
 }
 
 /** Whether a letter sticks out beyond its own line, or touches another line. */
-function isHardToRead(letter: Spot, own: Line, lines: readonly Line[]): boolean {
+function isHardToRead(letter: Point, own: LabeledLine, lines: readonly LabeledLine[]): boolean {
   return distanceTo(own, letter) > 11 || lines.some((line) => distanceTo(line, letter) < 8);
 }
 
-function distanceTo({ start, end }: Line, spot: Spot): number {
+function distanceTo({ start, end }: LabeledLine, spot: Point): number {
   const [dx, dy] = [end.x - start.x, end.y - start.y];
   const share = ((spot.x - start.x) * dx + (spot.y - start.y) * dy) / (dx * dx + dy * dy);
-  return distance(spot, between(start, end, Math.max(0, Math.min(1, share))));
+  return distance(spot, interpolate(start, end, Math.max(0, Math.min(1, share))));
 }
 
-const distance = (a: Spot, b: Spot) => Math.sqrt((a.x - b.x) ** 2 + (a.y - b.y) ** 2);
+const distance = (a: Point, b: Point) => Math.sqrt((a.x - b.x) ** 2 + (a.y - b.y) ** 2);

@@ -1,17 +1,23 @@
 import { expect, test } from "vitest";
-import { labelsOf } from "./labels.ts";
-import { layoutOf, pastOf } from "./layout.ts";
-import type { Flight, Run, Step } from "./worker-protocol.ts";
+import { placeLabels } from "./labels.ts";
+import { findCausalPast, layOutRun } from "./layout.ts";
+import type { MessageFlight, NodeStep, RecordedRun } from "./worker-protocol.ts";
 
-const step = (node: string, ms: number, count: number, ...effects: Step["effects"]): Step => {
+const step = (node: string, ms: number, count: number, ...effects: NodeStep["effects"]): NodeStep => {
   return { node, ms, count, kind: "message", effects };
 };
-const flight = (from: string, to: string, ms: number, sentBy: Flight["sentBy"], takenBy: number): Flight => {
+const flight = (
+  from: string,
+  to: string,
+  ms: number,
+  sentBy: MessageFlight["sentBy"],
+  receivedBy: number,
+): MessageFlight => {
   const message = { type: "Note" };
-  return { from, to, message, count: 0, sentMs: ms, endMs: ms + 10, isLost: false, sentBy, takenBy };
+  return { from, to, message, count: 0, sentMs: ms, endMs: ms + 10, isLost: false, sentBy, receivedBy };
 };
 /** a tells b, and b tells c. Meanwhile c does something of its own. */
-const run: Run = {
+const run: RecordedRun = {
   nodes: ["a", "b", "c"],
   endMs: 500,
   hash: "",
@@ -31,7 +37,7 @@ const run: Run = {
 };
 
 test("what a node does at one moment stands side by side, and a message leaves from its own place", () => {
-  const { marks, arrows, length } = layoutOf(run, run.nodes, 600, 10);
+  const { marks, arrows, length } = layOutRun(run, run.nodes, 600, 10);
   expect(marks[0]?.effects.map(({ along }) => along)).toEqual([10, 20, 30]);
   expect(arrows[0]?.from.along).toBe(30);
   expect(arrows[0]?.to).toBe(marks[2]);
@@ -41,7 +47,7 @@ test("what a node does at one moment stands side by side, and a message leaves f
 });
 
 test("without room for effects, a message leaves from the event, and an event without a message is left out", () => {
-  const { marks, arrows } = layoutOf(run, run.nodes, 600, 0);
+  const { marks, arrows } = layOutRun(run, run.nodes, 600, 0);
   expect(marks.map(({ step, effects }) => [step.node, effects])).toEqual([
     ["a", []],
     ["b", []],
@@ -51,8 +57,8 @@ test("without room for effects, a message leaves from the event, and an event wi
 });
 
 test("what a node does after the last message is left out, unless a crash follows", () => {
-  const count = (...more: Step[]) =>
-    layoutOf({ ...run, steps: [...run.steps, ...more] }, run.nodes, 600, 10).marks.length;
+  const count = (...more: NodeStep[]) =>
+    layOutRun({ ...run, steps: [...run.steps, ...more] }, run.nodes, 600, 10).marks.length;
   const late = step("a", 90, 1, "write");
   expect(count(late)).toBe(count());
   expect(count(late, { ...late, kind: "crash" })).toBe(count() + 2);
@@ -62,20 +68,20 @@ test("a message's text makes way for other lines, and never covers another text"
   const line = { start: { x: 0, y: 0 }, end: { x: 60, y: 0 }, text: "Prepare" };
   const over = { start: { x: 0, y: -10 }, end: { x: 60, y: -10 }, text: "" };
   const [above, below] = [-10, 10].map((px) => ({ share: 0.5, below: px }));
-  expect(labelsOf([line, over])[0]).toEqual(below);
-  expect(labelsOf([line, line, line])).toEqual([above, below, undefined]);
+  expect(placeLabels([line, over])[0]).toEqual(below);
+  expect(placeLabels([line, line, line])).toEqual([above, below, undefined]);
 });
 
 test("the scale leads from a moment to its place, and back", () => {
-  const { scale } = layoutOf(run, run.nodes, 600, 10);
+  const { scale } = layOutRun(run, run.nodes, 600, 10);
   for (const ms of [0, 4, 10, 15, 20, 30]) expect(scale.ms(scale.px(ms))).toBeCloseTo(ms);
 });
 
 test("only what can have led to an event is its past", () => {
-  const layout = layoutOf(run, run.nodes, 600, 10);
+  const layout = layOutRun(run, run.nodes, 600, 10);
   const [a, ownC, b, c] = layout.marks;
   const [first, second] = layout.arrows;
   if (!a || !ownC || !b || !c || !first || !second) throw new Error("a mark is missing");
-  expect(pastOf(layout, b)).toEqual(new Set([b, first, a]));
-  expect(pastOf(layout, c)).toEqual(new Set([c, ownC, second, b, first, a]));
+  expect(findCausalPast(layout, b)).toEqual(new Set([b, first, a]));
+  expect(findCausalPast(layout, c)).toEqual(new Set([c, ownC, second, b, first, a]));
 });

@@ -1,31 +1,31 @@
-import { Scale } from "./scale.ts";
-import type { Flight, Run, Step } from "./worker-protocol.ts";
+import { TimeScale } from "./scale.ts";
+import type { MessageFlight, NodeStep, RecordedRun } from "./worker-protocol.ts";
 
 /** A place in a diagram of lanes: how far along, and on which lane. */
-export interface Place {
+export interface LanePosition {
   readonly along: number;
   readonly lane: number;
 }
 
 /** One handler of a node: where it begins, and a place behind each of its effects that can be seen. */
-export interface Mark extends Place {
-  readonly step: Step;
-  readonly effects: readonly (Place & { readonly index: number })[];
+export interface HandlerMark extends LanePosition {
+  readonly step: NodeStep;
+  readonly effects: readonly (LanePosition & { readonly index: number })[];
 }
 
-export interface Arrow {
-  readonly flight: Flight;
-  readonly from: Place;
-  readonly to: Place;
-  readonly sender: Mark | undefined;
-  readonly taker: Mark | undefined;
+export interface LaneArrow {
+  readonly flight: MessageFlight;
+  readonly from: LanePosition;
+  readonly to: LanePosition;
+  readonly sender: HandlerMark | undefined;
+  readonly receiver: HandlerMark | undefined;
 }
 
 /** Where everything stands that happened on the lanes. */
-export interface Layout {
-  readonly marks: readonly Mark[];
-  readonly arrows: readonly Arrow[];
-  readonly scale: Scale;
+export interface LaneLayout {
+  readonly marks: readonly HandlerMark[];
+  readonly arrows: readonly LaneArrow[];
+  readonly scale: TimeScale;
   readonly length: number;
 }
 
@@ -35,10 +35,18 @@ const seen = new Set(["send", "write", "sync"]);
  * Places a run on lanes, with time along them. What happens to one node at one moment stands side by side, `beadPx` for each effect; a long
  * wait takes little more room than a short one. The diagram fills the length, or is longer if it must be.
  */
-export function layoutOf(run: Run, lanes: readonly string[], length: number, beadPx: number): Layout {
+export function layOutRun(
+  run: RecordedRun,
+  lanes: readonly string[],
+  length: number,
+  effectPx: number,
+): LaneLayout {
   const flights = run.flights.filter(({ from, to }) => lanes.includes(from) && lanes.includes(to));
   const busy = new Set(
-    flights.flatMap(({ from, sentBy: [sender], to, takenBy }) => [`${from} ${sender}`, `${to} ${takenBy}`]),
+    flights.flatMap(({ from, sentBy: [sender], to, receivedBy }) => [
+      `${from} ${sender}`,
+      `${to} ${receivedBy}`,
+    ]),
   );
   const moments = [
     ...flights.flatMap((it) => [it.sentMs, endOf(it, run)]),
@@ -49,26 +57,26 @@ export function layoutOf(run: Run, lanes: readonly string[], length: number, bea
   const steps = run.steps.filter(
     ({ node, kind, count, ms }) =>
       lanes.includes(node) &&
-      ((beadPx > 0 && isInStory(ms)) || kind === "crash" || busy.has(`${node} ${count}`)),
+      ((effectPx > 0 && isInStory(ms)) || kind === "crash" || busy.has(`${node} ${count}`)),
   );
   const rooms = new Map<number, Map<string, number>>();
   const offsets = steps.map(({ ms, node, effects }) => {
     const room = rooms.get(ms) ?? new Map<string, number>();
     const before = room.get(node) ?? 0;
-    const count = beadPx === 0 ? 0 : 1 + effects.filter((it) => seen.has(it)).length;
-    rooms.set(ms, room.set(node, before + beadPx * count));
+    const count = effectPx === 0 ? 0 : 1 + effects.filter((it) => seen.has(it)).length;
+    rooms.set(ms, room.set(node, before + effectPx * count));
     return before;
   });
   for (const flight of flights) if (!rooms.has(endOf(flight, run))) rooms.set(endOf(flight, run), new Map());
   const scale = spread(rooms, length);
   const lastMs = Math.max(0, ...rooms.keys());
   const end = Math.max(length, scale.px(lastMs) + Math.max(0, ...(rooms.get(lastMs)?.values() ?? [])));
-  const byHandler = new Map<string, Mark>();
-  const marks = steps.map((step, i): Mark => {
+  const byHandler = new Map<string, HandlerMark>();
+  const marks = steps.map((step, i): HandlerMark => {
     const lane = lanes.indexOf(step.node);
     const along = scale.px(step.ms) + (offsets[i] as number);
-    const visible = step.effects.flatMap((it, index) => (beadPx > 0 && seen.has(it) ? [index] : []));
-    const effects = visible.map((index, n) => ({ index, lane, along: along + (n + 1) * beadPx }));
+    const visible = step.effects.flatMap((it, index) => (effectPx > 0 && seen.has(it) ? [index] : []));
+    const effects = visible.map((index, n) => ({ index, lane, along: along + (n + 1) * effectPx }));
     const mark = { step, lane, along, effects };
     if (step.kind !== "crash") byHandler.set(`${step.node} ${step.count}`, mark);
     return mark;
@@ -80,33 +88,36 @@ export function layoutOf(run: Run, lanes: readonly string[], length: number, bea
     arrows: flights.map((flight) => {
       const [handler, effect] = flight.sentBy;
       const sender = byHandler.get(`${flight.from} ${handler}`);
-      const taker = byHandler.get(`${flight.to} ${flight.takenBy}`);
+      const receiver = byHandler.get(`${flight.to} ${flight.receivedBy}`);
       const from = sender?.effects.find(({ index }) => index === effect) ?? sender;
       return {
         flight,
         sender,
-        taker,
+        receiver,
         from: from ?? { along: scale.px(flight.sentMs), lane: lanes.indexOf(flight.from) },
-        to: taker ?? { along: scale.px(endOf(flight, run)), lane: lanes.indexOf(flight.to) },
+        to: receiver ?? { along: scale.px(endOf(flight, run)), lane: lanes.indexOf(flight.to) },
       };
     }),
   };
 }
 
 /** What is still on its way at the end is drawn as if it arrived soon. */
-function endOf({ sentMs, endMs }: Flight, run: Run): number {
+function endOf({ sentMs, endMs }: MessageFlight, run: RecordedRun): number {
   return endMs > run.endMs ? sentMs + 10 : endMs;
 }
 
 /** An event, and all that can have led to it: what its node did before, and what came by messages. */
-export function pastOf({ marks, arrows }: Layout, event: Mark): ReadonlySet<Mark | Arrow> {
-  const past = new Set<Mark | Arrow>();
-  const add = (mark: Mark | undefined) => {
+export function findCausalPast(
+  { marks, arrows }: LaneLayout,
+  event: HandlerMark,
+): ReadonlySet<HandlerMark | LaneArrow> {
+  const past = new Set<HandlerMark | LaneArrow>();
+  const add = (mark: HandlerMark | undefined) => {
     if (!mark || past.has(mark)) return;
     past.add(mark);
     add(marks.findLast((it, i) => it.lane === mark.lane && i < marks.indexOf(mark)));
     for (const arrow of arrows) {
-      if (arrow.taker !== mark) continue;
+      if (arrow.receiver !== mark) continue;
       past.add(arrow);
       add(arrow.sender);
     }
@@ -116,7 +127,7 @@ export function pastOf({ marks, arrows }: Layout, event: Mark): ReadonlySet<Mark
 }
 
 /** `rooms` says of each moment how many px each node needs for what happens to it then. */
-function spread(rooms: ReadonlyMap<number, ReadonlyMap<string, number>>, length: number): Scale {
+function spread(rooms: ReadonlyMap<number, ReadonlyMap<string, number>>, length: number): TimeScale {
   const moments = [...rooms]
     .map(([ms, room]) => ({ ms, room: Math.max(0, ...room.values()) }))
     .sort((a, b) => a.ms - b.ms);
@@ -126,7 +137,7 @@ function spread(rooms: ReadonlyMap<number, ReadonlyMap<string, number>>, length:
   const taken = moments.reduce((sum, { room }) => sum + room, 0);
   const unit = Math.max(30, (length - taken) / waits.reduce((sum, it) => sum + it, 0.01));
   let px = 0;
-  return new Scale(
+  return new TimeScale(
     moments.map(({ ms }, i) => {
       if (i > 0) px += (moments[i - 1]?.room ?? 0) + unit * (waits[i - 1] ?? 0);
       return [ms, px];

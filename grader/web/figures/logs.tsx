@@ -1,37 +1,37 @@
-import { useReading } from "./playhead.ts";
-import type { StageProps } from "./run-views.tsx";
+import { usePlayheadValue } from "./playhead.ts";
+import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
 
 /** How a chapter's logs look. */
 export interface LogsStyle {
   /** The servers that have a log, in this order. */
-  nodes(film: Timeline): readonly string[];
+  nodes(timeline: Timeline): readonly string[];
   /** What an entry shows, and the number of its term, which gives it its color. */
   entry(text: string): { readonly term: number; readonly text: string };
   /** The number of the term that a server leads; undefined if it doesn't lead. */
-  leads(film: Timeline, node: string, ms: number): number | undefined;
+  leaderTerm(timeline: Timeline, node: string, ms: number): number | undefined;
   /** Up to which entry a server is sure that its log will stay. */
-  sureOf(film: Timeline, node: string, ms: number): number;
+  commitIndex(timeline: Timeline, node: string, ms: number): number;
 }
 
 /** The entries of a server's log, as texts. */
-export function logOf(film: Timeline, id: string, ms: number): string[] {
+export function readLog(timeline: Timeline, id: string, ms: number): string[] {
   // Some logs begin with entry 0, and others with entry 1.
-  const first = film.run.changes.some(({ field }) => field === "log[0]") ? 0 : 1;
+  const first = timeline.run.changes.some(({ field }) => field === "log[0]") ? 0 : 1;
   const entries: string[] = [];
   for (let index = first; ; index++) {
-    const text = film.field(id, `log[${index}]`, ms);
+    const text = timeline.field(id, `log[${index}]`, ms);
     if (text === undefined) return entries;
     entries.push(text);
   }
 }
 
 /** The logs below each other: a square an entry, full when its server is sure that the entry will stay. */
-export function Logs({ film, playhead, face }: StageProps & { readonly face: LogsStyle }) {
-  const edition = useReading(playhead, ({ ms }) => film.edition(ms));
-  const ms = edition === 0 ? 0 : (film.times[edition - 1] as number);
-  const nodes = face.nodes(film);
-  const logs = nodes.map((id) => logOf(film, id, ms));
+export function Logs({ timeline, playhead, style }: RunViewProps & { readonly style: LogsStyle }) {
+  const version = usePlayheadValue(playhead, ({ ms }) => timeline.version(ms));
+  const ms = version === 0 ? 0 : (timeline.times[version - 1] as number);
+  const nodes = style.nodes(timeline);
+  const logs = nodes.map((id) => readLog(timeline, id, ms));
   const last = Math.max(4, ...logs.map((it) => it.length));
   const indexes = Array.from({ length: Math.min(last, 12) }, (_, i) => Math.max(1, last - 11) + i);
   return (
@@ -46,9 +46,9 @@ export function Logs({ film, playhead, face }: StageProps & { readonly face: Log
       </thead>
       <tbody>
         {nodes.map((id, i) => {
-          const sure = face.sureOf(film, id, ms);
-          const isUp = film.isUp(id, ms);
-          const term = isUp ? face.leads(film, id, ms) : undefined;
+          const sure = style.commitIndex(timeline, id, ms);
+          const isUp = timeline.isUp(id, ms);
+          const term = isUp ? style.leaderTerm(timeline, id, ms) : undefined;
           return (
             <tr key={id} class={isUp ? "" : "down"}>
               <th scope="row" class={term === undefined ? "" : `leads t${term % 10}`}>
@@ -56,10 +56,10 @@ export function Logs({ film, playhead, face }: StageProps & { readonly face: Log
               </th>
               {indexes.map((it) => {
                 const written = logs[i]?.[it - 1];
-                const entry = written === undefined ? undefined : face.entry(written);
-                const look = entry ? `t${entry.term % 10}${it <= sure ? " committed" : ""}` : "none";
+                const entry = written === undefined ? undefined : style.entry(written);
+                const className = entry ? `t${entry.term % 10}${it <= sure ? " committed" : ""}` : "none";
                 return (
-                  <td key={it} title={written} class={look}>
+                  <td key={it} title={written} class={className}>
                     {entry?.text}
                   </td>
                 );

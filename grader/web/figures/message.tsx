@@ -1,26 +1,27 @@
 import { useRef } from "preact/hooks";
 import { crossPath } from "../../replay/viewer/client/shapes.ts";
-import { between, type Label, type Line, type Spot, slopeOf } from "./labels.ts";
-import type { Drawing } from "./lanes.tsx";
-import type { Arrow } from "./layout.ts";
+import { getTextAngle, interpolate, type LabeledLine, type LabelPlacement, type Point } from "./labels.ts";
+import type { LaneDrawing } from "./lanes.tsx";
+import type { LaneArrow } from "./layout.ts";
 import { press } from "./roving-focus.ts";
-import type { Flight } from "./worker-protocol.ts";
+import type { MessageFlight } from "./worker-protocol.ts";
 
-type MessageProps = Drawing & { readonly arrow: Arrow };
+type MessageProps = LaneDrawing & { readonly arrow: LaneArrow };
 
 /** What a replay string decides about this message, and a way to change it. */
-function decisionsOf({ film, acts, arrow: { flight } }: MessageProps) {
+function decisionsOf({ timeline, edits, arrow: { flight } }: MessageProps) {
   const entity = `${flight.from}>${flight.to}`;
   const decided = (kind: "drop" | "delay") =>
-    film.run.deviations.find((it) => it.kind === kind && it.entity === entity && it.count === flight.count)
-      ?.value;
+    timeline.run.deviations.find(
+      (it) => it.kind === kind && it.entity === entity && it.count === flight.count,
+    )?.value;
   const lateMs = decided("delay") ?? 0;
   return {
     isOff: decided("drop") !== undefined,
-    lose: (isOff: boolean) => acts.decide("drop", entity, flight.count, isOff ? 1 : undefined),
+    lose: (isOff: boolean) => edits.decide("drop", entity, flight.count, isOff ? 1 : undefined),
     delay: (byMs: number) => {
       const ms = 10 * Math.round((lateMs + byMs) / 10);
-      acts.decide("delay", entity, flight.count, ms > 0 ? ms : undefined);
+      edits.decide("delay", entity, flight.count, ms > 0 ? ms : undefined);
     },
   };
 }
@@ -28,8 +29,8 @@ function decisionsOf({ film, acts, arrow: { flight } }: MessageProps) {
 const degrees = (radians: number) => (radians * 180) / Math.PI;
 
 /** A lost message ends on the way, and any other at the edge of its event's dot. */
-function tipOf({ isLost }: Flight, start: Spot, end: Spot): Spot {
-  return between(
+function tipOf({ isLost }: MessageFlight, start: Point, end: Point): Point {
+  return interpolate(
     start,
     end,
     isLost ? 0.55 : 1 - 5 / Math.max(5, Math.hypot(end.x - start.x, end.y - start.y)),
@@ -37,10 +38,10 @@ function tipOf({ isLost }: Flight, start: Spot, end: Spot): Spot {
 }
 
 /** The messages as lines. If a node sends the same text to several nodes at once, only the first line has the text. */
-export function linesOf({ layout: { arrows }, face, at }: Drawing): Line[] {
+export function linesOf({ layout: { arrows }, style, at }: LaneDrawing): LabeledLine[] {
   const said = new Set<string>();
   return arrows.map(({ flight, from, to }) => {
-    const text = face.message(flight)?.text ?? "";
+    const text = style.message(flight)?.text ?? "";
     const saying = `${flight.from} ${flight.sentMs} ${text}`;
     const isNew = !said.has(saying);
     said.add(saying);
@@ -49,29 +50,29 @@ export function linesOf({ layout: { arrows }, face, at }: Drawing): Line[] {
 }
 
 /** A message. A click loses it, or lets it arrive after all. */
-export function Message(props: MessageProps & { readonly label: Label | undefined }) {
-  const { face, may, at, past, scene, ahead, pulled, arrow, label } = props;
+export function Message(props: MessageProps & { readonly label: LabelPlacement | undefined }) {
+  const { style, allowedEdits, at, past, scene, ahead, pulled, arrow, label } = props;
   const { flight, from, to } = arrow;
   const { isOff, lose, delay } = decisionsOf(props);
-  const { text = "", look = "" } = face.message(flight) ?? {};
+  const { text = "", className = "" } = style.message(flight) ?? {};
   const name = `${flight.message.type} from ${flight.from} to ${flight.to}`;
   const [offer, action] = isOff
     ? [`Deliver ${name}`, () => lose(false)]
-    : may.includes("lose") && !flight.isLost
+    : allowedEdits.includes("lose") && !flight.isLost
       ? [`Lose ${name}`, () => lose(true)]
-      : may.includes("delay")
+      : allowedEdits.includes("delay")
         ? [`Let ${name} arrive 20 ms later`, () => delay(20)]
         : [name, undefined];
   const start = at(from);
   const end = at(pulled?.arrow === arrow ? { ...to, along: pulled.along } : to);
   const tip = tipOf(flight, start, end);
-  const middle = between(start, tip, label?.share ?? 0);
+  const middle = interpolate(start, tip, label?.share ?? 0);
   const angle = degrees(Math.atan2(end.y - start.y, end.x - start.x));
   const isLost = flight.isLost && !ahead.has(flight);
   const isAside = scene?.flights.includes(flight) === false;
   const shade = past?.has(arrow) === false ? "faded" : isAside ? "earlier" : "";
   return (
-    <g class={`arrow ${look} ${shade}${isLost ? " lost" : ""}`} {...press(offer, action)}>
+    <g class={`arrow ${className} ${shade}${isLost ? " lost" : ""}`} {...press(offer, action)}>
       {scene?.about === flight && <circle class="now" cx={tip.x} cy={tip.y} r={12} />}
       <line class="hit" x1={start.x} y1={start.y} x2={tip.x} y2={tip.y} />
       <line x1={start.x} y1={start.y} x2={tip.x} y2={tip.y} />
@@ -85,7 +86,7 @@ export function Message(props: MessageProps & { readonly label: Label | undefine
           x={middle.x}
           y={middle.y}
           dy={label.below + 4}
-          transform={`rotate(${degrees(slopeOf(start, end))} ${middle.x} ${middle.y})`}
+          transform={`rotate(${degrees(getTextAngle(start, end))} ${middle.x} ${middle.y})`}
         >
           {text}
         </text>
@@ -96,12 +97,12 @@ export function Message(props: MessageProps & { readonly label: Label | undefine
 
 /** The head of a message, to be dragged along the lanes. A click chooses the event that it leads to. */
 export function DragHandle(props: MessageProps) {
-  const { layout, isTall, at, choose, pull, arrow } = props;
-  const { from, to, taker, flight } = arrow;
+  const { layout, isVertical, at, choose, pull, arrow } = props;
+  const { from, to, receiver, flight } = arrow;
   const { delay } = decisionsOf(props);
   const first = useRef<number | undefined>(undefined);
   const alongOf = (event: PointerEvent) => {
-    const pointer = isTall ? event.clientY : event.clientX;
+    const pointer = isVertical ? event.clientY : event.clientX;
     first.current ??= pointer;
     return Math.max(from.along, to.along + pointer - first.current);
   };
@@ -122,7 +123,7 @@ export function DragHandle(props: MessageProps) {
         first.current = undefined;
         pull(undefined);
         if (Math.abs(along - to.along) > 4) delay(layout.scale.ms(along) - flight.endMs);
-        else if (taker) choose(taker);
+        else if (receiver) choose(receiver);
       }}
     />
   );

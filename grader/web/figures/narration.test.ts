@@ -1,19 +1,19 @@
 import { expect, test } from "vitest";
 import { compile } from "../../compiler/compile-folder.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { layersOf } from "../server/local-api.ts";
-import { answerWith, instantiate } from "./compute.ts";
+import { findOverlay } from "../server/local-api.ts";
+import { computeResult, instantiate } from "./compute.ts";
 import { narrate } from "./narration.ts";
-import type { Run } from "./worker-protocol.ts";
+import type { RecordedRun } from "./worker-protocol.ts";
 
 const slug = "10-two-phase-commit";
-const work = await instantiate(compile(slug, layersOf(projectRoot, slug, "solutions") ?? []));
+const work = await instantiate(compile(slug, findOverlay(projectRoot, slug, "solutions") ?? []));
 
 async function told(faults: string): Promise<string[]> {
-  const order = { replay: `10/transfer:1:${faults}`, untilMs: 900 };
-  const run = (await answerWith(work, { slug, figure: "", name: "run", order })) as Run;
-  const scenes = narrate(run, { ...run, labelOf: ({ message }) => (message.yes ? "yes" : undefined) });
-  return scenes.map(({ text }) => text);
+  const input = { replay: `10/transfer:1:${faults}`, untilMs: 900 };
+  const run = (await computeResult(work, { slug, figure: "", name: "run", input })) as RecordedRun;
+  const narration = narrate(run, { ...run, getLabel: ({ message }) => (message.yes ? "yes" : undefined) });
+  return narration.map(({ text }) => text);
 }
 
 test("a step says what a node gets and what it does, in the figure's own words", async () => {

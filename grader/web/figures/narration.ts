@@ -1,33 +1,33 @@
-import type { Flight, Run, Step } from "./worker-protocol.ts";
+import type { MessageFlight, NodeStep, RecordedRun } from "./worker-protocol.ts";
 
 /** One step of a narrated run: an event of a node, or the loss of a message. */
-export interface Scene {
+export interface NarrationStep {
   readonly ms: number;
-  readonly about: Step | Flight;
+  readonly about: NodeStep | MessageFlight;
   /** The message that arrives or is lost, and those that are sent. */
-  readonly flights: readonly Flight[];
+  readonly flights: readonly MessageFlight[];
   readonly text: string;
 }
 
 /** What a figure draws of a run, and what it writes at a message. */
-interface Drawn extends Pick<Run, "steps" | "flights"> {
-  labelOf?(flight: Flight): string | undefined;
+interface Drawn extends Pick<RecordedRun, "steps" | "flights"> {
+  getLabel?(flight: MessageFlight): string | undefined;
 }
 
-type Namer = (flight: Flight) => string;
+type Namer = (flight: MessageFlight) => string;
 
 const list = new Intl.ListFormat("en-US");
 
 /** Tells what is drawn of a run, in its order. The sentences know no protocol, so they are true of any code. */
-export function narrate(run: Run, drawn: Drawn): Scene[] {
+export function narrate(run: RecordedRun, drawn: Drawn): NarrationStep[] {
   const nameOf: Namer = (flight) => {
-    const name = (drawn.flights.includes(flight) && drawn.labelOf?.(flight)) || flight.message.type;
+    const name = (drawn.flights.includes(flight) && drawn.getLabel?.(flight)) || flight.message.type;
     return name ? `“${name}”` : "a message";
   };
-  const events = drawn.steps.flatMap((step): Scene[] => {
+  const events = drawn.steps.flatMap((step): NarrationStep[] => {
     const { ms, node, kind, count } = step;
     if (kind === "crash") return [{ ms, about: step, flights: [], text: crashOf(run, step) }];
-    const taken = run.flights.find(({ to, takenBy }) => to === node && takenBy === count);
+    const taken = run.flights.find(({ to, receivedBy }) => to === node && receivedBy === count);
     const sent = run.flights.filter(({ from, sentBy }) => from === node && sentBy[0] === count);
     const deeds = deedsOf(step, sent, nameOf);
     if (kind === "start" && deeds.length === 0) return [];
@@ -42,14 +42,14 @@ export function narrate(run: Run, drawn: Drawn): Scene[] {
   });
   const losses = drawn.flights
     .filter(({ isLost }) => isLost)
-    .map((it): Scene => ({ ms: it.endMs, about: it, flights: [it], text: lossOf(it, nameOf(it)) }));
+    .map((it): NarrationStep => ({ ms: it.endMs, about: it, flights: [it], text: lossOf(it, nameOf(it)) }));
   return [...events, ...losses].sort((a, b) => a.ms - b.ms);
 }
 
 const seenBy = (node: string, other: string) => (other === `${node}'s app` ? "its application" : other);
 
 /** What a handler does, in its order. What it does several times in a row is said once. */
-function deedsOf({ node, effects }: Step, sent: readonly Flight[], nameOf: Namer): string[] {
+function deedsOf({ node, effects }: NodeStep, sent: readonly MessageFlight[], nameOf: Namer): string[] {
   const deeds: { readonly words: string; readonly receivers: Set<string> }[] = [];
   const add = (words: string, receiver?: string) => {
     if (deeds.at(-1)?.words !== words) deeds.push({ words, receivers: new Set() });
@@ -64,7 +64,7 @@ function deedsOf({ node, effects }: Step, sent: readonly Flight[], nameOf: Namer
   return deeds.map(({ words, receivers }) => words + list.format(receivers));
 }
 
-function crashOf({ steps }: Run, crash: Step): string {
+function crashOf({ steps }: RecordedRun, crash: NodeStep): string {
   const before = steps.slice(0, steps.indexOf(crash)).filter(({ node }) => node === crash.node);
   const life = before.slice(before.findLastIndex(({ kind }) => kind === "crash") + 1);
   const effects = life.flatMap((step) => step.effects);
@@ -73,7 +73,7 @@ function crashOf({ steps }: Run, crash: Step): string {
     : `${crash.node} crashes, and loses everything that isn't on its disk.`;
 }
 
-function lossOf({ from, to, isReceiverDown }: Flight, name: string): string {
+function lossOf({ from, to, isReceiverDown }: MessageFlight, name: string): string {
   return isReceiverDown
     ? `${to} is down, so ${name} from ${from} is lost.`
     : `The network loses ${name} on its way from ${from} to ${to}.`;

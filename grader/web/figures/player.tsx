@@ -1,42 +1,42 @@
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import { narrate } from "./narration.ts";
-import { type Playhead, useReading } from "./playhead.ts";
-import type { StageProps } from "./run-views.tsx";
+import { type Playhead, usePlayheadValue } from "./playhead.ts";
+import type { RunViewProps } from "./run-views.tsx";
 import { Stepper } from "./stepper.tsx";
 import type { Timeline } from "./timeline.ts";
 
-interface PlayerProps extends StageProps {
+interface PlayerProps extends RunViewProps {
   /** A class for the color of a node at a moment; empty for none. */
-  look(film: Timeline, node: string, ms: number): string;
+  className(timeline: Timeline, node: string, ms: number): string;
   /** Virtual ms in a second while messages fly. When nothing moves, time runs faster. */
   readonly pace?: number;
 }
 
 const row = 12;
 
-function play(film: Timeline, playhead: Playhead, pace: number): void {
+function play(timeline: Timeline, playhead: Playhead, pace: number): void {
   playhead.play(
-    film.run.endMs,
-    (ms) => pace * (film.flying(ms).length > 0 ? 1 : 4),
-    (ms) => film.next(ms, 1),
+    timeline.run.endMs,
+    (ms) => pace * (timeline.inFlight(ms).length > 0 ? 1 : 4),
+    (ms) => timeline.next(ms, 1),
   );
 }
 
 /** The whole run in a strip, a line a node, which is also the slider; and a button to let it go on. */
-export function Player({ film, playhead, look, untilMs, pace = 40 }: PlayerProps) {
+export function TimelinePlayer({ timeline, playhead, className, untilMs, pace = 40 }: PlayerProps) {
   const bands = useMemo(
-    () => film.bands((node, ms) => (film.isUp(node, ms) ? look(film, node, ms) : "down")),
-    [film],
+    () => timeline.bands((node, ms) => (timeline.isUp(node, ms) ? className(timeline, node, ms) : "down")),
+    [timeline],
   );
   // What a reader has changed is to be seen: the new run goes on where the last one was.
-  const last = useRef(film);
+  const last = useRef(timeline);
   useEffect(() => {
-    if (last.current !== film) play(film, playhead, pace);
-    last.current = film;
-  }, [film]);
-  const { nodes, endMs, failure } = film.run;
-  const ms = useReading(playhead, (it) => Math.round(Math.min(it.ms, endMs)));
-  const isPlaying = useReading(playhead, (it) => it.isPlaying);
+    if (last.current !== timeline) play(timeline, playhead, pace);
+    last.current = timeline;
+  }, [timeline]);
+  const { nodes, endMs, failure } = timeline.run;
+  const ms = usePlayheadValue(playhead, (it) => Math.round(Math.min(it.ms, endMs)));
+  const isPlaying = usePlayheadValue(playhead, (it) => it.isPlaying);
   const x = (at: number) => (1000 * Math.min(at, endMs)) / untilMs;
   const height = nodes.length * row;
   return (
@@ -48,7 +48,7 @@ export function Player({ film, playhead, look, untilMs, pace = 40 }: PlayerProps
         onClick={() => {
           if (isPlaying) return playhead.stop();
           if (playhead.ms >= endMs) playhead.set(0);
-          play(film, playhead, pace);
+          play(timeline, playhead, pace);
         }}
       >
         <svg viewBox="0 0 16 16" aria-hidden="true">
@@ -65,7 +65,7 @@ export function Player({ film, playhead, look, untilMs, pace = 40 }: PlayerProps
           {nodes.map((id, i) => (
             <line key={id} x1={0} x2={1000} y1={(i + 0.5) * row} y2={(i + 0.5) * row} />
           ))}
-          {bands.map(({ node, fromMs, toMs, look: color }) => (
+          {bands.map(({ node, fromMs, toMs, className: color }) => (
             <rect
               key={`${node} ${fromMs}`}
               class={color}
@@ -95,7 +95,7 @@ export function Player({ film, playhead, look, untilMs, pace = 40 }: PlayerProps
             event.preventDefault();
             playhead.stop();
             // From the time that is shown, because a step from 194.6 to 195 ms would seem to go nowhere.
-            playhead.set(film.next(Math.round(playhead.ms), way));
+            playhead.set(timeline.next(Math.round(playhead.ms), way));
           }}
         />
       </div>
@@ -105,16 +105,16 @@ export function Player({ film, playhead, look, untilMs, pace = 40 }: PlayerProps
 }
 
 /** Steps from the moment that is shown. They end as soon as something else moves the playhead. */
-export function PlayerSteps({ film: { run }, playhead }: StageProps) {
-  const scenes = useMemo(() => narrate(run, run).filter(({ ms }) => ms <= run.endMs), [run]);
+export function PlayerSteps({ timeline: { run }, playhead }: RunViewProps) {
+  const narration = useMemo(() => narrate(run, run).filter(({ ms }) => ms <= run.endMs), [run]);
   const [at, setAt] = useState<number>();
   useEffect(() => playhead.listen(() => setAt(undefined)), [playhead]);
   useEffect(() => setAt(undefined), [run]);
-  const next = useReading(playhead, ({ ms }) => scenes.findIndex((it) => it.ms >= ms));
+  const next = usePlayheadValue(playhead, ({ ms }) => narration.findIndex((it) => it.ms >= ms));
   const go = (to: number | undefined) => {
     playhead.stop();
-    if (to !== undefined) playhead.set(scenes[to]?.ms ?? 0);
+    if (to !== undefined) playhead.set(narration[to]?.ms ?? 0);
     setAt(to);
   };
-  return <Stepper scenes={scenes} at={at} first={Math.max(0, next)} go={go} />;
+  return <Stepper narration={narration} at={at} first={Math.max(0, next)} go={go} />;
 }

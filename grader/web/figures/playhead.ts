@@ -54,7 +54,7 @@ export class Playhead {
 }
 
 /** What is read off at the playhead. The component is drawn anew only when that has changed. */
-export function useReading<Value extends string | number | boolean>(
+export function usePlayheadValue<Value extends string | number | boolean>(
   playhead: Playhead,
   read: (playhead: Playhead) => Value,
 ): Value {

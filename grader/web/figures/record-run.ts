@@ -1,12 +1,12 @@
 import { type Cluster, parseReplay, run, type Scenario } from "#lib/nemesis";
 import type { Invariant, SimEvent } from "#lib/sim";
 import { formatValue, Trace, type TraceRow } from "#lib/trace";
-import type { Flight, Run, RunOrder, Step, Timer } from "./worker-protocol.ts";
+import type { MessageFlight, NodeStep, RecordedRun, RunParams, TimerSpan } from "./worker-protocol.ts";
 
-export type Scenarios = { readonly [name: string]: Scenario<object> };
+export type ScenarioTable = { readonly [name: string]: Scenario<object> };
 
 /** Makes the run that the reader ordered, from its beginning. */
-export function record(scenarios: Scenarios, work: object, { replay, untilMs }: RunOrder): Run {
+export function record(scenarios: ScenarioTable, work: object, { replay, untilMs }: RunParams): RecordedRun {
   const { scenario: name, seed, injectedFaults: deviations } = parseReplay(replay);
   const scenario = Object.values(scenarios).find((it) => it.name === name);
   if (!scenario) throw new Error(`There is no scenario ${name}`);
@@ -53,13 +53,13 @@ export function record(scenarios: Scenarios, work: object, { replay, untilMs }: 
 /** Keeps what a trace does not have: the effects of each handler, and what each node waits for. It claims nothing. */
 class Watch implements Invariant {
   readonly name = "";
-  readonly steps: Step[] = [];
-  readonly timers: (Timer & { endMs: number })[] = [];
+  readonly steps: NodeStep[] = [];
+  readonly timers: (TimerSpan & { endMs: number })[] = [];
   /** The handler of each event that was a message, and the handler and effect of each sending, in their order. */
   readonly taken: number[] = [];
   readonly sent: (readonly [handler: number, effect: number])[] = [];
   readonly #counts = new Map<string, number>();
-  readonly #open = new Map<string, Timer & { endMs: number }>();
+  readonly #open = new Map<string, TimerSpan & { endMs: number }>();
 
   onEvent({ node, ms, kind, inApp, timer, effects }: SimEvent): undefined {
     const actor = inApp ? `${node}'s app` : node;
@@ -94,9 +94,9 @@ function nameOf(timer: unknown): string {
   return formatValue((timer as { type?: unknown } | null)?.type ?? timer);
 }
 
-function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: number): Flight[] {
+function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: number): MessageFlight[] {
   const counts = new Map<string, number>();
-  const flights = new Map<number, Mutable<Flight>>();
+  const flights = new Map<number, Mutable<MessageFlight>>();
   const down = new Set<string>();
   let [sentCount, takenCount] = [0, 0];
   for (const { number, kind, ms, actor: from, peer: to = "", payload, cause } of rows) {
@@ -106,8 +106,8 @@ function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: num
       const sentBy = sent[sentCount++] ?? [0, 0];
       const count = counts.get(`${from}>${to}`) ?? 0;
       counts.set(`${from}>${to}`, count + 1);
-      const message = payload as Flight["message"];
-      const onItsWay = { sentMs: ms, endMs: endMs + 1, isLost: false, sentBy, takenBy: undefined };
+      const message = payload as MessageFlight["message"];
+      const onItsWay = { sentMs: ms, endMs: endMs + 1, isLost: false, sentBy, receivedBy: undefined };
       flights.set(number, { from, to, message, count, ...onItsWay });
     }
     let flight = kind === "message" || kind === "lost" ? flights.get(cause) : undefined;
@@ -119,7 +119,7 @@ function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: num
     }
     flight.isLost = kind === "lost";
     if (down.has(flight.to)) flight.isReceiverDown = true;
-    flight.takenBy = flight.isLost ? undefined : taken[takenCount++];
+    flight.receivedBy = flight.isLost ? undefined : taken[takenCount++];
     // What the network loses is lost at once: it is drawn as if it came half the way.
     flight.endMs = flight.isLost && ms === flight.sentMs ? ms + 10 : ms;
   }

@@ -2,8 +2,8 @@ import { useState } from "preact/hooks";
 import { parseReplay } from "#lib/nemesis";
 
 /** The run in one line. It can be copied into the terminal, and another one can be pasted in. */
-export function Replay({ value, change }: { readonly value: string; change(replay: string): void }) {
-  const [trouble, setTrouble] = useState("");
+export function ReplayInput({ value, change }: { readonly value: string; change(replay: string): void }) {
+  const [error, setTrouble] = useState("");
   const read = (text: string) => {
     try {
       parseReplay(text);
@@ -22,11 +22,11 @@ export function Replay({ value, change }: { readonly value: string; change(repla
       <input
         value={value}
         spellcheck={false}
-        aria-invalid={trouble !== ""}
+        aria-invalid={error !== ""}
         onFocus={(event) => event.currentTarget.select()}
         onChange={(event) => read(event.currentTarget.value)}
       />
-      {trouble && <em>{trouble}</em>}
+      {error && <em>{error}</em>}
     </label>
   );
 }

@@ -1,29 +1,29 @@
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
-import type { Spot } from "./labels.ts";
-import { useReading } from "./playhead.ts";
-import { press, roving } from "./roving-focus.ts";
-import type { StageProps } from "./run-views.tsx";
+import type { Point } from "./labels.ts";
+import { usePlayheadValue } from "./playhead.ts";
+import { press, rovingFocusProps } from "./roving-focus.ts";
+import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
-import type { Flight, Run } from "./worker-protocol.ts";
+import type { MessageFlight, RecordedRun } from "./worker-protocol.ts";
 
 /** How a chapter's nodes and messages look on the ring. */
 export interface RingStyle {
   /** A class for its color, and a word below its name. */
-  node(film: Timeline, id: string, ms: number): { readonly look: string; readonly text: string };
+  node(timeline: Timeline, id: string, ms: number): { readonly className: string; readonly text: string };
   /** The timer whose rest is drawn around a node. */
   readonly timer?: string;
   /** Classes of a message: `vote`, `reply`, `big`. */
-  message(flight: Flight): string;
+  message(flight: MessageFlight): string;
 }
 
-interface RingProps extends StageProps {
-  readonly face: RingStyle;
+interface RingProps extends RunViewProps {
+  readonly style: RingStyle;
   /** What a click on a node does. A click on a link cuts it, and a click on a message loses it. */
   readonly click: "stop" | "cut";
 }
 
 /** Which pairs of nodes can't reach each other at this moment: "n1|n2". */
-function cutsAt({ deviations, nodes }: Run, ms: number): string[] {
+function cutsAt({ deviations, nodes }: RecordedRun, ms: number): string[] {
   const open = deviations.filter(
     ({ kind, count, value }) => kind === "cut" && count <= ms && ms < count + value,
   );
@@ -39,7 +39,7 @@ const pairOf = (a: string, b: string) => (a < b ? `${a}|${b}` : `${b}|${a}`);
 
 const [width, radius, size] = [340, 122, 29];
 
-function spotsOf(nodes: readonly string[]): ReadonlyMap<string, Spot> {
+function spotsOf(nodes: readonly string[]): ReadonlyMap<string, Point> {
   return new Map(
     nodes.map((id, i) => {
       // Two halves of an even number stand above each other.
@@ -51,27 +51,27 @@ function spotsOf(nodes: readonly string[]): ReadonlyMap<string, Spot> {
 
 /** The nodes in a ring, and what flies between them. */
 export function Ring(props: RingProps) {
-  const { film, playhead, acts } = props;
-  const { nodes } = film.run;
+  const { timeline, playhead, edits } = props;
+  const { nodes } = timeline.run;
   const spots = useMemo(() => spotsOf(nodes), [nodes.join()]);
   const ys = [...spots.values()].map(({ y }) => y);
   const top = Math.min(...ys) - size - 8;
   const height = Math.max(...ys) + size + 8 - top;
   const pairs = nodes.flatMap((a, i) => nodes.slice(i + 1).map((b) => [a, b] as const));
-  const cut = new Set(useReading(playhead, ({ ms }) => cutsAt(film.run, ms).join(" ")).split(" "));
+  const cut = new Set(usePlayheadValue(playhead, ({ ms }) => cutsAt(timeline.run, ms).join(" ")).split(" "));
   return (
     <svg
       class="ring"
       viewBox={`0 ${top} ${width} ${height}`}
       role="group"
       aria-label="Nodes and messages; the arrow keys choose one"
-      {...roving}
+      {...rovingFocusProps}
     >
       {pairs.map(([a, b]) => {
-        const [from, to] = [spots.get(a) as Spot, spots.get(b) as Spot];
+        const [from, to] = [spots.get(a) as Point, spots.get(b) as Point];
         const isCut = cut.has(pairOf(a, b));
         const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
-        const act = () => acts.toggle("cut", pairOf(a, b));
+        const act = () => edits.toggle("cut", pairOf(a, b));
         return (
           <g key={a + b} class={isCut ? "link cut" : "link"} {...press(`Cut the link of ${a} and ${b}`, act)}>
             <line class="hit" x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
@@ -81,7 +81,7 @@ export function Ring(props: RingProps) {
         );
       })}
       {nodes.map((id) => (
-        <NodeMark key={id} {...props} id={id} spot={spots.get(id) as Spot} />
+        <NodeMark key={id} {...props} id={id} spot={spots.get(id) as Point} />
       ))}
       <Flights {...props} spots={spots} />
     </svg>
@@ -89,16 +89,16 @@ export function Ring(props: RingProps) {
 }
 
 /** Says what the dots on the ring are at this moment. */
-export function OnTheWay({ film, playhead }: StageProps) {
-  const { nodes, flights } = film.run;
-  const text = useReading(playhead, ({ ms }) => {
+export function InFlightSummary({ timeline, playhead }: RunViewProps) {
+  const { nodes, flights } = timeline.run;
+  const text = usePlayheadValue(playhead, ({ ms }) => {
     const counts = new Map<string | undefined, number>();
-    for (const number of film.flying(ms)) {
+    for (const number of timeline.inFlight(ms)) {
       const {
         from,
         to,
         message: { type },
-      } = flights[number] as Flight;
+      } = flights[number] as MessageFlight;
       if (nodes.includes(from) && nodes.includes(to)) counts.set(type, (counts.get(type) ?? 0) + 1);
     }
     return [...counts].map(([type, count]) => `${count} × ${type}`).join(", ");
@@ -107,24 +107,27 @@ export function OnTheWay({ film, playhead }: StageProps) {
 }
 
 function NodeMark({
-  film,
+  timeline,
   playhead,
-  face,
+  style,
   id,
   spot,
-  acts,
+  edits,
   click,
-}: RingProps & { readonly id: string; readonly spot: Spot }) {
-  const seen = useReading(playhead, ({ ms }) => {
-    const { look, text } = film.isUp(id, ms) ? face.node(film, id, ms) : { look: "down", text: "down" };
-    return `${look}|${text}`;
+}: RingProps & { readonly id: string; readonly spot: Point }) {
+  const seen = usePlayheadValue(playhead, ({ ms }) => {
+    const { className, text } = timeline.isUp(id, ms)
+      ? style.node(timeline, id, ms)
+      : { className: "down", text: "down" };
+    return `${className}|${text}`;
   });
-  const [look = "", text = ""] = seen.split("|");
+  const [className = "", text = ""] = seen.split("|");
   const arc = useRef<SVGCircleElement>(null);
   const around = 2 * Math.PI * (size + 5);
   useLayoutEffect(() => {
     const draw = () => {
-      const left = face.timer && look !== "leader" ? film.patience(id, face.timer, playhead.ms) : 0;
+      const left =
+        style.timer && className !== "leader" ? timeline.timerRemaining(id, style.timer, playhead.ms) : 0;
       arc.current?.setAttribute("stroke-dasharray", `${(around * left).toFixed(1)} ${around}`);
     };
     draw();
@@ -132,10 +135,10 @@ function NodeMark({
   });
   return (
     <g
-      class={`node ${look}`}
+      class={`node ${className}`}
       transform={`translate(${spot.x} ${spot.y})`}
-      {...press(`${id}, ${look}, ${text}. ${click === "stop" ? "Stop it" : "Cut it off"}`, () =>
-        acts.toggle(click, id),
+      {...press(`${id}, ${className}, ${text}. ${click === "stop" ? "Stop it" : "Cut it off"}`, () =>
+        edits.toggle(click, id),
       )}
     >
       <circle class="patience" ref={arc} r={size + 5} transform="rotate(-90)" />
@@ -153,32 +156,32 @@ const diamond = "M0-6.5L6.5 0L0 6.5L-6.5 0z";
 
 /** Messages are moved without drawing anything anew: there may be hundreds, in every frame. */
 function Flights({
-  film,
+  timeline,
   playhead,
-  face,
+  style,
   spots,
-  acts,
-}: RingProps & { readonly spots: ReadonlyMap<string, Spot> }) {
+  edits,
+}: RingProps & { readonly spots: ReadonlyMap<string, Point> }) {
   const layer = useRef<SVGGElement>(null);
   useLayoutEffect(() => {
     const root = layer.current as SVGGElement;
     root.replaceChildren();
     const marks = new Map<number, SVGGElement>();
     const draw = () => {
-      const flying = film.flying(playhead.ms);
-      const now = new Set(flying);
+      const inFlight = timeline.inFlight(playhead.ms);
+      const now = new Set(inFlight);
       for (const [number, mark] of marks) {
         if (now.has(number)) continue;
         mark.remove();
         marks.delete(number);
       }
-      for (const number of flying) {
-        const flight = film.run.flights[number] as Flight;
+      for (const number of inFlight) {
+        const flight = timeline.run.flights[number] as MessageFlight;
         const [from, to] = [spots.get(flight.from), spots.get(flight.to)];
         if (!from || !to) continue;
         let mark = marks.get(number);
         if (!mark) {
-          mark = markOf(flight, face.message(flight), number);
+          mark = markOf(flight, style.message(flight), number);
           marks.set(number, mark);
           root.append(mark);
         }
@@ -187,21 +190,21 @@ function Flights({
     };
     draw();
     return playhead.listen(draw);
-  }, [film, playhead, face, spots]);
+  }, [timeline, playhead, style, spots]);
   const onClick = (event: MouseEvent) => {
     const number = (event.target as Element).closest("[data-flight]")?.getAttribute("data-flight");
-    const flight = film.run.flights[Number(number ?? -1)];
-    if (flight) acts.decide("drop", `${flight.from}>${flight.to}`, flight.count, 1);
+    const flight = timeline.run.flights[Number(number ?? -1)];
+    if (flight) edits.decide("drop", `${flight.from}>${flight.to}`, flight.count, 1);
   };
   // biome-ignore lint/a11y/noStaticElementInteractions: each message in it is a button.
   return <g ref={layer} onClick={onClick} />;
 }
 
-function markOf(flight: Flight, look: string, number: number): SVGGElement {
+function markOf(flight: MessageFlight, className: string, number: number): SVGGElement {
   const make = <E extends SVGElement>(name: string) =>
     document.createElementNS("http://www.w3.org/2000/svg", name) as E;
   const mark = make<SVGGElement>("g");
-  mark.setAttribute("class", `flight ${look}${flight.isLost ? " lost" : ""}`);
+  mark.setAttribute("class", `flight ${className}${flight.isLost ? " lost" : ""}`);
   mark.setAttribute("data-flight", String(number));
   mark.setAttribute("data-press", "");
   mark.setAttribute("role", "button");
@@ -212,12 +215,21 @@ function markOf(flight: Flight, look: string, number: number): SVGGElement {
   hit.setAttribute("r", "13");
   mark.append(hit);
   const shape = make("path");
-  shape.setAttribute("d", look.includes("big") ? shapes.big : look.includes("vote") ? diamond : shapes.dot);
+  shape.setAttribute(
+    "d",
+    className.includes("big") ? shapes.big : className.includes("vote") ? diamond : shapes.dot,
+  );
   mark.append(shape);
   return mark;
 }
 
-function place(mark: SVGGElement, { sentMs, endMs, isLost }: Flight, from: Spot, to: Spot, ms: number): void {
+function place(
+  mark: SVGGElement,
+  { sentMs, endMs, isLost }: MessageFlight,
+  from: Point,
+  to: Point,
+  ms: number,
+): void {
   const share = ((ms - sentMs) / (endMs - sentMs)) * (isLost ? 0.5 : 1);
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);

@@ -6,7 +6,7 @@ const ways: { readonly [key: string]: number } = { ArrowRight: 1, ArrowDown: 1, 
  * For the element around the parts: a drawing is one stop of the Tab key. Inside it the arrow keys go from part to part, and Enter or Space
  * presses.
  */
-export const roving = {
+export const rovingFocusProps = {
   // In SVG a name's letters matter: tabIndex would be nothing.
   tabindex: 0,
   onKeyDown(event: KeyboardEvent): void {

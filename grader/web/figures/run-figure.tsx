@@ -1,13 +1,13 @@
 import { useMemo, useState } from "preact/hooks";
 import { formatReplay, type InjectedFault, parseReplay } from "#lib/nemesis";
 import { formatViolation } from "#lib/trace";
-import { Choices, type Figure, type FigureProps, Frame } from "./frame.tsx";
-import { Playhead, useReading } from "./playhead.ts";
-import { Replay } from "./replay.tsx";
-import type { RunEdits, Stage, StageProps } from "./run-views.tsx";
+import { Choices, type Figure, FigureFrame, type FigureProps } from "./frame.tsx";
+import { Playhead, usePlayheadValue } from "./playhead.ts";
+import { ReplayInput } from "./replay.tsx";
+import type { RunEdits, RunView, RunViewProps } from "./run-views.tsx";
 import { Timeline } from "./timeline.ts";
-import { useAnswer } from "./worker-client.ts";
-import type { Ask, Run, RunOrder } from "./worker-protocol.ts";
+import { useFigureResult } from "./worker-client.ts";
+import type { FigureQuery, RecordedRun, RunParams } from "./worker-protocol.ts";
 
 interface RunChoice {
   readonly replay: string;
@@ -22,30 +22,30 @@ export interface RunFigureOptions {
   /** The moment that is shown first; the last one unless told. */
   readonly fromMs?: number;
   /** The figure's point, said of this moment. */
-  says(film: Timeline, ms: number): string;
-  readonly stage: Stage;
+  describe(timeline: Timeline, ms: number): string;
+  readonly view: RunView;
 }
 
 /** A run that the reader changes: the chapter says which one, and draws it. */
-export function runFigure(options: RunFigureOptions): Figure {
-  const { untilMs, fromMs = 0, runs, stage } = options;
+export function createRunFigure(options: RunFigureOptions): Figure {
+  const { untilMs, fromMs = 0, runs, view } = options;
   return {
-    questions: Object.values(runs).map(({ replay, wrong }) => askFor(replay, wrong, untilMs)),
-    next({ order, wrong }, value) {
-      const { replay } = order as RunOrder;
+    queries: Object.values(runs).map(({ replay, wrong }) => askFor(replay, wrong, untilMs)),
+    next({ input, wrong }, value) {
+      const { replay } = input as RunParams;
       const given = parseReplay(replay).injectedFaults ?? [];
       const others = [
         ...given.map((it) => given.filter((other) => other !== it)),
-        ...stage.acts(value as Run, fromMs).map((act) => withAct(given, act)),
+        ...view.listEdits(value as RecordedRun, fromMs).map((act) => withAct(given, act)),
       ];
       return others.map((deviations) => askFor(withFaults(replay, deviations), wrong, untilMs));
     },
-    View: (props) => <RunView {...options} {...props} />,
+    View: (props) => <RunFigureView {...options} {...props} />,
   };
 }
 
-function askFor(replay: string, wrong: string | undefined, untilMs: number): Ask {
-  return { name: "run", order: { replay, untilMs } satisfies RunOrder, wrong };
+function askFor(replay: string, wrong: string | undefined, untilMs: number): FigureQuery {
+  return { name: "run", input: { replay, untilMs } satisfies RunParams, wrong };
 }
 
 function withFaults(replay: string, deviations: readonly InjectedFault[]): string {
@@ -60,13 +60,21 @@ function withAct(deviations: readonly InjectedFault[], act: InjectedFault): Inje
   return [...deviations.filter((it) => !isSame(it, act)), act];
 }
 
-function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigureOptions & FigureProps) {
+function RunFigureView({
+  slug,
+  figure,
+  runs,
+  untilMs,
+  fromMs,
+  describe,
+  view,
+}: RunFigureOptions & FigureProps) {
   const [choice, setChoice] = useState(Object.values(runs)[0] as RunChoice);
   const { replay, wrong } = choice;
-  const { answer, trouble } = useAnswer<Run>({ slug, figure, ...askFor(replay, wrong, untilMs) });
-  const film = useMemo(() => answer && new Timeline(answer.value), [answer]);
+  const { answer, error } = useFigureResult<RecordedRun>({ slug, figure, ...askFor(replay, wrong, untilMs) });
+  const timeline = useMemo(() => answer && new Timeline(answer.value), [answer]);
   const [playhead] = useState(() => new Playhead(fromMs ?? untilMs));
-  const run = film?.run;
+  const run = timeline?.run;
   const deviations = run?.deviations ?? [];
   const change = (next: readonly InjectedFault[]) =>
     setChoice({ ...choice, replay: withFaults(replay, next) });
@@ -79,7 +87,7 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
     playhead.stop();
     playhead.set(fromMs ?? untilMs);
   };
-  const acts: RunEdits = {
+  const edits: RunEdits = {
     toggle(kind, entity) {
       // Recordings know only what happens from the first moment on.
       if (answer?.by === "recording") first();
@@ -88,7 +96,7 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
         (it) => it.kind === kind && it.entity === entity && it.count <= ms && ms < it.count + it.value,
       );
       const others = deviations.filter((it) => it !== open);
-      if (!open) acts.decide(kind, entity, ms, untilMs - ms);
+      if (!open) edits.decide(kind, entity, ms, untilMs - ms);
       else change(ms > open.count ? [...others, { ...open, value: ms - open.count }] : others);
     },
     decide(kind, entity, count, value) {
@@ -102,11 +110,11 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
     },
   };
   return (
-    <Frame
+    <FigureFrame
       answer={answer}
-      hasMistake={wrong !== undefined}
-      trouble={trouble}
-      foot={<Replay value={replay} change={(it) => setChoice({ ...choice, replay: it })} />}
+      isWrongAnswer={wrong !== undefined}
+      error={error}
+      footer={<ReplayInput value={replay} change={(it) => setChoice({ ...choice, replay: it })} />}
     >
       {names.length > 1 && (
         <Choices
@@ -119,8 +127,8 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
           }}
         />
       )}
-      {film && <stage.View film={film} playhead={playhead} untilMs={untilMs} acts={acts} />}
-      {film && <Says film={film} playhead={playhead} says={says} />}
+      {timeline && <view.View timeline={timeline} playhead={playhead} untilMs={untilMs} edits={edits} />}
+      {timeline && <Says timeline={timeline} playhead={playhead} describe={describe} />}
       {run && deviations.length > 0 && (
         <ul class="acts" aria-label="What goes wrong">
           {deviations.map((it) => (
@@ -137,17 +145,19 @@ function RunView({ slug, figure, runs, untilMs, fromMs, says, stage }: RunFigure
           ))}
         </ul>
       )}
-    </Frame>
+    </FigureFrame>
   );
 }
 
 function Says({
-  film,
+  timeline,
   playhead,
-  says,
-}: Pick<RunFigureOptions, "says"> & Pick<StageProps, "film" | "playhead">) {
-  const { failure } = film.run;
-  const text = useReading(playhead, ({ ms }) => (failure && ms >= failure.ms ? "" : says(film, ms)));
+  describe,
+}: Pick<RunFigureOptions, "describe"> & Pick<RunViewProps, "timeline" | "playhead">) {
+  const { failure } = timeline.run;
+  const text = usePlayheadValue(playhead, ({ ms }) =>
+    failure && ms >= failure.ms ? "" : describe(timeline, ms),
+  );
   return text === "" && failure ? (
     <p class="fallen" role="alert">
       {formatViolation(failure.claim)} <span>{failure.message}</span>
@@ -159,7 +169,7 @@ function Says({
   );
 }
 
-function wordsOf({ kind, entity, count, value }: InjectedFault, { flights }: Run): string {
+function wordsOf({ kind, entity, count, value }: InjectedFault, { flights }: RecordedRun): string {
   const who = entity.replace(/[|&]/g, " and ");
   const [from, to] = entity.split(">");
   const flight = flights.find((it) => it.from === from && it.to === to && it.count === count);

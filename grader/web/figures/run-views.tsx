@@ -1,12 +1,12 @@
 import type { ComponentType } from "preact";
 import type { InjectedFault } from "#lib/nemesis";
-import { Lanes, type LanesStyle, type Liberty } from "./lanes.tsx";
+import { type AllowedEdit, Lanes, type LanesStyle } from "./lanes.tsx";
 import { Logs, type LogsStyle } from "./logs.tsx";
-import { Player, PlayerSteps } from "./player.tsx";
+import { PlayerSteps, TimelinePlayer } from "./player.tsx";
 import type { Playhead } from "./playhead.ts";
-import { OnTheWay, Ring, type RingStyle } from "./ring.tsx";
+import { InFlightSummary, Ring, type RingStyle } from "./ring.tsx";
 import type { Timeline } from "./timeline.ts";
-import type { Run } from "./worker-protocol.ts";
+import type { RecordedRun } from "./worker-protocol.ts";
 
 /** What a reader changes in a run. The run is made again each time, so all of it can be undone. */
 export interface RunEdits {
@@ -16,36 +16,38 @@ export interface RunEdits {
   decide(kind: string, entity: string, count: number, value: number | undefined): void;
 }
 
-export interface StageProps {
-  readonly film: Timeline;
+export interface RunViewProps {
+  readonly timeline: Timeline;
   readonly playhead: Playhead;
   /** How much of the run is shown, even if a broken claim ended it before. */
   readonly untilMs: number;
-  readonly acts: RunEdits;
+  readonly edits: RunEdits;
 }
 
 /** A way to draw a run. */
-export interface Stage {
-  readonly View: ComponentType<StageProps>;
+export interface RunView {
+  readonly View: ComponentType<RunViewProps>;
   /** What one click changes in this run, which is shown from `fromMs` on. A book without code has a recording of each. */
-  acts(run: Run, fromMs: number): readonly InjectedFault[];
+  listEdits(run: RecordedRun, fromMs: number): readonly InjectedFault[];
 }
 
 /** Draws the whole run at once, with a lane for each node. A reader may do these things to it. */
-export function onLanes(face: LanesStyle, may: readonly Liberty[]): Stage {
+export function createLanesView(style: LanesStyle, allowedEdits: readonly AllowedEdit[]): RunView {
   return {
-    View: (props) => <Lanes {...props} face={face} may={may} />,
-    acts({ flights, steps }) {
+    View: (props) => <Lanes {...props} style={style} allowedEdits={allowedEdits} />,
+    listEdits({ flights, steps }) {
       const shown = flights.filter(
-        (it) => face.lanes.includes(it.from) && face.lanes.includes(it.to) && face.message(it),
+        (it) => style.lanes.includes(it.from) && style.lanes.includes(it.to) && style.message(it),
       );
       const messages = shown.flatMap(({ from, to, count }) => {
         const message = { entity: `${from}>${to}`, count };
-        const lost = may.includes("lose") ? [{ kind: "drop", ...message, value: 1 }] : [];
-        const late = may.includes("delay") ? [10, 20, 30, 40, 50, 60, 80, 100] : [];
+        const lost = allowedEdits.includes("lose") ? [{ kind: "drop", ...message, value: 1 }] : [];
+        const late = allowedEdits.includes("delay") ? [10, 20, 30, 40, 50, 60, 80, 100] : [];
         return [...lost, ...late.map((value) => ({ kind: "delay", ...message, value }))];
       });
-      const crashes = may.includes("crash") ? steps.filter(({ node }) => face.lanes.includes(node)) : [];
+      const crashes = allowedEdits.includes("crash")
+        ? steps.filter(({ node }) => style.lanes.includes(node))
+        : [];
       return [
         ...messages,
         ...crashes.flatMap(({ node: entity, count, effects }) =>
@@ -57,35 +59,38 @@ export function onLanes(face: LanesStyle, may: readonly Liberty[]): Stage {
 }
 
 /** Plays the run on a ring. A click on a node stops it or cuts it off, and `look` gives its color in the strip below. */
-export function onRing(
-  face: RingStyle,
+export function createRingView(
+  style: RingStyle,
   click: "stop" | "cut",
-  look: (film: Timeline, node: string, ms: number) => string,
-): Stage {
+  className: (timeline: Timeline, node: string, ms: number) => string,
+): RunView {
   return {
     View: (props) => (
       <>
-        <Ring {...props} face={face} click={click} />
-        <OnTheWay {...props} />
-        <Player {...props} look={look} />
+        <Ring {...props} style={style} click={click} />
+        <InFlightSummary {...props} />
+        <TimelinePlayer {...props} className={className} />
         <PlayerSteps {...props} />
       </>
     ),
-    acts: ({ nodes, endMs }, fromMs) =>
+    listEdits: ({ nodes, endMs }, fromMs) =>
       nodes.map((entity) => ({ kind: click, entity, count: fromMs, value: endMs - fromMs })),
   };
 }
 
 /** Plays the run as it can be seen in the logs. */
-export function asLogs(face: LogsStyle, look: (film: Timeline, node: string, ms: number) => string): Stage {
+export function createLogsView(
+  style: LogsStyle,
+  className: (timeline: Timeline, node: string, ms: number) => string,
+): RunView {
   return {
     View: (props) => (
       <>
-        <Logs {...props} face={face} />
-        <Player {...props} look={look} />
+        <Logs {...props} style={style} />
+        <TimelinePlayer {...props} className={className} />
         <PlayerSteps {...props} />
       </>
     ),
-    acts: () => [],
+    listEdits: () => [],
   };
 }

@@ -1,5 +1,5 @@
 /** Where moments stand on a line: some are given, and those between them lie evenly. */
-export class Scale {
+export class TimeScale {
   readonly #points: readonly (readonly [ms: number, px: number])[];
 
   constructor(points: readonly (readonly [ms: number, px: number])[]) {

@@ -1,15 +1,15 @@
 import { range, Slider } from "./frame.tsx";
 import type { LanesStyle } from "./lanes.tsx";
-import { onLanes, type Stage } from "./run-views.tsx";
+import { createLanesView, type RunView } from "./run-views.tsx";
 
 /** The whole run, and a slider that sets the clock of one node wrong. */
-export function withSkew(face: LanesStyle, node: string, mostMs: number): Stage {
-  const lanes = onLanes(face, []);
+export function createSkewView(style: LanesStyle, node: string, mostMs: number): RunView {
+  const lanes = createLanesView(style, []);
   const values = range(0, mostMs, 10);
   return {
     View(props) {
-      const { film, acts } = props;
-      const skew = film.run.deviations.find(({ kind }) => kind === "skew");
+      const { timeline, edits } = props;
+      const skew = timeline.run.deviations.find(({ kind }) => kind === "skew");
       return (
         <>
           <Slider
@@ -17,12 +17,12 @@ export function withSkew(face: LanesStyle, node: string, mostMs: number): Stage 
             value={skew?.value ?? 0}
             values={values}
             text={`${skew?.value ?? 0} ms`}
-            change={(ms) => acts.decide("skew", node, 0, ms === 0 ? undefined : ms)}
+            change={(ms) => edits.decide("skew", node, 0, ms === 0 ? undefined : ms)}
           />
           <lanes.View {...props} />
         </>
       );
     },
-    acts: () => values.slice(1).map((value) => ({ kind: "skew", entity: node, count: 0, value })),
+    listEdits: () => values.slice(1).map((value) => ({ kind: "skew", entity: node, count: 0, value })),
   };
 }

@@ -1,7 +1,7 @@
-import type { Scene } from "./narration.ts";
+import type { NarrationStep } from "./narration.ts";
 
 interface StepperProps {
-  readonly scenes: readonly Scene[];
+  readonly narration: readonly NarrationStep[];
   /** The scene that is told; undefined while the reader doesn't step. */
   readonly at: number | undefined;
   /** The scene with which the reader begins. */
@@ -10,10 +10,10 @@ interface StepperProps {
 }
 
 /** Buttons that go through a run, and what happens in each step. */
-export function Stepper({ scenes, at, first = 0, go }: StepperProps) {
-  if (scenes.length === 0) return null;
+export function Stepper({ narration, at, first = 0, go }: StepperProps) {
+  if (narration.length === 0) return null;
   const isOn = at !== undefined;
-  const move = (way: number) => isOn && scenes[at + way] && go(at + way);
+  const move = (way: number) => isOn && narration[at + way] && go(at + way);
   const onKeyDown = (event: KeyboardEvent) => {
     const way = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
     if (!way || !isOn || event.altKey || event.metaKey) return;
@@ -31,15 +31,15 @@ export function Stepper({ scenes, at, first = 0, go }: StepperProps) {
           <button type="button" aria-disabled={at === 0} onClick={() => move(-1)}>
             Back
           </button>
-          <button type="button" aria-disabled={at === scenes.length - 1} onClick={() => move(1)}>
+          <button type="button" aria-disabled={at === narration.length - 1} onClick={() => move(1)}>
             Next
           </button>
           <span>
-            {at + 1} of {scenes.length}
+            {at + 1} of {narration.length}
           </span>
         </>
       )}
-      <p aria-live="polite">{isOn && scenes[at]?.text}</p>
+      <p aria-live="polite">{isOn && narration[at]?.text}</p>
     </fieldset>
   );
 }

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { Timeline } from "./timeline.ts";
-import type { Run } from "./worker-protocol.ts";
+import type { RecordedRun } from "./worker-protocol.ts";
 
-const flight = { message: { type: "Note" }, count: 0, isLost: false, sentBy: [0, 0], takenBy: 0 } as const;
-const run: Run = {
+const flight = { message: { type: "Note" }, count: 0, isLost: false, sentBy: [0, 0], receivedBy: 0 } as const;
+const run: RecordedRun = {
   nodes: ["a", "b"],
   endMs: 100,
   hash: "",
@@ -28,10 +28,10 @@ const run: Run = {
   claims: [],
   failure: undefined,
 };
-const film = new Timeline(run);
+const timeline = new Timeline(run);
 
 test("a field has the value that it was given last", () => {
-  expect([-1, 0, 29, 30, 40].map((ms) => film.field("a", "role", ms))).toEqual([
+  expect([-1, 0, 29, 30, 40].map((ms) => timeline.field("a", "role", ms))).toEqual([
     undefined,
     "follower",
     "follower",
@@ -41,27 +41,27 @@ test("a field has the value that it was given last", () => {
 });
 
 test("a node is down from its crash until its restart", () => {
-  expect([39, 40, 69, 70].map((ms) => film.isUp("a", ms))).toEqual([true, false, false, true]);
+  expect([39, 40, 69, 70].map((ms) => timeline.isUp("a", ms))).toEqual([true, false, false, true]);
 });
 
 test("a message flies from its sending until just before it arrives", () => {
-  expect([0, 20, 30, 49, 50].map((ms) => film.flying(ms))).toEqual([[0], [0, 1], [0], [0], []]);
+  expect([0, 20, 30, 49, 50].map((ms) => timeline.inFlight(ms))).toEqual([[0], [0, 1], [0], [0], []]);
 });
 
 test("what is left of a wait goes from 1 to 0, and is 0 once the wait was ended", () => {
-  expect([0, 15, 30].map((ms) => film.patience("a", "election", ms))).toEqual([1, 0.75, 0]);
+  expect([0, 15, 30].map((ms) => timeline.timerRemaining("a", "election", ms))).toEqual([1, 0.75, 0]);
 });
 
 test("a step leads to the next event, or to the one before", () => {
-  expect(film.next(0, 1)).toBe(30);
-  expect(film.next(50, -1)).toBe(40);
-  expect(film.next(40, -1)).toBe(30);
-  expect(film.next(70, 1)).toBe(100);
+  expect(timeline.next(0, 1)).toBe(30);
+  expect(timeline.next(50, -1)).toBe(40);
+  expect(timeline.next(40, -1)).toBe(30);
+  expect(timeline.next(70, 1)).toBe(100);
 });
 
 test("bands say from when to when a node looked how", () => {
-  const bands = film.bands((node, ms) =>
-    node === "a" && film.field(node, "role", ms) === "leader" ? "t1" : "",
+  const bands = timeline.bands((node, ms) =>
+    node === "a" && timeline.field(node, "role", ms) === "leader" ? "t1" : "",
   );
-  expect(bands).toEqual([{ node: "a", fromMs: 30, toMs: 40, look: "t1" }]);
+  expect(bands).toEqual([{ node: "a", fromMs: 30, toMs: 40, className: "t1" }]);
 });

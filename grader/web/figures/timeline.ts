@@ -1,4 +1,4 @@
-import type { Flight, Run, Timer } from "./worker-protocol.ts";
+import type { MessageFlight, RecordedRun, TimerSpan } from "./worker-protocol.ts";
 
 /** Values from some time on; the last one before a moment is what holds then. */
 interface Track<Value> {
@@ -18,26 +18,26 @@ function countUpTo(times: readonly number[], ms: number): number {
 }
 
 /** What a node was for a while. */
-export interface Band {
+export interface TimelineBand {
   readonly node: string;
   readonly fromMs: number;
   readonly toMs: number;
   /** A class for its color. */
-  readonly look: string;
+  readonly className: string;
 }
 
 /** A run that can be asked for any of its moments, in the same time for all of them. */
 export class Timeline {
-  readonly run: Run;
+  readonly run: RecordedRun;
   /** When anything changed, a message arrived or a timer ran out: the steps of the playhead. */
   readonly times: readonly number[];
   readonly #fields = new Map<string, Track<string | undefined>>();
   readonly #lives = new Map<string, Track<boolean>>();
-  readonly #timers = new Map<string, Timer[]>();
+  readonly #timers = new Map<string, TimerSpan[]>();
   readonly #sent: number[];
   readonly #longestMs: number;
 
-  constructor(run: Run) {
+  constructor(run: RecordedRun) {
     this.run = run;
     for (const { ms, node, field, text } of run.changes) push(this.#fields, `${node} ${field}`, ms, text);
     for (const { ms, node, kind } of run.steps) {
@@ -64,18 +64,18 @@ export class Timeline {
   }
 
   /** What the node waits for under this name, and how much of the wait is left: from 1 to 0. */
-  patience(node: string, name: string, ms: number): number {
+  timerRemaining(node: string, name: string, ms: number): number {
     const timers = this.#timers.get(`${node} ${name}`);
     const timer = timers?.findLast(({ fromMs }) => fromMs <= ms);
     return timer && ms < timer.endMs ? (timer.dueMs - ms) / (timer.dueMs - timer.fromMs) : 0;
   }
 
   /** The numbers of the messages that are on their way. */
-  flying(ms: number): number[] {
+  inFlight(ms: number): number[] {
     const { flights } = this.run;
     const found: number[] = [];
     for (let i = countUpTo(this.#sent, ms - this.#longestMs); i < flights.length; i++) {
-      const { sentMs, endMs } = flights[i] as Flight;
+      const { sentMs, endMs } = flights[i] as MessageFlight;
       if (sentMs > ms) break;
       if (endMs > ms) found.push(i);
     }
@@ -83,15 +83,15 @@ export class Timeline {
   }
 
   /** How each node looks over time, as `look` says of its moments; nothing where that is empty. */
-  bands(look: (node: string, ms: number) => string): Band[] {
+  bands(className: (node: string, ms: number) => string): TimelineBand[] {
     const { nodes, endMs } = this.run;
     return nodes.flatMap((node) => {
-      const bands: Band[] = [];
+      const bands: TimelineBand[] = [];
       let fromMs = 0;
       for (const ms of [...this.times, endMs]) {
-        const now = look(node, fromMs);
-        if (ms < endMs && look(node, ms) === now) continue;
-        if (now !== "") bands.push({ node, fromMs, toMs: ms, look: now });
+        const now = className(node, fromMs);
+        if (ms < endMs && className(node, ms) === now) continue;
+        if (now !== "") bands.push({ node, fromMs, toMs: ms, className: now });
         fromMs = ms;
       }
       return bands;
@@ -99,7 +99,7 @@ export class Timeline {
   }
 
   /** The same number as long as no node has changed. */
-  edition(ms: number): number {
+  version(ms: number): number {
     return countUpTo(this.times, ms);
   }
 

@@ -2,12 +2,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { isLocalServer, onSaved } from "../client/local-api.ts";
 import type { Asked, Said } from "./worker.ts";
-import type { Answer, Question } from "./worker-protocol.ts";
+import type { FigureRequest, FigureResult } from "./worker-protocol.ts";
 
 /** Loops are counted, so only a regular expression or a built-in can take longer than this. */
 const patienceMs = 10_000;
 
-type Reply = { readonly answer?: Answer; readonly trouble?: string };
+type Reply = { readonly answer?: FigureResult; readonly error?: string };
 
 /** What the reader has written of this chapter in the page, if anything. */
 async function writtenIn(slug: string): Promise<SubmissionSource | undefined> {
@@ -24,12 +24,12 @@ class Desk {
   #lastId = 0;
   #stopListening: (() => void) | undefined;
 
-  async ask(question: Question): Promise<Reply> {
-    const written = await writtenIn(question.slug);
+  async ask(request: FigureRequest): Promise<Reply> {
+    const written = await writtenIn(request.slug);
     const id = ++this.#lastId;
     this.#worker ??= this.#open();
     this.#worker.postMessage({
-      ...question,
+      ...request,
       id,
       book: document.baseURI,
       isHome: isLocalServer,
@@ -39,13 +39,13 @@ class Desk {
   }
 
   /** The next question gets a new worker, and with it the code as it is then. */
-  close(trouble: string): void {
+  close(error: string): void {
     clearTimeout(this.#timer);
     this.#worker?.terminate();
     this.#worker = undefined;
     const waiting = [...this.#waiting.values()];
     this.#waiting.clear();
-    for (const resolve of waiting) resolve({ trouble });
+    for (const resolve of waiting) resolve({ error });
   }
 
   #open(): Worker {
@@ -69,7 +69,7 @@ const hangs = `The code did not come back within ${patienceMs / 1000} s: is ther
 const changed = "The code has changed.";
 const desk = new Desk();
 /** Asks once. */
-export const ask = (question: Question): Promise<Reply> => desk.ask(question);
+export const ask = (request: FigureRequest): Promise<Reply> => desk.ask(request);
 
 /** Calls when the reader's code may be another one: a file was saved, or what is written in the page was graded. */
 function onChange(call: () => void): () => void {
@@ -85,15 +85,15 @@ function onChange(call: () => void): () => void {
  * Asks whenever the question, or the code that answers it, changes. While an answer is on its way, only the latest question waits, so a
  * slider may ask as often as it moves.
  */
-export function useAnswer<Value>(question: Question): {
-  readonly answer: (Omit<Answer, "value"> & { readonly value: Value }) | undefined;
-  readonly trouble: string;
+export function useFigureResult<Value>(request: FigureRequest): {
+  readonly answer: (Omit<FigureResult, "value"> & { readonly value: Value }) | undefined;
+  readonly error: string;
 } {
   const [reply, setReply] = useState<Reply>({});
-  const [edition, setEdition] = useState(0);
+  const [version, setEdition] = useState(0);
   const latest = useRef("");
   const isBusy = useRef(false);
-  const key = JSON.stringify(question);
+  const key = JSON.stringify(request);
   useEffect(() => onChange(() => setEdition((it) => it + 1)), []);
   // Another edition of the code may give another answer.
   useEffect(() => {
@@ -104,11 +104,11 @@ export function useAnswer<Value>(question: Question): {
       const asked = latest.current;
       const got = await ask(JSON.parse(asked));
       isBusy.current = false;
-      if (asked !== latest.current || got.trouble === changed) return void next();
+      if (asked !== latest.current || got.error === changed) return void next();
       // While something is wrong, the last drawing stays.
-      setReply((before) => ({ ...before, trouble: "", ...got }));
+      setReply((before) => ({ ...before, error: "", ...got }));
     };
     next();
-  }, [key, edition]);
-  return { answer: reply.answer as never, trouble: reply.trouble ?? "" };
+  }, [key, version]);
+  return { answer: reply.answer as never, error: reply.error ?? "" };
 }

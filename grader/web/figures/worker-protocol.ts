@@ -2,7 +2,7 @@ import type { InjectedFault } from "#lib/nemesis";
 import type { Effect } from "#lib/sim";
 
 /** What a figure wants to know. */
-export interface Question {
+export interface FigureRequest {
   /** The chapter whose work is asked: "12-raft". */
   readonly slug: string;
   /** Who asks, by the name in the text: "12/cut-leader". */
@@ -10,15 +10,15 @@ export interface Question {
   /** `run` for a run of a scenario, or the name of a function in the chapter's `-compute.ts`. */
   readonly name: string;
   /** What the reader has chosen, as plain data. */
-  readonly order: unknown;
+  readonly input: unknown;
   /** The name of one of the chapter's wrong answers, if that is to be asked instead of the reader's work. */
   readonly wrong?: string | undefined;
 }
 
 /** A question of a figure that knows its place. */
-export type Ask = Omit<Question, "slug" | "figure">;
+export type FigureQuery = Omit<FigureRequest, "slug" | "figure">;
 
-export interface Answer {
+export interface FigureResult {
   readonly value: unknown;
   /** Whose code gave it. */
   readonly by: "yours" | "solution" | "recording";
@@ -27,12 +27,12 @@ export interface Answer {
 }
 
 /** Which run a figure shows: a replay string, so that the run opens in the terminal too, and how much of the run. */
-export interface RunOrder {
+export interface RunParams {
   readonly replay: string;
   readonly untilMs: number;
 }
 
-export interface Flight {
+export interface MessageFlight {
   /** n1, or "n1's app" for the program beside it. */
   readonly from: string;
   readonly to: string;
@@ -47,11 +47,11 @@ export interface Flight {
   /** The handler that sent it, and which effect of that handler it was, from 0. */
   readonly sentBy: readonly [handler: number, effect: number];
   /** The handler that took it; undefined if none did. */
-  readonly takenBy: number | undefined;
+  readonly receivedBy: number | undefined;
 }
 
 /** Something that a node did, or that befell it, at one moment. */
-export interface Step {
+export interface NodeStep {
   readonly ms: number;
   readonly node: string;
   readonly kind: "start" | "message" | "timer" | "crash" | "restart";
@@ -62,7 +62,7 @@ export interface Step {
 }
 
 /** One thing that a node remembers, in memory or on its disk, from this moment on. */
-export interface Change {
+export interface FieldChange {
   readonly ms: number;
   readonly node: string;
   readonly field: string;
@@ -71,7 +71,7 @@ export interface Change {
 }
 
 /** How long a node waits for something. */
-export interface Timer {
+export interface TimerSpan {
   readonly node: string;
   readonly name: string;
   readonly fromMs: number;
@@ -80,21 +80,21 @@ export interface Timer {
 }
 
 /** A run as plain data, ready to be drawn at any of its moments. */
-export interface Run {
+export interface RecordedRun {
   readonly nodes: readonly string[];
   readonly endMs: number;
   readonly hash: string;
   readonly eventCount: number;
   readonly deviations: readonly InjectedFault[];
-  readonly flights: readonly Flight[];
-  readonly steps: readonly Step[];
-  readonly changes: readonly Change[];
-  readonly timers: readonly Timer[];
+  readonly flights: readonly MessageFlight[];
+  readonly steps: readonly NodeStep[];
+  readonly changes: readonly FieldChange[];
+  readonly timers: readonly TimerSpan[];
   readonly claims: readonly string[];
   readonly failure: { readonly claim: string; readonly message: string; readonly ms: number } | undefined;
 }
 
 /** By what a recorded answer is found again. */
-export function keyOf({ name, order, wrong }: Ask): string {
-  return JSON.stringify([name, order, wrong]);
+export function toRecordingKey({ name, input, wrong }: FigureQuery): string {
+  return JSON.stringify([name, input, wrong]);
 }

@@ -1,9 +1,9 @@
 import type { CompiledSubmission, SubmissionSource } from "../../compiler/compile-files.ts";
-import { answerWith, instantiate, Unwritten } from "./compute.ts";
-import { type Answer, keyOf, type Question } from "./worker-protocol.ts";
+import { computeResult, instantiate, NotImplementedError } from "./compute.ts";
+import { type FigureRequest, type FigureResult, toRecordingKey } from "./worker-protocol.ts";
 
 /** A question with a number, where the book lies, whether the reader's files are there too, and what the reader has written in the page. */
-export type Asked = Question & {
+export type Asked = FigureRequest & {
   readonly id: number;
   readonly book: string;
   readonly isHome: boolean;
@@ -12,8 +12,8 @@ export type Asked = Question & {
 /** First `running`, because loading may take long and is no fault of the reader's code; then the answer, or what went wrong. */
 export type Said = { readonly id: number } & (
   | { readonly running: true }
-  | { readonly answer: Answer }
-  | { readonly trouble: string }
+  | { readonly answer: FigureResult }
+  | { readonly error: string }
 );
 
 const scope = globalThis as unknown as {
@@ -26,14 +26,14 @@ scope.onmessage = async ({ data }) => {
   try {
     scope.postMessage({ id, answer: await answer(data) });
   } catch (error) {
-    scope.postMessage({ id, trouble: (error as Error).message });
+    scope.postMessage({ id, error: (error as Error).message });
   }
 };
 
 const works = new Map<string, Promise<object | undefined>>();
 
 /** The reader's own work answers if it can, then the solution. A book without either has recordings. */
-async function answer(asked: Asked): Promise<Answer> {
+async function answer(asked: Asked): Promise<FigureResult> {
   const { id, figure, wrong } = asked;
   let why = "";
   for (const whose of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
@@ -42,14 +42,14 @@ async function answer(asked: Asked): Promise<Answer> {
     scope.postMessage({ id, running: true });
     try {
       const by = whose === "exercises" ? "yours" : "solution";
-      return { value: await answerWith(work, asked), by, why };
+      return { value: await computeResult(work, asked), by, why };
     } catch (error) {
-      if (!(error instanceof Unwritten) || whose !== "exercises") throw error;
+      if (!(error instanceof NotImplementedError) || whose !== "exercises") throw error;
       why = error.message;
     }
   }
   const recordings = await (await fetch(new URL(`figures/${figure}.json`, asked.book))).json();
-  const value = recordings[keyOf(asked)];
+  const value = recordings[toRecordingKey(asked)];
   if (value === undefined)
     throw new Error("This was not recorded. Start the workbook on your machine to try it.");
   return { value, by: "recording", why };

@@ -30,8 +30,8 @@ export function browserRuntimePlugin(root: string): Plugin {
     },
     async load(id) {
       if (id === "\0picture") {
-        const { pageParts } = await import("../../replay/viewer/assets.ts");
-        return `export const parts = ${JSON.stringify(await pageParts())};`;
+        const { loadViewerAssets } = await import("../../replay/viewer/assets.ts");
+        return `export const parts = ${JSON.stringify(await loadViewerAssets())};`;
       }
       if (!id.startsWith("\0tab:")) return undefined;
       // The names that a chapter's work has are those of its index.

@@ -1,5 +1,5 @@
 import { expect, test, vi } from "vitest";
-import { refuseForeign } from "./local-api.ts";
+import { rejectCrossOrigin } from "./local-api.ts";
 
 test.each([
   ["the page itself", { host: "127.0.0.1:4040", origin: "http://127.0.0.1:4040" }, 200],
@@ -20,14 +20,14 @@ test.each([
 ] as const)("%s gets its answer", (_, headers, status) => {
   const response = { statusCode: 200, end: () => {} };
   const request = { headers, method: "GET" };
-  refuseForeign(request as never, response as never, () => {});
+  rejectCrossOrigin(request as never, response as never, () => {});
   expect(response.statusCode).toBe(status);
 });
 
 test("in a codespace, the page that GitHub shows gets its answer, and no other one", () => {
   const statusOf = (headers: object) => {
     const response = { statusCode: 200, end: () => {} };
-    refuseForeign(
+    rejectCrossOrigin(
       { headers, method: "PUT", socket: { localPort: 4040 } } as never,
       response as never,
       () => {},

@@ -44,7 +44,7 @@ export function localApiPlugin(root: string): Plugin {
       server.watcher.add([exercisePath(root), report]);
       const onReport = (file: string) => file === report && server.ws.send("workbook:report", {});
       server.watcher.on("add", onReport).on("change", onReport);
-      server.middlewares.use(refuseForeign);
+      server.middlewares.use(rejectCrossOrigin);
       server.middlewares.use(files(root));
       server.middlewares.use(ownQuestions(root));
     },
@@ -61,15 +61,15 @@ export function localApiPlugin(root: string): Plugin {
 }
 
 /** Where GitHub shows what listens on a port of a codespace, in which a class can open the handout; undefined elsewhere. */
-export function forwardedHost(port: number | undefined): string | undefined {
+export function getForwardedHost(port: number | undefined): string | undefined {
   const { CODESPACE_NAME: name, GITHUB_CODESPACES_PORT_FORWARDING_DOMAIN: domain } = process.env;
   return name && domain ? `${name}-${port}.${domain}` : undefined;
 }
 
 /** Answers only the book's own pages: any other site that the reader visits could ask this machine as well. */
-export const refuseForeign: Connect.NextHandleFunction = (request, response, next) => {
+export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response, next) => {
   const { host = "", origin } = request.headers;
-  const forwarded = forwardedHost(request.socket?.localPort);
+  const forwarded = getForwardedHost(request.socket?.localPort);
   const site = request.headers["sec-fetch-site"];
   const isLink = request.headers["sec-fetch-mode"] === "navigate" && request.method === "GET";
   const isOurs =
@@ -111,7 +111,7 @@ function files(root: string): Connect.NextHandleFunction {
       }
       const [, worked = "", whose = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
       if (worked !== "") {
-        const layers = layersOf(root, worked, whose);
+        const layers = findOverlay(root, worked, whose);
         return answer(layers ? compile(worked, layers) : null);
       }
       const [, slug = "", file] = /^\/exercises\/(\d\d-[\w-]+)(?:\.json|\/([\w-]+\.ts))$/.exec(url) ?? [];
@@ -150,7 +150,7 @@ function ownQuestions(root: string): Connect.NextHandleFunction {
 }
 
 /** `exercises`, `solutions` or `wrong/NAME`. A handout has no solutions. */
-export function layersOf(root: string, slug: string, whose: string): Overlay | undefined {
+export function findOverlay(root: string, slug: string, whose: string): Overlay | undefined {
   const [kind = "", name] = whose.split("/");
   if (!isFolder(join(root, name ? "solutions" : kind, slug))) return undefined;
   return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];

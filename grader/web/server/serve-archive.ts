@@ -7,7 +7,7 @@ import { statePath } from "../../course/paths.ts";
 import { localApiPlugin } from "./local-api.ts";
 
 /** How Vite serves the book of a handout: its files as they were built, and beside them what the reader writes. */
-export function servesPacked(root: string): InlineConfig {
+export function createArchiveServerConfig(root: string): InlineConfig {
   const packed = readFileSync(join(root, bookArchiveFile));
   const books = statePath(root, "books");
   const folder = join(books, createHash("sha256").update(packed).digest("hex").slice(0, 12));

@@ -1,21 +1,21 @@
 import { el } from "./dom.ts";
-import { type Band, bandsOf } from "./faults.ts";
-import { Layout, rowHeight } from "./layout.ts";
+import { bandsOf, type FaultBand } from "./faults.ts";
+import { DiagramLayout, rowHeight } from "./layout.ts";
 import { DiagramLayer } from "./scene.ts";
-import type { View } from "./view-state.ts";
+import type { ViewState } from "./view-state.ts";
 
-/** How far beyond what is seen is drawn, in pixels: a scroll within it costs nothing. */
+/** The margin rendered outside the viewport, in pixels. Scrolling within it needs no redraw. */
 const beyond = 500;
 
 /** The space-time diagram: a lane for everyone, time going down, and of it what is seen. */
-export class Diagram {
+export class SpaceTimeDiagram {
   readonly element: HTMLElement;
-  readonly #view: View;
+  readonly #view: ViewState;
   readonly #heads = el("div", { class: "heads" });
   readonly #field = el("div", { class: "field", "aria-hidden": "true" });
   readonly #scroller: HTMLElement;
-  readonly #bands: readonly Band[];
-  #layout: Layout;
+  readonly #bands: readonly FaultBand[];
+  #layout: DiagramLayout;
   #scene: DiagramLayer;
   /** What is seen now: to ask the browser for it would cost a layout. */
   #top = 0;
@@ -23,10 +23,10 @@ export class Diagram {
   /** What is drawn now, from and to. */
   #drawn: [number, number] = [0, -1];
 
-  constructor(view: View) {
+  constructor(view: ViewState) {
     this.#view = view;
     this.#bands = bandsOf(view.model);
-    this.#layout = new Layout(view, 800);
+    this.#layout = new DiagramLayout(view, 800);
     this.#scene = new DiagramLayer(view, this.#layout, this.#bands);
     this.#scroller = el(
       "div",
@@ -35,8 +35,7 @@ export class Diagram {
         id: "diagram",
         tabindex: 0,
         role: "group",
-        "aria-label":
-          "Space-time diagram. Step through its events with the arrow keys; they are told as you go.",
+        "aria-label": "Space-time diagram. Use the arrow keys to step through its events.",
         scroll: () => this.#onScroll(),
         click: (event) => this.#onClick(event as MouseEvent),
       },
@@ -72,7 +71,7 @@ export class Diagram {
     // What the reader looks at stays where it is.
     const anchor = this.#height > 0 ? this.#inSight() : -1;
     const offset = anchor < 0 ? 0 : this.#layout.y(anchor) - scrollTop;
-    this.#layout = new Layout(this.#view, clientWidth);
+    this.#layout = new DiagramLayout(this.#view, clientWidth);
     this.#scene = new DiagramLayer(this.#view, this.#layout, this.#bands);
     this.#view.zoom = this.#layout.zoom;
     this.#field.style.height = `${this.#layout.height}px`;
@@ -84,7 +83,7 @@ export class Diagram {
     this.#redraw();
   }
 
-  /** The chosen event or, if there is none, the one in the middle; −1 if there is no event. */
+  /** The selected event. */
   #inSight(): number {
     const { selected } = this.#view;
     return selected >= 0 ? selected : this.#scene.eventAt(this.#top + this.#height / 2);

@@ -8,7 +8,7 @@ interface Attributes {
   readonly [name: string]: string | number | boolean | undefined | ((event: Event) => void);
 }
 
-/** An element with these attributes and children. Functions are listeners; `undefined` and `false` are left out. */
+/** An element with these attributes and children. Functions are listeners; `undefined` and `false` are omitted. */
 export function el<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
@@ -46,7 +46,7 @@ export function visible(text: string): string {
 const hidden =
   /(?!\n)[\p{Cc}\u00ad\u061c\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff\p{Surrogate}]/gu;
 
-/** On one line, and cut short if it's long. */
+/** On one line, and truncated if it's long. */
 export function short(text: string, longest = 400): string {
   const line = text.replaceAll("\n", "⏎");
   return line.length <= longest ? line : `${line.slice(0, longest - 1)}…`;

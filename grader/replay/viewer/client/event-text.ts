@@ -1,17 +1,17 @@
 import type { DiskWrite } from "#lib/sim";
 import { formatMessage, formatValue, type TraceRow } from "#lib/trace";
 import { short } from "./dom.ts";
-import type { EventRow, Model } from "./model.ts";
+import type { EventRow, ViewerModel } from "./model.ts";
 
 /** An event in words: "c1 → n1", "Put", "key = x, value = 7", "writes x = 7, syncs". */
-export interface Words {
+export interface EventText {
   readonly who: string;
   readonly name: string;
   readonly what: string;
   readonly note: string;
 }
 
-export function wordsOf(model: Model, event: EventRow): Words {
+export function wordsOf(model: ViewerModel, event: EventRow): EventText {
   const { row } = event;
   const { kind, actor, peer = "", note = "" } = row;
   const did = event.effects.flatMap((effect) => doneBy(effect) ?? []).join(", ");
@@ -48,14 +48,14 @@ function messageWords(message: unknown): { name: string; what: string } {
   };
 }
 
-/** What a handler did besides sending. */
+/** Summarizes a handler's effects other than sending messages. */
 function doneBy(row: TraceRow): string | undefined {
   if (row.kind === "sync") return "syncs";
   if (row.kind === "log") return `says "${short(row.note ?? "", 120)}"`;
   return row.kind === "write" ? writeWords(row.payload as DiskWrite).join(" ") : undefined;
 }
 
-/** What one write does, in two parts: "writes" and "x = 7". */
+/** Describes a disk write as a verb and an object, such as "writes" and "x = 7". */
 export function writeWords(change: DiskWrite): readonly [verb: string, what: string] {
   switch (change.write) {
     case "set":
@@ -83,7 +83,7 @@ function cells(written: object): string {
 }
 
 /** One sentence, for those who listen. */
-export function sentenceOf(model: Model, event: EventRow): string {
+export function sentenceOf(model: ViewerModel, event: EventRow): string {
   const { who, name, what, note } = wordsOf(model, event);
   const place = `Event ${model.numberOf(event.index)} at ${event.row.ms} ms`;
   return `${place}: ${[who.replace(/[→⇢]/, "to"), name, what, note && `(${note})`].filter(Boolean).join(" ")}`;

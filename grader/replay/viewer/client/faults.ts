@@ -1,7 +1,7 @@
-import type { Model } from "./model.ts";
+import type { ViewerModel } from "./model.ts";
 
 /** A time in which something was wrong with some of the lanes. */
-export interface Band {
+export interface FaultBand {
   readonly kind: "down" | "still" | "cut" | "slow";
   readonly lanes: readonly number[];
   /** Its beginning: an event. Its end: an event, or a time. */
@@ -10,22 +10,22 @@ export interface Band {
   readonly text: string;
 }
 
-/** What the nemesis writes when it begins something that lasts, and who it is about. */
-const lasting: readonly (readonly [Band["kind"], RegExp])[] = [
+/** Patterns for the trace notes that start a lasting fault. They capture the affected nodes and the duration. */
+const lasting: readonly (readonly [FaultBand["kind"], RegExp])[] = [
   ["cut", /^a partition: (.+) \| .+, for (\d+) ms$/],
   ["cut", /^(.+?) cannot reach (?:each other|.+), for (\d+) ms$/],
   ["still", /^(.+) stands still for (\d+) ms$/],
   ["slow", /^what comes to (.+) takes \d+ ms longer, for (\d+) ms$/],
 ];
 
-/** Where lanes are down, cut off, slow, or stand still. */
-export function bandsOf(model: Model): Band[] {
-  const bands: Band[] = [];
+/** Returns the intervals during which a lane is down, partitioned, slow or paused. */
+export function bandsOf(model: ViewerModel): FaultBand[] {
+  const bands: FaultBand[] = [];
   const healed = model.events.find(
     ({ row }) => row.kind === "fault" && row.note?.startsWith("the faults end"),
   );
   const down = new Map<number, number>();
-  const comesUp = (lane: number, end: Band["end"]) => {
+  const comesUp = (lane: number, end: FaultBand["end"]) => {
     const start = down.get(lane);
     down.delete(lane);
     if (start !== undefined) bands.push({ kind: "down", lanes: [lane], start, end, text: "down" });
@@ -47,7 +47,7 @@ export function bandsOf(model: Model): Band[] {
   return bands;
 }
 
-function lastingBand(model: Model, note: string, ms: number) {
+function lastingBand(model: ViewerModel, note: string, ms: number) {
   for (const [kind, shape] of lasting) {
     const [, who = "", forMs] = shape.exec(note) ?? [];
     if (forMs === undefined) continue;

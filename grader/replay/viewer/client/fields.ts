@@ -1,11 +1,11 @@
 import { counted, el } from "./dom.ts";
-import type { Field } from "./node-state.ts";
+import type { NodeStateField } from "./node-state.ts";
 
-/** What changed first, with its sign; the rest folded if it is much. */
-export function fieldsView(fields: readonly Field[]): HTMLElement {
+/** Renders changed fields first, and collapses the unchanged ones if there are many. */
+export function fieldsView(fields: readonly NodeStateField[]): HTMLElement {
   const changed = fields.filter(({ before, after }) => before !== after);
   const same = fields.filter(({ before, after }) => before === after);
-  const list = (some: readonly Field[]) => el("dl", { class: "fields" }, ...some.flatMap(fieldView));
+  const list = (some: readonly NodeStateField[]) => el("dl", { class: "fields" }, ...some.flatMap(fieldView));
   if (changed.length === 0 && same.length <= 12) return list(same);
   const words = changed.length === 0 ? counted(same.length, "field") : `${same.length} unchanged`;
   const rest = el("details", {}, el("summary", {}, words), list(same));
@@ -13,7 +13,7 @@ export function fieldsView(fields: readonly Field[]): HTMLElement {
   return el("div", {}, changed.length > 0 && list(changed), same.length > 0 && rest);
 }
 
-function fieldView({ name, before, after }: Field): HTMLElement[] {
+function fieldView({ name, before, after }: NodeStateField): HTMLElement[] {
   if (before === after) return [el("dt", {}, name), el("dd", {}, longView(after ?? ""))];
   const row = (sign: string, text: HTMLElement) =>
     el("dd", { class: sign }, el("span", { class: "sign" }, sign), text);
@@ -29,7 +29,7 @@ function fieldView({ name, before, after }: Field): HTMLElement[] {
   ];
 }
 
-/** How many signs are the same at the beginning and at the end of two texts, words kept whole. */
+/** Returns the lengths of the common prefix and suffix of two strings, without splitting words. */
 function sameEnds(a: string, b: string): [number, number] {
   const most = Math.min(a.length, b.length);
   let start = 0;

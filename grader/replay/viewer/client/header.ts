@@ -1,27 +1,27 @@
 import { counted, el } from "./dom.ts";
-import type { Model } from "./model.ts";
-import type { View } from "./view-state.ts";
+import type { ViewerModel } from "./model.ts";
+import type { ViewState } from "./view-state.ts";
 
-/** The top of the page: what fell, what it depends on, and how to see it again. */
-export function headView(model: Model): HTMLElement {
-  const { part, test, claim, message, replay } = model.data;
+/** Renders the page header: the violated invariant, the injected faults and the replay command. */
+export function headView(model: ViewerModel): HTMLElement {
+  const { part, test, invariant, message, replay } = model.data;
   return el(
     "header",
     { class: "top" },
     el("p", { class: "place" }, el("b", {}, part), ` ${test}`),
-    el("h1", {}, el("span", { class: "fell" }, "Invariant violated: "), claim),
+    el("h1", {}, el("span", { class: "violated" }, "Invariant violated: "), invariant),
     el("p", { class: "happened" }, message),
-    el("div", { class: "why" }, deviationsView(model), replay === "" ? undefined : replayView(replay)),
+    el("div", { class: "why" }, renderFaults(model), replay === "" ? undefined : replayView(replay)),
   );
 }
 
-function deviationsView({ data: { deviations }, rows }: Model): HTMLElement {
-  if (deviations.length === 0) {
-    const isCalm = rows.every(({ kind }) => kind !== "crash" && kind !== "lost" && kind !== "fault");
-    const why = isCalm ? "Nothing went wrong around it" : "The scenario itself places what goes wrong";
-    return el("section", { class: "deviations" }, el("h2", {}, why));
+function renderFaults({ data: { faults }, rows }: ViewerModel): HTMLElement {
+  if (faults.length === 0) {
+    const isFaultFree = rows.every(({ kind }) => kind !== "crash" && kind !== "lost" && kind !== "fault");
+    const why = isFaultFree ? "No injected faults" : "All faults are scripted by the scenario";
+    return el("section", { class: "faults" }, el("h2", {}, why));
   }
-  const [first, rest] = [deviations.slice(0, 6), deviations.slice(6)];
+  const [first, rest] = [faults.slice(0, 6), faults.slice(6)];
   const lines = (sentences: readonly string[]) => sentences.map((sentence) => el("li", {}, sentence));
   const more = el(
     "details",
@@ -35,8 +35,8 @@ function deviationsView({ data: { deviations }, rows }: Model): HTMLElement {
   });
   return el(
     "section",
-    { class: "deviations" },
-    el("h2", {}, counted(deviations.length, "injected fault")),
+    { class: "faults" },
+    el("h2", {}, counted(faults.length, "injected fault")),
     el("ol", {}, ...lines(first)),
     rest.length > 0 && more,
   );
@@ -46,15 +46,10 @@ function replayView(replay: string): HTMLElement {
   const command = `npm run replay -- '${replay}'`;
   const code = el("code", {}, command);
   const button = el("button", { type: "button", click: () => copy(command, code, button) }, "copy");
-  return el(
-    "section",
-    { class: "replay" },
-    el("h2", {}, "The same run again"),
-    el("p", {}, code, " ", button),
-  );
+  return el("section", { class: "replay" }, el("h2", {}, "Replay"), el("p", {}, code, " ", button));
 }
 
-/** Where a page may not write to the clipboard, the text is selected: one key is left to press. */
+/** Copies the text to the clipboard. If that isn't permitted, selects it so the user can copy it. */
 async function copy(text: string, code: HTMLElement, button: HTMLElement): Promise<void> {
   try {
     await navigator.clipboard.writeText(text);
@@ -68,11 +63,11 @@ async function copy(text: string, code: HTMLElement, button: HTMLElement): Promi
   }, 2000);
 }
 
-/** The run in words, for screen readers, for paper, and for all other readers. A click on a line shows its event. */
-export function storyView(view: View): HTMLElement | undefined {
-  const { story, knew } = view.model.data;
-  if (story.length === 0) return undefined;
-  const lines = story.map((line) => {
+/** Renders the failure trace as a list. Clicking a line selects its event in the diagram. */
+export function renderFailureTrace(view: ViewState): HTMLElement | undefined {
+  const { trace, finalStates } = view.model.data;
+  if (trace.length === 0) return undefined;
+  const lines = trace.map((line) => {
     const event = eventOf(view.model, line);
     const text = el("span", {}, line);
     if (event < 0) return el("li", {}, text);
@@ -80,21 +75,21 @@ export function storyView(view: View): HTMLElement | undefined {
   });
   return el(
     "section",
-    { class: "story" },
-    el("h2", {}, "The story"),
+    { class: "failure-trace" },
+    el("h2", {}, "Failure trace"),
     el("ol", {}, ...lines),
-    knew.length > 0 && el("h2", {}, "What the nodes knew in the end"),
-    knew.length > 0 && el("ul", {}, ...knew.map((line) => el("li", {}, line))),
+    finalStates.length > 0 && el("h2", {}, "Final node state"),
+    finalStates.length > 0 && el("ul", {}, ...finalStates.map((line) => el("li", {}, line))),
   );
 }
 
-function go(view: View, event: number): void {
+function go(view: ViewState, event: number): void {
   view.reveal(event);
   document.getElementById("diagram")?.scrollIntoView({ block: "nearest" });
 }
 
 /** The event that a line tells of: the one at its time, between the same two; −1 if that is not certain. */
-function eventOf({ events }: Model, line: string): number {
+function eventOf({ events }: ViewerModel, line: string): number {
   const [, time, rest = ""] = /^\s*\d+\s+(\d+) ms\s\s(.*)$/s.exec(line) ?? [];
   if (time === undefined) return -1;
   const ms = Number(time);
@@ -107,7 +102,7 @@ function eventOf({ events }: Model, line: string): number {
     if (kind === "lost") return rest.startsWith(`${peer} ⇢ ${actor} `) && isNamed;
     if (kind === "timer") return rest.startsWith(`${actor} `) && rest.includes(" timer ");
     if (kind === "crash" || kind === "restart") return rest.startsWith(`${actor} `) && rest.includes(kind);
-    // A story puts faults in its own words.
+    // The failure trace words faults differently from the trace rows.
     if (kind === "fault") return rest.trimStart().startsWith("✗") && !rest.includes(" ⇢ ");
     return kind === "violation" && rest.includes(row.note ?? "");
   });

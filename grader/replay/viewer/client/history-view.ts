@@ -1,13 +1,13 @@
-import type { Bar } from "../data.ts";
+import type { OperationBar } from "../data.ts";
 import { counted, el } from "./dom.ts";
-import type { Model } from "./model.ts";
-import type { View } from "./view-state.ts";
+import type { ViewerModel } from "./model.ts";
+import type { ViewState } from "./view-state.ts";
 
 /** As many operations are drawn, the last ones. */
 const most = 1500;
 
-/** What the clients saw: a bar for each operation, from its call to its answer. */
-export function clientsView(view: View): HTMLElement | undefined {
+/** Renders the client history, with one bar per operation from request to response. */
+export function clientsView(view: ViewState): HTMLElement | undefined {
   const all = view.model.data.operations;
   if (all.length === 0) return undefined;
   const drawn = all.filter((bar, i) => bar.isWitness || i >= all.length - most);
@@ -28,26 +28,26 @@ export function clientsView(view: View): HTMLElement | undefined {
   const leftOut = all.length - drawn.length;
   return el(
     "section",
-    { class: "clients", "aria-label": "What the clients saw" },
-    el("h2", {}, "What the clients saw"),
+    { class: "clients", "aria-label": "Client history" },
+    el("h2", {}, "Client history"),
     el(
       "p",
       { class: "about" },
       legend(drawn),
-      leftOut > 0 && ` The first ${counted(leftOut, "operation")} are left out.`,
+      leftOut > 0 && ` The first ${counted(leftOut, "operation")} are omitted.`,
     ),
     el("div", { class: "scroll" }, board),
   );
 }
 
-function legend(bars: readonly Bar[]): string {
-  const has = (outcome: Bar["outcome"]) => bars.some((bar) => bar.outcome === outcome);
+function legend(bars: readonly OperationBar[]): string {
+  const has = (outcome: OperationBar["outcome"]) => bars.some((bar) => bar.outcome === outcome);
   const pieces = [
-    "A bar runs from the call to the answer",
+    "A bar runs from the request to the response",
     has("fail") && "hatched: it did not happen",
     has("info") && "dashed: it is unknown whether it happened",
-    has("open") && "open to the right: no answer by the end",
-    bars.some(({ isWitness }) => isWitness) && "◆: it shows what is wrong",
+    has("open") && "open to the right: no response by the end",
+    bars.some(({ isWitness }) => isWitness) && "◆: part of the witness",
   ];
   return `${pieces.filter(Boolean).join("; ")}.`;
 }
@@ -57,7 +57,7 @@ class Scale {
   readonly width: number;
   readonly #places = new Map<number, number>();
 
-  constructor(bars: readonly Bar[]) {
+  constructor(bars: readonly OperationBar[]) {
     const times = new Set(bars.flatMap(({ invokedMs, returnedMs }) => [invokedMs, returnedMs ?? invokedMs]));
     for (const ms of [...times].sort((a, b) => a - b)) this.#places.set(ms, this.#places.size);
     this.width = 36 * (this.#places.size + 1);
@@ -69,7 +69,7 @@ class Scale {
   }
 }
 
-function lineView(view: View, name: string, bars: readonly Bar[], scale: Scale): HTMLElement {
+function lineView(view: ViewState, name: string, bars: readonly OperationBar[], scale: Scale): HTMLElement {
   const ends: number[] = [];
   const buttons = bars.map((bar) => {
     const [start, end] = [scale.at(bar.invokedMs), scale.at(bar.returnedMs)];
@@ -90,18 +90,22 @@ function lineView(view: View, name: string, bars: readonly Bar[], scale: Scale):
   return el("div", { class: "line-of-client" }, el("span", { class: "name" }, name), track);
 }
 
-function barView(view: View, bar: Bar, at: { start: number; end: number; level: number }): HTMLButtonElement {
+function barView(
+  view: ViewState,
+  bar: OperationBar,
+  at: { start: number; end: number; level: number },
+): HTMLButtonElement {
   const { input, output, outcome, invokedMs, returnedMs, isWitness, process } = bar;
   const words = `${isWitness ? "◆ " : ""}${input}${output === "" ? "" : ` → ${output}`}`;
-  const until = returnedMs === undefined ? "no answer" : `${outcome} at ${returnedMs} ms`;
+  const until = returnedMs === undefined ? "no response" : `${outcome} at ${returnedMs} ms`;
   const button = el(
     "button",
     {
       type: "button",
       class: `bar ${outcome}${isWitness ? " witness" : ""}`,
       tabindex: -1,
-      title: `${process}: ${words}, asked at ${invokedMs} ms, ${until}`,
-      "aria-label": `${process}: ${words}, asked at ${invokedMs} ms, ${until}${isWitness ? ", shows what is wrong" : ""}`,
+      title: `${process}: ${words}, invoked at ${invokedMs} ms, ${until}`,
+      "aria-label": `${process}: ${words}, invoked at ${invokedMs} ms, ${until}${isWitness ? ", part of the witness" : ""}`,
       click: () => choose(view, bar),
     },
     words,
@@ -124,7 +128,7 @@ function stepAmong(buttons: readonly HTMLButtonElement[], event: KeyboardEvent):
 }
 
 /** Lights what happened to the client between call and answer, and goes to its beginning. */
-function choose(view: View, bar: Bar): void {
+function choose(view: ViewState, bar: OperationBar): void {
   const { model } = view;
   const lit = eventsOf(model, bar);
   const first = lit.indexOf(1);
@@ -133,7 +137,7 @@ function choose(view: View, bar: Bar): void {
   document.getElementById("diagram")?.scrollIntoView({ block: "nearest" });
 }
 
-function eventsOf({ events }: Model, { process, invokedMs, returnedMs }: Bar): Uint8Array {
+function eventsOf({ events }: ViewerModel, { process, invokedMs, returnedMs }: OperationBar): Uint8Array {
   const lit = new Uint8Array(events.length);
   const isOfClient = (name: string | undefined) => name === process || name === `${process}'s app`;
   for (const { index, row, effects } of events) {

@@ -57,7 +57,7 @@ function textPiece(text: string, label: HTMLElement | undefined): HTMLElement {
   );
 }
 
-/** What is inside is made when it is opened: it may be long. */
+/** Creates a collapsed section. Its content may be large, so it is rendered only when opened. */
 function folded(summary: readonly (HTMLElement | undefined)[], inside: () => HTMLElement): HTMLElement {
   const details = el("details", {
     toggle: () => {

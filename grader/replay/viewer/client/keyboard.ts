@@ -1,24 +1,29 @@
 import { el } from "./dom.ts";
-import { clear, type Toolbar } from "./toolbar.ts";
-import type { View } from "./view-state.ts";
+import { clear, type ViewerToolbar } from "./toolbar.ts";
+import type { ViewState } from "./view-state.ts";
 
 type Keys = readonly (readonly [keys: readonly string[], label: string, does: string, act: () => void])[];
 
 /** Everything that can be done without a mouse. */
-export function keysOf(view: View, { search }: Toolbar, help: () => void): Keys {
+export function keysOf(view: ViewState, { search }: ViewerToolbar, help: () => void): Keys {
   return [
-    [["ArrowRight", "ArrowDown", "j"], "→ ↓ j", "one event on", () => view.step(1)],
-    [["ArrowLeft", "ArrowUp", "k"], "← ↑ k", "one event back", () => view.step(-1)],
-    [["n"], "n", "on in the same lane", () => view.stepInLane(1)],
-    [["p"], "p", "back in the same lane", () => view.stepInLane(-1)],
-    [["Home"], "Home", "the first event", () => view.end("first")],
-    [["End"], "End", "the last event", () => view.end("last")],
-    [["v"], "v", "where the promise is broken", () => view.reveal(view.model.violation)],
-    [["t"], "t", "by event, or by time", () => view.setMode(view.mode === "time" ? "events" : "time")],
-    [["+", "="], "+", "by time: more room for a ms", () => view.setMode("time", view.zoom * 2)],
-    [["-"], "−", "by time: less room for a ms", () => view.setMode("time", view.zoom / 2)],
+    [["ArrowRight", "ArrowDown", "j"], "→ ↓ j", "next event", () => view.step(1)],
+    [["ArrowLeft", "ArrowUp", "k"], "← ↑ k", "previous event", () => view.step(-1)],
+    [["n"], "n", "next event in this lane", () => view.stepInLane(1)],
+    [["p"], "p", "previous event in this lane", () => view.stepInLane(-1)],
+    [["Home"], "Home", "first event", () => view.end("first")],
+    [["End"], "End", "last event", () => view.end("last")],
+    [["v"], "v", "go to the violation", () => view.reveal(view.model.violation)],
+    [
+      ["t"],
+      "t",
+      "switch between event and time layout",
+      () => view.setMode(view.mode === "time" ? "events" : "time"),
+    ],
+    [["+", "="], "+", "zoom in on time", () => view.setMode("time", view.zoom * 2)],
+    [["-"], "−", "zoom out on time", () => view.setMode("time", view.zoom / 2)],
     [["/"], "/", "filter", () => search.focus()],
-    [["Escape"], "Esc", "show everything again; then choose nothing", () => clear(view, search)],
+    [["Escape"], "Esc", "clear the filter, then the selection", () => clear(view, search)],
     [["?"], "?", "this help", help],
   ];
 }
@@ -44,14 +49,14 @@ export function listen(keys: Keys, search: HTMLInputElement): void {
 
 const signs: readonly (readonly [string, string])[] = [
   ["●", "a message arrives"],
-  ["◆", "a timer runs out"],
-  ["▼", "a node starts, or starts again"],
-  ["✗", "a crash; at the end of a broken arrow, a loss; in red, a broken promise"],
+  ["◆", "a timer fires"],
+  ["▼", "a node starts or restarts"],
+  ["✗", "a crash; on an arrow, a lost message; in red, an invariant violation"],
   ["■", "another fault: the row says which"],
-  ["□ beside a sign", "its handler wrote to the disk; full: and synced"],
+  ["□ next to an event", "its handler wrote to disk; filled: and synced"],
   ["□ on an arrow", "the message took longer than most"],
-  ["- - - an arrow", "a copy of a message"],
-  ["a band on a lane", "cut off from others; in a frame: stands still; dashed: slow; dotted: down"],
+  ["- - - an arrow", "a duplicate message"],
+  ["a band on a lane", "partitioned; outlined: paused; dashed: slow; dotted: down"],
 ];
 
 /** A dialog with the keys and the signs. */
@@ -60,7 +65,7 @@ export function helpView(keys: Keys): HTMLDialogElement {
     el("dl", {}, ...rows.flatMap(([sign, means]) => [el("dt", {}, sign), el("dd", {}, means)]));
   const dialog = el(
     "dialog",
-    { class: "help", "aria-label": "Keys and signs" },
+    { class: "help", "aria-label": "Keys and symbols" },
     el("h2", {}, "Keys"),
     list(keys.map(([, label, does]) => [label, does])),
     el("h2", {}, "Signs"),

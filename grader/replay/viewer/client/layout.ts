@@ -1,5 +1,5 @@
 import type { EventRow } from "./model.ts";
-import type { View } from "./view-state.ts";
+import type { ViewState } from "./view-state.ts";
 
 /** The height of a row, and of what is left free above the first one. */
 export const rowHeight = 24;
@@ -7,8 +7,8 @@ const above = 20;
 /** Browsers know no element that is much higher. */
 const highest = 15_000_000;
 
-/** Where everything is, in pixels. */
-export class Layout {
+/** The pixel positions of the diagram's lanes and events. */
+export class DiagramLayout {
   readonly height: number;
   /** More than there is room for, if there are very many lanes. */
   readonly width: number;
@@ -23,12 +23,12 @@ export class Layout {
   /** By event: its middle. A hidden event lies between those around it. */
   readonly #y: Float64Array;
   readonly #isShown: Uint8Array;
-  readonly #view: View;
+  readonly #view: ViewState;
   /** By lane: its place among those that are shown, −1 for the others. */
   readonly #places: Int32Array;
   readonly #pixelsPerMs: number;
 
-  constructor(view: View, width: number) {
+  constructor(view: ViewState, width: number) {
     const { lanes, events } = view.model;
     this.#view = view;
     this.#isShown = new Uint8Array(events.length);
@@ -107,23 +107,23 @@ export class Layout {
   }
 }
 
-/** So many events may be in sight at once. */
-const mostInSight = 600;
+/** The maximum number of events in the viewport at once. */
+const maxVisibleEvents = 600;
 const tallScreen = 2000;
 
 /**
  * How many pixels a ms has: usually, so that two moments in which something happens are mostly a row apart; and at least, so
  * that no screen has so many events that drawing them takes a while.
  */
-function scales({ model, shown }: View): [usual: number, least: number] {
+function scales({ model, shown }: ViewState): [usual: number, least: number] {
   const times = shown.map((event) => (model.events[event] as EventRow).row.ms);
   const gaps = times.flatMap((ms, i) =>
     i > 0 && ms > (times[i - 1] as number) ? ms - (times[i - 1] as number) : [],
   );
   gaps.sort((a, b) => a - b);
   let least = 0;
-  for (let i = mostInSight; i < times.length; i++) {
-    const spanMs = (times[i] as number) - (times[i - mostInSight] as number);
+  for (let i = maxVisibleEvents; i < times.length; i++) {
+    const spanMs = (times[i] as number) - (times[i - maxVisibleEvents] as number);
     if (spanMs > 0) least = Math.max(least, tallScreen / spanMs);
   }
   return [rowHeight / (gaps[gaps.length >> 1] ?? 1), least];

@@ -1,18 +1,20 @@
-import type { Packed } from "../serialize.ts";
-import { Diagram } from "./diagram.ts";
+import type { PackedViewerData } from "../serialize.ts";
+import { SpaceTimeDiagram } from "./diagram.ts";
 import { el } from "./dom.ts";
-import { headView, storyView } from "./header.ts";
+import { headView, renderFailureTrace } from "./header.ts";
 import { clientsView } from "./history-view.ts";
 import { helpView, keysOf, listen } from "./keyboard.ts";
-import { Model } from "./model.ts";
-import { Panel } from "./panel.ts";
+import { ViewerModel } from "./model.ts";
+import { EventPanel } from "./panel.ts";
 import { toolbar } from "./toolbar.ts";
-import { View } from "./view-state.ts";
+import { ViewState } from "./view-state.ts";
 
-const model = new Model(JSON.parse(document.getElementById("data")?.textContent ?? "") as Packed);
-const view = new View(model);
-const diagram = new Diagram(view);
-const panel = new Panel(view);
+const model = new ViewerModel(
+  JSON.parse(document.getElementById("data")?.textContent ?? "") as PackedViewerData,
+);
+const view = new ViewState(model);
+const diagram = new SpaceTimeDiagram(view);
+const panel = new EventPanel(view);
 const showHelp = () => help.showModal();
 const tools = toolbar(view, showHelp);
 const keys = keysOf(view, tools, showHelp);
@@ -30,7 +32,7 @@ document.body.append(
       el("div", { class: "work" }, tools.element, diagram.element, panel.element),
     ),
     panel.voice,
-    ...[clientsView(view), storyView(view)].filter((part) => part !== undefined),
+    ...[clientsView(view), renderFailureTrace(view)].filter((part) => part !== undefined),
   ),
   help,
 );

@@ -1,17 +1,17 @@
 import { svg } from "./dom.ts";
-import type { Band } from "./faults.ts";
-import type { Arrow, EventRow } from "./model.ts";
+import type { FaultBand } from "./faults.ts";
+import type { EventRow, MessageArrow } from "./model.ts";
 import { crossPath, diamondPath, lostAt, trianglePath } from "./shapes.ts";
 
-/** How a mark stands to what is chosen. */
-export interface Look {
+/** A mark's highlighting relative to the current selection. */
+export interface MarkState {
   /** It has nothing to do with it. */
   readonly isDim: boolean;
   /** It begins or ends in it, or is it. */
   readonly isNear: boolean;
 }
 
-export interface Ends {
+export interface ArrowEnds {
   readonly x1: number;
   readonly y1: number;
   readonly x2: number;
@@ -19,7 +19,12 @@ export interface Ends {
 }
 
 /** An arrow from a sending to an arrival: broken with a cross where it is lost, dashed if it is a copy, with a box if it is late. */
-export function arrowMark(arrow: Arrow, ends: Ends, { isDim, isNear }: Look, laneWidth: number): SVGGElement {
+export function arrowMark(
+  arrow: MessageArrow,
+  ends: ArrowEnds,
+  { isDim, isNear }: MarkState,
+  laneWidth: number,
+): SVGGElement {
   const { how, isCopy, lateMs } = arrow;
   const classes = ["arrow", how, isCopy && "copy", isDim && "dim", isNear && "near"]
     .filter(Boolean)
@@ -47,7 +52,7 @@ export function arrowMark(arrow: Arrow, ends: Ends, { isDim, isNear }: Look, lan
 
 /** From a lane to itself. */
 function selfMark(
-  { x1, y1, y2 }: Ends,
+  { x1, y1, y2 }: ArrowEnds,
   classes: string,
   hasArrived: boolean,
   laneWidth: number,
@@ -78,7 +83,7 @@ export function dotMark(
   { row, effects }: EventRow,
   x: number,
   y: number,
-  { isDim, isNear }: Look,
+  { isDim, isNear }: MarkState,
 ): SVGGElement {
   const group = svg("g", {
     class: ["dot", row.kind, isDim && "dim", isNear && "near"].filter(Boolean).join(" "),
@@ -107,7 +112,7 @@ export function dotMark(
   }
   const written = effects.some(({ kind }) => kind === "write");
   const synced = effects.some(({ kind }) => kind === "sync");
-  // A write is an open box beside the dot; once it is safe, the box is full.
+  // A write is drawn as an empty box next to the event, and a synced write as a filled one.
   if (written || synced) {
     group.append(
       svg("rect", { class: synced ? "disk safe" : "disk", x: x + 7, y: y - 3, width: 6, height: 6, rx: 1 }),
@@ -118,7 +123,7 @@ export function dotMark(
 
 /** A time in which something is wrong with a lane. Its kind shows in its edges, and is said in the row where it begins. */
 export function bandMark(
-  { kind, text }: Band,
+  { kind, text }: FaultBand,
   x: number,
   start: number,
   end: number,

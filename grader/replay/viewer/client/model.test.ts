@@ -1,28 +1,32 @@
 import { describe, expect, test } from "vitest";
-import type { Packed, PackedChange, PackedRow } from "../serialize.ts";
+import type { PackedChange, PackedRow, PackedViewerData } from "../serialize.ts";
 import { wordsOf } from "./event-text.ts";
 import { bandsOf } from "./faults.ts";
-import { Model } from "./model.ts";
+import { ViewerModel } from "./model.ts";
 import { NodeStateHistory } from "./node-state.ts";
-import { nothing, View } from "./view-state.ts";
+import { nothing, ViewState } from "./view-state.ts";
 
 const names = ["", "c1", "n1", "n2"];
 const [c1, n1, n2] = [1, 2, 3] as const;
 
-function model(rows: readonly PackedRow[], states: readonly PackedChange[] = [], eventsLeftOut = 0): Model {
+function model(
+  rows: readonly PackedRow[],
+  states: readonly PackedChange[] = [],
+  omittedEvents = 0,
+): ViewerModel {
   const lanes = names.slice(1).map((name) => ({ name, kind: "node" as const }));
   const words = {
     part: "",
     test: "",
-    claim: "",
+    invariant: "",
     message: "",
     replay: "",
-    story: [],
-    knew: [],
-    deviations: [],
+    trace: [],
+    finalStates: [],
+    faults: [],
     operations: [],
   };
-  return new Model({ ...words, names, lanes, rows, states, eventsLeftOut } satisfies Packed);
+  return new ViewerModel({ ...words, names, lanes, rows, states, omittedEvents } satisfies PackedViewerData);
 }
 
 const put = { type: "Put", key: "x", value: 7 };
@@ -148,7 +152,7 @@ test("what the nemesis does lasts as long as it says, or until the faults end", 
 });
 
 test("a filter hides what has not all of its words, and asking for a hidden event takes it away", () => {
-  const view = new View(model(rows));
+  const view = new ViewState(model(rows));
   view.setFilter({ ...nothing, words: ["put", "7"] });
   expect(view.shown).toEqual([0, 3, 5]);
   view.step(1);

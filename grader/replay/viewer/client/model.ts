@@ -1,6 +1,6 @@
 import type { TraceRow } from "#lib/trace";
-import type { Lane } from "../data.ts";
-import { isEvent, type Packed } from "../serialize.ts";
+import type { ViewerLane } from "../data.ts";
+import { isEvent, type PackedViewerData } from "../serialize.ts";
 
 /** One line of the picture: an event at a node, and what its handler did. */
 export interface EventRow {
@@ -14,8 +14,8 @@ export interface EventRow {
 }
 
 /** A message on its way. */
-export interface Arrow {
-  /** The row of its sending, −1 if that was cut off. */
+export interface MessageArrow {
+  /** The row of the send, or −1 if that row was truncated. */
   readonly send: number;
   readonly from: number;
   readonly to: number;
@@ -29,25 +29,25 @@ export interface Arrow {
 }
 
 /** The run, with everything in it found by its number. */
-export class Model {
-  readonly data: Packed;
+export class ViewerModel {
+  readonly data: PackedViewerData;
   readonly rows: readonly TraceRow[];
-  readonly lanes: readonly Lane[];
+  readonly lanes: readonly ViewerLane[];
   readonly events: readonly EventRow[];
-  readonly arrows: readonly Arrow[];
-  /** By row: the event that it is, or that it comes from; −1 if that was cut off. */
+  readonly arrows: readonly MessageArrow[];
+  /** For each row, the index of the event it belongs to, or −1 if that event was truncated. */
   readonly eventOf: Int32Array;
   /** By the row of a sending: what became of it. */
-  readonly sendings: ReadonlyMap<number, readonly Arrow[]>;
+  readonly sendings: ReadonlyMap<number, readonly MessageArrow[]>;
   /** By event: the arrow that ended in it. */
-  readonly arrivals: ReadonlyMap<number, Arrow>;
+  readonly arrivals: ReadonlyMap<number, MessageArrow>;
   /** The event to open at: the violation, or the last one. */
   readonly violation: number;
   /** By event: the one before it in its lane, −1 if there is none. */
   readonly before: Int32Array;
   readonly #lanes = new Map<string, number>();
 
-  constructor(data: Packed) {
+  constructor(data: PackedViewerData) {
     this.data = data;
     this.rows = rowsOf(data);
     const lanes = [...data.lanes];
@@ -61,7 +61,7 @@ export class Model {
     this.events = this.#findEvents();
     this.before = this.#findBefore();
     this.arrows = this.#findArrows();
-    const sendings = new Map<number, Arrow[]>();
+    const sendings = new Map<number, MessageArrow[]>();
     for (const arrow of this.arrows) sendings.set(arrow.send, [...(sendings.get(arrow.send) ?? []), arrow]);
     this.sendings = sendings;
     this.arrivals = new Map(this.arrows.filter(({ end }) => end >= 0).map((arrow) => [arrow.end, arrow]));
@@ -75,7 +75,7 @@ export class Model {
 
   /** The number that an event has, counted from the beginning of the run. */
   numberOf(event: number): number {
-    return this.data.eventsLeftOut + event + 1;
+    return this.data.omittedEvents + event + 1;
   }
 
   /**
@@ -130,8 +130,8 @@ export class Model {
     return before;
   }
 
-  #findArrows(): Arrow[] {
-    const arrows: Arrow[] = [];
+  #findArrows(): MessageArrow[] {
+    const arrows: MessageArrow[] = [];
     const usualMs = this.#usualMs();
     const arrived = new Set<number>();
     const ended = new Set<number>();
@@ -177,7 +177,7 @@ export class Model {
   }
 }
 
-function rowsOf({ rows, names }: Packed): TraceRow[] {
+function rowsOf({ rows, names }: PackedViewerData): TraceRow[] {
   const result: TraceRow[] = [];
   for (const [kind, ms, actor, cause, peer, note, payload] of rows) {
     const isArrival = kind === "message" || kind === "lost";

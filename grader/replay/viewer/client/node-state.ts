@@ -1,30 +1,30 @@
 import type { DiskWrite } from "#lib/sim";
 import type { TraceRow } from "#lib/trace";
 import type { PackedChange } from "../serialize.ts";
-import type { Model } from "./model.ts";
+import type { ViewerModel } from "./model.ts";
 
 /** One thing that a node knows, before and after an event; undefined where it is not there. */
-export interface Field {
+export interface NodeStateField {
   readonly name: string;
   readonly before: string | undefined;
   readonly after: string | undefined;
 }
 
-export interface Remembered {
-  readonly memory: readonly Field[];
-  readonly disk: readonly Field[];
+export interface NodeStateAtEvent {
+  readonly memory: readonly NodeStateField[];
+  readonly disk: readonly NodeStateField[];
   /** The writes that a crash right after the event would lose. */
   readonly unsynced: readonly DiskWrite[];
 }
 
-/** What each node remembers, at any event. */
+/** Reconstructs each node's memory and disk state at any event. */
 export class NodeStateHistory {
-  readonly #model: Model;
+  readonly #model: ViewerModel;
   readonly #changes = new Map<string, PackedChange[]>();
   /** The rows that say what becomes of writes, by who it happened to. */
   readonly #writes = new Map<string, TraceRow[]>();
 
-  constructor(model: Model) {
+  constructor(model: ViewerModel) {
     this.#model = model;
     const { states, names } = model.data;
     for (const change of states) listIn(this.#changes, names[change[1]] ?? "").push(change);
@@ -35,12 +35,12 @@ export class NodeStateHistory {
   }
 
   /** What a node knew around an event, or undefined if that was never recorded. */
-  around(actor: string, event: number): Remembered | undefined {
+  around(actor: string, event: number): NodeStateAtEvent | undefined {
     const changes = this.#changes.get(actor);
     const unsynced = this.#unsynced(actor, event);
     if (!changes && unsynced.length === 0) return undefined;
     const number = this.#model.events[event]?.row.number ?? -1;
-    const found = [new Map<string, Field>(), new Map<string, Field>()] as const;
+    const found = [new Map<string, NodeStateField>(), new Map<string, NodeStateField>()] as const;
     for (const [row, , isOnDisk, name, text] of changes ?? []) {
       if (row > number) break;
       const fields = found[isOnDisk];

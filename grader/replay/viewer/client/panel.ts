@@ -4,19 +4,19 @@ import { el, short } from "./dom.ts";
 import { sentenceOf, wordsOf, writeWords } from "./event-text.ts";
 import { fieldsView } from "./fields.ts";
 import { jsonView } from "./json.ts";
-import type { EventRow, Model } from "./model.ts";
+import type { EventRow, ViewerModel } from "./model.ts";
 import { NodeStateHistory } from "./node-state.ts";
-import type { View } from "./view-state.ts";
+import type { ViewState } from "./view-state.ts";
 
 /** Everything about the chosen event. */
-export class Panel {
-  readonly element = el("aside", { class: "panel", "aria-label": "The chosen event" });
+export class EventPanel {
+  readonly element = el("aside", { class: "panel", "aria-label": "Selected event" });
   /** Says the chosen event to those who listen. */
   readonly voice = el("p", { class: "unseen", "aria-live": "polite" });
-  readonly #view: View;
+  readonly #view: ViewState;
   readonly #memories: NodeStateHistory;
 
-  constructor(view: View) {
+  constructor(view: ViewState) {
     this.#view = view;
     this.#memories = new NodeStateHistory(view.model);
     view.onChange((change) => change === "selection" && this.#show());
@@ -26,7 +26,7 @@ export class Panel {
   #show(): void {
     const { model, selected } = this.#view;
     const event = model.events[selected];
-    this.voice.textContent = event ? sentenceOf(model, event) : "No event is chosen.";
+    this.voice.textContent = event ? sentenceOf(model, event) : "No event is selected.";
     const parts = event ? this.#parts(event) : [noneChosen()];
     // A promise breaks in the middle of something, and that is the interesting place.
     const cause =
@@ -90,7 +90,7 @@ export class Panel {
   }
 
   #effect(row: TraceRow): (HTMLElement | string)[] {
-    if (row.kind === "sync") return [word("syncs"), "what was written before is safe"];
+    if (row.kind === "sync") return [word("syncs"), "earlier writes are now durable"];
     if (row.kind === "log") return [word("says"), `"${row.note ?? ""}"`];
     if (row.kind === "write") {
       const [verb, what] = writeWords(row.payload as DiskWrite);
@@ -122,7 +122,7 @@ export class Panel {
     if (unsynced.length > 0) {
       const lines = unsynced.map((write) => el("li", {}, writeWords(write).join(" ")));
       const words = el("p", { class: "about" }, "A crash here would lose it.");
-      parts.push(section("Written, and not synced yet", el("ol", { class: "unsynced" }, ...lines), words));
+      parts.push(section("Written but not yet synced", el("ol", { class: "unsynced" }, ...lines), words));
     }
     return parts;
   }
@@ -130,15 +130,15 @@ export class Panel {
 
 const kindWords: Readonly<Record<TraceRow["kind"], string>> = {
   start: "a node starts",
-  restart: "a node starts again",
+  restart: "a node restarts",
   crash: "a crash",
   send: "a message is sent",
   message: "a message arrives",
   lost: "a message is lost",
-  timer: "a timer runs out",
+  timer: "a timer fires",
   write: "a write",
   sync: "a sync",
-  log: "a node says something",
+  log: "a log message",
   fault: "a fault",
   violation: "a violation",
 };
@@ -147,15 +147,15 @@ function noneChosen(): HTMLElement {
   return el(
     "p",
     { class: "about" },
-    "Click an event, or step with ← and →: what led to it is lit, and what it did is told here.",
+    "Click an event, or step with ← and →: its causal past is highlighted, and its effects are listed here.",
   );
 }
 
-function noteOf(model: Model, { index, row }: EventRow): string {
+function noteOf(model: ViewerModel, { index, row }: EventRow): string {
   if (row.kind !== "message") return row.note ?? "";
   const arrow = model.arrivals.get(index);
   const late = arrow?.lateMs ? `${arrow.lateMs} ms later than most messages` : "";
-  return [arrow?.isCopy ? "a copy: it had arrived before" : "", late].filter(Boolean).join("; ");
+  return [arrow?.isCopy ? "a duplicate of an earlier delivery" : "", late].filter(Boolean).join("; ");
 }
 
 function section(title: string, ...children: readonly HTMLElement[]): HTMLElement {

@@ -1,22 +1,22 @@
 import { el, grouped, svg } from "./dom.ts";
 import { wordsOf } from "./event-text.ts";
-import type { Band } from "./faults.ts";
-import { type Layout, rowHeight } from "./layout.ts";
-import { arrowMark, bandMark, dotMark, type Ends, type Look } from "./marks.ts";
-import type { Arrow, EventRow } from "./model.ts";
+import type { FaultBand } from "./faults.ts";
+import { type DiagramLayout, rowHeight } from "./layout.ts";
+import { type ArrowEnds, arrowMark, bandMark, dotMark, type MarkState } from "./marks.ts";
+import type { EventRow, MessageArrow } from "./model.ts";
 import { lostAt } from "./shapes.ts";
-import type { View } from "./view-state.ts";
+import type { ViewState } from "./view-state.ts";
 
-/** What the diagram shows in one layout, drawn piece by piece: a step must not cost more in a long run. */
+/** Draws the visible part of the diagram incrementally, so that the cost of a step is independent of run length. */
 export class DiagramLayer {
-  readonly #view: View;
-  readonly #layout: Layout;
-  readonly #bands: readonly Band[];
-  readonly #arrows: readonly { readonly arrow: Arrow; readonly ends: Ends }[];
+  readonly #view: ViewState;
+  readonly #layout: DiagramLayout;
+  readonly #bands: readonly FaultBand[];
+  readonly #arrows: readonly { readonly arrow: MessageArrow; readonly ends: ArrowEnds }[];
   /** By event: the rows that are drawn now. */
   #rows = new Map<number, HTMLElement>();
 
-  constructor(view: View, layout: Layout, bands: readonly Band[]) {
+  constructor(view: ViewState, layout: DiagramLayout, bands: readonly FaultBand[]) {
     this.#view = view;
     this.#layout = layout;
     this.#bands = bands;
@@ -69,7 +69,7 @@ export class DiagramLayer {
   }
 
   /** Where an arrow begins and ends; undefined if it leads to what is hidden. */
-  #endsOf({ from, to, start, end }: Arrow): Ends | undefined {
+  #endsOf({ from, to, start, end }: MessageArrow): ArrowEnds | undefined {
     const layout = this.#layout;
     const [a, b] = [layout.x(from), layout.x(to)];
     if (a === undefined && b === undefined) return undefined;
@@ -81,7 +81,7 @@ export class DiagramLayer {
     return { x1, y1, x2, y2 };
   }
 
-  #lookOfArrow({ start, end, how }: Arrow): Look {
+  #lookOfArrow({ start, end, how }: MessageArrow): MarkState {
     const { lit, selected } = this.#view;
     const isIn = (event: number) => event >= 0 && lit?.[event] === 1;
     const isLit = !lit || (isIn(start) && (how === "open" || isIn(end)));
@@ -130,7 +130,7 @@ export class DiagramLayer {
     return this.#layout.x(lane ?? -1);
   }
 
-  /** A row that was drawn before is only dressed anew: to make its text costs more than all else in a step. */
+  /** Existing rows are only restyled, because building a row's text is the most expensive part of a step. */
   #row(event: EventRow): HTMLElement {
     const { selected, lit } = this.#view;
     const { index, row } = event;
@@ -193,7 +193,7 @@ export class DiagramLayer {
       const dy = this.#layout.y(index) - y;
       if (dy > rowHeight) break;
       const lane = this.#xOf(model.events[index] as EventRow);
-      // Where several lie in one row, the lane decides.
+      // If several events share a row, pick by lane.
       const dx = lane === undefined || x > this.#layout.words ? 0 : Math.min(rowHeight, Math.abs(lane - x));
       const distance = Math.abs(dy) + (mode === "time" ? dx : 0);
       if (distance < best.distance) best = { index, distance };

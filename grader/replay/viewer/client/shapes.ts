@@ -1,6 +1,6 @@
 // The signs that this page shares with the runs in the book. A path lies around 0, 0.
 
-/** How much of its way a lost message is drawn. */
+/** The fraction of its path over which a lost message is drawn. */
 export const lostAt = 0.62;
 
 /** A timer runs out. */

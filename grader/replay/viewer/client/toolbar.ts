@@ -1,8 +1,8 @@
 import type { TraceRow } from "#lib/trace";
 import { counted, el, grouped } from "./dom.ts";
-import { nothing, type View } from "./view-state.ts";
+import { nothing, type ViewState } from "./view-state.ts";
 
-export interface Toolbar {
+export interface ViewerToolbar {
   readonly element: HTMLElement;
   readonly search: HTMLInputElement;
 }
@@ -16,7 +16,7 @@ const kindNames: readonly (readonly [string, readonly TraceRow["kind"][]])[] = [
 ];
 
 /** Steps, the violation, the two kinds of time, and what is shown. */
-export function toolbar(view: View, help: () => void): Toolbar {
+export function toolbar(view: ViewState, help: () => void): ViewerToolbar {
   const search = el("input", {
     type: "search",
     id: "search",
@@ -32,23 +32,23 @@ export function toolbar(view: View, help: () => void): Toolbar {
     el(
       "div",
       { class: "group" },
-      button("⇤", "the first event (Home)", () => view.end("first")),
-      button("←", "one event back (← or k)", () => view.step(-1)),
-      button("→", "one event on (→ or j)", () => view.step(1)),
-      button("⇥", "the last event (End)", () => view.end("last")),
+      button("⇤", "first event (Home)", () => view.end("first")),
+      button("←", "previous event (← or k)", () => view.step(-1)),
+      button("→", "next event (→ or j)", () => view.step(1)),
+      button("⇥", "last event (End)", () => view.end("last")),
     ),
     el(
       "div",
       { class: "group" },
-      button("↑ lane", "back in the same lane (p)", () => view.stepInLane(-1)),
-      button("↓ lane", "on in the same lane (n)", () => view.stepInLane(1)),
+      button("↑ lane", "previous event in this lane (p)", () => view.stepInLane(-1)),
+      button("↓ lane", "next event in this lane (n)", () => view.stepInLane(1)),
     ),
-    button("✗ violation", "to the broken promise (v)", () => view.reveal(view.model.violation)),
+    button("✗ violation", "go to the violation (v)", () => view.reveal(view.model.violation)),
     modeButtons(view),
     search,
     choices(view),
     countView(view),
-    button("?", "keys and signs (?)", help),
+    button("?", "keys and symbols (?)", help),
   );
   return { element, search };
 }
@@ -57,15 +57,15 @@ function button(text: string, title: string, click: () => void): HTMLButtonEleme
   return el("button", { type: "button", title, "aria-label": title, click }, text);
 }
 
-function setWords(view: View, text: string): void {
+function setWords(view: ViewState, text: string): void {
   view.setFilter({ ...view.filter, words: text.toLowerCase().split(/\s+/).filter(Boolean) });
 }
 
-function modeButtons(view: View): HTMLElement {
+function modeButtons(view: ViewState): HTMLElement {
   const events = button("by event", "a row for each event (t)", () => view.setMode("events"));
-  const time = button("by time", "as far apart as in time (t)", () => view.setMode("time"));
-  const nearer = button("+", "more room for a ms (+)", () => view.setMode("time", view.zoom * 2));
-  const farther = button("−", "less room for a ms (-)", () => view.setMode("time", view.zoom / 2));
+  const time = button("by time", "spaced in time (t)", () => view.setMode("time"));
+  const nearer = button("+", "zoom in (+)", () => view.setMode("time", view.zoom * 2));
+  const farther = button("−", "zoom out (-)", () => view.setMode("time", view.zoom / 2));
   const update = () => {
     events.setAttribute("aria-pressed", String(view.mode === "events"));
     time.setAttribute("aria-pressed", String(view.mode === "time"));
@@ -76,8 +76,8 @@ function modeButtons(view: View): HTMLElement {
   return el("div", { class: "group" }, events, time, nearer, farther);
 }
 
-/** Which lanes and which kinds of events are shown. */
-function choices(view: View): HTMLElement {
+/** Renders the checkboxes that filter by lane and by event kind. */
+function choices(view: ViewState): HTMLElement {
   const boxes: HTMLInputElement[] = [];
   const choice = (label: string, isOn: () => boolean, set: (on: boolean) => void) => {
     const box = el("input", { type: "checkbox", change: () => set(box.checked) });
@@ -133,13 +133,13 @@ function toggled<T>(hidden: ReadonlySet<T>, some: readonly T[], on: boolean): Se
   return result;
 }
 
-function countView(view: View): HTMLElement {
+function countView(view: ViewState): HTMLElement {
   const count = el("span", { class: "count", role: "status" });
   const update = () => {
     const { events, data } = view.model;
     const shown = view.shown.length;
     const all = counted(events.length, "event");
-    const cut = data.eventsLeftOut > 0 ? `; the first ${grouped(data.eventsLeftOut)} are left out` : "";
+    const cut = data.omittedEvents > 0 ? `; the first ${grouped(data.omittedEvents)} are omitted` : "";
     count.textContent = `${shown === events.length ? all : `${grouped(shown)} of ${all}`}${cut}`;
   };
   view.onChange((change) => change === "layout" && update());
@@ -148,7 +148,7 @@ function countView(view: View): HTMLElement {
 }
 
 /** Shows everything again, and chooses nothing. */
-export function clear(view: View, search: HTMLInputElement): void {
+export function clear(view: ViewState, search: HTMLInputElement): void {
   const isFiltered = view.shown.length < view.model.events.length;
   search.value = "";
   view.setFilter(nothing);

@@ -1,43 +1,43 @@
 import type { TraceRow } from "#lib/trace";
 import { formatValue } from "#lib/trace";
 import { wordsOf } from "./event-text.ts";
-import type { EventRow, Model } from "./model.ts";
+import type { EventRow, ViewerModel } from "./model.ts";
 
-export type Mode = "events" | "time";
+export type LayoutMode = "events" | "time";
 
-/** What is hidden from the picture. Numbers stay: a hidden event keeps its own. */
-export interface Filter {
+/** The criteria for hiding events. Filtering doesn't renumber the remaining events. */
+export interface EventFilter {
   /** All of these must be found in an event. */
   readonly words: readonly string[];
   readonly lanes: ReadonlySet<number>;
   readonly kinds: ReadonlySet<TraceRow["kind"]>;
 }
 
-/** What changed, so that each part of the page draws no more than it must. */
-export type Change = "selection" | "layout";
+/** The kind of change to the view, which lets listeners skip unnecessary redraws. */
+export type ViewChange = "selection" | "layout";
 
-/** What the reader has chosen: one event, what is shown, and how. */
-export class View {
-  readonly model: Model;
-  /** The chosen event, −1 for none. */
+/** The viewer's UI state: the selected event, the filter and the layout mode. */
+export class ViewState {
+  readonly model: ViewerModel;
+  /** The selected event. */
   selected = -1;
   /** By event: 1 where it belongs to the selection; undefined when nothing is chosen. */
   lit: Uint8Array | undefined;
-  mode: Mode = "events";
+  mode: LayoutMode = "events";
   /** In time: how much is a ms. */
   zoom = 1;
-  filter: Filter = { words: [], lanes: new Set(), kinds: new Set() };
+  filter: EventFilter = { words: [], lanes: new Set(), kinds: new Set() };
   /** The events that are shown, in their order. */
   shown: readonly number[];
-  readonly #listeners: ((change: Change) => void)[] = [];
+  readonly #listeners: ((change: ViewChange) => void)[] = [];
   readonly #texts: string[] = [];
 
-  constructor(model: Model) {
+  constructor(model: ViewerModel) {
     this.model = model;
     this.shown = model.events.map(({ index }) => index);
   }
 
-  onChange(listener: (change: Change) => void): void {
+  onChange(listener: (change: ViewChange) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -74,13 +74,13 @@ export class View {
     this.select(event, lit);
   }
 
-  setFilter(filter: Filter): void {
+  setFilter(filter: EventFilter): void {
     this.filter = filter;
     this.shown = this.model.events.filter((event) => this.#isShown(event)).map(({ index }) => index);
     this.#tell("layout");
   }
 
-  setMode(mode: Mode, zoom = this.zoom): void {
+  setMode(mode: LayoutMode, zoom = this.zoom): void {
     this.mode = mode;
     this.zoom = Math.min(64, Math.max(1 / 64, zoom));
     this.#tell("layout");
@@ -115,9 +115,9 @@ export class View {
     return text;
   }
 
-  #tell(change: Change): void {
+  #tell(change: ViewChange): void {
     for (const listener of this.#listeners) listener(change);
   }
 }
 
-export const nothing: Filter = { words: [], lanes: new Set(), kinds: new Set() };
+export const nothing: EventFilter = { words: [], lanes: new Set(), kinds: new Set() };

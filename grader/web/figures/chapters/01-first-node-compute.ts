@@ -53,4 +53,4 @@ function patience(work: Exercise, { baseMs }: { readonly baseMs: number }): Call
   return { times, mostMs, requestCount };
 }
 
-export const answers = { patience };
+export const computations = { patience };

@@ -1,9 +1,9 @@
 import { Dots } from "../charts/dots.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import type { Calls } from "./01-first-node-compute.ts";
 
@@ -40,10 +40,10 @@ function bookingOf({ run }: Timeline): string {
 const waits = [10, 15, 20, 30, 40, 60, 80, 120, 160, 240, 320];
 
 /** Each dot is a call, and its place the moment at which it was answered. */
-const patience = askFigure<{ readonly baseMs: number }, Calls>({
-  ask: "patience",
-  first: { baseMs: 10 },
-  orders: waits.map((baseMs) => ({ baseMs })),
+const patience = createComputedFigure<{ readonly baseMs: number }, Calls>({
+  compute: "patience",
+  initial: { baseMs: 10 },
+  inputs: waits.map((baseMs) => ({ baseMs })),
   controls: ({ baseMs }, change) => (
     <Slider
       label="Ask again after about"
@@ -66,27 +66,27 @@ const patience = askFigure<{ readonly baseMs: number }, Calls>({
       ]}
     />
   ),
-  says({ times, requestCount }) {
+  describe({ times, requestCount }) {
     const slowest = [...times].sort((a, b) => b - a)[2];
     return `${times.length} calls sent ${requestCount} requests. The slowest three took ${slowest} ms or more.`;
   },
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  "lost-message": runFigure({
+  "lost-message": createRunFigure({
     runs: {
       "a server that adds": { replay: "01/seats:1:calm" },
       "a server that remembers": { replay: "01/seats-once:1:calm" },
     },
     untilMs: 400,
-    says: seatsLeft,
-    stage: onLanes(face, ["lose"]),
+    describe: seatsLeft,
+    view: createLanesView(face, ["lose"]),
   }),
   patience,
-  "nobody-knows": runFigure({
+  "nobody-knows": createRunFigure({
     runs: { booking: { replay: "01/booking:1:calm" } },
     untilMs: 400,
-    says: bookingOf,
-    stage: onLanes(chain, ["lose"]),
+    describe: bookingOf,
+    view: createLanesView(chain, ["lose"]),
   }),
 };

@@ -154,4 +154,4 @@ function clusters(
   };
 }
 
-export const answers = { queue, scaling, plan, rates, stall, clusters };
+export const computations = { queue, scaling, plan, rates, stall, clusters };

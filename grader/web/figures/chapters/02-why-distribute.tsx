@@ -3,7 +3,7 @@ import type { Demand, Recommendation, Scaling } from "#protocol/02-why-distribut
 import { Curve } from "../charts/curve.tsx";
 import { Dots } from "../charts/dots.tsx";
 import { Plot } from "../charts/plot.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, Slider } from "../frame.tsx";
 import {
   type Clusters,
@@ -18,10 +18,10 @@ const number = (value: number) => value.toLocaleString("en-US");
 const rates = [10, 20, 30, 40, 50, 60, 70, 80, 85, 90, 93, 95];
 
 /** Each dot is a request, and its place the time that it took. */
-const busy = askFigure<{ readonly perS: number }, Queue>({
-  ask: "queue",
-  first: { perS: 50 },
-  orders: rates.map((perS) => ({ perS })),
+const busy = createComputedFigure<{ readonly perS: number }, Queue>({
+  compute: "queue",
+  initial: { perS: 50 },
+  inputs: rates.map((perS) => ({ perS })),
   controls: ({ perS }, change) => (
     <Slider
       label="The machine is busy"
@@ -44,7 +44,7 @@ const busy = askFigure<{ readonly perS: number }, Queue>({
       ]}
     />
   ),
-  says: ({ p99Ms, inSystem }) =>
+  describe: ({ p99Ms, inSystem }) =>
     `One request in a hundred takes ${p99Ms} ms or more, and ${inSystem.toFixed(1)} are in the machine on average.`,
 });
 
@@ -53,10 +53,10 @@ const crosstalks = [0.0001, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02];
 const percent = (share: number) => `${Number((100 * share).toFixed(2))} %`;
 
 /** What clusters of 1 to 32 nodes carry. */
-const scaling = askFigure<Scaling, { readonly perS: readonly number[]; readonly best: number }>({
-  ask: "scaling",
-  first: { perS: 1, contention: 0.02, crosstalk: 0.005 },
-  orders: contentions.flatMap((contention) =>
+const scaling = createComputedFigure<Scaling, { readonly perS: readonly number[]; readonly best: number }>({
+  compute: "scaling",
+  initial: { perS: 1, contention: 0.02, crosstalk: 0.005 },
+  inputs: contentions.flatMap((contention) =>
     crosstalks.map((crosstalk) => ({ perS: 1, contention, crosstalk })),
   ),
   controls: (law, change) => (
@@ -82,8 +82,8 @@ const scaling = askFigure<Scaling, { readonly perS: readonly number[]; readonly 
     return (
       <Curve
         points={perS.map((value, i) => ({ at: i + 1, share: value / top }))}
-        look="good"
-        whole={`${top} times as much as one node`}
+        className="good"
+        maxLabel={`${top} times as much as one node`}
         label="What a cluster carries, by its number of nodes"
         ticks={[
           [0, ""],
@@ -95,7 +95,7 @@ const scaling = askFigure<Scaling, { readonly perS: readonly number[]; readonly 
       />
     );
   },
-  says: ({ perS, best }) =>
+  describe: ({ perS, best }) =>
     best >= mostNodes
       ? `Even ${mostNodes} nodes are not too many.`
       : `${best} nodes carry the most: ${(perS[best - 1] ?? 0).toFixed(1)} times as much as one.`,
@@ -109,10 +109,10 @@ const needs = (dataGb: number, readsPerS: number, writesPerS: number): Demand =>
 };
 
 /** The machines that the reader's own planner recommends. */
-const stages = askFigure<Demand, Recommendation | null>({
-  ask: "plan",
-  first: needs(100_000, 2_000_000, 10_000),
-  orders: sizes.flatMap((size) => reads.flatMap((read) => writes.map((write) => needs(size, read, write)))),
+const stages = createComputedFigure<Demand, Recommendation | null>({
+  compute: "plan",
+  initial: needs(100_000, 2_000_000, 10_000),
+  inputs: sizes.flatMap((size) => reads.flatMap((read) => writes.map((write) => needs(size, read, write)))),
   controls: (demand, change) => (
     <>
       <Slider
@@ -149,7 +149,7 @@ const stages = askFigure<Demand, Recommendation | null>({
       ))}
     </div>
   ),
-  says(found) {
+  describe(found) {
     if (!found) return "No plan of these machines meets this demand.";
     const { stage, shards, copies, machine } = found.plan;
     return `You need ${pluralize(shards * copies, `${machine} machine`)}: ${pluralize(shards, "shard")} × ${pluralize(copies, "copy", "copies")}. That is stage ${stage}.`;
@@ -159,10 +159,10 @@ const stages = askFigure<Demand, Recommendation | null>({
 const buyers = [0, 10, 25, 50, 75, 100];
 
 /** The 99th percentile on one machine and on four, by the rate. */
-const cluster = askFigure<{ readonly buyPercent: number }, Latencies>({
-  ask: "rates",
-  first: { buyPercent: 10 },
-  orders: buyers.map((buyPercent) => ({ buyPercent })),
+const cluster = createComputedFigure<{ readonly buyPercent: number }, Latencies>({
+  compute: "rates",
+  initial: { buyPercent: 10 },
+  inputs: buyers.map((buyPercent) => ({ buyPercent })),
   controls: ({ buyPercent }, change) => (
     <Slider
       label="Purchases"
@@ -185,7 +185,7 @@ const cluster = askFigure<{ readonly buyPercent: number }, Latencies>({
         [300, "300"],
         [500, "500 requests a second"],
       ]}
-      heights={[
+      yTicks={[
         [10, "10 ms"],
         [20, "20 ms"],
         [30, "30 ms: one request in a hundred takes longer"],
@@ -193,7 +193,7 @@ const cluster = askFigure<{ readonly buyPercent: number }, Latencies>({
       label="The 99th percentile of the latency, by the number of requests a second"
     />
   ),
-  says(latencies) {
+  describe(latencies) {
     const first = latencies.find(({ one, four }) => four < one);
     return first
       ? `At ${Math.round(first.perS)} requests a second, four shards are faster.`
@@ -205,10 +205,10 @@ const pauses = [0, 100, 250, 500, 1_000, 1_500, 2_000];
 const connectionNames = ["1,000 connections", "1 connection"] as const;
 
 /** What two load generators see of a server that stands still. */
-const omission = askFigure<{ readonly stallMs: number; readonly connections: number }, Stall>({
-  ask: "stall",
-  first: { stallMs: 1_000, connections: 1_000 },
-  orders: [1_000, 1].flatMap((connections) => pauses.map((stallMs) => ({ stallMs, connections }))),
+const omission = createComputedFigure<{ readonly stallMs: number; readonly connections: number }, Stall>({
+  compute: "stall",
+  initial: { stallMs: 1_000, connections: 1_000 },
+  inputs: [1_000, 1].flatMap((connections) => pauses.map((stallMs) => ({ stallMs, connections }))),
   controls: (order, change) => (
     <>
       <Choices
@@ -232,14 +232,14 @@ const omission = askFigure<{ readonly stallMs: number; readonly connections: num
         { name: "ask, wait, ask", points: closed.points },
       ]}
       ticks={[0, 1, 2, 3, 4, 5].map((s) => [1_000 * s, `${s} s`])}
-      heights={[
+      yTicks={[
         [1_000, "a latency of 1 s"],
         [2_000, "2 s"],
       ]}
       label="The latency of each question, by the moment from which it counts"
     />
   ),
-  says: ({ open, closed }) =>
+  describe: ({ open, closed }) =>
     `The 99th percentile is ${number(open.p99Ms)} ms. “Ask, wait, ask” says that it is ${closed.p99Ms} ms.`,
 });
 
@@ -247,10 +247,10 @@ const changes = [1, 2, 5, 10, 20];
 const lawNames = ["measured up to 24 nodes", "measured up to 8 nodes"] as const;
 
 /** What clusters carry, and the law that the reader's own fit makes of some of them. */
-const slower = askFigure<{ readonly changePercent: number; readonly known: number }, Clusters>({
-  ask: "clusters",
-  first: { changePercent: 5, known: 8 },
-  orders: [24, 8].flatMap((known) => changes.map((changePercent) => ({ changePercent, known }))),
+const slower = createComputedFigure<{ readonly changePercent: number; readonly known: number }, Clusters>({
+  compute: "clusters",
+  initial: { changePercent: 5, known: 8 },
+  inputs: [24, 8].flatMap((known) => changes.map((changePercent) => ({ changePercent, known }))),
   controls: (order, change) => (
     <>
       <Choices
@@ -274,14 +274,14 @@ const slower = askFigure<{ readonly changePercent: number; readonly known: numbe
         { name: "your law", isLine: true, points: law },
       ]}
       ticks={[0, 8, 16, 24].map((nodes) => [nodes, nodes === 24 ? "24 nodes" : `${nodes}`])}
-      heights={[
+      yTicks={[
         [500, "500"],
         [1_000, "1,000 requests a second"],
       ]}
       label="How many requests a second a cluster carries, by its number of nodes"
     />
   ),
-  says({ measured, law }) {
+  describe({ measured, law }) {
     const [, perS] = measured.at(-1) ?? [0, 0];
     const [nodes, forecast] = law.at(-1) ?? [0, 0];
     return `With ${nodes} nodes, the cluster carries ${number(Math.round(perS))} requests a second, and your law says ${number(Math.round(forecast))}.`;

@@ -11,4 +11,4 @@ function latencies(
   return rules.map((rule) => work.writeMs(rule, 0, tripsMs));
 }
 
-export const answers = { latencies };
+export const computations = { latencies };

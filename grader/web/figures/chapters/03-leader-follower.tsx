@@ -1,18 +1,18 @@
 import type { Rule } from "#protocol/03-leader-follower";
 import { Bars } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { type LogsStyle, logOf } from "../logs.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { asLogs, onLanes } from "../run-views.tsx";
+import { type LogsStyle, readLog } from "../logs.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView, createLogsView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 
 const write: LanesStyle = {
   lanes: ["c", "n1", "n2", "n3"],
   message({ message: { type, entries, flushed } }) {
     if (type === "Write") return { text: "a = 1" };
-    if (type === "Written") return { text: "done", look: "commit" };
+    if (type === "Written") return { text: "done", className: "commit" };
     if (type === "Entries") return (entries as unknown[]).length > 0 ? { text: "entry 1" } : undefined;
     return type === "Status" && flushed !== 0 ? { text: "have it" } : undefined;
   },
@@ -47,25 +47,26 @@ const acceptedBy = ({ run }: Timeline, node: string, ms: number) =>
 const orders: LogsStyle = {
   nodes: () => servers,
   entry: (text) => ({ term: epochOf(text), text: orderOf(text) }),
-  leads(film, id, ms) {
-    const part = film.field(id, "part", ms);
+  leaderTerm(timeline, id, ms) {
+    const part = timeline.field(id, "part", ms);
     if (part === undefined) return id === "n1" ? 1 : undefined;
     return part.includes("leads") ? epochOf(part) : undefined;
   },
   // An entry is full here if the shop was told that its order is accepted.
-  sureOf(film, id, ms) {
-    const accepted = acceptedBy(film, "n1", ms);
-    return logOf(film, id, ms).filter((entry) => accepted.includes(orderOf(entry))).length;
+  commitIndex(timeline, id, ms) {
+    const accepted = acceptedBy(timeline, "n1", ms);
+    return readLog(timeline, id, ms).filter((entry) => accepted.includes(orderOf(entry))).length;
   },
 };
-const colorOf = (film: Timeline, id: string, ms: number) => {
-  const epoch = orders.leads(film, id, ms);
+const colorOf = (timeline: Timeline, id: string, ms: number) => {
+  const epoch = orders.leaderTerm(timeline, id, ms);
   return epoch === undefined || !servers.includes(id) ? "" : `t${epoch}`;
 };
 
-function whereOrdersAre(film: Timeline, ms: number): string {
-  const accepted = acceptedBy(film, "n1", ms);
-  const has = (id: string, order: string) => logOf(film, id, ms).some((entry) => orderOf(entry) === order);
+function whereOrdersAre(timeline: Timeline, ms: number): string {
+  const accepted = acceptedBy(timeline, "n1", ms);
+  const has = (id: string, order: string) =>
+    readLog(timeline, id, ms).some((entry) => orderOf(entry) === order);
   const alone = accepted.filter((order) => !has("n2", order) && !has("n3", order));
   const gone = alone.filter((order) => !has("n1", order));
   const told = `n1 has accepted ${accepted.length} orders.`;
@@ -87,10 +88,13 @@ type Trips = { readonly [follower: string]: number };
 const near: Trips = { n2: 120, n3: 50, n4: 200 };
 
 /** How long a write takes by each rule, with followers that the reader moves. */
-const distance = askFigure<{ readonly rules: readonly Rule[]; readonly tripsMs: Trips }, readonly number[]>({
-  ask: "latencies",
-  first: { rules: rules.map(([, rule]) => rule), tripsMs: near },
-  orders: [],
+const distance = createComputedFigure<
+  { readonly rules: readonly Rule[]; readonly tripsMs: Trips },
+  readonly number[]
+>({
+  compute: "latencies",
+  initial: { rules: rules.map(([, rule]) => rule), tripsMs: near },
+  inputs: [],
   controls: (order, change) =>
     Object.entries(order.tripsMs).map(([id, ms]) => (
       <Slider
@@ -104,33 +108,33 @@ const distance = askFigure<{ readonly rules: readonly Rule[]; readonly tripsMs: 
     )),
   draw: (times) => (
     <Bars
-      bars={times.map((value, i) => ({ name: rules[i]?.[0] ?? "", value, look: "t1" }))}
+      bars={times.map((value, i) => ({ name: rules[i]?.[0] ?? "", value, className: "t1" }))}
       line={{ at: 250, text: "250 ms" }}
-      most={280}
+      max={280}
     />
   ),
-  says: (times) => `If n1 waits for any two followers, a write takes ${times[2]} ms.`,
+  describe: (times) => `If n1 waits for any two followers, a write takes ${times[2]} ms.`,
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  "one-write": runFigure({
+  "one-write": createRunFigure({
     runs: {
       "n1 waits for no follower": { replay: "03/write-waits-for-none:1:calm" },
       "n1 waits for one": { replay: "03/write-waits-for-one:1:calm" },
     },
     untilMs: 200,
-    says: copies,
-    stage: onLanes(write, ["crash", "lose"]),
+    describe: copies,
+    view: createLanesView(write, ["crash", "lose"]),
   }),
   distance,
-  "lost-orders": runFigure({
+  "lost-orders": createRunFigure({
     runs: {
       "n1 waits for no follower": { replay: "03/orders-wait-for-none:1:cut(n1,200)=700" },
       "n1 waits for one": { replay: "03/orders-wait-for-one:1:cut(n1,200)=700" },
     },
     fromMs: 180,
     untilMs: 1_300,
-    says: whereOrdersAre,
-    stage: asLogs(orders, colorOf),
+    describe: whereOrdersAre,
+    view: createLogsView(orders, colorOf),
   }),
 };

@@ -79,4 +79,4 @@ function middle(values: readonly number[]): number {
   return [...values].sort((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
 }
 
-export const answers = { staleness };
+export const computations = { staleness };

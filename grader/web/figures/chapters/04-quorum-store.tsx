@@ -1,16 +1,16 @@
 import type { Sizes } from "#protocol/04-quorum-store";
 import { Curve } from "../charts/curve.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
 import type { RingStyle } from "../ring.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onRing } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import type { Staleness } from "./04-quorum-store-compute.ts";
 
 /** What a replica has of x: `a`, "deleted" or "nothing". */
-function rowOf(film: Timeline, node: string, ms: number): string {
-  const row = film.field(node, "row/x", ms);
+function rowOf(timeline: Timeline, node: string, ms: number): string {
+  const row = timeline.field(node, "row/x", ms);
   if (row === undefined) return "nothing";
   const value = /value: ("?)(.*?)\1 ?[,}]/.exec(row)?.[2] ?? "";
   return value === "null" ? "deleted" : `x = ${value}`;
@@ -21,23 +21,27 @@ const colors = new Map([
   ["x = b", "t2"],
   ["deleted", "t0"],
 ]);
-const colorOf = (film: Timeline, node: string, ms: number) => colors.get(rowOf(film, node, ms)) ?? "";
+const colorOf = (timeline: Timeline, node: string, ms: number) => colors.get(rowOf(timeline, node, ms)) ?? "";
 
 const face: RingStyle = {
-  node: (film, id, ms) => ({ look: `held ${colorOf(film, id, ms)}`, text: rowOf(film, id, ms) }),
+  node: (timeline, id, ms) => ({
+    className: `held ${colorOf(timeline, id, ms)}`,
+    text: rowOf(timeline, id, ms),
+  }),
   message({ message: { type = "" } }) {
     const kind = type.startsWith("Store") ? "append" : "vote";
     return type.endsWith("Reply") ? `${kind} reply` : type === "Store" ? `${kind} big` : kind;
   },
 };
 
-const ring = onRing(face, "stop", colorOf);
+const ring = createRingView(face, "stop", colorOf);
 
 /** Which replicas agree, and what the last read gave. */
-function copies(film: Timeline, ms: number): string {
-  const { nodes, flights } = film.run;
+function copies(timeline: Timeline, ms: number): string {
+  const { nodes, flights } = timeline.run;
   const values = new Map<string, string[]>();
-  for (const id of nodes) values.set(rowOf(film, id, ms), [...(values.get(rowOf(film, id, ms)) ?? []), id]);
+  for (const id of nodes)
+    values.set(rowOf(timeline, id, ms), [...(values.get(rowOf(timeline, id, ms)) ?? []), id]);
   const read = flights.findLast(({ message, endMs }) => message.type === "ReadReply" && endMs <= ms);
   const told = read
     ? ` ${read.from} read ${read.message.value === null ? "nothing" : `x = ${read.message.value}`}.`
@@ -51,10 +55,10 @@ function copies(film: Timeline, ms: number): string {
 const most = 5;
 
 /** N, W and R, and how many reads miss a write that was acknowledged. */
-const quorums = askFigure<Sizes, Staleness>({
-  ask: "staleness",
-  first: { n: 3, w: 1, r: 1 },
-  orders: range(1, most).flatMap((n) => range(1, n).flatMap((w) => range(1, n).map((r) => ({ n, w, r })))),
+const quorums = createComputedFigure<Sizes, Staleness>({
+  compute: "staleness",
+  initial: { n: 3, w: 1, r: 1 },
+  inputs: range(1, most).flatMap((n) => range(1, n).flatMap((w) => range(1, n).map((r) => ({ n, w, r })))),
   controls: ({ n, w, r }, change) => (
     <>
       <Slider
@@ -75,7 +79,7 @@ const quorums = askFigure<Sizes, Staleness>({
   draw: ({ points }) => (
     <Curve
       points={points.map(({ ms, stale }) => ({ at: ms, share: stale }))}
-      whole="all reads miss the write"
+      maxLabel="all reads miss the write"
       label="How many reads miss the write, by the time since it was acknowledged"
       ticks={[
         [0, "acknowledged"],
@@ -86,7 +90,7 @@ const quorums = askFigure<Sizes, Staleness>({
       ]}
     />
   ),
-  says({ points, writeMs, readMs }, { n, w, r }) {
+  describe({ points, writeMs, readMs }, { n, w, r }) {
     const stale = Math.round(100 * (points[1]?.stale ?? 0));
     const sum = `W + R is ${w + r}, which ${w + r > n ? "is more than" : "isn't more than"} N.`;
     const reads =
@@ -97,17 +101,17 @@ const quorums = askFigure<Sizes, Staleness>({
 
 export const figures: { readonly [name: string]: Figure } = {
   quorums,
-  "read-repair": runFigure({
+  "read-repair": createRunFigure({
     runs: {
       "without read repair": { replay: "04/behind:1:stop(n3,200)=500" },
       "with read repair": { replay: "04/repaired:1:stop(n3,200)=500" },
     },
     fromMs: 150,
     untilMs: 1_200,
-    says: copies,
-    stage: ring,
+    describe: copies,
+    view: ring,
   }),
-  tombstone: runFigure({
+  tombstone: createRunFigure({
     runs: {
       "a delete removes the row": {
         replay: "04/deleted:1:stop(n3,200)=500",
@@ -117,7 +121,7 @@ export const figures: { readonly [name: string]: Figure } = {
     },
     fromMs: 150,
     untilMs: 1_200,
-    says: copies,
-    stage: ring,
+    describe: copies,
+    view: ring,
   }),
 };

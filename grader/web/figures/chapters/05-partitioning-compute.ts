@@ -78,4 +78,4 @@ function orders(
   return store.shards().map(({ shard, rowCount }) => ({ rows: rowCount, hot: hot.get(shard) ?? 0 }));
 }
 
-export const answers = { places, ring, orders };
+export const computations = { places, ring, orders };

@@ -1,5 +1,5 @@
 import { Bars } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
 import type { RingView, Shards, Way } from "./05-partitioning-compute.ts";
 
@@ -15,10 +15,10 @@ interface Move {
 }
 
 /** A square for each key, in the color of its machine. Those that have just moved stand out. */
-const machines = askFigure<Move, readonly (readonly string[])[]>({
-  ask: "places",
-  first: { way: "hash mod N", counts: [7, 8] },
-  orders: ways.flatMap((way) =>
+const machines = createComputedFigure<Move, readonly (readonly string[])[]>({
+  compute: "places",
+  initial: { way: "hash mod N", counts: [7, 8] },
+  inputs: ways.flatMap((way) =>
     range(1, mostMachines - 1).flatMap((count): Move[] => [
       { way, counts: [count, count + 1] },
       { way, counts: [count + 1, count] },
@@ -56,7 +56,7 @@ const machines = askFigure<Move, readonly (readonly string[])[]>({
       </div>
     </>
   ),
-  says([old = [], now = []], { counts: [before, count] }) {
+  describe([old = [], now = []], { counts: [before, count] }) {
     const moved = now.filter((node, i) => node !== old[i]).length;
     const enough = Math.abs(count - before) / Math.max(count, before);
     const from = `From ${before} to ${count} ${count === 1 ? "machine" : "machines"}`;
@@ -68,10 +68,13 @@ const everyNode = range(1, 8).map((i) => `n${i}`);
 const pointCounts = [1, 2, 4, 8, 16, 32, 64, 128];
 
 /** The circle of hashes, each piece in its node's color, and how many keys each node has. */
-const balance = askFigure<{ readonly nodes: readonly string[]; readonly points: number }, RingView>({
-  ask: "ring",
-  first: { nodes: everyNode.slice(0, 5), points: 1 },
-  orders: pointCounts.map((points) => ({ nodes: everyNode.slice(0, 5), points })),
+const balance = createComputedFigure<
+  { readonly nodes: readonly string[]; readonly points: number },
+  RingView
+>({
+  compute: "ring",
+  initial: { nodes: everyNode.slice(0, 5), points: 1 },
+  inputs: pointCounts.map((points) => ({ nodes: everyNode.slice(0, 5), points })),
   controls: ({ nodes, points }, change) => (
     <Slider
       label="Points a node"
@@ -96,16 +99,16 @@ const balance = askFigure<{ readonly nodes: readonly string[]; readonly points: 
         bars={everyNode.map((node) => ({
           name: node,
           value: shares[node] ?? 0,
-          look: colorOf(node),
+          className: colorOf(node),
           press: () =>
             change({ nodes: everyNode.filter((it) => nodes.includes(it) !== (it === node)), points }),
         }))}
         line={{ at: 1, text: "the fair share" }}
-        most={2.4}
+        max={2.4}
       />
     </div>
   ),
-  says({ shares }) {
+  describe({ shares }) {
     const [fullest] = Object.entries(shares).sort(([, a], [, b]) => b - a);
     if (!fullest) return "There is no node, so no key has a place.";
     return `${fullest[0]} has ${fullest[1].toFixed(1)} times its fair share of the keys.`;
@@ -136,10 +139,10 @@ const orderCounts = range(100, 4_100, 250);
 const kinds = ["plain keys", "salted keys"] as const;
 
 /** The shards in the order of their keys. The last 100 orders are red. */
-const hotSpot = askFigure<{ readonly count: number; readonly isSalted: boolean }, Shards>({
-  ask: "orders",
-  first: { count: 1_100, isSalted: false },
-  orders: [false, true].flatMap((isSalted) => orderCounts.map((count) => ({ count, isSalted }))),
+const hotSpot = createComputedFigure<{ readonly count: number; readonly isSalted: boolean }, Shards>({
+  compute: "orders",
+  initial: { count: 1_100, isSalted: false },
+  inputs: [false, true].flatMap((isSalted) => orderCounts.map((count) => ({ count, isSalted }))),
   controls: ({ count, isSalted }, change) => (
     <>
       <Choices
@@ -157,12 +160,17 @@ const hotSpot = askFigure<{ readonly count: number; readonly isSalted: boolean }
   ),
   draw: (shards) => (
     <Bars
-      bars={shards.map(({ rows, hot: part }, i) => ({ name: `s${i + 1}`, value: rows, part, look: "t1" }))}
+      bars={shards.map(({ rows, hot: part }, i) => ({
+        name: `s${i + 1}`,
+        value: rows,
+        part,
+        className: "t1",
+      }))}
       line={{ at: 500, text: "500 rows: split" }}
-      most={620}
+      max={620}
     />
   ),
-  says(shards) {
+  describe(shards) {
     const hot = shards.filter((it) => it.hot > 0).length;
     return `The last 100 orders went to ${hot} of ${shards.length} ${shards.length === 1 ? "shard" : "shards"}.`;
   },

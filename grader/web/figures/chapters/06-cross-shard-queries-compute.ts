@@ -49,4 +49,4 @@ function plan(work: Exercise, { itemCount }: { readonly itemCount: number }): Jo
   );
 }
 
-export const answers = { page, sellers, plan };
+export const computations = { page, sellers, plan };

@@ -1,22 +1,22 @@
 import type { Row } from "#lib/query";
 import type { JoinPlan } from "#protocol/06-cross-shard-queries";
-import { Bars, Lengths } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { Bars, HorizontalBars } from "../charts/bars.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
-import type { Flight } from "../worker-protocol.ts";
+import type { MessageFlight } from "../worker-protocol.ts";
 import type { Page, Seller } from "./06-cross-shard-queries-compute.ts";
 
 const pages = range(1, 16);
 
 /** The rows that each shard sends for a page of ten. */
-const page = askFigure<{ readonly number: number }, Page>({
-  ask: "page",
-  first: { number: 5 },
-  orders: pages.map((number) => ({ number })),
+const page = createComputedFigure<{ readonly number: number }, Page>({
+  compute: "page",
+  initial: { number: 5 },
+  inputs: pages.map((number) => ({ number })),
   controls: ({ number }, change) => (
     <Slider label="Page" value={number} values={pages} change={(it) => change({ number: it })} />
   ),
@@ -26,13 +26,13 @@ const page = askFigure<{ readonly number: number }, Page>({
         name: `s${i}`,
         about: `s${i} sends ${count} of its ${has[i]} rows`,
         value: count,
-        look: "t1",
+        className: "t1",
       }))}
       line={{ at: 10, text: "the page has 10 rows" }}
-      most={Math.max(...has) + 10}
+      max={Math.max(...has) + 10}
     />
   ),
-  says({ sent, has }) {
+  describe({ sent, has }) {
     const sum = (counts: readonly number[]) => counts.reduce((a, b) => a + b, 0);
     return `The shards send ${sum(sent)} rows of ${sum(has)}, and the reader sees 10 of them.`;
   },
@@ -41,10 +41,10 @@ const page = askFigure<{ readonly number: number }, Page>({
 const counts = [1, 2, 3];
 
 /** What the router knows of each item, if each shard sends only some of its own. */
-const bestSellers = askFigure<{ readonly count: number }, readonly Seller[]>({
-  ask: "sellers",
-  first: { count: 2 },
-  orders: counts.map((count) => ({ count })),
+const bestSellers = createComputedFigure<{ readonly count: number }, readonly Seller[]>({
+  compute: "sellers",
+  initial: { count: 2 },
+  inputs: counts.map((count) => ({ count })),
   controls: ({ count }, change) => (
     <Slider
       label="Items from each shard"
@@ -55,12 +55,16 @@ const bestSellers = askFigure<{ readonly count: number }, readonly Seller[]>({
   ),
   draw: (sellers) => (
     <Bars
-      bars={sellers.map(({ item, sold }, i) => ({ name: item, value: sold, look: i < 2 ? "t1" : "plain" }))}
+      bars={sellers.map(({ item, sold }, i) => ({
+        name: item,
+        value: sold,
+        className: i < 2 ? "t1" : "plain",
+      }))}
       line={{ at: 240, text: "240 cups were sold" }}
-      most={270}
+      max={270}
     />
   ),
-  says([first, second]) {
+  describe([first, second]) {
     const answer = `The router answers: ${first?.item} ${first?.sold}, ${second?.item} ${second?.sold}.`;
     return first?.item === "cup" ? `${answer} That's right.` : `${answer} No shard has told it of the cups.`;
   },
@@ -74,24 +78,24 @@ const ways: { readonly [way in JoinPlan["left"]]: string } = {
 };
 
 /** The plan of the work, with the rows that it moves. */
-const join = askFigure<{ readonly itemCount: number }, JoinPlan>({
-  ask: "plan",
-  first: { itemCount: 100 },
-  orders: itemCounts.map((itemCount) => ({ itemCount })),
+const join = createComputedFigure<{ readonly itemCount: number }, JoinPlan>({
+  compute: "plan",
+  initial: { itemCount: 100 },
+  inputs: itemCounts.map((itemCount) => ({ itemCount })),
   controls: ({ itemCount }, change) => (
     <Slider label="Items" value={itemCount} values={itemCounts} change={(it) => change({ itemCount: it })} />
   ),
   draw: ({ rowsMoved }, { itemCount }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "send all items to all", value: 3 * itemCount, look: "plain" },
-        { name: "move the orders by item", value: 3_000, look: "plain" },
-        { name: "your plan", value: rowsMoved, look: "t1" },
+        { name: "send all items to all", value: 3 * itemCount, className: "plain" },
+        { name: "move the orders by item", value: 3_000, className: "plain" },
+        { name: "your plan", value: rowsMoved, className: "t1" },
       ]}
-      most={Math.max(6_000, 3 * itemCount)}
+      max={Math.max(6_000, 3 * itemCount)}
     />
   ),
-  says: ({ left, right, rowsMoved }) =>
+  describe: ({ left, right, rowsMoved }) =>
     `The orders ${ways[left]}, and the items ${ways[right]}: ${rowsMoved} rows travel.`,
 });
 
@@ -103,8 +107,8 @@ function orderText(rows: unknown): string {
 const scattered: LanesStyle = {
   lanes: ["r1", "s0", "s1", "s2", "s3"],
   message({ message: { type, rows } }) {
-    if (type === "Select") return { text: "the first 2?", look: "plain" };
-    return type === "Rows" ? { text: orderText(rows), look: "first" } : undefined;
+    if (type === "Select") return { text: "the first 2?", className: "plain" };
+    return type === "Rows" ? { text: orderText(rows), className: "first" } : undefined;
   },
 };
 
@@ -116,15 +120,15 @@ function answer({ run }: Timeline): string {
   return told ? `The application hears: ${orderText(told.rows)}.` : "The application hears nothing.";
 }
 
-function indexMessage({ message: { type, email, users } }: Flight) {
-  const look = email === "b@x" ? "second" : "first";
-  if (type === "Enter") return { text: "index: b@x", look: "second" };
-  if (type === "Remove") return { text: "index: not a@x", look: "first" };
-  if (type === "Write") return { text: "row: b@x", look: "second" };
-  if (type === "Search") return { text: `${email}?`, look };
-  if (type === "User") return { text: `ann has ${email}`, look };
-  if (type === "Entries") return { text: (users as string[]).join() || "no user", look: "plain" };
-  return { text: "", look: "plain" };
+function indexMessage({ message: { type, email, users } }: MessageFlight) {
+  const className = email === "b@x" ? "second" : "first";
+  if (type === "Enter") return { text: "index: b@x", className: "second" };
+  if (type === "Remove") return { text: "index: not a@x", className: "first" };
+  if (type === "Write") return { text: "row: b@x", className: "second" };
+  if (type === "Search") return { text: `${email}?`, className };
+  if (type === "User") return { text: `ann has ${email}`, className };
+  if (type === "Entries") return { text: (users as string[]).join() || "no user", className: "plain" };
+  return { text: "", className: "plain" };
 }
 
 /** Whom n2 has found. */
@@ -141,24 +145,24 @@ const changing: LanesStyle = { lanes: ["n1", "s1", "s3", "s0", "n2"], message: i
 
 export const figures: { readonly [name: string]: Figure } = {
   page,
-  silent: runFigure({
+  silent: createRunFigure({
     runs: {
       "a router that always answers": { replay: "06/largest:1:calm", wrong: "half-an-answer" },
       "a router that can fail": { replay: "06/largest:1:calm" },
     },
     untilMs: 100,
-    says: answer,
-    stage: onLanes(scattered, ["lose"]),
+    describe: answer,
+    view: createLanesView(scattered, ["lose"]),
   }),
   "best-sellers": bestSellers,
-  "change-email": runFigure({
+  "change-email": createRunFigure({
     runs: {
       "the row first": { replay: "06/change-email:1:calm", wrong: "row-first" },
       "the index first": { replay: "06/change-email:1:calm" },
     },
     untilMs: 260,
-    says: finds,
-    stage: onLanes(changing, ["lose", "delay"]),
+    describe: finds,
+    view: createLanesView(changing, ["lose", "delay"]),
   }),
   join,
 };

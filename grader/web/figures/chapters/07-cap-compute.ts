@@ -18,4 +18,4 @@ function prices(
   return from.map((region) => work.price(setting, world, region));
 }
 
-export const answers = { deadline, prices };
+export const computations = { deadline, prices };

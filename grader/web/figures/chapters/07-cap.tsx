@@ -1,11 +1,11 @@
 import type { Price, Setting, Sibling } from "#protocol/07-cap";
 import type { Got } from "../../../suites/07-cap/cluster/deadline.ts";
 import { Bars } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
 import type { RingStyle } from "../ring.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onRing } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 
 /** What the client beside a node was told last: `ok`, `refused`, or how many values there are. */
@@ -25,20 +25,24 @@ const looks = new Map([
   ["ok", "t3"],
   ["refused", "t8"],
 ]);
-const lookAt = (film: Timeline, node: string, ms: number) => looks.get(toldAt(film, node, ms)) ?? "t2";
+const lookAt = (timeline: Timeline, node: string, ms: number) =>
+  looks.get(toldAt(timeline, node, ms)) ?? "t2";
 
 const face: RingStyle = {
-  node: (film, id, ms) => ({ look: `held ${lookAt(film, id, ms)}`, text: toldAt(film, id, ms) }),
+  node: (timeline, id, ms) => ({
+    className: `held ${lookAt(timeline, id, ms)}`,
+    text: toldAt(timeline, id, ms),
+  }),
   message({ message: { type = "" } }) {
     const kind = type.startsWith("Fetch") ? "vote" : "append";
     return type.endsWith("Reply") ? `${kind} reply` : kind;
   },
 };
 
-const ring = onRing(face, "cut", lookAt);
+const ring = createRingView(face, "cut", lookAt);
 
-function clients(film: Timeline, ms: number): string {
-  const told = film.run.nodes.map((id) => [id, toldAt(film, id, ms)] as const);
+function clients(timeline: Timeline, ms: number): string {
+  const told = timeline.run.nodes.map((id) => [id, toldAt(timeline, id, ms)] as const);
   const refused = told.filter(([, it]) => it === "refused").map(([id]) => id);
   if (refused.length > 0) return `The client of ${refused.join(" and ")} is refused.`;
   const split = told.find(([, it]) => it.endsWith("values"));
@@ -51,13 +55,13 @@ const cutsMs = range(100, 1_000, 100);
 const deadlines = range(50, 1_050, 100);
 
 /** Cuts of different lengths, and what a client is told in each. */
-const deadline = askFigure<
+const deadline = createComputedFigure<
   { readonly cutsMs: readonly number[]; readonly deadlineMs: number },
   readonly Got[]
 >({
-  ask: "deadline",
-  first: { cutsMs, deadlineMs: 350 },
-  orders: deadlines.map((deadlineMs) => ({ cutsMs, deadlineMs })),
+  compute: "deadline",
+  initial: { cutsMs, deadlineMs: 350 },
+  inputs: deadlines.map((deadlineMs) => ({ cutsMs, deadlineMs })),
   controls: ({ deadlineMs }, change) => (
     <Slider
       label="A client waits"
@@ -73,14 +77,14 @@ const deadline = askFigure<
         name: `${(cutsMs[i] ?? 0) / 1_000} s`,
         about: `Cut off for ${cutsMs[i]} ms: ${outcome} after ${ms} ms`,
         value: ms,
-        look: outcome === "ok" ? "commit" : "abort",
+        className: outcome === "ok" ? "commit" : "abort",
       }))}
       line={{ at: deadlineMs, text: "the deadline" }}
       legend={{ commit: "ms until ok", abort: "ms until refused" }}
-      most={1_150}
+      max={1_150}
     />
   ),
-  says(got) {
+  describe(got) {
     const refused = got.filter(({ outcome }) => outcome !== "ok").length;
     return refused === 0
       ? "No client is refused, and so no client notices a partition."
@@ -108,10 +112,10 @@ const priceOrder = (kind: PriceOrder["kind"], copies: number): PriceOrder => {
 };
 
 /** What a client in each region waits for, with a leader or with a quorum. */
-const price = askFigure<PriceOrder, readonly Price[]>({
-  ask: "prices",
-  first: priceOrder("a leader in eu", 2),
-  orders: kinds.flatMap((kind) => range(1, 3).map((copies) => priceOrder(kind, copies))),
+const price = createComputedFigure<PriceOrder, readonly Price[]>({
+  compute: "prices",
+  initial: priceOrder("a leader in eu", 2),
+  inputs: kinds.flatMap((kind) => range(1, 3).map((copies) => priceOrder(kind, copies))),
   controls: ({ kind, copies }, change) => (
     <>
       <Choices names={kinds} chosen={kind} choose={(it) => change(priceOrder(it, copies))} />
@@ -127,27 +131,27 @@ const price = askFigure<PriceOrder, readonly Price[]>({
   draw: (prices) => (
     <Bars
       bars={prices.flatMap(({ readMs, writeMs }, i) => [
-        { name: `${replicas[i]} reads`, value: readMs, look: "t1" },
-        { name: `${replicas[i]} writes`, value: writeMs, look: "t2" },
+        { name: `${replicas[i]} reads`, value: readMs, className: "t1" },
+        { name: `${replicas[i]} writes`, value: writeMs, className: "t2" },
       ])}
       line={{ at: 300, text: "300 ms" }}
-      most={340}
+      max={340}
     />
   ),
-  says: (prices) =>
+  describe: (prices) =>
     `The unluckiest client waits ${Math.max(...prices.flatMap(({ readMs, writeMs }) => [readMs, writeMs]))} ms.`,
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  "refuse-or-answer": runFigure({
+  "refuse-or-answer": createRunFigure({
     runs: {
       "the register that refuses": { replay: "07/refusing:1:cut(n1,300)=700" },
       "the register that answers": { replay: "07/answering:1:cut(n1,300)=700" },
     },
     fromMs: 200,
     untilMs: 1_600,
-    says: clients,
-    stage: ring,
+    describe: clients,
+    view: ring,
   }),
   deadline,
   price,

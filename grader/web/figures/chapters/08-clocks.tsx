@@ -1,27 +1,27 @@
 import type { Figure } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
-import { withSkew } from "../skew.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
+import { createSkewView } from "../skew.tsx";
 import type { Timeline } from "../timeline.ts";
 
 /** A number, or the numbers of a vector in the order of the nodes. */
-function stampOf(film: Timeline, node: string, ms: number): string {
-  const text = film.field(node, "stamp", ms) ?? "";
+function stampOf(timeline: Timeline, node: string, ms: number): string {
+  const text = timeline.field(node, "stamp", ms) ?? "";
   // Before its first event, a node has none.
   if (!text.startsWith("{")) return /^\d+$/.test(text) ? text : "";
-  return film.run.nodes.map((id) => new RegExp(`${id}: (\\d+)`).exec(text)?.[1] ?? "0").join(" ");
+  return timeline.run.nodes.map((id) => new RegExp(`${id}: (\\d+)`).exec(text)?.[1] ?? "0").join(" ");
 }
 
 const letters: LanesStyle = {
   lanes: ["n1", "n2", "n3"],
   message: () => ({ text: "" }),
-  event: (film, { node, ms }) => stampOf(film, node, ms),
+  event: (timeline, { node, ms }) => stampOf(timeline, node, ms),
 };
 
-function lastStamp(film: Timeline): string {
-  const { nodes, endMs } = film.run;
-  const stamp = stampOf(film, "n1", endMs);
+function lastStamp(timeline: Timeline): string {
+  const { nodes, endMs } = timeline.run;
+  const stamp = stampOf(timeline, "n1", endMs);
   const counts = stamp.split(" ");
   if (counts.length === 1) return `n1 ends at ${stamp}. That doesn't say which events led to it.`;
   const known = nodes.map((id, i) => `${counts[i]} of ${id}`);
@@ -48,7 +48,9 @@ const call: LanesStyle = {
   bands: ({ run: { flights } }) =>
     flights.flatMap(({ to: node, endMs: fromMs, message: { type, txn } }) => {
       const answer = flights.find(({ message }) => message.type === "Committed" && message.txn === txn);
-      return type === "Transact" && answer ? [{ node, fromMs, toMs: answer.sentMs, look: "in-doubt" }] : [];
+      return type === "Transact" && answer
+        ? [{ node, fromMs, toMs: answer.sentMs, className: "in-doubt" }]
+        : [];
     }),
   message({ message: { type, txn, timestamp } }) {
     if (type === "Call") return { text: "call" };
@@ -66,31 +68,31 @@ function timestamps({ run }: Timeline): string {
 }
 
 export const figures: { readonly [name: string]: Figure } = {
-  letters: runFigure({
+  letters: createRunFigure({
     runs: {
       "a number": { replay: "08/letters-by-number:1:calm" },
       "a vector": { replay: "08/letters-by-vector:1:calm" },
     },
     untilMs: 200,
-    says: lastStamp,
-    stage: onLanes(letters, ["delay"]),
+    describe: lastStamp,
+    view: createLanesView(letters, ["delay"]),
   }),
-  "last-writer": runFigure({
+  "last-writer": createRunFigure({
     runs: {
       "the machine's clock": { replay: "08/writes-by-clock:1:skew(n1,0)=100" },
       "a hybrid clock": { replay: "08/writes-by-hlc:1:skew(n1,0)=100" },
     },
     untilMs: 300,
-    says: whatIsRead,
-    stage: withSkew(writes, "n1", 200),
+    describe: whatIsRead,
+    view: createSkewView(writes, "n1", 200),
   }),
-  "commit-wait": runFigure({
+  "commit-wait": createRunFigure({
     runs: {
       "answer at once": { replay: "08/call:1:skew(n1,0)=50", wrong: "no-commit-wait" },
       "wait it out": { replay: "08/call:1:skew(n1,0)=50" },
     },
     untilMs: 900,
-    says: timestamps,
-    stage: withSkew(call, "n1", 50),
+    describe: timestamps,
+    view: createSkewView(call, "n1", 50),
   }),
 };

@@ -37,4 +37,4 @@ function order(work: Exercise, calls: readonly Call[]): readonly number[] | null
   return work.orderOf(calls);
 }
 
-export const answers = { complaints, order };
+export const computations = { complaints, order };

@@ -1,10 +1,10 @@
 import type { Call, Guarantee } from "#protocol/09-consistency-models";
 import { Bars } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import type { Figure } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import type { Complaints } from "./09-consistency-models-compute.ts";
 
@@ -13,9 +13,9 @@ const replicas = ["n1", "n2", "n3"];
 const reload: LanesStyle = {
   lanes: ["g1", ...replicas, "g2"],
   // A replica has the comment as soon as its log has it.
-  bands: (film) =>
-    film
-      .bands((node, ms) => (replicas.includes(node) && film.field(node, "log[0]", ms) ? "commit" : ""))
+  bands: (timeline) =>
+    timeline
+      .bands((node, ms) => (replicas.includes(node) && timeline.field(node, "log[0]", ms) ? "commit" : ""))
       .filter(({ node }) => replicas.includes(node)),
   message({ message: { type, value } }) {
     if (type === "Put") return { text: "write" };
@@ -49,10 +49,10 @@ const complaintsOf = [
 const choices = Array.from({ length: 16 }, (_, bits) => guarantees.filter((_, i) => (bits >> i) % 2 === 1));
 
 /** Which complaints are left, if the store promises some of the four guarantees. */
-const promises = askFigure<{ readonly promised: readonly Guarantee[] }, Complaints>({
-  ask: "complaints",
-  first: { promised: [] },
-  orders: choices.map((promised) => ({ promised })),
+const promises = createComputedFigure<{ readonly promised: readonly Guarantee[] }, Complaints>({
+  compute: "complaints",
+  initial: { promised: [] },
+  inputs: choices.map((promised) => ({ promised })),
   controls: ({ promised }, change) => (
     <fieldset class="choices" aria-label="What the store promises">
       {guarantees.map((it) => (
@@ -71,12 +71,12 @@ const promises = askFigure<{ readonly promised: readonly Guarantee[] }, Complain
   ),
   draw: ({ counts, runCount }) => (
     <Bars
-      bars={complaintsOf.map((name, i) => ({ name, value: counts[i] ?? 0, look: "t8" }))}
+      bars={complaintsOf.map((name, i) => ({ name, value: counts[i] ?? 0, className: "t8" }))}
       line={{ at: runCount, text: `all ${runCount} runs` }}
-      most={runCount * 1.15}
+      max={runCount * 1.15}
     />
   ),
-  says({ counts, runCount, meanMs }) {
+  describe({ counts, runCount, meanMs }) {
     const most = Math.max(...counts);
     const who = most === 0 ? "No user can complain." : `In ${most} of ${runCount} runs, a user can complain.`;
     return `${who} A request takes ${meanMs} ms.`;
@@ -106,10 +106,10 @@ function pointsOf(calls: readonly Call[], order: readonly number[]): ReadonlyMap
 const letter = (id: number) => "abc"[id - 1];
 
 /** Three calls that can be moved in time, and the moments at which one machine could have done them. */
-const points = askFigure<readonly Call[], readonly number[] | null>({
-  ask: "order",
-  first,
-  orders: [],
+const points = createComputedFigure<readonly Call[], readonly number[] | null>({
+  compute: "order",
+  initial: first,
+  inputs: [],
   draw(order, calls, change) {
     const found = order ? pointsOf(calls, order) : undefined;
     return (
@@ -140,21 +140,21 @@ const points = askFigure<readonly Call[], readonly number[] | null>({
       </div>
     );
   },
-  says: (order) =>
+  describe: (order) =>
     order
       ? `One machine could have given these answers, in the order ${order.map(letter).join(", ")}.`
       : "No single machine could have given these answers.",
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  reload: runFigure({
+  reload: createRunFigure({
     runs: {
       "the store promises nothing": { replay: "09/comment:4:calm", wrong: "writes-not-noted" },
       "read your writes": { replay: "09/comment:4:calm" },
     },
     untilMs: 500,
-    says: whatAnnSees,
-    stage: onLanes(reload, ["delay"]),
+    describe: whatAnnSees,
+    view: createLanesView(reload, ["delay"]),
   }),
   promises,
   points,

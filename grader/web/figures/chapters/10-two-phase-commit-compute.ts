@@ -67,4 +67,4 @@ function watched(
     .virtualMs;
 }
 
-export const answers = { waits };
+export const computations = { waits };

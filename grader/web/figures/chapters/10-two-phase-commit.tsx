@@ -1,14 +1,14 @@
 import { Bars } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
-import type { Band, Timeline } from "../timeline.ts";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
+import type { Timeline, TimelineBand } from "../timeline.ts";
 import { awayMs, type Wait } from "./10-two-phase-commit-compute.ts";
 
 /** From its yes on, until it hears the outcome, a participant is in doubt. */
-function doubts({ run }: Timeline): (Band & { readonly outcome: string | undefined })[] {
+function doubts({ run }: Timeline): (TimelineBand & { readonly outcome: string | undefined })[] {
   return run.flights
     .filter(({ message }) => message.type === "Vote" && message.yes === true)
     .map(({ from: node, sentMs, message: { id } }) => {
@@ -17,26 +17,28 @@ function doubts({ run }: Timeline): (Band & { readonly outcome: string | undefin
         (it) => it.from === node && it.message.id === id && /^(Decided|Ack)$/.test(it.message.type ?? ""),
       );
       const outcome = decided && String(decided.message.outcome ?? "commit");
-      return { node, fromMs: sentMs, toMs: decided?.sentMs ?? run.endMs, look: "in-doubt", outcome };
+      return { node, fromMs: sentMs, toMs: decided?.sentMs ?? run.endMs, className: "in-doubt", outcome };
     });
 }
 
 const face: LanesStyle = {
   legend: { "in-doubt": "in doubt", commit: "committed", abort: "aborted" },
   lanes: ["c", "p1", "p2"],
-  bands: (film) =>
-    doubts(film).flatMap((doubt) => {
+  bands: (timeline) =>
+    doubts(timeline).flatMap((doubt) => {
       const { node, toMs, outcome } = doubt;
-      return outcome ? [doubt, { node, fromMs: toMs, toMs: film.run.endMs, look: outcome }] : [doubt];
+      return outcome
+        ? [doubt, { node, fromMs: toMs, toMs: timeline.run.endMs, className: outcome }]
+        : [doubt];
     }),
   message({ message: { type = "", yes } }) {
-    const look = { Commit: "commit", Abort: "abort" }[type] ?? "";
-    return { text: type === "Vote" ? (yes ? "yes" : "no") : type, look };
+    const className = { Commit: "commit", Abort: "abort" }[type] ?? "";
+    return { text: type === "Vote" ? (yes ? "yes" : "no") : type, className };
   },
 };
 
-function outcomes(film: Timeline): string {
-  const all = doubts(film);
+function outcomes(timeline: Timeline): string {
+  const all = doubts(timeline);
   if (all.length === 0) return "No participant has voted yes, so none has to wait.";
   const longest = all.reduce((a, b) => (b.toMs - b.fromMs > a.toMs - a.fromMs ? b : a));
   const waits = `${longest.node} is in doubt for ${longest.toMs - longest.fromMs} ms`;
@@ -45,15 +47,15 @@ function outcomes(film: Timeline): string {
     : `${waits}, and still waits.`;
 }
 
-const lanes = onLanes(face, ["crash", "lose"]);
+const lanes = createLanesView(face, ["crash", "lose"]);
 
 const ways = ["they ask c", "they ask each other, too"] as const;
 
 /** A bar for each moment at which c can crash: how long a participant is in doubt then. */
-const termination = askFigure<{ readonly asksOthers: boolean }, readonly Wait[]>({
-  ask: "waits",
-  first: { asksOthers: false },
-  orders: [{ asksOthers: false }, { asksOthers: true }],
+const termination = createComputedFigure<{ readonly asksOthers: boolean }, readonly Wait[]>({
+  compute: "waits",
+  initial: { asksOthers: false },
+  inputs: [{ asksOthers: false }, { asksOthers: true }],
   controls: ({ asksOthers }, change) => (
     <Choices
       names={ways}
@@ -67,34 +69,34 @@ const termination = askFigure<{ readonly asksOthers: boolean }, readonly Wait[]>
         name: moment,
         about: `c crashes after ${moment}: ${ms} ms in doubt, then ${outcome || "nothing to hear"}`,
         value: ms,
-        look: outcome,
+        className: outcome,
       }))}
       line={{ at: awayMs, text: "c is back" }}
       legend={{ abort: "ms until the abort", commit: "ms until the commit" }}
-      most={awayMs * 1.15}
+      max={awayMs * 1.15}
     />
   ),
-  says(waits) {
+  describe(waits) {
     const long = waits.filter(({ ms }) => ms >= awayMs - 100);
     return `After ${long.length} of ${waits.length} steps, the participants have to wait until c is back.`;
   },
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  crash: runFigure({
+  crash: createRunFigure({
     runs: { transfer: { replay: "10/transfer:1:calm" } },
     untilMs: 900,
-    says: outcomes,
-    stage: lanes,
+    describe: outcomes,
+    view: lanes,
   }),
-  "log-first": runFigure({
+  "log-first": createRunFigure({
     runs: {
       "c speaks, then syncs": { replay: "10/transfer:1:calm", wrong: "announced-before-logged" },
       "c syncs, then speaks": { replay: "10/transfer:1:calm" },
     },
     untilMs: 900,
-    says: outcomes,
-    stage: lanes,
+    describe: outcomes,
+    view: lanes,
   }),
   termination,
 };

@@ -88,4 +88,4 @@ function costs(
   return { alone, led: { messages: led.messages / commandCount, ms: led.ms / commandCount } };
 }
 
-export const answers = { ballots, costs };
+export const computations = { ballots, costs };

@@ -1,9 +1,9 @@
-import { Lengths } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { HorizontalBars } from "../charts/bars.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import { acceptors, type Ballots, type Cost, type Part } from "./11-paxos-compute.ts";
 
@@ -14,23 +14,23 @@ const lookOf = (value: unknown) => (ownerOf(value) === "p1" ? "first" : "second"
 const rivals: LanesStyle = {
   lanes: ["p1", "p2", ...acceptors],
   // An acceptor has the color of the value that it accepted last.
-  bands: (film) =>
-    film.run.flights.flatMap(({ to: node, endMs: fromMs, message, isLost }, i, all) => {
-      if (message.type !== "Accept" || isLost || fromMs > film.run.endMs) return [];
+  bands: (timeline) =>
+    timeline.run.flights.flatMap(({ to: node, endMs: fromMs, message, isLost }, i, all) => {
+      if (message.type !== "Accept" || isLost || fromMs > timeline.run.endMs) return [];
       const later = all.find(
         (it, j) =>
           j !== i && it.to === node && it.message.type === "Accept" && !it.isLost && it.endMs > fromMs,
       );
-      return [{ node, fromMs, toMs: later?.endMs ?? film.run.endMs, look: lookOf(message.value) }];
+      return [{ node, fromMs, toMs: later?.endMs ?? timeline.run.endMs, className: lookOf(message.value) }];
     }),
   message({ message: { type = "", value, accepted } }) {
-    if (type === "Accept") return { text: `take ${ownerOf(value)}'s`, look: lookOf(value) };
+    if (type === "Accept") return { text: `take ${ownerOf(value)}'s`, className: lookOf(value) };
     const [known] = (accepted as { value: unknown }[] | undefined) ?? [];
     if (type === "Promised")
       return known
-        ? { text: `have ${ownerOf(known.value)}'s`, look: lookOf(known.value) }
-        : { text: "", look: "plain" };
-    return type === "Refused" ? { text: "no", look: "abort" } : { text: "", look: "plain" };
+        ? { text: `have ${ownerOf(known.value)}'s`, className: lookOf(known.value) }
+        : { text: "", className: "plain" };
+    return type === "Refused" ? { text: "no", className: "abort" } : { text: "", className: "plain" };
   },
 };
 
@@ -50,10 +50,10 @@ const decided: readonly (readonly Part[])[] = [
 ];
 
 /** A row for each ballot, and in it what each acceptor does. A click changes that. */
-const ballots = askFigure<readonly (readonly Part[])[], Ballots>({
-  ask: "ballots",
-  first: decided,
-  orders: parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => [...decided.slice(0, 3), [a, b, c]]))),
+const ballots = createComputedFigure<readonly (readonly Part[])[], Ballots>({
+  compute: "ballots",
+  initial: decided,
+  inputs: parts.flatMap((a) => parts.flatMap((b) => parts.map((c) => [...decided.slice(0, 3), [a, b, c]]))),
   draw: (rows, order, change) => (
     <table class="ballots">
       <thead>
@@ -74,12 +74,12 @@ const ballots = askFigure<readonly (readonly Part[])[], Ballots>({
               {row.map((part, j) => {
                 const next = parts[(parts.indexOf(part) + 1) % parts.length] as Part;
                 const isTaken = part === "accepts" && proposes !== null;
-                const look = isTaken ? (proposes === "x" ? "first" : "second") : part;
+                const className = isTaken ? (proposes === "x" ? "first" : "second") : part;
                 return (
                   <td key={acceptors[j]}>
                     <button
                       type="button"
-                      class={look}
+                      class={className}
                       onClick={() =>
                         change(
                           order.map((it, k) => (k === i ? it.map((old, l) => (l === j ? next : old)) : it)),
@@ -98,7 +98,7 @@ const ballots = askFigure<readonly (readonly Part[])[], Ballots>({
       </tbody>
     </table>
   ),
-  says(rows) {
+  describe(rows) {
     const since = rows.findIndex(({ chosen }) => chosen.length > 0);
     if (since < 0) return "Nothing is chosen. Either value can still win.";
     return `Since ballot ${since + 1}, ${rows[since]?.chosen.join(" and ")} is chosen, forever.`;
@@ -108,10 +108,13 @@ const ballots = askFigure<readonly (readonly Part[])[], Ballots>({
 const acceptorCounts = [3, 5, 7, 9];
 
 /** What a command costs if each is decided for itself, and if one leader decides them all. */
-const leader = askFigure<{ readonly acceptorCount: number }, { readonly alone: Cost; readonly led: Cost }>({
-  ask: "costs",
-  first: { acceptorCount: 3 },
-  orders: acceptorCounts.map((acceptorCount) => ({ acceptorCount })),
+const leader = createComputedFigure<
+  { readonly acceptorCount: number },
+  { readonly alone: Cost; readonly led: Cost }
+>({
+  compute: "costs",
+  initial: { acceptorCount: 3 },
+  inputs: acceptorCounts.map((acceptorCount) => ({ acceptorCount })),
   controls: ({ acceptorCount }, change) => (
     <Slider
       label="Acceptors"
@@ -121,29 +124,29 @@ const leader = askFigure<{ readonly acceptorCount: number }, { readonly alone: C
     />
   ),
   draw: ({ alone, led }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "messages, each alone", value: alone.messages, look: "second" },
-        { name: "messages, one leader", value: led.messages, look: "first" },
-        { name: "ms, each alone", value: alone.ms, look: "second" },
-        { name: "ms, one leader", value: led.ms, look: "first" },
+        { name: "messages, each alone", value: alone.messages, className: "second" },
+        { name: "messages, one leader", value: led.messages, className: "first" },
+        { name: "ms, each alone", value: alone.ms, className: "second" },
+        { name: "ms, one leader", value: led.ms, className: "first" },
       ]}
-      most={46}
+      max={46}
     />
   ),
-  says: ({ alone, led }) =>
+  describe: ({ alone, led }) =>
     `A command takes ${Math.round(led.ms)} ms and about ${Math.round(led.messages)} messages with a leader, and ${alone.ms} ms and ${alone.messages} messages without.`,
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  rivals: runFigure({
+  rivals: createRunFigure({
     runs: {
       "p2 wants its own value": { replay: "11/rivals:1:calm", wrong: "own-value-always" },
       "p2 takes what it hears of": { replay: "11/rivals:1:calm" },
     },
     untilMs: 400,
-    says: told,
-    stage: onLanes(rivals, ["lose", "delay"]),
+    describe: told,
+    view: createLanesView(rivals, ["lose", "delay"]),
   }),
   ballots,
   leader,

@@ -35,4 +35,4 @@ function patience(work: Exercise, { spreadMs }: { readonly spreadMs: number }): 
   return { times, mostMs };
 }
 
-export const answers = { patience };
+export const computations = { patience };

@@ -1,23 +1,23 @@
 import { Dots } from "../charts/dots.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
 import type { LogsStyle } from "../logs.tsx";
 import type { RingStyle } from "../ring.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { asLogs, onRing } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLogsView, createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import type { Elections } from "./12-raft-compute.ts";
 
-const roleOf = (film: Timeline, id: string, ms: number) => film.field(id, "role", ms) ?? "follower";
-const termOf = (film: Timeline, id: string, ms: number) => Number(film.field(id, "term", ms) ?? 0);
-const colorOf = (film: Timeline, id: string, ms: number) => `t${termOf(film, id, ms) % 10}`;
-const reign = (film: Timeline, id: string, ms: number) =>
-  roleOf(film, id, ms) === "leader" ? colorOf(film, id, ms) : "";
+const roleOf = (timeline: Timeline, id: string, ms: number) => timeline.field(id, "role", ms) ?? "follower";
+const termOf = (timeline: Timeline, id: string, ms: number) => Number(timeline.field(id, "term", ms) ?? 0);
+const colorOf = (timeline: Timeline, id: string, ms: number) => `t${termOf(timeline, id, ms) % 10}`;
+const reign = (timeline: Timeline, id: string, ms: number) =>
+  roleOf(timeline, id, ms) === "leader" ? colorOf(timeline, id, ms) : "";
 
 const face: RingStyle = {
-  node: (film, id, ms) => ({
-    look: `${roleOf(film, id, ms)} ${colorOf(film, id, ms)}`,
-    text: `term ${termOf(film, id, ms)}`,
+  node: (timeline, id, ms) => ({
+    className: `${roleOf(timeline, id, ms)} ${colorOf(timeline, id, ms)}`,
+    text: `term ${termOf(timeline, id, ms)}`,
   }),
   timer: "election",
   message({ message: { type = "", entries } }) {
@@ -33,18 +33,19 @@ const logs: LogsStyle = {
     const text = /term: (\d+)/.exec(written)?.[1] ?? "";
     return { term: Number(text), text };
   },
-  leads: (film, id, ms) => (roleOf(film, id, ms) === "leader" ? termOf(film, id, ms) : undefined),
-  sureOf: (film, id, ms) => Number(film.field(id, "commitIndex", ms) ?? 0),
+  leaderTerm: (timeline, id, ms) =>
+    roleOf(timeline, id, ms) === "leader" ? termOf(timeline, id, ms) : undefined,
+  commitIndex: (timeline, id, ms) => Number(timeline.field(id, "commitIndex", ms) ?? 0),
 };
 
 /** Who believes what, in one sentence. */
-function leadersAt(film: Timeline, ms: number): string {
-  const up = film.run.nodes.filter((id) => film.isUp(id, ms));
+function leadersAt(timeline: Timeline, ms: number): string {
+  const up = timeline.run.nodes.filter((id) => timeline.isUp(id, ms));
   const leaders = up
-    .filter((id) => roleOf(film, id, ms) === "leader")
-    .sort((a, b) => termOf(film, a, ms) - termOf(film, b, ms))
-    .map((id) => `${id} leads term ${termOf(film, id, ms)}`);
-  const candidates = up.filter((id) => roleOf(film, id, ms) === "candidate");
+    .filter((id) => roleOf(timeline, id, ms) === "leader")
+    .sort((a, b) => termOf(timeline, a, ms) - termOf(timeline, b, ms))
+    .map((id) => `${id} leads term ${termOf(timeline, id, ms)}`);
+  const candidates = up.filter((id) => roleOf(timeline, id, ms) === "candidate");
   if (leaders.length > 1)
     return `${leaders.length} servers believe that they lead: ${leaders.join(", and ")}.`;
   if (leaders.length === 1) return `${leaders[0]}.`;
@@ -54,9 +55,9 @@ function leadersAt(film: Timeline, ms: number): string {
 }
 
 /** Where n1's second entry is, and whether a server calls it committed. */
-function secondEntry(film: Timeline, ms: number): string {
-  const has = film.run.nodes.filter((id) => film.field(id, "log[2]", ms)?.includes("term: 1,"));
-  const [sure] = has.filter((id) => Number(film.field(id, "commitIndex", ms) ?? 0) >= 2);
+function secondEntry(timeline: Timeline, ms: number): string {
+  const has = timeline.run.nodes.filter((id) => timeline.field(id, "log[2]", ms)?.includes("term: 1,"));
+  const [sure] = has.filter((id) => Number(timeline.field(id, "commitIndex", ms) ?? 0) >= 2);
   if (has.length === 0)
     return ms < 300
       ? "All servers have entry 1."
@@ -65,15 +66,15 @@ function secondEntry(film: Timeline, ms: number): string {
   return sure ? `${where}. ${sure} says that it is committed.` : `${where}. It is not committed.`;
 }
 
-const ring = onRing(face, "cut", reign);
+const ring = createRingView(face, "cut", reign);
 
 const spreads = [0, 2, 4, 6, 8, 10, 15, 20, 30, 50, 75, 100, 150];
 
 /** How random must timeouts be? Each dot is a cluster, and its place the moment at which it had a leader. */
-const patience = askFigure<{ readonly spreadMs: number }, Elections>({
-  ask: "patience",
-  first: { spreadMs: 0 },
-  orders: spreads.map((spreadMs) => ({ spreadMs })),
+const patience = createComputedFigure<{ readonly spreadMs: number }, Elections>({
+  compute: "patience",
+  initial: { spreadMs: 0 },
+  inputs: spreads.map((spreadMs) => ({ spreadMs })),
   controls: ({ spreadMs }, change) => (
     <Slider
       label="Each server waits"
@@ -96,7 +97,7 @@ const patience = askFigure<{ readonly spreadMs: number }, Elections>({
       ]}
     />
   ),
-  says({ times, mostMs }) {
+  describe({ times, mostMs }) {
     const late = times.filter((it) => it >= mostMs).length;
     if (late === times.length) return `None of ${times.length} clusters elects a leader.`;
     if (late > 0)
@@ -107,32 +108,32 @@ const patience = askFigure<{ readonly spreadMs: number }, Elections>({
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  majority: runFigure({
+  majority: createRunFigure({
     runs: {
       "2 votes of 4": { replay: "12/four:3:cut(n1&n2,0)=700", wrong: "half-is-a-majority" },
       "3 votes of 4": { replay: "12/four:3:cut(n1&n2,0)=700" },
     },
     fromMs: 0,
     untilMs: 1_200,
-    says: leadersAt,
-    stage: ring,
+    describe: leadersAt,
+    view: ring,
   }),
-  "cut-leader": runFigure({
+  "cut-leader": createRunFigure({
     runs: { five: { replay: "12/five:1:calm" } },
     fromMs: 190,
     untilMs: 1_600,
-    says: leadersAt,
-    stage: ring,
+    describe: leadersAt,
+    view: ring,
   }),
   patience,
-  "figure-8": runFigure({
+  "figure-8": createRunFigure({
     runs: {
       "count copies only": { replay: "12/figure-8:1:calm", wrong: "commits-old-terms-by-counting" },
       "count copies of this term": { replay: "12/figure-8:1:calm" },
     },
     fromMs: 250,
     untilMs: 1_100,
-    says: secondEntry,
-    stage: asLogs(logs, reign),
+    describe: secondEntry,
+    view: createLogsView(logs, reign),
   }),
 };

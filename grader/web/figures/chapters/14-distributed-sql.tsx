@@ -1,16 +1,16 @@
 import type { Row } from "#lib/sql";
 import type { Figure } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
-import { withSkew } from "../skew.tsx";
-import type { Band, Timeline } from "../timeline.ts";
-import type { Flight } from "../worker-protocol.ts";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
+import { createSkewView } from "../skew.tsx";
+import type { Timeline, TimelineBand } from "../timeline.ts";
+import type { MessageFlight } from "../worker-protocol.ts";
 
 const idOf = (key: unknown) => String(key).split("/")[1];
 const balanceOf = (row: unknown) => (row as Row | null)?.balance;
 
-function message({ message: { type, key, row } }: Flight) {
+function message({ message: { type, key, row } }: MessageFlight) {
   // The list of all accounts is no account.
   if (String(key).startsWith("/")) return undefined;
   switch (type) {
@@ -19,25 +19,25 @@ function message({ message: { type, key, row } }: Flight) {
     case "Value":
       return { text: `${idOf(key)} = ${balanceOf(row)}` };
     case "Prewrite":
-      return { text: `lock ${idOf(key)} = ${balanceOf(row)}`, look: "first" };
+      return { text: `lock ${idOf(key)} = ${balanceOf(row)}`, className: "first" };
     case "Prewritten":
-      return { text: "done", look: "first" };
+      return { text: "done", className: "first" };
     case "Locked":
       return { text: "locked" };
     case "WriteConflict":
-      return { text: "conflict", look: "abort" };
+      return { text: "conflict", className: "abort" };
     case "Commit":
     case "Committed":
-      return { text: type.toLowerCase(), look: "commit" };
+      return { text: type.toLowerCase(), className: "commit" };
     case "Rollback":
     case "Aborted":
-      return { text: type === "Rollback" ? "abort" : "aborted", look: "abort" };
+      return { text: type === "Rollback" ? "abort" : "aborted", className: "abort" };
   }
   return undefined;
 }
 
 /** The time in which a shard has a row locked. */
-function locks({ run }: Timeline): Band[] {
+function locks({ run }: Timeline): TimelineBand[] {
   return run.flights
     .filter(({ message: { type }, from }) => type === "Prewritten" && from.startsWith("s"))
     .map(({ from: node, sentMs: fromMs, message: { startTs } }) => {
@@ -47,7 +47,7 @@ function locks({ run }: Timeline): Band[] {
           it.message.startTs === startTs &&
           /^(Committed|Aborted)$/.test(it.message.type ?? ""),
       );
-      return { node, fromMs, toMs: end?.sentMs ?? run.endMs, look: "in-doubt" };
+      return { node, fromMs, toMs: end?.sentMs ?? run.endMs, className: "in-doubt" };
     });
 }
 
@@ -61,7 +61,7 @@ const transfers: LanesStyle = {
   message(flight) {
     const { type, key } = flight.message;
     if (type === "Get" || type === "Value") return undefined;
-    return type === "Prewrite" ? { text: `lock ${idOf(key)}`, look: "first" } : message(flight);
+    return type === "Prewrite" ? { text: `lock ${idOf(key)}`, className: "first" } : message(flight);
   },
   bands: locks,
   legend,
@@ -80,8 +80,8 @@ const call: LanesStyle = {
     const { type, ts, commitTs } = flight.message;
     // g1 asks again while k1 waits. Only the answer counts.
     if (type === "GetTimestamp") return undefined;
-    if (type === "TimestampReply") return { text: String(ts), look: "first" };
-    return type === "Commit" ? { text: `commit at ${commitTs}`, look: "commit" } : message(flight);
+    if (type === "TimestampReply") return { text: String(ts), className: "first" };
+    return type === "Commit" ? { text: `commit at ${commitTs}`, className: "commit" } : message(flight);
   },
 };
 
@@ -97,8 +97,8 @@ function lastBalance({ run }: Timeline): string {
 }
 
 /** What g2 has found in the two accounts. */
-function foundByG2(film: Timeline): string {
-  const answer = told(film).find(({ from }) => from === "g2")?.message.results as
+function foundByG2(timeline: Timeline): string {
+  const answer = told(timeline).find(({ from }) => from === "g2")?.message.results as
     | readonly unknown[]
     | undefined;
   const rows = answer?.[1] as readonly Row[] | undefined;
@@ -113,15 +113,15 @@ function foundByG2(film: Timeline): string {
   return `g2 finds A = ${a} and B = ${b}. ${end}.`;
 }
 
-function bothDone(film: Timeline): string {
-  const ends = told(film);
+function bothDone(timeline: Timeline): string {
+  const ends = told(timeline);
   if (ends.length < 2) return "The two transfers are still deadlocked.";
   return `Both transfers have committed after ${Math.max(...ends.map(({ sentMs }) => sentMs))} ms.`;
 }
 
 /** What Bob finds, after Ann has told him that the money is there. */
-function foundByBob(film: Timeline): string {
-  const answer = told(film).find(({ from }) => from === "g2")?.message.results as
+function foundByBob(timeline: Timeline): string {
+  const answer = told(timeline).find(({ from }) => from === "g2")?.message.results as
     | readonly (readonly Row[])[]
     | undefined;
   const balance = answer?.[0]?.[0]?.balance;
@@ -130,40 +130,40 @@ function foundByBob(film: Timeline): string {
 }
 
 export const figures: { readonly [name: string]: Figure } = {
-  "lost-update": runFigure({
+  "lost-update": createRunFigure({
     runs: {
       "locks only": { replay: "14/deposits:1:calm", wrong: "no-look-at-newer-versions" },
       "first committer wins": { replay: "14/deposits:1:calm" },
     },
     untilMs: 500,
-    says: lastBalance,
-    stage: onLanes(deposits, ["lose", "delay"]),
+    describe: lastBalance,
+    view: createLanesView(deposits, ["lose", "delay"]),
   }),
-  crash: runFigure({
+  crash: createRunFigure({
     runs: {
       "resolve at the primary": { replay: "14/transfer:1:calm" },
       "remove the lock": { replay: "14/transfer:1:calm", wrong: "lock-removed-unasked" },
     },
     untilMs: 700,
-    says: foundByG2,
-    stage: onLanes(transfers, ["crash"]),
+    describe: foundByG2,
+    view: createLanesView(transfers, ["crash"]),
   }),
-  circle: runFigure({
+  circle: createRunFigure({
     runs: {
       "lock TTL only": { replay: "14/circle:1:calm", wrong: "ttl-only" },
       "wound-wait": { replay: "14/circle:1:calm" },
     },
     untilMs: 900,
-    says: bothDone,
-    stage: onLanes(circle, ["lose"]),
+    describe: bothDone,
+    view: createLanesView(circle, ["lose"]),
   }),
-  clocks: runFigure({
+  clocks: createRunFigure({
     runs: {
       "no commit wait": { replay: "14/call:1:skew(k1,0)=40", wrong: "answers-at-once" },
       "commit wait": { replay: "14/call:1:skew(k1,0)=40" },
     },
     untilMs: 450,
-    says: foundByBob,
-    stage: withSkew(call, "k1", 40),
+    describe: foundByBob,
+    view: createSkewView(call, "k1", 40),
   }),
 };

@@ -83,4 +83,4 @@ function merge(work: Exercise, { mergeAt }: { readonly mergeAt: number }): Merge
   return { changedBytes: bytesOf(changed), writtenBytes };
 }
 
-export const answers = { column, plan, merge };
+export const computations = { column, plan, merge };

@@ -1,23 +1,23 @@
 import type { Row } from "#lib/query";
 import { pluralize } from "#lib/trace";
-import { Lengths } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { HorizontalBars } from "../charts/bars.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
-import type { Band, Timeline } from "../timeline.ts";
-import type { Flight } from "../worker-protocol.ts";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
+import type { Timeline, TimelineBand } from "../timeline.ts";
+import type { MessageFlight } from "../worker-protocol.ts";
 import type { CityOrder, Encoded, Merged, Planned } from "./15-htap-compute.ts";
 
 const cityCounts = [1, 2, 5, 10, 20, 50, 100];
 const ways = ["as they come", "sorted by city"] as const;
 
 /** The bytes of a column, as it is and as the work encodes it. */
-const column = askFigure<CityOrder, Encoded>({
-  ask: "column",
-  first: { count: 5, isSorted: false },
-  orders: [false, true].flatMap((isSorted) => cityCounts.map((count) => ({ count, isSorted }))),
+const column = createComputedFigure<CityOrder, Encoded>({
+  compute: "column",
+  initial: { count: 5, isSorted: false },
+  inputs: [false, true].flatMap((isSorted) => cityCounts.map((count) => ({ count, isSorted }))),
   controls: (order, change) => (
     <>
       <Choices
@@ -34,25 +34,25 @@ const column = askFigure<CityOrder, Encoded>({
     </>
   ),
   draw: ({ bytes, plainBytes }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "plain", value: plainBytes, look: "plain" },
-        { name: "your form", value: bytes, look: "t1" },
+        { name: "plain", value: plainBytes, className: "plain" },
+        { name: "your form", value: bytes, className: "t1" },
       ]}
-      most={2_000}
+      max={2_000}
     />
   ),
-  says: ({ as, bytes, plainBytes }) =>
+  describe: ({ as, bytes, plainBytes }) =>
     `As plain text, the cities of 200 orders take up ${pluralize(plainBytes, "byte")}. As "${as}", the same cities take up ${pluralize(bytes, "byte")}.`,
 });
 
 const customerCounts = [1, 5, 10, 20, 39, 40, 41, 60, 100, 200];
 
 /** The cells that each copy reads for the orders of some customers. */
-const engine = askFigure<{ readonly customers: number }, Planned>({
-  ask: "plan",
-  first: { customers: 5 },
-  orders: customerCounts.map((customers) => ({ customers })),
+const engine = createComputedFigure<{ readonly customers: number }, Planned>({
+  compute: "plan",
+  initial: { customers: 5 },
+  inputs: customerCounts.map((customers) => ({ customers })),
   controls: ({ customers }, change) => (
     <Slider
       label="Customers"
@@ -62,39 +62,39 @@ const engine = askFigure<{ readonly customers: number }, Planned>({
     />
   ),
   draw: ({ cells, choice }) => (
-    <Lengths
+    <HorizontalBars
       bars={(["rows", "columns"] as const).map((name) => ({
         name,
         value: cells[name],
-        look: name === choice.engine ? "t1" : "plain",
+        className: name === choice.engine ? "t1" : "plain",
       }))}
-      most={40_000}
+      max={40_000}
     />
   ),
-  says: ({ choice }, { customers }) =>
+  describe: ({ choice }, { customers }) =>
     `To add up the amounts of ${customers} of 200 customers, your planner chooses the ${choice.engine} and reads ${pluralize(choice.cells, "cell")}.`,
 });
 
 const mergeAts = [1, 2, 4, 8, 16, 32, 64];
 
 /** The bytes that a store writes while 64 orders change. */
-const merge = askFigure<{ readonly mergeAt: number }, Merged>({
-  ask: "merge",
-  first: { mergeAt: 1 },
-  orders: mergeAts.map((mergeAt) => ({ mergeAt })),
+const merge = createComputedFigure<{ readonly mergeAt: number }, Merged>({
+  compute: "merge",
+  initial: { mergeAt: 1 },
+  inputs: mergeAts.map((mergeAt) => ({ mergeAt })),
   controls: ({ mergeAt }, change) => (
     <Slider label="mergeAt" value={mergeAt} values={mergeAts} change={(it) => change({ mergeAt: it })} />
   ),
   draw: ({ changedBytes, writtenBytes }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "the changed rows", value: changedBytes, look: "plain" },
-        { name: "written into chunks", value: writtenBytes, look: "t1" },
+        { name: "the changed rows", value: changedBytes, className: "plain" },
+        { name: "written into chunks", value: writtenBytes, className: "t1" },
       ]}
-      most={500_000}
+      max={500_000}
     />
   ),
-  says: ({ writtenBytes }, { mergeAt }) =>
+  describe: ({ writtenBytes }, { mergeAt }) =>
     `When 64 orders change, the store writes ${pluralize(writtenBytes, "byte")} into chunks. ${
       mergeAt === 1
         ? "No change waits for a merge."
@@ -107,26 +107,26 @@ function sums(rows: unknown): string {
   return (rows as readonly Row[]).map(({ city, total }) => `${city} ${total}`).join(", ");
 }
 
-function message({ message: it }: Flight) {
+function message({ message: it }: MessageFlight) {
   switch (it.type) {
     case "Entries": {
       const [entry] = it.entries as readonly { readonly position: number }[];
-      return { text: `entry ${entry?.position}`, look: entry?.position === 2 ? "second" : "first" };
+      return { text: `entry ${entry?.position}`, className: entry?.position === 2 ? "second" : "first" };
     }
     case "ReadIndex":
       return { text: "position?" };
     case "ReadState":
-      return { text: `${it.position}`, look: "second" };
+      return { text: `${it.position}`, className: "second" };
     case "Select":
       return { text: it.after === 0 ? "sums?" : `sums at ${it.after}?` };
     case "Rows":
-      return { text: sums(it.rows), look: it.position === 2 ? "second" : "first" };
+      return { text: sums(it.rows), className: it.position === 2 ? "second" : "first" };
   }
   return undefined;
 }
 
 /** The time in which the column store has the transfer. */
-function positions({ run }: Timeline): Band[] {
+function positions({ run }: Timeline): TimelineBand[] {
   const entry = run.flights.find(
     ({ message: { type, entries }, to, isLost }) =>
       type === "Entries" &&
@@ -134,7 +134,7 @@ function positions({ run }: Timeline): Band[] {
       !isLost &&
       (entries as { position: number }[]).at(-1)?.position === 2,
   );
-  return entry ? [{ node: "col", fromMs: entry.endMs, toMs: run.endMs, look: "commit" }] : [];
+  return entry ? [{ node: "col", fromMs: entry.endMs, toMs: run.endMs, className: "commit" }] : [];
 }
 
 function answer({ run }: Timeline): string {
@@ -149,14 +149,14 @@ const face: LanesStyle = { lanes: ["db", "col", "r1"], message, bands: positions
 export const figures: { readonly [name: string]: Figure } = {
   column,
   merge,
-  transfer: runFigure({
+  transfer: createRunFigure({
     runs: {
       "just ask the columns": { replay: "15/transfer:1:drop(db>col,1)", wrong: "never-asks" },
       "ask for the position first": { replay: "15/transfer:1:drop(db>col,1)" },
     },
     untilMs: 300,
-    says: answer,
-    stage: onLanes(face, ["lose", "delay"]),
+    describe: answer,
+    view: createLanesView(face, ["lose", "delay"]),
   }),
   engine,
 };

@@ -40,4 +40,4 @@ function merged(work: Exercise, { count, keepsTombstones }: Merge): readonly Seg
   return [work.mergeSegments(segments.slice(0, count), hasOlder), ...segments.slice(count)];
 }
 
-export const answers = { costs, levels, merged };
+export const computations = { costs, levels, merged };

@@ -2,27 +2,27 @@ import type { Json } from "#lib/sim";
 import type { Revision, Segment } from "#protocol/16-nosql-models";
 import type { Costs } from "../../../suites/16-nosql-models/cluster/costs.ts";
 import type { Burden } from "../../../suites/16-nosql-models/cluster/levels.ts";
-import { Lengths } from "../charts/bars.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { HorizontalBars } from "../charts/bars.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
-import type { Flight } from "../worker-protocol.ts";
+import type { MessageFlight } from "../worker-protocol.ts";
 import type { Merge } from "./16-nosql-models-compute.ts";
 
 /** "bob@new, 555" */
 const cardText = (body: Json) => Object.values(body as object).join(", ");
 
 /** The two messages that bring something new. Their answers would only hide them. */
-function cardMessage({ message: { type, documents } }: Flight) {
+function cardMessage({ message: { type, documents } }: MessageFlight) {
   if (type === "Changes") return { text: "news" };
   if (type !== "BulkDocs") return undefined;
   const [doc] = documents as readonly { readonly revision: Revision }[];
   const text = doc ? cardText(doc.revision.body) : "";
-  if (text.includes("new")) return { text: "new email", look: "first" };
-  return text.includes("777") ? { text: "new phone", look: "second" } : { text: "the card" };
+  if (text.includes("new")) return { text: "new email", className: "first" };
+  return text.includes("777") ? { text: "new phone", className: "second" } : { text: "the card" };
 }
 
 /** What each device shows of Bob's card at the end, and which other versions the device keeps. */
@@ -48,10 +48,10 @@ function find(segments: readonly Segment[], key: string): string | null {
 }
 
 /** A store's segments, some of them merged. */
-const tidied = askFigure<Merge, readonly Segment[]>({
-  ask: "merged",
-  first: { count: 1, keepsTombstones: false },
-  orders: [false, true].flatMap((keepsTombstones) => [1, 2, 3].map((count) => ({ count, keepsTombstones }))),
+const tidied = createComputedFigure<Merge, readonly Segment[]>({
+  compute: "merged",
+  initial: { count: 1, keepsTombstones: false },
+  inputs: [false, true].flatMap((keepsTombstones) => [1, 2, 3].map((count) => ({ count, keepsTombstones }))),
   controls: (order, change) => (
     <>
       <fieldset class="choices" aria-label="What becomes of tombstones">
@@ -96,7 +96,7 @@ const tidied = askFigure<Merge, readonly Segment[]>({
       </tbody>
     </table>
   ),
-  says(segments) {
+  describe(segments) {
     const phone = find(segments, "phone");
     return phone === null
       ? "A Get finds no phone number. That is right, because Alice has deleted her number."
@@ -108,10 +108,10 @@ const segmentCounts = [1, 2, 4, 8, 16, 1_000];
 const rounded = (value: number) => (value < 10 ? value.toFixed(1) : String(Math.round(value)));
 
 /** What a store writes and keeps, with few segments and with many. */
-const costs = askFigure<{ readonly mostSegments: number }, Costs>({
-  ask: "costs",
-  first: { mostSegments: 1 },
-  orders: segmentCounts.map((mostSegments) => ({ mostSegments })),
+const costs = createComputedFigure<{ readonly mostSegments: number }, Costs>({
+  compute: "costs",
+  initial: { mostSegments: 1 },
+  inputs: segmentCounts.map((mostSegments) => ({ mostSegments })),
   controls: ({ mostSegments }, change) => (
     <Slider
       label="mostSegments"
@@ -121,51 +121,51 @@ const costs = askFigure<{ readonly mostSegments: number }, Costs>({
     />
   ),
   draw: ({ written, kept }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "bytes written", value: written, look: "t1" },
-        { name: "bytes on the disk", value: kept, look: "t2" },
+        { name: "bytes written", value: written, className: "t1" },
+        { name: "bytes on the disk", value: kept, className: "t2" },
       ]}
-      most={26}
+      max={26}
     />
   ),
-  says: ({ written, kept }) =>
+  describe: ({ written, kept }) =>
     `For each byte that you put, the store writes ${rounded(written)} bytes. On the disk, the store takes up ${rounded(kept)} times as much room as your data.`,
 });
 
 const growths = [2, 4, 8, 16, 32, 64, 128];
 
 /** What a store with levels writes and reads, with many small levels and with a few large ones. */
-const levels = askFigure<{ readonly growth: number }, Burden>({
-  ask: "levels",
-  first: { growth: 2 },
-  orders: growths.map((growth) => ({ growth })),
+const levels = createComputedFigure<{ readonly growth: number }, Burden>({
+  compute: "levels",
+  initial: { growth: 2 },
+  inputs: growths.map((growth) => ({ growth })),
   controls: ({ growth }, change) => (
     <Slider label="growth" value={growth} values={growths} change={(it) => change({ growth: it })} />
   ),
   draw: ({ written, read }) => (
-    <Lengths
+    <HorizontalBars
       bars={[
-        { name: "pairs written", value: written, look: "t1" },
-        { name: "segments read", value: read, look: "t2" },
+        { name: "pairs written", value: written, className: "t1" },
+        { name: "segments read", value: read, className: "t2" },
       ]}
-      most={46}
+      max={46}
     />
   ),
-  says: ({ written, writtenAtOnce, read }) =>
+  describe: ({ written, writtenAtOnce, read }) =>
     `For each Put, the store writes ${rounded(written)} pairs on average, and ${writtenAtOnce} at most. For a Get, it reads up to ${read} ${read === 1 ? "segment" : "segments"}.`,
 });
 
 export const figures: { readonly [name: string]: Figure } = {
-  card: runFigure({
+  card: createRunFigure({
     runs: {
       "keep the winner": { replay: "16/card:1:calm", wrong: "only-the-winner-is-kept" },
       "keep both": { replay: "16/card:1:calm" },
     },
     untilMs: 400,
     fromMs: 400,
-    says: cards,
-    stage: onLanes(devices, ["lose", "delay"]),
+    describe: cards,
+    view: createLanesView(devices, ["lose", "delay"]),
   }),
   tidied,
   costs,

@@ -68,4 +68,4 @@ function moves(
   };
 }
 
-export const answers = { heartbeats, news, moves };
+export const computations = { heartbeats, news, moves };

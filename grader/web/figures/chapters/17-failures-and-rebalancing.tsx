@@ -2,11 +2,11 @@ import { pluralize } from "#lib/trace";
 import { Bars } from "../charts/bars.tsx";
 import { Curve } from "../charts/curve.tsx";
 import { Plot } from "../charts/plot.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
 import type { RingStyle } from "../ring.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onRing } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import {
   type Heartbeats,
@@ -20,13 +20,13 @@ const linkNames = ["quiet", "busy"] as const;
 const timeouts = [105, 110, 150, 200, 300, 400, 500, 600];
 
 /** Each dot is a heartbeat. Those above the line are false alarms. */
-const timeout = askFigure<
+const timeout = createComputedFigure<
   { readonly link: (typeof linkNames)[number]; readonly timeoutMs: number },
   Heartbeats
 >({
-  ask: "heartbeats",
-  first: { link: "busy", timeoutMs: 150 },
-  orders: linkNames.flatMap((link) => timeouts.map((timeoutMs) => ({ link, timeoutMs }))),
+  compute: "heartbeats",
+  initial: { link: "busy", timeoutMs: 150 },
+  inputs: linkNames.flatMap((link) => timeouts.map((timeoutMs) => ({ link, timeoutMs }))),
   controls: (order, change) => (
     <>
       <Choices names={linkNames} chosen={order.link} choose={(link) => change({ ...order, link })} />
@@ -51,7 +51,7 @@ const timeout = askFigure<
           [0, ""],
           [heartbeatCount, `${heartbeatCount} heartbeats`],
         ]}
-        heights={[
+        yTicks={[
           [timeoutMs, `the timeout, ${timeoutMs} ms`],
           [650, ""],
         ]}
@@ -59,7 +59,7 @@ const timeout = askFigure<
       />
     );
   },
-  says: ({ alarms }, { timeoutMs }) =>
+  describe: ({ alarms }, { timeoutMs }) =>
     `This timeout gives ${pluralize(alarms, "false alarm")}. When the node really dies, you find out after ${timeoutMs} ms.`,
 });
 
@@ -67,10 +67,10 @@ const sizes = [5, 10, 20, 40, 80];
 const tellings = [1, 2, 3, 5, 9];
 
 /** How many members know of a death, over time. */
-const gossip = askFigure<{ readonly memberCount: number; readonly tellCount: number }, Spreading>({
-  ask: "news",
-  first: { memberCount: 20, tellCount: 9 },
-  orders: sizes.flatMap((memberCount) => tellings.map((tellCount) => ({ memberCount, tellCount }))),
+const gossip = createComputedFigure<{ readonly memberCount: number; readonly tellCount: number }, Spreading>({
+  compute: "news",
+  initial: { memberCount: 20, tellCount: 9 },
+  inputs: sizes.flatMap((memberCount) => tellings.map((tellCount) => ({ memberCount, tellCount }))),
   controls: (order, change) => (
     <>
       <Slider
@@ -91,8 +91,8 @@ const gossip = askFigure<{ readonly memberCount: number; readonly tellCount: num
   draw: ({ known }, { memberCount }) => (
     <Curve
       points={known.map((count, at) => ({ at, share: count / (memberCount - 1) }))}
-      look="good"
-      whole="all members know"
+      className="good"
+      maxLabel="all members know"
       label="How many members know of a death, by the number of periods"
       ticks={[
         [0, "a member dies"],
@@ -103,7 +103,7 @@ const gossip = askFigure<{ readonly memberCount: number; readonly tellCount: num
       ]}
     />
   ),
-  says({ known, perPeriod }, { memberCount }) {
+  describe({ known, perPeriod }, { memberCount }) {
     const after = known.indexOf(memberCount - 1);
     const when =
       after < 0
@@ -128,27 +128,30 @@ function believers({ run }: Timeline, id: string, ms: number): string[] {
 }
 
 const face: RingStyle = {
-  node(film, id, ms) {
-    const count = believers(film, id, ms).length;
-    return { look: count > 0 ? "candidate t2" : "held t1", text: count > 0 ? `dead (${count})` : "alive" };
+  node(timeline, id, ms) {
+    const count = believers(timeline, id, ms).length;
+    return {
+      className: count > 0 ? "candidate t2" : "held t1",
+      text: count > 0 ? `dead (${count})` : "alive",
+    };
   },
   message({ message: { type, news } }) {
-    const look = type === "Ack" ? "append reply" : type === "PingReq" ? "vote" : "append";
-    return Array.isArray(news) && news.length > 0 ? `${look} big` : look;
+    const className = type === "Ack" ? "append reply" : type === "PingReq" ? "vote" : "append";
+    return Array.isArray(news) && news.length > 0 ? `${className} big` : className;
   },
 };
 
 /** A member that is cut off believes that the others are dead, and the others believe that this member is dead. */
-const obituary = runFigure({
+const obituary = createRunFigure({
   runs: { five: { replay: "17/five:1:calm" } },
   fromMs: 300,
   untilMs: 6_000,
-  says(film, ms) {
-    const { nodes } = film.run;
+  describe(timeline, ms) {
+    const { nodes } = timeline.run;
     // Members that believe the same are named together.
     const groups = new Map<string, string[]>();
     for (const id of nodes) {
-      const dead = nodes.filter((other) => believers(film, other, ms).includes(id));
+      const dead = nodes.filter((other) => believers(timeline, other, ms).includes(id));
       if (dead.length > 0) groups.set(listed(dead), [...(groups.get(listed(dead)) ?? []), id]);
     }
     if (groups.size === 0) return "All members believe that every member is alive.";
@@ -159,7 +162,9 @@ const obituary = runFigure({
       })
       .join(" ");
   },
-  stage: onRing(face, "cut", (film, id, ms) => (believers(film, id, ms).length > 0 ? "t2" : "")),
+  view: createRingView(face, "cut", (timeline, id, ms) =>
+    believers(timeline, id, ms).length > 0 ? "t2" : "",
+  ),
 });
 
 const names = (count: number) => range(1, count).map((i) => `n${i}`);
@@ -171,10 +176,10 @@ const change = (count: number, event: (typeof events)[number]) => ({
 });
 
 /** The copies that each node has, and those that are new there. */
-const spread = askFigure<ReturnType<typeof change>, Moved>({
-  ask: "moves",
-  first: change(5, events[0]),
-  orders: nodeCounts.flatMap((count) => events.map((event) => change(count, event))),
+const spread = createComputedFigure<ReturnType<typeof change>, Moved>({
+  compute: "moves",
+  initial: change(5, events[0]),
+  inputs: nodeCounts.flatMap((count) => events.map((event) => change(count, event))),
   controls({ before, after }, choose) {
     const event = after.length > before.length ? events[0] : events[1];
     return (
@@ -196,13 +201,13 @@ const spread = askFigure<ReturnType<typeof change>, Moved>({
         about: `${node} has ${shards} shards, and ${fresh} of them are new there`,
         value: shards,
         part: fresh,
-        look: "t1",
+        className: "t1",
       }))}
       line={{ at: 24, text: "all 24 shards" }}
-      most={26}
+      max={26}
     />
   ),
-  says({ loads }) {
+  describe({ loads }) {
     const fresh = loads.reduce((sum, it) => sum + it.fresh, 0);
     return `Of the 72 copies, ${fresh} are new and have to be made. The new copies are red.`;
   },

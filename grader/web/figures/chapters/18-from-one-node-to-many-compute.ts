@@ -78,4 +78,4 @@ function prices(work: Exercise, { perHour }: { readonly perHour: number }): Pric
   };
 }
 
-export const answers = { failure, prices };
+export const computations = { failure, prices };

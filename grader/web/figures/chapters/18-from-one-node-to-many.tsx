@@ -1,10 +1,10 @@
 import { pluralize } from "#lib/trace";
 import { Plot } from "../charts/plot.tsx";
-import { askFigure } from "../computed-figure.tsx";
+import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, Slider } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
-import { runFigure } from "../run-figure.tsx";
-import { onLanes } from "../run-views.tsx";
+import { createRunFigure } from "../run-figure.tsx";
+import { createLanesView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";
 import { mostOps, type Outage, offers, type Prices } from "./18-from-one-node-to-many-compute.ts";
 
@@ -20,10 +20,10 @@ const stageNames = [
 const distances = [5, 10, 20, 50, 100];
 
 /** Each dot is a write. Where the dots are missing, no client got an answer. */
-const failure = askFigure<{ readonly stage: number; readonly copyMs: number }, Outage>({
-  ask: "failure",
-  first: { stage: 2, copyMs: 50 },
-  orders: stageNames.flatMap((_, stage) => distances.map((copyMs) => ({ stage, copyMs }))),
+const failure = createComputedFigure<{ readonly stage: number; readonly copyMs: number }, Outage>({
+  compute: "failure",
+  initial: { stage: 2, copyMs: 50 },
+  inputs: stageNames.flatMap((_, stage) => distances.map((copyMs) => ({ stage, copyMs }))),
   controls: (order, change) => (
     <>
       <Choices
@@ -47,24 +47,24 @@ const failure = askFigure<{ readonly stage: number; readonly copyMs: number }, O
         { name: "acknowledged, and lost", points: lost },
       ]}
       ticks={[0, 1, 2, 3, 4].map((s) => [1_000 * s, s === 1 ? "the failure" : `${s} s`])}
-      heights={[
+      yTicks={[
         [120, "120 ms"],
         [240, "a write takes 240 ms"],
       ]}
       label="How long each write took, by the time when the client asked"
     />
   ),
-  says: ({ lostWrites, outageMs, noAnswer }) =>
+  describe: ({ lostWrites, outageMs, noAnswer }) =>
     `The failure loses ${pluralize(lostWrites, "acknowledged write")}. The longest outage takes ${number(outageMs)} ms, and ${pluralize(noAnswer, "write")} get no answer.`,
 });
 
 const wages = [0, 20, 40, 60, 80, 120, 160];
 
 /** The price of three offers by the load. */
-const market = askFigure<{ readonly perHour: number }, Prices>({
-  ask: "prices",
-  first: { perHour: 80 },
-  orders: wages.map((perHour) => ({ perHour })),
+const market = createComputedFigure<{ readonly perHour: number }, Prices>({
+  compute: "prices",
+  initial: { perHour: 80 },
+  inputs: wages.map((perHour) => ({ perHour })),
   controls: ({ perHour }, change) => (
     <Slider
       label="An hour of your people"
@@ -81,7 +81,7 @@ const market = askFigure<{ readonly perHour: number }, Prices>({
         ops,
         ops === mostOps ? "20,000 requests a second" : number(ops),
       ])}
-      heights={[
+      yTicks={[
         [3_000, "$3,000 a month"],
         [5_000, "$5,000"],
         [mostDollars, ""],
@@ -89,7 +89,7 @@ const market = askFigure<{ readonly perHour: number }, Prices>({
       label="What three offers cost in a month, by the number of requests a second"
     />
   ),
-  says({ ranges }) {
+  describe({ ranges }) {
     const [first, ...others] = ranges;
     const later = others.map(({ name, fromOps }) => `from ${number(fromOps)} on, "${name}"`);
     return `With few requests a second, the cheapest offer is "${first?.name}"${later.map((it) => `; ${it}`).join("")}.`;
@@ -109,11 +109,11 @@ const valueLook = (value: unknown) => (value === "23" ? "second" : "first");
 const store: Pick<LanesStyle, "message"> = {
   message({ message: { type, value, rows, row } }) {
     const it = (row ?? (rows as readonly unknown[] | undefined)?.[0]) as { value: string } | undefined;
-    if (type === "Write") return { text: `write ${value}`, look: valueLook(value) };
-    if (type === "Install") return { text: `keep ${it?.value}`, look: valueLook(it?.value) };
+    if (type === "Write") return { text: `write ${value}`, className: valueLook(value) };
+    if (type === "Install") return { text: `keep ${it?.value}`, className: valueLook(it?.value) };
     if (type === "Read") return { text: "y?" };
     if (type === "Scan") return { text: "rows?" };
-    return type === "Reply" && it ? { text: it.value, look: valueLook(it.value) } : undefined;
+    return type === "Reply" && it ? { text: it.value, className: valueLook(it.value) } : undefined;
   },
 };
 
@@ -125,36 +125,36 @@ function reads({ run }: Timeline): string {
   return (texts.length > 1 ? "First " : "") + texts.join(" Then ");
 }
 
-const both = onLanes({ ...store, lanes: ["g1", "g2", "old", "new", "g3"] }, ["lose", "delay"]);
+const both = createLanesView({ ...store, lanes: ["g1", "g2", "old", "new", "g3"] }, ["lose", "delay"]);
 
 export const figures: { readonly [name: string]: Figure } = {
   failure,
   offers: market,
-  "one-step-apart": runFigure({
+  "one-step-apart": createRunFigure({
     runs: {
       "g2 answers at once": { replay: "18/one-step-apart:1:calm", wrong: "reads-install-nothing" },
       "g2 fills in first": { replay: "18/one-step-apart:1:calm" },
     },
     untilMs: 300,
-    says: reads,
-    stage: both,
+    describe: reads,
+    view: both,
   }),
-  "two-steps-apart": runFigure({
+  "two-steps-apart": createRunFigure({
     runs: {
       "g1 and g2 are in old": { replay: "18/two-steps-apart:1:calm" },
       "g1 and g2 are in the bridge": { replay: "18/one-step-apart:1:calm" },
     },
     untilMs: 300,
-    says: reads,
-    stage: both,
+    describe: reads,
+    view: both,
   }),
-  "filled-too-early": runFigure({
+  "filled-too-early": createRunFigure({
     runs: {
       "copy, then the bridge": { replay: "18/filled-too-early:1:calm" },
       "the bridge, then copy": { replay: "18/filled-in-time:1:calm" },
     },
     untilMs: 300,
-    says: reads,
-    stage: onLanes({ ...store, lanes: ["g1", "old", "g2", "new"] }, ["delay"]),
+    describe: reads,
+    view: createLanesView({ ...store, lanes: ["g1", "old", "g2", "new"] }, ["delay"]),
   }),
 };

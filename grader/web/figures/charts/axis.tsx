@@ -1,4 +1,4 @@
-export type Tick = readonly [value: number, text: string];
+export type AxisTick = readonly [value: number, text: string];
 
 /** A little more than a letter is wide, in px, so that texts also keep a distance. */
 const letterPx = 7;
@@ -9,19 +9,19 @@ export function Axis({
   width,
   y,
 }: {
-  readonly ticks: readonly Tick[];
+  readonly ticks: readonly AxisTick[];
   readonly width: number;
   readonly y: number;
 }) {
-  const most = ticks.at(-1)?.[0] ?? 1;
-  const x = (value: number) => 10 + (value / most) * (width - 20);
+  const max = ticks.at(-1)?.[0] ?? 1;
+  const x = (value: number) => 10 + (value / max) * (width - 20);
   const lastFrom = width - 10 - (ticks.at(-1)?.[1].length ?? 0) * letterPx;
   let freeFrom = 0;
   return (
     <g>
       <line class="axis" x1={0} x2={width} y1={y} y2={y} />
       {ticks.map(([value, text], i) => {
-        const isLast = value === most;
+        const isLast = value === max;
         const textPx = text.length * letterPx;
         const from = i === 0 ? x(value) : x(value) - textPx / 2;
         const hasRoom = i === 0 || isLast || (from >= freeFrom && from + textPx <= lastFrom);

@@ -1,4 +1,4 @@
-import { press, roving } from "../roving-focus.ts";
+import { press, rovingFocusProps } from "../roving-focus.ts";
 import { useWidth } from "../width.ts";
 import { Legend } from "./legend.tsx";
 
@@ -10,7 +10,7 @@ interface Bar {
   /** A part of the value, which stands out on top. */
   readonly part?: number;
   /** A class for its color. */
-  readonly look: string;
+  readonly className: string;
   /** What a click on the bar does. */
   readonly press?: () => void;
 }
@@ -19,21 +19,21 @@ interface BarsProps {
   readonly bars: readonly Bar[];
   /** A value to compare with. */
   readonly line: { readonly at: number; readonly text: string };
-  readonly most: number;
+  readonly max: number;
   /** What the color of a bar means, by its class. */
-  readonly legend?: { readonly [look: string]: string };
+  readonly legend?: { readonly [className: string]: string };
 }
 
 const letterPx = 6.4;
 
 /** The words of a name, in as many lines as it takes below a bar of this width; none if even a word is too long. */
 function linesOf(name: string, width: number): string[] {
-  const most = Math.floor(width / letterPx);
+  const max = Math.floor(width / letterPx);
   const lines: string[] = [];
   for (const word of name.split(" ")) {
-    if (word.length > most) return [];
+    if (word.length > max) return [];
     const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= most)
+    if (last !== undefined && last.length + 1 + word.length <= max)
       lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
   }
@@ -45,7 +45,7 @@ const amount = (value: number) => value.toLocaleString("en", { maximumFractionDi
 const [plotHeight, lineHeight] = [176, 15];
 
 /** Values beside each other. */
-export function Bars({ bars, line, most, legend }: BarsProps) {
+export function Bars({ bars, line, max, legend }: BarsProps) {
   const [root, width] = useWidth<SVGSVGElement>();
   const step = width / Math.max(4, bars.length);
   const lines = bars.map(({ name }) => linesOf(name, step));
@@ -54,7 +54,7 @@ export function Bars({ bars, line, most, legend }: BarsProps) {
     ? bars.map(({ name }) => letterPx * name.length + 6)
     : lines.map((it) => lineHeight * it.length);
   const height = plotHeight + Math.max(0, ...feet) + 9;
-  const y = (value: number) => plotHeight - (Math.min(value, most) / most) * (plotHeight - 18);
+  const y = (value: number) => plotHeight - (Math.min(value, max) / max) * (plotHeight - 18);
   const hasNumbers = bars.every(({ value }) => linesOf(amount(value), step - 6).length > 0);
   const size = Math.min(step - 3, 44);
   return (
@@ -67,13 +67,13 @@ export function Bars({ bars, line, most, legend }: BarsProps) {
         viewBox={`0 0 ${width} ${height}`}
         role="group"
         aria-label="Values; the arrow keys go from one to the next"
-        {...roving}
+        {...rovingFocusProps}
       >
         <line class="mark" x1={0} x2={width} y1={y(line.at)} y2={y(line.at)} />
-        {bars.map(({ name, about, value, part = 0, look, press: action }, i) => (
+        {bars.map(({ name, about, value, part = 0, className, press: action }, i) => (
           <g
             key={i}
-            class={`bar ${look}${value === 0 ? " none" : ""}`}
+            class={`bar ${className}${value === 0 ? " none" : ""}`}
             transform={`translate(${(i + 0.5) * step} 0)`}
             {...press(about ?? `${name}: ${Number(value.toFixed(2))}`, action)}
           >
@@ -115,21 +115,21 @@ export function Bars({ bars, line, most, legend }: BarsProps) {
 }
 
 /** A few values below each other, which as upright bars would leave most of the figure empty. */
-export function Lengths({
+export function HorizontalBars({
   bars,
-  most,
+  max,
 }: {
-  readonly bars: readonly Pick<Bar, "name" | "value" | "look">[];
-  readonly most: number;
+  readonly bars: readonly Pick<Bar, "name" | "value" | "className">[];
+  readonly max: number;
 }) {
   return (
     <table class="lengths">
       <tbody>
-        {bars.map(({ name, value, look }) => (
-          <tr key={name} class={look}>
+        {bars.map(({ name, value, className }) => (
+          <tr key={name} class={className}>
             <th scope="row">{name}</th>
             <td>
-              <i style={{ "--share": Math.min(1, value / most) }} />
+              <i style={{ "--share": Math.min(1, value / max) }} />
               {amount(value)}
             </td>
           </tr>

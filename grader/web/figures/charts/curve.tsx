@@ -1,30 +1,30 @@
 import { useWidth } from "../width.ts";
-import { Axis, type Tick } from "./axis.tsx";
+import { Axis, type AxisTick } from "./axis.tsx";
 
 interface CurveProps {
   /** From left to right; `share` is from 0 to 1. */
   readonly points: readonly { readonly at: number; readonly share: number }[];
-  readonly ticks: readonly Tick[];
+  readonly ticks: readonly AxisTick[];
   /** Whether much is good. */
-  readonly look?: "good";
+  readonly className?: "good";
   /** What a share of 1 means. */
-  readonly whole: string;
+  readonly maxLabel: string;
   readonly label: string;
 }
 
 const [height, foot, head] = [190, 26, 24];
 
 /** How a share changes, as a line with the area below it. */
-export function Curve({ points, ticks, look, whole, label }: CurveProps) {
+export function Curve({ points, ticks, className, maxLabel, label }: CurveProps) {
   const [root, width] = useWidth<SVGSVGElement>();
-  const most = ticks.at(-1)?.[0] ?? 1;
-  const x = (at: number) => 10 + (at / most) * (width - 20);
+  const max = ticks.at(-1)?.[0] ?? 1;
+  const x = (at: number) => 10 + (at / max) * (width - 20);
   const y = (share: number) => height - foot - share * (height - foot - head);
   const line = points.map(({ at, share }) => `${x(at)} ${y(share)}`).join("L");
   return (
     <svg
       ref={root}
-      class={`plot ${look ?? ""}`}
+      class={`plot ${className ?? ""}`}
       height={height}
       viewBox={`0 0 ${width} ${height}`}
       role="img"
@@ -33,7 +33,7 @@ export function Curve({ points, ticks, look, whole, label }: CurveProps) {
       <Axis ticks={ticks} width={width} y={height - foot} />
       <line class="grid" x1={10} x2={width - 10} y1={y(1)} y2={y(1)} />
       <text x={10} y={y(1) - 7}>
-        {whole}
+        {maxLabel}
       </text>
       <path
         class="area"
@@ -43,7 +43,7 @@ export function Curve({ points, ticks, look, whole, label }: CurveProps) {
       {points.map(({ at, share }) => (
         <circle
           key={at}
-          class={share > 0 && !look ? "dot bad" : "dot"}
+          class={share > 0 && !className ? "dot bad" : "dot"}
           r={points.length > 20 ? 3 : 4.5}
           style={{ transform: `translate(${x(at)}px, ${y(share)}px)` }}
         />

@@ -1,9 +1,9 @@
 import { useWidth } from "../width.ts";
-import { Axis, type Tick } from "./axis.tsx";
+import { Axis, type AxisTick } from "./axis.tsx";
 
 interface DotsProps {
   readonly values: readonly number[];
-  readonly ticks: readonly Tick[];
+  readonly ticks: readonly AxisTick[];
   readonly label: string;
 }
 
@@ -16,7 +16,7 @@ export function Dots({ values, ticks, label }: DotsProps) {
   // On a phone the dots get smaller, so that the heap keeps its shape.
   const size = (width - 20) / binCount - 0.5;
   const tallest = Math.floor((height - foot - 8) / (size + 0.5));
-  const heights = new Map<number, number>();
+  const yTicks = new Map<number, number>();
   const x = (value: number) => 10 + (value / max) * (width - 20);
   return (
     <svg
@@ -32,9 +32,9 @@ export function Dots({ values, ticks, label }: DotsProps) {
         let bin = Math.round((value / max) * binCount);
         // A full column goes on beside itself: the last bin may have all.
         const way = bin > binCount / 2 ? -1 : 1;
-        while (heights.get(bin) === tallest) bin += way;
-        const under = heights.get(bin) ?? 0;
-        heights.set(bin, under + 1);
+        while (yTicks.get(bin) === tallest) bin += way;
+        const under = yTicks.get(bin) ?? 0;
+        yTicks.set(bin, under + 1);
         const [cx, cy] = [x((bin / binCount) * max), height - foot - 8 - under * (size + 0.5)];
         return (
           <circle

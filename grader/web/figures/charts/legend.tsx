@@ -1,9 +1,9 @@
 /** What the colors of a figure mean, by their classes. */
-export function Legend({ names }: { readonly names: { readonly [look: string]: string } }) {
+export function Legend({ names }: { readonly names: { readonly [className: string]: string } }) {
   return (
     <ul class="legend">
-      {Object.entries(names).map(([look, name]) => (
-        <li key={look} class={look}>
+      {Object.entries(names).map(([className, name]) => (
+        <li key={className} class={className}>
           {name}
         </li>
       ))}

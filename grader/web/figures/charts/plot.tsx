@@ -1,5 +1,5 @@
 import { useWidth } from "../width.ts";
-import { Axis, type Tick } from "./axis.tsx";
+import { Axis, type AxisTick } from "./axis.tsx";
 import { Legend } from "./legend.tsx";
 
 /** Some values, joined by a line or as single dots. */
@@ -12,18 +12,18 @@ interface Series {
 interface PlotProps {
   readonly series: readonly Series[];
   /** Below, from 0 to the last. */
-  readonly ticks: readonly Tick[];
+  readonly ticks: readonly AxisTick[];
   /** On the left. What lies above the last one is cut off. */
-  readonly heights: readonly Tick[];
+  readonly yTicks: readonly AxisTick[];
   readonly label: string;
 }
 
 const [height, foot, head] = [230, 26, 18];
 
 /** Several series over the same two axes, with their names above. */
-export function Plot({ series, ticks, heights, label }: PlotProps) {
+export function Plot({ series, ticks, yTicks, label }: PlotProps) {
   const [root, width] = useWidth<SVGSVGElement>();
-  const [right, top] = [ticks, heights].map((all) => all.at(-1)?.[0] ?? 1) as [number, number];
+  const [right, top] = [ticks, yTicks].map((all) => all.at(-1)?.[0] ?? 1) as [number, number];
   const x = (value: number) => 10 + (value / right) * (width - 20);
   const y = (value: number) => height - foot - (value / top) * (height - foot - head);
   return (
@@ -38,7 +38,7 @@ export function Plot({ series, ticks, heights, label }: PlotProps) {
         aria-label={label}
       >
         <Axis ticks={ticks} width={width} y={height - foot} />
-        {heights.map(([value, text]) => (
+        {yTicks.map(([value, text]) => (
           <line key={text} class="grid" x1={0} x2={width} y1={y(value)} y2={y(value)} />
         ))}
         {series.map(({ name, isLine, points }, i) => (
@@ -52,7 +52,7 @@ export function Plot({ series, ticks, heights, label }: PlotProps) {
             )}
           </g>
         ))}
-        {heights.map(([value, text]) => (
+        {yTicks.map(([value, text]) => (
           <text key={text} class="amount" x={2} y={y(value) - 4}>
             {text}
           </text>
