@@ -1,44 +1,48 @@
 /*
- * The door. It is plain JavaScript, so that an old Node or a missing `npm ci` gets a sentence. The commands that learners wait for run from
- * a program that was built once; the others read their sources through tsx.
+ * The entry point of every command. It is plain JavaScript so that it can report an outdated Node or a missing `npm ci`
+ * with a readable message. Commands marked `bundled` run from a cached bundle, and the rest run from source through tsx.
  */
 import { pathToFileURL } from "node:url";
+import { commands, getCommandFile } from "./course/commands.mjs";
 
-const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-
-function cannot(sentence) {
-  console.error(sentence);
+function exitWithError(message) {
+  console.error(message);
   process.exit(2);
 }
 
-// The reader may stop early, as in `npm run grade | head`. The status is what a shell gives a pipe that broke.
+// The pipe may close early, as in `npm run grade | head`. Shells report that as status 141 (128 + SIGPIPE).
 for (const stream of [process.stdout, process.stderr]) {
   stream.on("error", (error) => process.exit(error.code === "EPIPE" ? 141 : 2));
 }
 
+const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
-  cannot(
-    `The workbook needs Node 20.19 or later, and this is ${process.versions.node}: see https://nodejs.org.`,
+  exitWithError(
+    `The workbook needs Node 20.19 or later, but this is ${process.versions.node}. See https://nodejs.org.`,
   );
 }
 
-const { builtCommands, bundleProgram } = await import("./build/bundle-cache.mjs");
-
-async function load() {
+/** Returns `main`, and a function that imports the module of a command. */
+async function loadCli({ bundled, preload } = {}) {
   try {
-    if (builtCommands.includes(process.argv[2]))
-      return await import(pathToFileURL(await bundleProgram("cli")).href);
-    // Vite loads in half the time if nothing that reads TypeScript stands in between.
-    if (process.argv[2] === "book") await import("vite");
+    if (bundled) {
+      const { bundleCli } = await import("./build/bundle-cache.mjs");
+      const { main, files } = await import(pathToFileURL(await bundleCli()).href);
+      return { main, load: (name) => files[name]() };
+    }
+    if (preload) await import(preload);
     const { register } = await import("tsx/esm/api");
     register();
   } catch (error) {
-    const [what] = String(error?.message).split("\n");
-    if (error?.code === "ENOSPC") cannot(`The disk is full (${what}): free some space, and run this again.`);
-    cannot(`A package is missing or broken (${what}): run \`npm ci\` in the workbook's folder.`);
+    const [reason] = String(error?.message).split("\n");
+    if (error?.code === "ENOSPC")
+      exitWithError(`The disk is full (${reason}). Free some space and try again.`);
+    exitWithError(`A package is missing or broken (${reason}). Run \`npm ci\` in the workbook's folder.`);
   }
-  return await import("./cli/main.ts");
+  const { main } = await import("./cli/main.ts");
+  return { main, load: (name) => import(`../${getCommandFile(name)}`) };
 }
 
-const { main } = await load();
-process.exitCode = await main(process.argv.slice(2));
+const args = process.argv.slice(2);
+const { main, load } = await loadCli(commands[args[0]]);
+process.exitCode = await main(args, load);

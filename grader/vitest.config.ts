@@ -9,8 +9,8 @@ declare module "vitest" {
   }
 }
 
-/** `.ci/run` sets it. Only this file reads it: a test asks `inject("thorough")`. */
-const thorough = process.env.THOROUGH === "1";
+/** `npm run test:full` passes `--mode full`. Tests read the result with `inject("thorough")`. */
+const isThorough = (mode: string) => mode === "full" || process.env.THOROUGH === "1";
 
 /** The files that take longest, in this order. They start first, because otherwise one core waits for the other at the end. */
 const longest = [
@@ -48,7 +48,7 @@ class LongestFirst extends BaseSequencer {
 }
 
 /** The project's own tests. The chapters' suites are not among them: they run on a piece of work, through the grader. */
-export default defineConfig({
+export default defineConfig(({ mode }) => ({
   test: {
     root: join(import.meta.dirname, ".."),
     include: ["lib/**/*.test.ts", "grader/**/*.test.ts", "chapters/**/*.test.ts"],
@@ -56,9 +56,9 @@ export default defineConfig({
       "**/node_modules/**",
       "grader/suites/**",
       "grader/runner/fixture/**",
-      ...(thorough ? [] : ["**/*.slow.test.ts"]),
+      ...(isThorough(mode) ? [] : ["**/*.slow.test.ts"]),
     ],
-    provide: { thorough },
+    provide: { thorough: isThorough(mode) },
     sequence: { sequencer: LongestFirst },
     pool: "forks",
     maxWorkers: 2,
@@ -70,4 +70,4 @@ export default defineConfig({
     testTimeout: 600_000,
     hookTimeout: 600_000,
   },
-});
+}));

@@ -1,7 +1,6 @@
-/** The commands that run from a built program. */
-export declare const builtCommands: readonly string[];
 /** Each function gives the path of a script, which is made anew if one of its sources has changed. */
-export declare function bundleProgram(name: "cli" | "fork" | "member" | "reader" | "site"): Promise<string>;
+export declare function bundleProgram(name: "fork" | "member" | "reader" | "site"): Promise<string>;
+export declare function bundleCli(): Promise<string>;
 export declare function bundleSandboxProgram(name: "sandbox" | "probes"): Promise<string>;
 export declare function bundleViewer(): Promise<string>;
 export declare function bundleSuites(root: string, slug: string): Promise<string>;

@@ -16,6 +16,7 @@ import {
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
+import { getCommandFile, listCommands } from "../course/commands.mjs";
 
 const here = fileURLToPath(import.meta.url);
 const project = join(dirname(here), "..", "..");
@@ -23,7 +24,6 @@ const cache = join(project, ".workbook", "built");
 
 /** Programs of the grader's own. */
 const programs = {
-  cli: "grader/cli/main.ts",
   fork: "grader/runner/worker/main.ts",
   member: "grader/real/cluster/node-main.ts",
   reader: "grader/compiler/subprocess-main.ts",
@@ -33,21 +33,6 @@ const inSandboxes = {
   sandbox: "grader/runner/sandbox/main.ts",
   probes: "grader/runner/sandbox/escape-probes.ts",
 };
-
-/** The commands that learners wait for. All others run from their sources. */
-export const builtCommands = [
-  "start",
-  "grade",
-  "hint",
-  "claim",
-  "replay",
-  "check",
-  "reset",
-  "update",
-  "cluster",
-  "wrong",
-  "mutants",
-];
 
 /** What the grader itself has done in a fork, beside the learner's work. */
 const tasks = {
@@ -76,17 +61,24 @@ export async function bundleSandboxProgram(name) {
 
 /** A program of the grader's own, by its name above, as a module. */
 export async function bundleProgram(name) {
-  return await kept(`${name}.mjs`, exportsOf(join(project, programs[name])), {
-    format: "es",
-    platform: "node",
-    resolveId(id, importer) {
-      const [, command] = /^\.\/commands\/([a-z-]+)\.ts$/.exec(id) ?? [];
-      // A handout has fewer commands.
-      const isInside = builtCommands.includes(command) && existsSync(join(dirname(importer), id));
-      return (command ? !isInside : /^[a-z@]/.test(id)) ? { id, external: true } : undefined;
-    },
-  });
+  return await kept(`${name}.mjs`, exportsOf(join(project, programs[name])), programOptions);
 }
+
+/** Bundles the CLI. The bundle exports `main`, and `files`, which has a loader for each bundled command. */
+export async function bundleCli() {
+  const files = listCommands(({ bundled }) => bundled)
+    .map((name) => [name, join(project, getCommandFile(name))])
+    // Handouts omit some commands.
+    .filter(([, path]) => existsSync(path));
+  const text = exportsOf(join(project, "grader/cli/main.ts")) + tableOf(files);
+  return await kept("cli.mjs", text, programOptions);
+}
+
+const programOptions = {
+  format: "es",
+  platform: "node",
+  resolveId: (id) => (/^[a-z@]/.test(id) ? { id, external: true } : undefined),
+};
 
 /** The script of the page that shows a run. */
 export async function bundleViewer() {

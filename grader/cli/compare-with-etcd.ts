@@ -13,7 +13,7 @@ import { closingLines, printer, sceneLines } from "../real/suite/report.ts";
 import { removeLeftovers } from "../real/suite/temp-folders.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import { wrap } from "../report/wrap.ts";
-import { judge } from "./commands/check.ts";
+import { judge } from "./commands/check-history.ts";
 import { onTerminationSignal } from "./on-signal.ts";
 
 /** What a cluster of the learner's runs. */
@@ -44,7 +44,7 @@ export async function trialsOf(plan: ClusterPlan, withEtcd: boolean): Promise<re
   }
 }
 
-/** `npm run real 13`: three scenes with the learner's replicated store, and with etcd if it is on this machine. */
+/** `npm run lab 13`: three scenes with the learner's replicated store, and with etcd if it is on this machine. */
 export async function compareWithEtcd(against: string | undefined): Promise<number> {
   const { slug } = sessionStore;
   const works = await worksFor(chaptersRoot, sessionStore, against);
@@ -65,9 +65,9 @@ export async function compareWithEtcd(against: string | undefined): Promise<numb
   return judgeRows(own!.rows);
 }
 
-/** Keeps the answers in a file, and has `npm run check` judge it, so that a person can do the same. */
+/** Keeps the answers in a file, and has `npm run check:history` judge it, so that a person can do the same. */
 export function judgeRows(rows: readonly Row[], level?: IsolationLevel): number {
-  const path = statePath(chaptersRoot, "cluster.jsonl");
+  const path = statePath(chaptersRoot, "cluster-history.jsonl");
   writeFileAtomic(path, logOf(rows));
   return judge(displayPath(path), level);
 }

@@ -100,9 +100,9 @@ async function findLoss(
   throw new UsageError(
     [
       `No test of ${asked ?? chapter} catches this mistake. Nothing was written, and solutions/${slug} still has it.`,
-      ...(asked ? [`To ask the other parts too:  npm run wrong ${chapter} -- --keep ${name}`] : []),
+      ...(asked ? [`To ask the other parts too:  npm run test:variants ${chapter} -- --save ${name}`] : []),
       "If the mistake breaks a promise, a test is missing. Write the test, and run this again.",
-      `To keep the mistake first:   npm run wrong ${asked ?? `${chapter}.P`} -- --keep ${name} --says "what it should be told"`,
+      `To keep the mistake first:   npm run test:variants ${asked ?? `${chapter}.P`} -- --save ${name} --expect "what it should be told"`,
     ].join("\n"),
   );
 }

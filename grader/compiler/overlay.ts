@@ -10,7 +10,7 @@ export function findFile(layers: Overlay, file: string): string | undefined {
 }
 
 /** They lie beside the work: what is given, and what a learner claims of other work. */
-const beside = new Set(["protocol.ts", "claims.ts"]);
+const beside = new Set(["protocol.ts", "properties.ts"]);
 
 /** The names of the work's files in all layers. */
 export function listOverlayFiles(layers: Overlay): string[] {

@@ -1,13 +1,13 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
-import { projectRoot, suitePath } from "./paths.ts";
+import { exercisePath, projectRoot, suitePath } from "./paths.ts";
 import type { PartRubric, Rubric } from "./rubric.ts";
 import { sealedExtension, unseal } from "./sealed-suites.ts";
 
 /** An ordinary mistake on the command line or in a file: one sentence, no stack. */
 export class UsageError extends Error {
-  override readonly name = "Usage";
+  override readonly name = "UsageError";
 }
 
 /** Where a handout says what it is. */
@@ -90,11 +90,20 @@ export function findTestFile(root: string, slug: string, part: string): string |
   return name && join(folder, name);
 }
 
+/** Reads a chapter's TypeScript files as they currently are in `exercises/`, keyed by file name. */
+export function readStubs(root: string, slug: string): { [file: string]: string } {
+  const folder = exercisePath(root, slug);
+  const names = readdirSync(folder)
+    .filter((name) => name.endsWith(".ts"))
+    .sort();
+  return Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
+}
+
 /** The pristine stubs of a chapter, by file name. */
 export function readPristineStubs(root: string, slug: string): { [file: string]: string } {
   const path = suitePath(root, slug, "stubs.json");
   if (!existsSync(path))
-    throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run stubs\`.`);
+    throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run generate stubs\`.`);
   return JSON.parse(readFileSync(path, "utf8"));
 }
 

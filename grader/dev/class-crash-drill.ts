@@ -181,7 +181,7 @@ async function freePort(): Promise<number> {
   return typeof address === "object" && address ? address.port : 0;
 }
 
-// As a program: `npx tsx grader/dev/class-crash-drill.ts 300 20`, or `… 300 queue --seeds 10`.
+// As a program: `npx tsx grader/dev/class-crash-drill.ts 300 20`, or `… 300 queue --runs 10`.
 if (import.meta.url === pathToFileURL(process.argv[1] ?? "").href) {
   const [count, how, ...more] = process.argv.slice(2);
   console.log(

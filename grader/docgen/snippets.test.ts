@@ -4,7 +4,7 @@ import { parseMarkdown } from "./markdown.ts";
 import { regenerateSnippets, updateSnippets } from "./snippets.ts";
 import { renderTraceSvg } from "./trace-svg.ts";
 
-test("every quotation in the documents is what it quotes (npm run quotes makes them anew)", async () => {
+test("every quotation in the documents is what it quotes (npm run generate snippets makes them anew)", async () => {
   const requoted = await regenerateSnippets();
   expect(requoted.flatMap(({ differences, errors: faults }) => [...faults, ...differences])).toEqual([]);
 });

@@ -86,7 +86,7 @@ export async function renderVerdictSnippet(
   const lines = [...formatChapter(verdict, around), "", formatNextStep([verdict], () => around)];
   // A learner who made this mistake would have made it in exercises/.
   const folders = new RegExp(
-    `(solutions/${slug}|(grader/suites/${slug}/right|\\.workbook/answers/${slug})/[a-z0-9-]+)/`,
+    `(solutions/${slug}|(grader/suites/${slug}/right|\\.workbook/variants/${slug})/[a-z0-9-]+)/`,
     "g",
   );
   return lines

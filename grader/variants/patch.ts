@@ -141,7 +141,7 @@ function parseHunk([above, ...lines]: readonly SourceLine[]): PatchHunk {
   const side = (sign: string) =>
     lines
       .filter(({ text }) => text.charAt(0) !== sign)
-      .map(({ location, text }) => ({ at: location, text: text.slice(1) }));
+      .map(({ location, text }) => ({ location, text: text.slice(1) }));
   const [before, after] = [side("+"), side("-").map(({ text }) => text)];
   const location = lines[0]?.location ?? above?.location ?? "";
   if (before.map(({ text }) => text).join("\n") === after.join("\n"))

@@ -138,7 +138,7 @@ function hasOnlyReExports(text: string): boolean {
   );
 }
 
-/** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/answers`. */
+/** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/variants`. */
 export function buildVariantOverlay(root: string, slug: string, name: string): Overlay {
   const design = suitePath(root, slug, "right", name);
   if (isFolder(design)) return [design, solutionPath(root, slug)];
@@ -153,7 +153,7 @@ function buildPatchOverlay(root: string, slug: string, change: VariantPatch): Ov
   const base = change.base === undefined ? [solution] : [suitePath(root, slug, change.base), solution];
   if (!base.every(isFolder))
     throw createAuthoringError(change.location, `${slug} has no right answer ${change.base}.`);
-  const folder = statePath(root, "answers", slug, name);
+  const folder = statePath(root, "variants", slug, name);
   mkdirSync(folder, { recursive: true });
   const files = change.edits.map(({ file }) => file);
   for (const file of readdirSync(folder))

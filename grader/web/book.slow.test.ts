@@ -18,7 +18,7 @@ const files = () =>
 let server: BookServer;
 
 beforeAll(async () => {
-  const { stdout } = await promisify(execFile)("node", ["grader/cli.mjs", "book"], { cwd: root });
+  const { stdout } = await promisify(execFile)("node", ["grader/cli.mjs", "build:book"], { cwd: root });
   expect(stdout).toMatch(/^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB, for any web server\.\n$/);
   server = await serveBook(book);
 });

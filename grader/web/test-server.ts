@@ -49,7 +49,7 @@ export async function buildAndServeBook(): Promise<BookServer> {
     logLevel: "error",
     build: { outDir: folder },
   };
-  // In a process of its own, as `npm run book` has it: the questions come from modules that vitest would load in its way.
+  // In a process of its own, as `npm run build:book` has it: the questions come from modules that vitest would load in its way.
   const script = `import { build } from "vite"; await build(${JSON.stringify(options)});`;
   const args = ["--import", "tsx", "--input-type=module", "--eval", script];
   await promisify(execFile)(process.execPath, args, { cwd: join(import.meta.dirname, "../..") });

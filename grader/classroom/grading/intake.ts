@@ -124,7 +124,7 @@ function readArchive(archive: Buffer, add: Add): void {
 }
 
 /** The protocol is no learner's to change, and claims are about other work. */
-const given = new Set(["protocol.ts", "claims.ts"]);
+const given = new Set(["protocol.ts", "properties.ts"]);
 
 /** Whether a chapter names this file, and not only a learner. */
 function isNamed(root: string, file: string): boolean {

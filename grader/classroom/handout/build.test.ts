@@ -56,7 +56,7 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
 
   test("has no solution, no answer, and nothing for authors and instructors", () => {
     const closed =
-      /^solutions|\/(wrong|right)\/|\.test\.ts$|^grader\/(checks|benchmarks|text|class)|commands\/(wrong|stubs|quotes|bench|handout|branches|grade-\w+)\.ts$|^(ARCHITECTURE|CONTRIBUTING|INSTRUCTORS)\.md$/;
+      /^solutions|\/(wrong|right)\/|\.test\.ts$|^grader\/(checks|benchmarks|text|class)|commands\/(test-\w+|generate|properties|bench|build-book|handout|handout-branches|grade-\w+)\.ts$|^(ARCHITECTURE|CONTRIBUTING|INSTRUCTORS)\.md$/;
     const isSuite = (path: string) => suites === "open" && /^grader\/\d\d-[^/]+\/[^/]+\.ts$/.test(path);
     expect(paths().filter((path) => closed.test(path) && !isSuite(path))).toEqual([]);
   });
@@ -95,14 +95,14 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
       "start",
       "grade",
       "hint",
-      "claim",
       "replay",
-      "ask",
-      "real",
+      "quiz",
+      "properties",
+      "lab",
       "cluster",
-      "check",
+      "check:history",
       "reset",
-      "update",
+      "handout:update",
     ]);
   });
 

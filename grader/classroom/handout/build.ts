@@ -9,7 +9,7 @@ import {
   type SuiteMode,
   UsageError,
 } from "../../course/chapters.ts";
-import { learnersCommands } from "../../course/commands.ts";
+import { listCommands } from "../../course/commands.mjs";
 import { solutionPath } from "../../course/paths.ts";
 import { collectGraderFiles } from "./grader-files.ts";
 import { assertNoLeaks, collectSecretLines, listFiles, revealsSolution } from "./leak-scan.ts";
@@ -70,8 +70,9 @@ function common(root: string): Map<string, string | Buffer> {
     if (/^chapters\/[a-z-]+\.md$/.test(path)) files.set(path, read(path));
   for (const path of listFiles(root, "lib")) if (!path.endsWith(".test.ts")) files.set(path, read(path));
   for (const path of paths) files.set(path, read(path));
-  // `claim` is only there to say why it isn't.
-  const manifest = prunePackageJson(read("package.json"), [...learnersCommands(), "claim"], packages);
+  // A command that needs a clone keeps its script, so that it can explain why it is unavailable.
+  const scripts = listCommands(({ audience }) => audience === "learner");
+  const manifest = prunePackageJson(read("package.json"), scripts, packages);
   files.set("package.json", json(manifest));
   files.set("package-lock.json", json(pruneLockFile(read("package-lock.json"), manifest)));
   const { include, ...tsconfig } = JSON.parse(read("tsconfig.json")) as { include: string[] };
@@ -97,7 +98,7 @@ async function chapterFiles(
     if (suites === "open") {
       // Claims are for clones, and the questions come with the book.
       const isWanted = (path: string) =>
-        !revealsSolution(path) && !/^grader\/[^/]+\/(claims\.ts|questions\.json)$/.test(path);
+        !revealsSolution(path) && !/^grader\/[^/]+\/(properties\.ts|questions\.json)$/.test(path);
       for (const path of listFiles(root, `grader/suites/${slug}`).filter(isWanted))
         files.set(path, readFileSync(join(root, path)));
     }

@@ -137,7 +137,14 @@ export class GitRepository {
 
   moveBranch(branch: string, commit: string, before: string | undefined): void {
     const zero = "0".repeat(commit.length);
-    this.run(["update-ref", "-m", "npm run branches", `refs/heads/${branch}`, commit, before ?? zero]);
+    this.run([
+      "update-ref",
+      "-m",
+      "npm run handout:branches",
+      `refs/heads/${branch}`,
+      commit,
+      before ?? zero,
+    ]);
   }
 
   /** Everything that comes with a branch: all its commits, trees and files, old ones too. */

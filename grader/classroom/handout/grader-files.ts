@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { builtinModules } from "node:module";
 import { dirname, join } from "node:path";
-import { isMaintainerCommand } from "../../course/commands.ts";
+import { getCommandFile, listCommands } from "../../course/commands.mjs";
 import { listFiles } from "./leak-scan.ts";
 
 /** The grader without suites and without what only authors and instructors need. */
@@ -15,6 +15,7 @@ export interface Machinery {
 /** What the door opens, what suites and questions are written with, and what is read and not imported. */
 const roots = [
   "grader/cli.mjs",
+  ...listCommands(({ audience, needsClone }) => audience === "learner" && !needsClone).map(getCommandFile),
   "grader/testkit/index.ts",
   "grader/practice/quiz/question-run.ts",
   "grader/practice/quiz/choices.ts",
@@ -49,13 +50,9 @@ export function collectGraderFiles(root: string): Machinery {
   return { paths: [...paths].sort(), packages };
 }
 
-/** Commands that a learner has no use for, what tries claims on wrong answers, and what belongs to a chapter. */
+/** Returns whether a file needs a full clone, and so stays out of handouts even if another file names it. */
 function isForeign(path: string): boolean {
-  const [, command] = /^grader\/commands\/([a-z-]+)\.ts$/.exec(path) ?? [];
-  return (
-    (command !== undefined && isMaintainerCommand(command.replace("-", ":"))) ||
-    /^grader\/(\d\d-|claims\/)/.test(path)
-  );
+  return /^grader\/(suites|practice\/properties)\//.test(path);
 }
 
 /** Strings that could be the name of a file or of a package. */

@@ -69,7 +69,7 @@ export function collectSecretLines(root: string, suites: SuiteMode): SecretLines
   for (const path of listFiles(root, "solutions")) keep(path, answers);
   // Claims are written from the text, so they may have lines of its examples.
   const isOpen = (path: string) =>
-    suites === "open" || /^grader\/[^/]+\/(stubs\.json|claims\.ts)$/.test(path);
+    suites === "open" || /^grader\/[^/]+\/(stubs\.json|properties\.ts)$/.test(path);
   for (const slug of listChapters(root)) {
     for (const path of listFiles(root, `grader/suites/${slug}`)) {
       if (revealsSolution(path)) keep(path, answers);

@@ -82,15 +82,15 @@ test("an update of a half-solved chapter brings what is new, and nothing of the 
   expect(read("exercises/05-partitioning/log.ts")).toBe("a new stub\n");
   expect(read("grader/suites/05-partitioning/suites.sealed")).toBe("sealed, mended\n");
   expect(existsSync(join(folder, "grader/run/old.ts"))).toBe(false);
-  expect(read(".workbook/update/exercises/05-partitioning/ring.ts")).toBe("ring stub, mended\n");
-  expect(existsSync(join(folder, ".workbook/update/exercises/05-partitioning/hash.ts"))).toBe(false);
+  expect(read(".workbook/incoming/exercises/05-partitioning/ring.ts")).toBe("ring stub, mended\n");
+  expect(existsSync(join(folder, ".workbook/incoming/exercises/05-partitioning/hash.ts"))).toBe(false);
   expect(read("lib/sim/kernel.ts")).toBe("kernel, mended\n");
-  expect(read(".workbook/kept/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts")).toBe(
+  expect(read(".workbook/backups/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts")).toBe(
     "kernel with a console.log\n",
   );
   expect(lines).toContain("4 files of yours left as they are.");
-  expect(lines).toContain(".workbook/update/exercises/05-partitioning/ring.ts");
-  expect(lines).toContain(".workbook/kept/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts");
+  expect(lines).toContain(".workbook/incoming/exercises/05-partitioning/ring.ts");
+  expect(lines).toContain(".workbook/backups/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts");
   expect(formatUpdateSummary(update(folder))).toEqual(["There was nothing new: every file is as it was."]);
 });
 

@@ -52,8 +52,8 @@ export function readHandout(folder: string): Tree {
 
 /**
  * Brings a handout up to date. It replaces the unchanged files, and keeps those that the learner has changed. If there is something new
- * in such a file, a learner's own stays and the new one is put into .workbook/update; the grader's, whose files must fit each other,
- * gives way and is moved to .workbook/kept. The record comes last: an update that was cut short is done again.
+ * in such a file, a learner's own stays and the new one is put into .workbook/incoming; the grader's, whose files must fit each other,
+ * gives way and is moved to .workbook/backups. The record comes last: an update that was cut short is done again.
  */
 export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, now: Date): UpdateSummary {
   const updated = {
@@ -62,7 +62,7 @@ export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, 
     beside: [] as string[],
     aside: [] as string[],
   };
-  const keptIn = statePath(folder, "kept", now.toISOString().replace(/[:.]/g, "-"));
+  const keptIn = statePath(folder, "backups", now.toISOString().replace(/[:.]/g, "-"));
   const paths = new Set([...Object.keys(old.files), ...tree.keys()]);
   paths.delete(handoutManifestFile);
   for (const path of paths) {
@@ -71,7 +71,7 @@ export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, 
     const step = stepFor(path, markAt(place), old.files[path], next && hashContent(next));
     if (step === "keep" || step === "beside") updated.kept.push(path);
     if (step === "beside") {
-      const at = statePath(folder, "update", path);
+      const at = statePath(folder, "incoming", path);
       writeFileAtomic(at, next as Buffer);
       updated.beside.push(at);
     }

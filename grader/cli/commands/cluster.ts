@@ -25,22 +25,17 @@ export async function command(args: string[]): Promise<number> {
   endWithParent();
   const kinds = {
     nodes: {
-      type: "string",
       placeholder: "N",
       description: "how many processes there are: 5 unless told, or 4 for chapters 05 and 18",
     },
     against: {
-      type: "string",
       placeholder: "solutions | DIR",
       description: "runs these files instead of yours",
     },
     maelstrom: {
-      type: "boolean",
-      placeholder: "",
       description: "runs one node for Maelstrom, which talks to it on stdin and stdout",
     },
-    beside: {
-      type: "string",
+    compare: {
       placeholder: "etcd",
       description: "kills the same nodes of etcd, and compares the two",
     },
@@ -50,13 +45,13 @@ export async function command(args: string[]): Promise<number> {
   const count = countFor(store, values.nodes);
   if (values.maelstrom && !likeEtcd.includes(store))
     throw new UsageError("Maelstrom's clients compare and swap keys: give it the nodes of 12 or 13.");
-  const works = await worksFor(chaptersRoot, store, values.against as string | undefined);
+  const works = await worksFor(chaptersRoot, store, values.against);
   const plan = { slug: store.slug, count, electionMs, ...works };
   // Maelstrom takes each line of stdout for a message.
   for (const sentence of works.given) (values.maelstrom ? console.error : console.log)(sentence);
   await removeLeftovers();
   if (values.maelstrom) return await runForMaelstrom(plan);
-  if (values.beside !== undefined) return await compare(store, plan, values.beside);
+  if (values.compare !== undefined) return await compare(store, plan, values.compare);
 
   const lines = createInterface({ input: process.stdin, output: process.stdout, prompt: "> " });
   // From now on, because lines of a pipe are there before the nodes are.
@@ -99,7 +94,7 @@ export async function command(args: string[]): Promise<number> {
 }
 
 async function compare(store: Store, plan: ClusterPlan, beside: string | boolean): Promise<number> {
-  if (beside !== "etcd") throw new UsageError(`--beside ${beside}: only etcd can stand there.`);
+  if (beside !== "etcd") throw new UsageError(`--compare ${beside}: only etcd can stand there.`);
   if (!likeEtcd.includes(store)) {
     throw new UsageError("etcd is a store of keys with a leader: compare it with 12 or 13.");
   }
@@ -118,7 +113,7 @@ function storeFor(asked: string | undefined): Store {
   return store;
 }
 
-function countFor(store: Store, asked: string | boolean | undefined): number {
+function countFor(store: Store, asked: string | undefined): number {
   const count = parseInteger("nodes", asked, 1, store.nodeCount ?? 5);
   if (count > 9) throw new UsageError(`--nodes ${count}: one machine runs 9 processes at most.`);
   if (store === move && count === 1)

@@ -11,9 +11,9 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
-import { Help, helpOf } from "../../course/commands.ts";
 import { steps } from "../../course/rubric.ts";
 import { parseArguments, parseInteger } from "../args.ts";
+import { formatCommandHelp, HelpRequested } from "../help.ts";
 import { nextHint } from "./hint.ts";
 import { resetChapter } from "./reset.ts";
 
@@ -21,9 +21,9 @@ const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(shelf, { recursive: true }));
 
 const kinds = {
-  watch: { type: "boolean", placeholder: "", description: "again and again" },
-  seed: { type: "string", placeholder: "S", description: "the base seed" },
-  against: { type: "string", placeholder: "solutions | DIR", description: "whose work" },
+  watch: { description: "again and again" },
+  seed: { placeholder: "S", description: "the base seed" },
+  against: { placeholder: "solutions | DIR", description: "whose work" },
 } as const;
 
 const kept = { ...process.env };
@@ -58,7 +58,7 @@ test.each([
 });
 
 test.each([["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usage", (...args) => {
-  expect(() => fromNpm({}, ...args)).toThrow(Help);
+  expect(() => fromNpm({}, ...args)).toThrow(HelpRequested);
   const [chapter, part] = args.length > 1 ? ["05", "05.3"] : ["01", "01.2"];
   expect(() => fromNpm({}, ...args)).toThrow(
     `Usage: npm run grade [${chapter} | ${part}] -- [--watch] [--seed S] [--against solutions | DIR]`,
@@ -67,7 +67,7 @@ test.each([["--help"], ["-h"], ["05.3", "--help"]])("%s prints the usage", (...a
 
 test("the usage of a replay says what its exit status means", () => {
   const { against } = kinds;
-  expect(helpOf("replay", { against }, ["05/move:41"])).toBe(
+  expect(formatCommandHelp("replay", { against }, ["05/move:41"])).toBe(
     `Usage: npm run replay -- '05/SCENARIO:SEED' [--against solutions | DIR]
 
 Repeats one run, from the string that a verdict shows, and tells what happened.
@@ -134,7 +134,7 @@ test("reset brings the stubs back, and keeps what was written", () => {
   expect(readFileSync(join(folder, "add.ts"), "utf8")).toBe(add);
   expect(readFileSync(join(folder, "counter.ts"), "utf8")).toBe(counter);
   expect(existsSync(join(folder, "mine.ts"))).toBe(true);
-  const aside = join(root, ".workbook/kept/2026-01-02T03-04-05-000Z/90-counter");
+  const aside = join(root, ".workbook/backups/2026-01-02T03-04-05-000Z/90-counter");
   expect(readdirSync(aside)).toEqual(["add.ts"]);
   expect(readFileSync(join(aside, "add.ts"), "utf8")).toBe("my work");
 });

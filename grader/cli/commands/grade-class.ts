@@ -19,38 +19,31 @@ import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
   out: {
-    type: "string",
     placeholder: "OUT",
     description: "where the results go; with the same folder, the command goes on where it was stopped",
   },
-  class: {
-    type: "string",
+  config: {
     placeholder: "class.json",
     description: "the class's chapters, due dates, points and seed; docs/instructors.md shows one",
   },
-  chapters: { type: "string", placeholder: "01,05", description: "only these chapters" },
+  chapters: { placeholder: "01,05", description: "only these chapters" },
   seed: {
-    type: "string",
     placeholder: "S",
     description: "the class's base seed, which learners must not know",
   },
-  seeds: {
-    type: "string",
+  runs: {
     placeholder: "N",
     description: "the number of runs in a campaign (200 if you don't say)",
   },
   jobs: {
-    type: "string",
     placeholder: "N",
     description: "how many submissions are graded at once (one for each two processors)",
   },
   shard: {
-    type: "string",
     placeholder: "I/N",
     description: "grades only the I-th of N shares of the class, for several machines",
   },
   queue: {
-    type: "string",
     placeholder: "redis://HOST",
     description:
       "shares the work with all machines that run this command with the same Redis; without DIR, a machine only helps",
@@ -60,7 +53,7 @@ const kinds = {
 /** For instructors: grades a class. */
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("grade:class", args, kinds, 1);
-  const { out, chapters, shard, queue } = values as { [name: string]: string | undefined };
+  const { out, chapters, shard, queue } = values;
   const [from] = positionals;
   const jobs = parseInteger("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
   const root = chaptersRoot;
@@ -70,13 +63,13 @@ export async function command(args: string[]): Promise<number> {
     throw new UsageError("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
   if (out === undefined)
     throw new UsageError("Say where the results go: npm run grade:class -- DIR --out OUT.");
-  const policy = values.class === undefined ? undefined : readPolicy(String(values.class), root);
+  const policy = values.config === undefined ? undefined : readPolicy(String(values.config), root);
   const numbers = policy && Object.keys(policy.chapters).join(",");
-  const secret = policy && readSeedFile(policy, String(values.class));
+  const secret = policy && readSeedFile(policy, String(values.config));
   const exam = {
     chapters: selectChapters(root, chapters ?? numbers),
     seed: parseInteger("seed", values.seed ?? secret, 0, defaultSeed),
-    runs: parseInteger("seeds", values.seeds, 1, defaultRuns),
+    runs: parseInteger("runs", values.runs, 1, defaultRuns),
   };
   const options = {
     root,

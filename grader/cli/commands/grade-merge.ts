@@ -8,14 +8,14 @@ import { parseArguments } from "../args.ts";
 import { conclude } from "./grade-class.ts";
 
 const kinds = {
-  out: { type: "string", placeholder: "OUT", description: "where the results of the whole class go" },
-  class: { type: "string", placeholder: "class.json", description: "the same as for `grade:class`" },
+  out: { placeholder: "OUT", description: "where the results of the whole class go" },
+  config: { placeholder: "class.json", description: "the same as for `grade:class`" },
 } as const;
 
 /** For instructors: makes one class of the shares that several machines have graded. */
 export async function command(args: string[]): Promise<number> {
   const { positionals, values } = parseArguments("grade:merge", args, kinds, 10_000);
-  const { out, class: path } = values as { [name: string]: string | undefined };
+  const { out, config: path } = values;
   if (out === undefined || positionals.length === 0)
     throw new UsageError("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");
   const strange = positionals.find((folder) => !isFolder(`${folder}/results`));

@@ -23,10 +23,12 @@ export async function command(args: string[]): Promise<number> {
   const request = await readRequest(
     chaptersRoot,
     positionals[0],
-    values as { [name: string]: string | undefined },
+    values as unknown as { [name: string]: string | undefined },
   );
   if (request.targets.every(({ slug }) => getSuiteMode(request.root, slug) === "none")) {
-    const [extra] = ["watch", "ui", "json", "seed", "seeds"].filter((name) => values[name] !== undefined);
+    const [extra] = (["watch", "ui", "json", "seed", "runs"] as const).filter(
+      (name) => values[name] !== undefined,
+    );
     if (extra)
       throw new UsageError(`--${extra} needs suites, and there are none in this handout: leave it out.`);
     return await runExamplesOnly(request.root, request.targets, request.against);
@@ -51,27 +53,22 @@ export async function command(args: string[]): Promise<number> {
 
 const kinds = {
   watch: {
-    type: "boolean",
-    placeholder: "",
     description: "grades again whenever you save, and first the part that you changed",
   },
-  ui: { type: "boolean", placeholder: "", description: "opens vitest's page, until you press Ctrl-C" },
+  ui: { description: "opens vitest's page, until you press Ctrl-C" },
   against: {
-    type: "string",
     placeholder: "solutions | DIR",
     description: "grades these files instead of yours",
   },
   seed: {
-    type: "string",
     placeholder: "S",
     description: "the base seed, for other runs (0 if you don't say)",
   },
-  seeds: {
-    type: "string",
+  runs: {
     placeholder: "N",
     description: "the number of runs in a campaign (200 if you don't say)",
   },
-  json: { type: "string", placeholder: "FILE", description: "also writes the report to this file" },
+  json: { placeholder: "FILE", description: "also writes the report to this file" },
 } as const;
 
 /** Everything that can be wrong with a request is found here, before anything starts. */
@@ -95,7 +92,7 @@ async function readRequest(
     targets: targets.filter(({ slug }) => asked !== undefined || hasWork(root, slug, values.against)),
     against: values.against,
     seed: parseInteger("seed", values.seed, 0, defaultSeed),
-    seeds: parseInteger("seeds", values.seeds, 1, defaultRuns),
+    seeds: parseInteger("runs", values.runs, 1, defaultRuns),
     json: values.json,
   };
   if (request.targets.length === 0)

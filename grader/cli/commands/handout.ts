@@ -6,31 +6,29 @@ import { readManifest } from "../../classroom/handout/manifest.ts";
 import { formatUpdateSummary, updateHandout, writeHandout } from "../../classroom/handout/update.ts";
 import { displayPath } from "../../compiler/overlay.ts";
 import { type SuiteMode, UsageError } from "../../course/chapters.ts";
-import type { OptionSpecs } from "../../course/commands.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
+import type { OptionSpecs } from "../help.ts";
 
 export const chaptersKind = {
-  chapters: { type: "string", placeholder: "01,05", description: "only these chapters" },
+  chapters: { placeholder: "01,05", description: "only these chapters" },
 } satisfies OptionSpecs;
 
 /** For instructors: writes what a learner gets into a folder. */
 export async function command(args: string[]): Promise<number> {
   const kinds = {
     out: {
-      type: "string",
       placeholder: "DIR",
       description: "an empty folder, a new one, or a handout to be brought up to date",
     },
     ...chaptersKind,
     suites: {
-      type: "string",
       placeholder: "open|sealed|none",
       description: "as they are, in a form that you can't read by accident, or left out; sealed unless told",
     },
   } as const;
   const { values } = parseArguments("handout", args, kinds, 0);
-  const { out, chapters, suites = "sealed" } = values as { [name: string]: string | undefined };
+  const { out, chapters, suites = "sealed" } = values;
   if (out === undefined) throw new UsageError("Say where to: npm run handout -- --out DIR.");
   if (!isKind(suites)) throw new UsageError(`--suites ${suites}: write open, sealed or none.`);
   const folder = resolve(out);

@@ -12,7 +12,6 @@ import { onTerminationSignal } from "../on-signal.ts";
 export async function command(args: string[]): Promise<number> {
   const kinds = {
     against: {
-      type: "string",
       placeholder: "solutions | DIR",
       description: "runs these files instead of yours",
     },
@@ -22,7 +21,7 @@ export async function command(args: string[]): Promise<number> {
   if (line === undefined) throw new UsageError("Say what to replay: npm run replay -- '01/retry:7'.");
   const scenario = parseExplorationReplay(line) ?? parseReplay(line).scenario;
   const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
-  const layers = resolveOverlay(chaptersRoot, slug, values.against as string | undefined);
+  const layers = resolveOverlay(chaptersRoot, slug, values.against);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   try {

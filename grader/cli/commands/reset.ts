@@ -22,7 +22,7 @@ export async function command(args: string[]): Promise<number> {
 export function resetChapter(root: string, slug: string, now: Date): string[] {
   const stubs = readPristineStubs(root, slug);
   const folder = exercisePath(root, slug);
-  const aside = statePath(root, "kept", now.toISOString().replace(/[:.]/g, "-"), slug);
+  const aside = statePath(root, "backups", now.toISOString().replace(/[:.]/g, "-"), slug);
   const kept: string[] = [];
   let restored = 0;
   for (const [file, text] of Object.entries(stubs)) {

@@ -131,7 +131,7 @@ export async function* bookRows(): AsyncGenerator<Row> {
     console.error(`book: no figures: ${missingBrowserReason}`);
     return;
   }
-  spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "book"], { cwd: projectRoot });
+  spawnSync(process.execPath, [join(projectRoot, "grader/cli.mjs"), "build:book"], { cwd: projectRoot });
   const browser = await openBrowser();
   try {
     const chapters = readdirSync(book).filter((name) => /^\d\d-.*\.html$/.test(name));

@@ -1,7 +1,6 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { readStubs } from "../../cli/commands/stubs.ts";
-import { readPristineStubs } from "../../course/chapters.ts";
+import { readPristineStubs, readStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { drift, missingPlaces, slugs, type Trees, treesOf } from "./chapter-consistency.ts";
 
@@ -18,7 +17,7 @@ test.each(slugs())(
 
 /*
  * Nobody's own work in exercises/ is a fault of the project, so at home a difference is only mentioned. Where nobody
- * works, in CI, it means that the author of a stub forgot `npm run stubs`.
+ * works, in CI, it means that the author of a stub forgot `npm run generate stubs`.
  */
 test.each(slugs())("stubs.json of %s is what exercises/ holds", (slug) => {
   const [stubs, there] = [readPristineStubs(projectRoot, slug), readStubs(projectRoot, slug)];
@@ -26,7 +25,7 @@ test.each(slugs())("stubs.json of %s is what exercises/ holds", (slug) => {
   const different = names
     .filter((name) => stubs[name] !== there[name])
     .map((name) => join("exercises", slug, name));
-  if (process.env.CI) expect(different, "run `npm run stubs`, or put the stubs back").toEqual([]);
+  if (process.env.CI) expect(different, "run `npm run generate stubs`, or put the stubs back").toEqual([]);
   else if (different.length > 0) {
     console.warn(
       `Note: work has been done on ${different.join(", ")}. The checks use grader/suites/${slug}/stubs.json.`,

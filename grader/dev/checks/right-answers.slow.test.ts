@@ -1,6 +1,6 @@
 /*
  * Each right answer that is designed differently from the solution keeps every part: a suite that refuses one is too narrow. After a
- * change to a suite, `npm run wrong NN` tries the answers of its chapter at once.
+ * change to a suite, `npm run test:variants NN` tries the answers of its chapter at once.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -9,7 +9,7 @@ export class CaughtVariantStore {
   readonly #path: string;
 
   constructor(root: string) {
-    this.#path = statePath(root, "caught.json");
+    this.#path = statePath(root, "caught-variants.json");
   }
 
   get(part: string): readonly string[] {

@@ -39,18 +39,18 @@ test("a claim about all runs that a right design breaks is refused with the shor
   mkdirSync(folder, { recursive: true });
   // A coordinator that has forgotten a commit answers Abort to a late copy of a vote, which changes nothing.
   const text = `import { agreement } from "#lib/check";
-export const claims = () => [
+export const properties = () => [
   agreement("no coordinator sends Commit and Abort of the same transaction", ({ kind, node, message }) =>
     kind === "send" && (message.type === "Commit" || message.type === "Abort")
       ? { key: message.id, value: message.type, text: node + " sent " + message.type }
       : undefined),
 ];`;
-  writeFileSync(join(folder, "claims.ts"), text);
+  writeFileSync(join(folder, "properties.ts"), text);
   for await (const { claims } of checkProperties(
     grader,
     "10-two-phase-commit",
     ["10.6"],
-    join(folder, "claims.ts"),
+    join(folder, "properties.ts"),
   )) {
     expect(claims[0]?.refusal?.sentence).toMatch(/sent Abort, and . sent Commit\.$/);
     expect(claims[0]?.refusal?.story.join("\n")).toMatch(

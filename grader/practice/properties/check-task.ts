@@ -59,7 +59,7 @@ async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Pro
   const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
   if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: account.solo() };
-  const { claims: make } = await loadSubmission(file, libraries);
+  const { properties: make } = await loadSubmission(file, libraries);
   const all: unknown = typeof make === "function" ? make(account.work(work)) : make;
   const path = file.files[0]?.path;
   if (!Array.isArray(all))

@@ -13,7 +13,7 @@ import { formatCheckSummary } from "./terminal.ts";
 
 const root = join(import.meta.dirname, "../runner/fixture");
 const shelf = join(projectRoot, ".workbook/tests", `${process.pid}-claims`);
-const path = join(shelf, "claims.ts");
+const path = join(shelf, "properties.ts");
 let grader: Grader;
 
 beforeAll(async () => {
@@ -29,7 +29,7 @@ afterAll(async () => {
 async function said(claims: string, before: readonly string[] = []): Promise<string> {
   writeFileSync(
     path,
-    `import { example } from "#lib/check";\nexport const claims = ({ add }) => ${claims};\n`,
+    `import { example } from "#lib/check";\nexport const properties = ({ add }) => ${claims};\n`,
   );
   const lines: string[] = [];
   for await (const trial of checkProperties(grader, "90-counter", ["90.1"], path))
@@ -55,7 +55,7 @@ test("a claim that a right design breaks is refused with what this design did", 
 });
 
 test.each([
-  ['[example("x", () => { for (;;); })]', /claims\.ts:2 ran 10,000,000 rounds without end/],
+  ['[example("x", () => { for (;;); })]', /properties\.ts:2 ran 10,000,000 rounds without end/],
   [
     '[example("x", () => { add(2, 2) === 4; })]',
     /It gives undefined, and not true or false: is a `return` missing\?/,
@@ -71,14 +71,14 @@ test.each([
 test.each([
   ["4", /should give a list of claims, but it gives 4/],
   ["[add]", /Claim 1 in .* is none: write example/],
-  ["[", /claims\.ts:\d+ does not parse/],
+  ["[", /properties\.ts:\d+ does not parse/],
 ])("a file without claims is refused: %s", async (claims, sentence) => {
   await expect(said(claims)).rejects.toThrow(sentence);
 });
 
 test("a learner begins with a claim that can be tried", () => {
   for (const slug of listChapters(projectRoot)) {
-    const files = [{ file: "claims.ts", path, text: buildStarterText(projectRoot, slug) }];
+    const files = [{ file: "properties.ts", path, text: buildStarterText(projectRoot, slug) }];
     const [file] = compileFiles({
       slug,
       files,

@@ -86,8 +86,8 @@ const isBroken = ({ came }: PropertyResult): boolean => came !== "holds";
 function readClaims(slug: string, path: string): CompiledSubmission {
   const work = compileFiles({
     slug,
-    files: [{ file: "claims.ts", path: displayPath(path), text: readFileSync(path, "utf8") }],
-    indexes: ['export { claims } from "./claims.ts";'],
+    files: [{ file: "properties.ts", path: displayPath(path), text: readFileSync(path, "utf8") }],
+    indexes: ['export { properties } from "./properties.ts";'],
     libraries: readdirSync(join(projectRoot, "lib")),
   });
   // It lives beside a design, which has the chapter's name.

@@ -11,7 +11,7 @@ import type { CheckSummary } from "./summary.ts";
 
 /** What the page asks for. */
 export interface PropertyRequest {
-  /** claims.ts, as the learner has it now. */
+  /** properties.ts, as the learner has it now. */
   readonly text: string;
   /** "12.1" */
   readonly parts: readonly string[];
@@ -21,7 +21,7 @@ export interface PropertyRequest {
 export type PropertyResponse = CheckSummary | string;
 
 /**
- * `npm run claim` for the book's pages: `GET /claims/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
+ * `npm run properties` for the book's pages: `GET /claims/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
  * file and try it.
  */
 export function createPropertiesEndpoint(root: string): Connect.NextHandleFunction {

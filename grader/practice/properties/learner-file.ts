@@ -10,8 +10,9 @@ import { checkProperties } from "./check.ts";
 import { buildStarterText } from "./starter.ts";
 import { type CheckSummary, summarizeCheck } from "./summary.ts";
 
-/** Where a learner's claims about a chapter are, for `npm run claim` and for the book. */
-export const learnerPropertiesPath = (root: string, slug: string) => exercisePath(root, slug, "claims.ts");
+/** Where a learner's claims about a chapter are, for `npm run properties` and for the book. */
+export const learnerPropertiesPath = (root: string, slug: string) =>
+  exercisePath(root, slug, "properties.ts");
 
 /** Writes the file that a learner begins with, if there is none. Gives back whether there was none. */
 export function createStarterFile(root: string, slug: string): boolean {

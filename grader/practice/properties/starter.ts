@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { suitePath } from "../../course/paths.ts";
 
 const head = `/*
- * Your claims about chapter NN: what must hold for every right design. \`npm run claim NN.1\` first
+ * Your claims about chapter NN: what must hold for every right design. \`npm run properties NN.1\` first
  * tries them on right designs, and then shows how many wrong answers of part NN.1 they catch.
  *
  * \`example\` makes a few calls, and says whether they did what they should. \`agreement\` and

@@ -18,10 +18,10 @@ test("an answer is remembered", () => {
 
 test("a memory that can't be read is put aside, with a sentence, and isn't lost", () => {
   mkdirSync(join(root, ".workbook"));
-  writeFileSync(join(root, ".workbook", "foreseen.json"), '{ "12.1/vote:1": ');
+  writeFileSync(join(root, ".workbook", "quiz-progress.json"), '{ "12.1/vote:1": ');
   const memory = new QuizProgress(root);
   expect(memory.warning).toMatch(
-    /foreseen\.json can't be read, so all questions are new again\. The file is now /,
+    /quiz-progress\.json can't be read, so all questions are new again\. The file is now /,
   );
   memory.recordAnswer("12.1/vote:2", false, "2026-12-30");
   expect(readdirSync(join(root, ".workbook"))).toHaveLength(2);

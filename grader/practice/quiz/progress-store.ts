@@ -12,7 +12,7 @@ export class QuizProgress {
   readonly warning: string | undefined;
 
   constructor(root: string) {
-    this.#path = statePath(root, "foreseen.json");
+    this.#path = statePath(root, "quiz-progress.json");
     const found = existsSync(this.#path) ? readReviews(this.#path) : {};
     this.#reviews = found ?? {};
     if (found) return;

@@ -7,7 +7,7 @@ import { generateQuestion } from "./generate.ts";
 import { readQuestionBank } from "./question-bank.ts";
 
 const chapters = listChapters(projectRoot).filter((slug) => hasTemplates(projectRoot, slug));
-/** So many of its questions are made again. `npm run questions` has tried them all, also with wrong answers. */
+/** So many of its questions are made again. `npm run generate questions` has tried them all, also with wrong answers. */
 const count = inject("thorough") ? 6 : 1;
 
 test.each(chapters)("the questions of %s have one answer, whatever the network does", async (slug) => {
@@ -20,7 +20,7 @@ test.each(chapters)("the questions of %s have one answer, whatever the network d
     const template = templates.find((it) => it.name === name);
     expect(
       template,
-      `grader/suites/${slug}/questions.ts has no ${name} any more: npm run questions`,
+      `grader/suites/${slug}/questions.ts has no ${name} any more: npm run generate questions`,
     ).toBeDefined();
     if (!template) continue;
     const right = inject("thorough") ? (await works.loadFor(template)).right : [];
@@ -29,7 +29,7 @@ test.each(chapters)("the questions of %s have one answer, whatever the network d
       right,
       wrong: [],
     });
-    expect(question, `${id}: npm run questions`).toMatchObject({ id });
+    expect(question, `${id}: npm run generate questions`).toMatchObject({ id });
     if (typeof question === "string") continue;
     // A wrong choice that is right would be a trap.
     expect(wrong).not.toContain(question.choices[question.answer]);

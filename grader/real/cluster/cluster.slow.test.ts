@@ -136,7 +136,7 @@ test("the gateways move to the new store although one is killed, and then the ol
 test.skipIf(etcdVersion() === undefined)(
   "the same clients use etcd, whose nodes die in the same way",
   async () => {
-    const terminal = new Terminal("13", "--beside", "etcd");
+    const terminal = new Terminal("13", "--compare", "etcd");
     expect(await terminal.status(), terminal.output).toBe(0);
     expect(terminal.output).toMatch(/all clients are +linearizable +linearizable/);
   },

@@ -16,7 +16,7 @@ test.each([
   ["postgres://127.0.0.1:1/a postgres://127.0.0.1:1/b", "cannot be used: connect ECONNREFUSED"],
   ["postgres://127.0.0.1:1/a postgres://127.0.0.1:1/b", "so it needs some of its own", "03"],
 ])("without servers the command says what to do, status 2: %s", async (named, sentence, chapter = "10") => {
-  const { status, stderr } = spawnSync(process.execPath, ["grader/cli.mjs", "real", chapter], {
+  const { status, stderr } = spawnSync(process.execPath, ["grader/cli.mjs", "lab", chapter], {
     cwd: projectRoot,
     env: { ...process.env, WORKBOOK_POSTGRES: named },
     encoding: "utf8",

@@ -26,7 +26,7 @@ import { playPouch, pouchScenes } from "../pouchdb/scenarios.ts";
 import type { SceneResult } from "./result.ts";
 import { playAll } from "./run.ts";
 
-/** What `npm run real` plays of a chapter. */
+/** What `npm run lab` plays of a chapter. */
 export interface Play {
   readonly slug: string;
   readonly title: string;

@@ -27,7 +27,7 @@ function spoilt(name: string, method: string, line: string): string {
 
 /** The command, and what is left of it when it has ended: interrupted, if that is wanted, so long after it made its folder. */
 async function real(folder: string, interruptedMs?: number) {
-  const child = spawn(process.execPath, ["grader/cli.mjs", "real", "10", "--against", folder], {
+  const child = spawn(process.execPath, ["grader/cli.mjs", "lab", "10", "--against", folder], {
     cwd: projectRoot,
     env: { ...process.env, NO_COLOR: "1" },
   });

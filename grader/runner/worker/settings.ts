@@ -27,7 +27,7 @@ export interface RunSettings {
   };
   /** For a chapter without suites: the examples that it prints, each a built script of its own. */
   readonly tried?: { readonly slug: string; readonly examples: readonly TriedExample[] };
-  /** For `npm run claim`. */
+  /** For `npm run properties`. */
   readonly claims?: ClaimSettings;
 }
 

@@ -8,7 +8,7 @@ const add = (request: number, amount: number): Add => {
   return { type: "Add", request, oldest: 1, counter: "seats", amount };
 };
 
-export const claims = ({ explains, Server, OnceServer }: Exercise): PropertyList => [
+export const properties = ({ explains, Server, OnceServer }: Exercise): PropertyList => [
   example("an operation without an answer may have happened late, or never", () => {
     return (
       explains(histories.silence, ["b", "a", "c"]) &&

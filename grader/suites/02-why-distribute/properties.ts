@@ -5,7 +5,7 @@ import { type Exercise, machines, roundTrips } from "#protocol/02-why-distribute
 const scaling = { perS: 1_000, contention: 0.05, crosstalk: 0.01 };
 const isNear = (a: number, b: number) => Math.abs(a - b) < 1e-9;
 
-export const claims = ({
+export const properties = ({
   percentile,
   LoadGenerator,
   throughput,

@@ -17,7 +17,7 @@ const samePositions = agreement<StreamMessage>(
   },
 );
 
-export const claims = ({
+export const properties = ({
   applyBatch,
   Leader,
   Follower,

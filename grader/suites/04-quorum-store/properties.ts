@@ -18,7 +18,7 @@ const config: ReplicaConfig = {
 };
 const self = { self: "n1", peers: ["n2", "n3"] };
 
-export const claims = ({ promises, isNewer, repairsOf, Replica }: Exercise): PropertyList => [
+export const properties = ({ promises, isNewer, repairsOf, Replica }: Exercise): PropertyList => [
   example("with W + R = N, a read can miss a write; with one more, it can't", () => {
     const meet = [4, 5].map((w) => promises({ n: 6, w, r: 2 }).readsMeetWrites);
     return meet[0] === false && meet[1] === true;

@@ -4,7 +4,7 @@ import type { Exercise, ServerMessage } from "#protocol/05-partitioning";
 
 const keys = Array.from({ length: 200 }, (_, i) => `user:${i}`);
 
-export const claims = ({
+export const properties = ({
   hashKey,
   createRing,
   createRangeStore,

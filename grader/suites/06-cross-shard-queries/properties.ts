@@ -18,7 +18,7 @@ const answers = (query: Query) =>
     ),
   );
 
-export const claims = ({ shardsFor, Router, joinRows, ...work }: Exercise): PropertyList => [
+export const properties = ({ shardsFor, Router, joinRows, ...work }: Exercise): PropertyList => [
   example("two conditions on the shard key leave only the shards that both allow", () => {
     const where = [
       { column: "customer", is: "in", to: ["ann", "bob"] },

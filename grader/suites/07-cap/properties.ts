@@ -5,8 +5,8 @@ import type { AnsweringMessage, Exercise } from "#protocol/07-cap";
 const config = { nodes: ["n1", "n2", "n3"], retryMs: 50, deadlineMs: 200 };
 const self = { self: "n1", peers: ["n2", "n3"] };
 
-export const claims = ({ RefusingRegister, AnsweringRegister, ...work }: Exercise): PropertyList => [
-  // A claim about 07.1 would give one of its answers away. Try this one with `npm run claim 07.2`.
+export const properties = ({ RefusingRegister, AnsweringRegister, ...work }: Exercise): PropertyList => [
+  // A claim about 07.1 would give one of its answers away. Try this one with `npm run properties 07.2`.
   example("a register that has sent no Store can say that the write failed", () => {
     const n1 = new NodeHarness(new RefusingRegister(config), self);
     n1.receive(app, { type: "Write", id: 1, value: "a" });

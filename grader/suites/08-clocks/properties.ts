@@ -4,7 +4,12 @@ import type { Exercise, StoreMessage } from "#protocol/08-clocks";
 /** Some time in 2026. */
 const noon = 1_780_000_000_000;
 
-export const claims = ({ compareVectors, writeVersion, mergeSiblings, ...work }: Exercise): PropertyList => [
+export const properties = ({
+  compareVectors,
+  writeVersion,
+  mergeSiblings,
+  ...work
+}: Exercise): PropertyList => [
   example("an arrival is later than the sending, and later than all before it on its node", () => {
     const clock = work.createLamportClock();
     const [own, far, near] = [clock.local(), clock.receive(40), clock.receive(3)];

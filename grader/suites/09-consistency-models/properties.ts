@@ -16,8 +16,8 @@ const post = (node: string, value: string, after: Post["after"]): Post => {
   return { name: { node, count: 1 }, time: 1 + Object.keys(after).length, key: value, value, after };
 };
 
-export const claims = ({ orderOf, Replica }: Exercise): PropertyList => [
-  // A claim about 09.1 would give one of its answers away. Try this one with `npm run claim 09.3`.
+export const properties = ({ orderOf, Replica }: Exercise): PropertyList => [
+  // A claim about 09.1 would give one of its answers away. Try this one with `npm run properties 09.3`.
   example("no answer is shown before its question", () => {
     const n2 = new NodeHarness(new Replica({ replicas, shareMs: 50 }), { self: "n2", peers: ["n1", "n3"] });
     const look = (id: number) => {

@@ -14,7 +14,7 @@ const take = (id: string, amount: number): Prepare<Work> => {
   return { type: "Prepare", id, work, participants: ["p1"] };
 };
 
-export const claims = ({ serialOrder, Participant }: Exercise): PropertyList => [
+export const properties = ({ serialOrder, Participant }: Exercise): PropertyList => [
   example("an audit that saw only half of a transfer had no place in any order", () => {
     const step = (op: "read" | "write", key: string, value: number) => ({ op, key, value });
     const transfer = {

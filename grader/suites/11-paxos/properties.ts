@@ -8,7 +8,7 @@ const accepted = (acceptor: string, round: number, value: string): Acceptance =>
 };
 const self = { self: "a1", peers: ["p1", "p2"] };
 
-export const claims = ({ Acceptor, chosenValues, valueFor }: Exercise): PropertyList => [
+export const properties = ({ Acceptor, chosenValues, valueFor }: Exercise): PropertyList => [
   example("a value is chosen only if a majority has accepted it in the same ballot", () => {
     const acceptors = ["a1", "a2", "a3"];
     const apart = [accepted("a1", 1, "x"), accepted("a2", 2, "x"), accepted("a1", 1, "x")];

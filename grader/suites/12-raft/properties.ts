@@ -15,7 +15,7 @@ const vote = (term: number, lastLogTerm = 0): RequestVote => {
   return { type: "RequestVote", term, lastLogIndex: 9 * Math.sign(lastLogTerm), lastLogTerm };
 };
 
-export const claims = ({ Raft, isUpToDate, majorityIndex }: Exercise): PropertyList => [
+export const properties = ({ Raft, isUpToDate, majorityIndex }: Exercise): PropertyList => [
   example("a server votes for only one candidate in each term, even if it crashes", () => {
     const n1 = new NodeHarness(new Raft(config), self);
     n1.receive("n2", vote(2));

@@ -6,7 +6,7 @@ const command = (client: string, seq: number, operation: Operation): Command => 
 };
 const put = (key: string, value: string): Operation => ({ op: "put", key, value });
 
-export const claims = ({ newStore }: Exercise): PropertyList => [
+export const properties = ({ newStore }: Exercise): PropertyList => [
   example("a cas from null takes a key only if the key has no value, and 0 is a value", () => {
     const store = newStore();
     const take = (client: string, to: number) =>

@@ -7,7 +7,7 @@ const lock = (startTs: number, balance: number): Prewrite => {
   return { type: "Prewrite", startTs, priorityTs: startTs, primary: key, key, row: { id: "A", balance } };
 };
 
-export const claims = ({ keysOf, execute, newShard }: Exercise): PropertyList => [
+export const properties = ({ keysOf, execute, newShard }: Exercise): PropertyList => [
   example("a transfer changes only the balance", () => {
     const [update] = parse("UPDATE accounts SET balance = balance - 100 WHERE id = 'A'");
     const { result, writes } = execute(update!, { [key]: { id: "A", owner: "ann", balance: 500 } });

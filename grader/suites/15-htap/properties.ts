@@ -8,7 +8,7 @@ const entry = (position: number, id: string, balance: number | null) => {
   return { position, changes: [{ id, row: balance === null ? null : { id, balance } }] };
 };
 
-export const claims = ({
+export const properties = ({
   encode,
   decode,
   boundsOf,

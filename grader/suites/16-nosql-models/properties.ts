@@ -12,7 +12,14 @@ const [left, right] = [edit("b", first), edit("c", first)];
 
 const config = { memtableSize: 2, mostSegments: 2 };
 
-export const claims = ({ matches, winner, merge, slice, Store, mergeSegments }: Exercise): PropertyList => [
+export const properties = ({
+  matches,
+  winner,
+  merge,
+  slice,
+  Store,
+  mergeSegments,
+}: Exercise): PropertyList => [
   example("an element of a list meets all conditions of a `some` alone", () => {
     const order = {
       items: [

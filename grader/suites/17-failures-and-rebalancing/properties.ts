@@ -17,7 +17,12 @@ const news = (node: string, status: News["status"], incarnation: number): News =
   incarnation,
 });
 
-export const claims = ({ falseAlarms, shortestTimeout, createRumors, ...work }: Exercise): PropertyList => [
+export const properties = ({
+  falseAlarms,
+  shortestTimeout,
+  createRumors,
+  ...work
+}: Exercise): PropertyList => [
   example("the shortest timeout has no more false alarms than allowed, and a shorter one has", () => {
     const gapsMs = [100, 1_000, 90, 400, 100, 250];
     const timeoutMs = shortestTimeout(gapsMs, 2);

@@ -5,7 +5,7 @@ const write = (value: string, outcome: Seen["outcome"], fromMs: number, toMs: nu
   return { op: "write", key: "x", value, outcome, fromMs, toMs };
 };
 
-export const claims = ({ longestOutage, costOf, monthly, cheapest }: Exercise): PropertyList => [
+export const properties = ({ longestOutage, costOf, monthly, cheapest }: Exercise): PropertyList => [
   example("a night in which no client asks is no outage", () => {
     const log = [write("a", "ok", 0, 10), write("b", "fail", 5_000, 5_100), write("c", "ok", 5_150, 5_200)];
     return longestOutage(log) === 200;

@@ -13,16 +13,16 @@ import { playRuns } from "./trace-player.ts";
 
 type Memory = { [id: string]: ReviewState };
 
-/** What was foreseen. At home it is the memory of `npm run ask`, and elsewhere the browser's own. */
+/** What was foreseen. At home it is the memory of `npm run quiz`, and elsewhere the browser's own. */
 async function readMemory(): Promise<Memory> {
-  if (isLocalServer) return await (await fetch("./foreseen.json")).json();
+  if (isLocalServer) return await (await fetch("./quiz-progress.json")).json();
   return JSON.parse(localStorage.getItem("foreseen") ?? "{}");
 }
 
 async function keep(memory: Memory, id: string, isRight: boolean): Promise<void> {
   memory[id] = nextReview(memory[id], isRight, formatDay(new Date()));
   if (isLocalServer)
-    await fetch("./foreseen.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
+    await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
   else localStorage.setItem("foreseen", JSON.stringify(memory));
 }
 

@@ -8,7 +8,7 @@ import { Placed, Story } from "./results-pane.tsx";
 
 /** Whether claims can be tried here: only a clone has right designs and wrong answers to try them on. */
 export const canClaim = import.meta.env.DEV;
-export const claimsFile = "claims.ts";
+export const claimsFile = "properties.ts";
 
 /** The file that a reader begins with, by its name; nothing if the chapter has no claims yet. */
 export async function firstClaims(slug: string): Promise<{ readonly [file: string]: string }> {
@@ -16,7 +16,7 @@ export async function firstClaims(slug: string): Promise<{ readonly [file: strin
   return answer.ok ? { [claimsFile]: await answer.json() } : {};
 }
 
-/** Has the server keep the claims and try them, as `npm run claim` does. */
+/** Has the server keep the claims and try them, as `npm run properties` does. */
 async function* tried(slug: string, asked: PropertyRequest): AsyncGenerator<PropertyResponse> {
   const answer = await fetch(`./claims/${slug}.json`, { method: "POST", body: JSON.stringify(asked) });
   if (!answer.ok || !answer.body) throw new Error(await answer.text());
@@ -63,7 +63,7 @@ export function useClaims(slug: string): [ClaimsState, (asked: PropertyRequest) 
 /** What is wrong in the file, at its lines. */
 export function notesIn({ said }: ClaimsState): Note[] {
   return said.flatMap((one) => {
-    const [, line] = (typeof one === "string" && /claims\.ts:(\d+)/.exec(one)) || [];
+    const [, line] = (typeof one === "string" && /properties\.ts:(\d+)/.exec(one)) || [];
     return line ? [{ line: Number(line), sentence: one as string }] : [];
   });
 }

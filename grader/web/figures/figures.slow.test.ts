@@ -213,7 +213,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   });
 
   test("with the keyboard alone, a reader claims what must hold, and sees which wrong answers that catches", async () => {
-    const file = join(copy, "exercises/05-partitioning/claims.ts");
+    const file = join(copy, "exercises/05-partitioning/properties.ts");
     await open("05-partitioning");
     await page.getByRole("button", { name: "Say what must hold in 05.1" }).press("Enter");
     // The list of claims ends with the line in which the cursor stands.
@@ -247,8 +247,8 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       expect(await page.evaluate(seriousViolations("#bench")), colorScheme).toEqual([]);
       expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
     }
-    // The file is the one that `npm run claim` tries, and another program may write it too.
-    writeFileSync(file, "export const claims = () => 4;");
+    // The file is the one that `npm run properties` tries, and another program may write it too.
+    writeFileSync(file, "export const properties = () => 4;");
     await page.locator(".cm-content").getByText("() => 4").waitFor();
     await page.getByRole("button", { name: "Try claims" }).click();
     await place.getByText(/should give a list of claims, but it gives 4/).waitFor();

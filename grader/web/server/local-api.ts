@@ -83,7 +83,7 @@ export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response,
 
 /**
  * `GET /exercises/05-partitioning.json` and `PUT /exercises/05-partitioning/hash.ts` for the editor, `GET /compiled/05-partitioning/exercises.json`
- * for the figures, `GET /report.json` for the points of the last `npm run grade`, `/foreseen.json` for what the reader
+ * for the figures, `GET /report.json` for the points of the last `npm run grade`, `/quiz-progress.json` for what the reader
  * has foreseen, and `/reading.json` for the sections that were read.
  */
 function files(root: string): Connect.NextHandleFunction {
@@ -95,7 +95,7 @@ function files(root: string): Connect.NextHandleFunction {
     };
     try {
       if (url === "/report.json") return answer(scoresIn(root));
-      if (url === "/foreseen.json") {
+      if (url === "/quiz-progress.json") {
         const memory = new QuizProgress(root);
         if (method === "POST") {
           const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
@@ -156,7 +156,7 @@ export function findOverlay(root: string, slug: string, whose: string): Overlay 
   return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
 }
 
-const readingPath = (root: string) => statePath(root, "reading.json");
+const readingPath = (root: string) => statePath(root, "reading-progress.json");
 
 /** What was read. A file that can't be read tells nothing, and is written anew. */
 function readingIn(root: string): Reading {

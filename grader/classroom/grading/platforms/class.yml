@@ -34,7 +34,7 @@ jobs:
         env:
           SEED: ${{ secrets.SEED }}
         # If some can't be graded, the summary says so.
-        run: npm run grade:class -- submissions --out share --class class.json --seed "$SEED" --shard ${{ matrix.share }}/4 || [ $? -eq 2 ]
+        run: npm run grade:class -- submissions --out share --config class.json --seed "$SEED" --shard ${{ matrix.share }}/4 || [ $? -eq 2 ]
       - uses: actions/upload-artifact@v4
         with:
           name: share-${{ matrix.share }}
@@ -52,7 +52,7 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           path: shares
-      - run: npm run grade:merge -- shares/* --out results --class class.json || [ $? -eq 2 ]
+      - run: npm run grade:merge -- shares/* --out results --config class.json || [ $? -eq 2 ]
       - uses: actions/upload-artifact@v4
         with:
           name: results

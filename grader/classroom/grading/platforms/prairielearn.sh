@@ -5,7 +5,7 @@ rm -rf /tmp/class /tmp/results
 mkdir -p /tmp/class /grade/results
 cp -r /grade/student /tmp/class/submission
 cd /workbook
-npm run --silent grade:class -- /tmp/class --out /tmp/results --class /grade/tests/class.json 2>&1 | tee /tmp/said
+npm run --silent grade:class -- /tmp/class --out /tmp/results --config /grade/tests/class.json 2>&1 | tee /tmp/said
 # Without a sandbox there is no result, and the learner reads why.
 cp /tmp/results/learners/submission/prairielearn.json /grade/results/results.json 2> /dev/null ||
   node -p 'JSON.stringify({ gradable: false, format_errors: [fs.readFileSync("/tmp/said", "utf8").trim()] })' > /grade/results/results.json

@@ -1,6 +1,6 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-/** One operation of one client, as `npm run check` reads it from a line of a log. */
+/** One operation of one client, as `npm run check:history` reads it from a line of a log. */
 export interface Row {
   readonly client: string;
   readonly input: unknown;

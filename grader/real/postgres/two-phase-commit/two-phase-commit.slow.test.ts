@@ -42,7 +42,7 @@ class Session {
 
   constructor(...args: string[]) {
     const env = { ...process.env, NO_COLOR: "1" };
-    this.child = spawn(process.execPath, ["grader/cli.mjs", "real", ...args], { cwd: projectRoot, env });
+    this.child = spawn(process.execPath, ["grader/cli.mjs", "lab", ...args], { cwd: projectRoot, env });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (chunk) => {
         this.output += chunk;

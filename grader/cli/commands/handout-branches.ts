@@ -7,8 +7,8 @@ import { chaptersKind } from "./handout.ts";
 
 /** For instructors: makes or moves the branches `handout` and `solutions`. The work tree and the index are not touched. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("branches", args, chaptersKind, 0);
-  for (const branch of await updateBranches(projectRoot, values.chapters as string | undefined)) {
+  const { values } = parseArguments("handout:branches", args, chaptersKind, 0);
+  for (const branch of await updateBranches(projectRoot, values.chapters)) {
     console.log(branchLine(branch));
   }
   const left = new GitRepository(projectRoot).countUncommittedFiles();

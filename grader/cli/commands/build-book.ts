@@ -8,7 +8,7 @@ const folder = ".workbook/book";
 
 /** Writes the book as files that any web server can serve. */
 export async function command(args: string[]): Promise<number> {
-  parseArguments("book", args, {}, 0);
+  parseArguments("build:book", args, {}, 0);
   const { build } = await import("vite");
   await build({
     configFile: join(projectRoot, "grader/web/vite.config.ts"),

@@ -21,18 +21,17 @@ import { onTerminationSignal } from "../on-signal.ts";
 export async function command(args: string[]): Promise<number> {
   const kinds = {
     against: {
-      type: "string",
       placeholder: "solutions | DIR",
       description: "runs these files instead of yours",
     },
-    story: { type: "boolean", placeholder: "", description: "tells what happened in every scene" },
+    verbose: { description: "tells what happened in every scene" },
   } as const;
-  const { positionals, values } = parseArguments("real", args, kinds, 1);
+  const { positionals, values } = parseArguments("lab", args, kinds, 1);
   const play = playFor(positionals[0]);
-  if (play === "beside etcd") return await compareWithEtcd(values.against as string | undefined);
-  const layers = resolveOverlay(chaptersRoot, play.slug, values.against as string | undefined);
+  if (play === "beside etcd") return await compareWithEtcd(values.against);
+  const layers = resolveOverlay(chaptersRoot, play.slug, values.against);
   try {
-    return await onServers(play, layers, values.story === true);
+    return await onServers(play, layers, values.verbose === true);
   } catch (error) {
     if (!(error instanceof NoServer)) throw error;
     console.error(error.message);
@@ -42,7 +41,7 @@ export async function command(args: string[]): Promise<number> {
 
 function playFor(asked: string | undefined): Play | "beside etcd" {
   const numbers = [...plays, sessionStore].map(({ slug }) => slug.slice(0, 2));
-  const usual = `chapters ${listed(numbers)} meet real servers: npm run real ${numbers[0]}.`;
+  const usual = `chapters ${listed(numbers)} meet real servers: npm run lab ${numbers[0]}.`;
   if (asked === undefined) throw new UsageError(`Say which chapter; ${usual}`);
   const { slug } = findTarget(chaptersRoot, asked);
   if (slug === sessionStore.slug) return "beside etcd";
@@ -103,5 +102,5 @@ function writeReport(
   scenes: readonly SceneResult[],
 ): void {
   const report = { schema: 1, chapter: slug, servers, files, scenes };
-  writeFileAtomic(statePath(chaptersRoot, "real.json"), `${JSON.stringify(report, null, 2)}\n`);
+  writeFileAtomic(statePath(chaptersRoot, "lab-report.json"), `${JSON.stringify(report, null, 2)}\n`);
 }

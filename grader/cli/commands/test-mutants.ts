@@ -19,8 +19,7 @@ import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
-  every: {
-    type: "string",
+  sample: {
     placeholder: "N",
     description: "only every Nth change, for a sample; 1 unless told",
   },
@@ -31,13 +30,13 @@ const kinds = {
  * a suite, or it changes nothing: then `harmless.md` says why.
  */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("mutants", args, kinds, 1);
+  const { positionals, values } = parseArguments("test:mutants", args, kinds, 1);
   const [asked] = positionals;
   const targets =
     asked === undefined
       ? listChapters(chaptersRoot).map((slug) => ({ slug }))
       : [findTarget(chaptersRoot, asked)];
-  const every = parseInteger("every", values.every, 1, 1);
+  const every = parseInteger("sample", values.sample, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   let unnoticed = 0;

@@ -8,7 +8,7 @@ import { parseArguments } from "../args.ts";
 
 /** Takes over what is new in a newer handout, for learners who have theirs as a folder. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals } = parseArguments("update", args, {}, 1);
+  const { positionals } = parseArguments("handout:update", args, {}, 1);
   const [from] = positionals;
   const old = readManifest(projectRoot);
   if (!old)
@@ -16,7 +16,7 @@ export async function command(args: string[]): Promise<number> {
       `This isn't a handout (it has no ${handoutManifestFile}): update a clone with \`git pull\`.`,
     );
   if (from === undefined)
-    throw new UsageError("Say where the newer handout is: npm run update -- ../the-new-one.");
+    throw new UsageError("Say where the newer handout is: npm run handout:update -- ../the-new-one.");
   const folder = resolve(from);
   if (!isFolder(folder))
     throw new UsageError(`There is no folder ${displayPath(folder)}: unpack the newer handout first.`);

@@ -14,8 +14,7 @@ import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 const kinds = {
-  from: {
-    type: "string",
+  file: {
     placeholder: "FILE",
     description: "tries the claims of this file instead of yours",
   },
@@ -23,17 +22,17 @@ const kinds = {
 
 /** Tries the learner's claims on right designs, and shows which wrong answers they catch. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("claim", args, kinds, 1);
+  const { positionals, values } = parseArguments("properties", args, kinds, 1);
   const [asked] = positionals;
-  if (asked === undefined) throw new UsageError("Say for which part: npm run claim 12.1.");
+  if (asked === undefined) throw new UsageError("Say for which part: npm run properties 12.1.");
   const { slug, part } = findTarget(chaptersRoot, asked);
   const rubric = await loadRubric(chaptersRoot, slug);
   const parts = part === undefined ? rubric.parts.map((it) => it.part) : [findPart(rubric, part).part];
   const path =
-    typeof values.from === "string" ? resolve(values.from) : learnerPropertiesPath(chaptersRoot, slug);
-  if (values.from !== undefined && !existsSync(path))
-    throw new UsageError(`--from ${values.from}: there is no such file.`);
-  if (values.from === undefined && createStarterFile(chaptersRoot, slug))
+    typeof values.file === "string" ? resolve(values.file) : learnerPropertiesPath(chaptersRoot, slug);
+  if (values.file !== undefined && !existsSync(path))
+    throw new UsageError(`--file ${values.file}: there is no such file.`);
+  if (values.file === undefined && createStarterFile(chaptersRoot, slug))
     console.log(`${displayPath(path)} is new, and has one claim. Add yours below it, and run this again.\n`);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());

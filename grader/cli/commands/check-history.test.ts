@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, expect, test, vi } from "vitest";
 import { chaptersRoot } from "../../course/paths.ts";
-import { command } from "./check.ts";
+import { command } from "./check-history.ts";
 
 const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
 const name = `check-${process.pid}.jsonl`;

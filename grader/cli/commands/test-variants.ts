@@ -21,24 +21,19 @@ import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
 
 const kinds = {
-  keep: {
-    type: "string",
+  save: {
     placeholder: "NAME",
     description: "makes a wrong answer of the mistake that is now in solutions/",
   },
-  says: {
-    type: "string",
+  expect: {
     placeholder: "TEXT",
-    description: "with --keep: the message that it must get, also if no test says it yet",
+    description: "with --save: the message that it must get, also if no test says it yet",
   },
-  forks: {
-    type: "boolean",
-    placeholder: "",
+  isolate: {
     description: "a new fork for each, so that none begins where another has ended",
   },
-  seed: { type: "string", placeholder: "S", description: "the base seed (0 if you don't say)" },
-  seeds: {
-    type: "string",
+  seed: { placeholder: "S", description: "the base seed (0 if you don't say)" },
+  runs: {
     placeholder: "N",
     description: "the number of runs in a campaign (200 if you don't say)",
   },
@@ -46,17 +41,17 @@ const kinds = {
 
 /** Shows for each wrong answer which part it loses, and with what message; and that right answers lose none. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("wrong", args, kinds, Number.POSITIVE_INFINITY);
+  const { positionals, values } = parseArguments("test:variants", args, kinds, Number.POSITIVE_INFINITY);
   const [asked, ...names] = positionals;
   const target = asked === undefined ? undefined : findTarget(chaptersRoot, asked);
   if (target?.part !== undefined) findPart(await loadRubric(chaptersRoot, target.slug), target.part);
   const seed = parseInteger("seed", values.seed, 0, defaultSeed);
-  const seeds = parseInteger("seeds", values.seeds, 1, defaultRuns);
-  const { keep, says } = values;
+  const seeds = parseInteger("runs", values.runs, 1, defaultRuns);
+  const { save: keep, expect: says } = values;
   if (typeof keep === "string") {
     if (target === undefined || names.length > 0)
       throw new UsageError(
-        "--keep needs one chapter or part, and one name: npm run wrong 12.1 -- --keep NAME",
+        "--save needs one chapter or part, and one name: npm run test:variants 12.1 -- --save NAME",
       );
     const options = {
       name: keep,
@@ -72,7 +67,7 @@ export async function command(args: string[]): Promise<number> {
   const answers = chosen(target, names);
   // Before any is graded: a changed line of a solution may spoil many, and their author mends them in one go.
   mapCollectingErrors(answers, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
-  return await withGrader((grader) => tryAll(grader, answers, seed, seeds), values.forks === true);
+  return await withGrader((grader) => tryAll(grader, answers, seed, seeds), values.isolate === true);
 }
 
 async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = false): Promise<number> {

@@ -34,11 +34,11 @@ const levels: readonly IsolationLevel[] = [
 /** Judges the log of a store, one operation a line. */
 export async function command(args: string[]): Promise<number> {
   const options = {
-    level: { type: "string", placeholder: "LEVEL", description: `of transactions: ${levels.join(", ")}` },
+    level: { placeholder: "LEVEL", description: `of transactions: ${levels.join(", ")}` },
   } as const;
-  const { positionals, values } = parseArguments("check", args, options, 1);
+  const { positionals, values } = parseArguments("check:history", args, options, 1);
   const [path] = positionals;
-  if (path === undefined) throw new UsageError("Say which file: npm run check -- history.jsonl.");
+  if (path === undefined) throw new UsageError("Say which file: npm run check:history -- history.jsonl.");
   return judge(path, values.level);
 }
 

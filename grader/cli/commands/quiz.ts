@@ -11,14 +11,11 @@ import { formatAnswer, formatQuestion } from "../../practice/quiz/terminal.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
 const kinds = {
-  count: { type: "string", placeholder: "N", description: "asks so many questions (5 if you don't say)" },
+  count: { placeholder: "N", description: "asks so many questions (5 if you don't say)" },
   answers: {
-    type: "boolean",
-    placeholder: "",
     description: "prints questions with their answers, and waits for none",
   },
   seed: {
-    type: "string",
     placeholder: "S",
     description: "with --answers: which questions (0 if you don't say)",
   },
@@ -26,7 +23,7 @@ const kinds = {
 
 /** Asks what a cluster will do. Without a chapter, it asks about those in which the reader has answered something. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("ask", args, kinds, 1);
+  const { positionals, values } = parseArguments("quiz", args, kinds, 1);
   const count = parseInteger("count", values.count, 1, 5);
   const seed = parseInteger("seed", values.seed, 0, 0);
   const [asked] = positionals;

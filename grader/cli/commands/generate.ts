@@ -1,0 +1,104 @@
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { pluralize } from "#lib/trace";
+import { displayPath } from "../../compiler/overlay.ts";
+import { findTarget, listChapters, loadRubric, readStubs, UsageError } from "../../course/chapters.ts";
+import { chaptersRoot, exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
+import { listDocuments, regenerateSnippets } from "../../docgen/snippets.ts";
+import { hasTemplates } from "../../practice/quiz/chapter-variants.ts";
+import { buildQuestionBank, questionBankPath } from "../../practice/quiz/question-bank.ts";
+import { writeFileAtomic } from "../../report/json.ts";
+import { parseArguments, parseInteger } from "../args.ts";
+
+const options = {
+  check: { description: "write nothing, and exit with status 1 if anything is stale" },
+  count: { placeholder: "N", description: "the number of questions per chapter (default: 200)" },
+} as const;
+
+interface GenerateRequest {
+  /** The chapter to regenerate, or undefined for all of them. */
+  readonly slug: string | undefined;
+  readonly check: boolean;
+  readonly questionCount: number;
+}
+
+/** Each generator returns the number of problems that remain after it has run. */
+const generators = new Map<string, (request: GenerateRequest) => Promise<number>>([
+  ["stubs", generateStubs],
+  ["questions", generateQuestions],
+  ["snippets", generateSnippets],
+]);
+
+/** Regenerates the generated files that are committed to the repository. */
+export async function command(args: string[]): Promise<number> {
+  const { positionals, values } = parseArguments("generate", args, options, 2);
+  const named = generators.get(positionals[0] ?? "");
+  const [chapter, extra] = positionals.slice(named ? 1 : 0);
+  if (extra !== undefined || (chapter !== undefined && !/^\d/.test(chapter)))
+    throw new UsageError(
+      `Expected stubs, questions or snippets and then a chapter (both optional), got "${positionals.join(" ")}".`,
+    );
+  const target = chapter === undefined ? undefined : findTarget(chaptersRoot, chapter);
+  if (target?.part !== undefined)
+    throw new UsageError(`Expected a whole chapter, such as ${target.slug.slice(0, 2)}, got ${target.part}.`);
+  const request = {
+    slug: target?.slug,
+    check: values.check === true,
+    questionCount: parseInteger("count", values.count, 1, 200),
+  };
+  let problems = 0;
+  for (const generate of named ? [named] : generators.values()) problems += await generate(request);
+  console.log(problems === 0 ? "Everything is up to date." : `${pluralize(problems, "problem")}. See above.`);
+  return problems === 0 ? 0 : 1;
+}
+
+async function generateStubs({ slug: only, check }: GenerateRequest): Promise<number> {
+  let stale = 0;
+  for (const slug of only ? [only] : listChapters(chaptersRoot)) {
+    const stubs = readStubs(chaptersRoot, slug);
+    const folder = displayPath(exercisePath(chaptersRoot, slug));
+    for (const { part, file } of (await loadRubric(chaptersRoot, slug)).parts) {
+      if (!stubs[file]) throw new UsageError(`${folder}/${file} is missing, but part ${part} needs it.`);
+      if (!Object.values(stubs).some((text) => text.includes(`todo("${part}")`)))
+        throw new UsageError(
+          `${folder} has no todo("${part}"), so it may contain a solution. Its stubs.json was left unchanged.`,
+        );
+    }
+    const text = `${JSON.stringify(stubs, null, 2)}\n`;
+    if (!syncFile(suitePath(chaptersRoot, slug, "stubs.json"), text, check)) stale++;
+  }
+  return stale;
+}
+
+async function generateQuestions({ slug: only, check, questionCount }: GenerateRequest): Promise<number> {
+  let stale = 0;
+  for (const slug of only ? [only] : listChapters(chaptersRoot)) {
+    if (!hasTemplates(chaptersRoot, slug))
+      throw new UsageError(`${displayPath(suitePath(chaptersRoot, slug, "questions.ts"))} is missing.`);
+    const { picked, refused } = await buildQuestionBank(chaptersRoot, slug, questionCount);
+    console.log(`${slug}: ${pluralize(picked.length, "question")}`);
+    for (const [reason, times] of [...refused].sort()) console.log(`  rejected ${times} × ${reason}`);
+    const lines = picked.map((entry) => JSON.stringify(entry)).join(",\n");
+    if (!syncFile(questionBankPath(chaptersRoot, slug), `[\n${lines}\n]\n`, check)) stale++;
+  }
+  return stale;
+}
+
+async function generateSnippets({ slug, check }: GenerateRequest): Promise<number> {
+  const documents = listDocuments().filter((path) => slug === undefined || path.endsWith(`/${slug}.md`));
+  let problems = 0;
+  for (const { path, text, differences, errors } of await regenerateSnippets(documents)) {
+    for (const message of [...errors, ...differences]) console.log(message);
+    problems += errors.length + (check ? differences.length : 0);
+    if (!check && differences.length > 0) writeFileAtomic(join(projectRoot, path), text);
+  }
+  return problems;
+}
+
+/** Writes a file if its content differs, unless `check` is set. Returns whether it is up to date afterward. */
+function syncFile(path: string, text: string, check: boolean): boolean {
+  if (existsSync(path) && readFileSync(path, "utf8") === text) return true;
+  if (!check) writeFileAtomic(path, text);
+  console.log(`${displayPath(path)} ${check ? "is stale" : "was updated"}.`);
+  return !check;
+}

@@ -1,0 +1,74 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { type CommandAudience, commands, getCommandFile, listCommands } from "../course/commands.mjs";
+import { projectRoot } from "../course/paths.ts";
+
+/** The flags of a command, keyed by name without the leading dashes. */
+export interface OptionSpecs {
+  readonly [name: string]: {
+    /** The name of the flag's value in the usage line, such as "FILE". A flag without one is boolean. */
+    readonly placeholder?: string;
+    readonly description: string;
+  };
+}
+
+/** Thrown to end a command early because `--help` was passed. The message is the help text. */
+export class HelpRequested extends Error {
+  override readonly name = "HelpRequested";
+}
+
+/** Returns whether a command exists in this tree. Handouts omit the modules of some commands. */
+export function isCommandAvailable(name: string): boolean {
+  return Object.hasOwn(commands, name) && existsSync(join(projectRoot, getCommandFile(name)));
+}
+
+/** Formats a command's usage line. If `args` mentions a chapter, the line uses it as the example. */
+export function formatUsage(command: string, options: OptionSpecs, args: readonly string[]): string {
+  const [chapter, part] = pickExampleTarget(args);
+  const positionals = (commands[command]?.args ?? "").replaceAll("NN.2", part).replaceAll("NN", chapter);
+  const flags = Object.keys(options).map((name) => `[${formatFlag(name, options)}]`);
+  const separator = flags.length > 0 && !positionals.startsWith("-- ") ? "--" : "";
+  return ["Usage: npm run", command, positionals, separator, ...flags].filter(Boolean).join(" ");
+}
+
+/** Formats the output of `npm run COMMAND -- --help`. */
+export function formatCommandHelp(command: string, options: OptionSpecs, args: readonly string[]): string {
+  const { summary, exitStatus } = commands[command] ?? {};
+  const width = Math.max(0, ...Object.keys(options).map((name) => formatFlag(name, options).length));
+  const flags = Object.entries(options).map(
+    ([name, { description }]) => `  ${formatFlag(name, options).padEnd(width)}   ${description}`,
+  );
+  return [
+    formatUsage(command, options, args),
+    summary,
+    flags.join("\n"),
+    exitStatus && `Exit status: ${exitStatus}`,
+  ]
+    .filter(Boolean)
+    .join("\n\n");
+}
+
+const audiences: readonly CommandAudience[] = ["learner", "instructor", "maintainer"];
+
+/** Formats the list of available commands, grouped by audience. */
+export function formatCommandList(): string {
+  const width = Math.max(...Object.keys(commands).map((name) => name.length));
+  const groups = audiences.flatMap((audience) => {
+    const lines = listCommands((spec) => spec.audience === audience)
+      .filter(isCommandAvailable)
+      .map((name) => `  ${name.padEnd(width)}  ${commands[name]?.summary}`);
+    return lines.length === 0 ? [] : [[`For ${audience}s:`, ...lines].join("\n")];
+  });
+  return ["Usage: npm run COMMAND -- --help", ...groups].join("\n\n");
+}
+
+function formatFlag(name: string, options: OptionSpecs): string {
+  return `--${name} ${options[name]?.placeholder ?? ""}`.trim();
+}
+
+/** Returns the first chapter and part that `args` mentions, defaulting to "01" and "01.2". */
+function pickExampleTarget(args: readonly string[]): [chapter: string, part: string] {
+  const match = args.map((arg) => /^(\d{1,2})(?:\.(\d+))?(?:$|[-/])/.exec(arg)).find(Boolean);
+  const chapter = (match?.[1] ?? "01").padStart(2, "0");
+  return [chapter, `${chapter}.${match?.[2] ?? "2"}`];
+}

@@ -1,0 +1,28 @@
+/** The group of people that a command is meant for. Handouts contain only the commands for learners. */
+export type CommandAudience = "learner" | "instructor" | "maintainer";
+
+/** One entry in the table of commands. The command's own module declares its flags. */
+export interface CommandSpec {
+  readonly audience: CommandAudience;
+  /** Marks a command for learners that needs the solutions. In a handout, its script only prints an explanation. */
+  readonly needsClone?: true;
+  /** Runs the command from a cached bundle, which starts faster than loading its sources through tsx. */
+  readonly bundled?: true;
+  /** A package to import before tsx is registered. */
+  readonly preload?: string;
+  /** The positional arguments in the usage line. `NN` stands for a chapter and `NN.2` for a part. */
+  readonly args: string;
+  /** A one-line description for `--help`. */
+  readonly summary: string;
+  /** The meaning of each exit status, for `--help`. */
+  readonly exitStatus?: string;
+}
+
+/** All commands by name, in the order in which `--help` lists them. */
+export declare const commands: { readonly [name: string]: CommandSpec };
+
+/** Returns the module that implements a command, relative to the project root. */
+export declare function getCommandFile(name: string): string;
+
+/** Returns the names of the commands that match a predicate, in table order. */
+export declare function listCommands(predicate: (spec: CommandSpec) => boolean): string[];

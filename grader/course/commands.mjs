@@ -1,0 +1,152 @@
+/*
+ * The table of commands. It drives dispatch, help, bundling and the contents of handouts, and a test checks that the
+ * scripts in package.json match it. It is plain JavaScript because cli.mjs reads it before any TypeScript loader runs.
+ * The fields are documented in commands.d.mts.
+ */
+
+export const commands = {
+  start: {
+    audience: "learner",
+    bundled: true,
+    args: "",
+    summary: "Serves the book in your browser, with an editor and a grader.",
+  },
+  grade: {
+    audience: "learner",
+    bundled: true,
+    args: "[NN | NN.2]",
+    summary: "Grades one chapter, one part, or all chapters.",
+    exitStatus: "0 full marks, 1 points missing, 2 grading failed.",
+  },
+  hint: {
+    audience: "learner",
+    bundled: true,
+    args: "NN.2",
+    summary: "Prints the next of a part's three hints.",
+  },
+  replay: {
+    audience: "learner",
+    bundled: true,
+    args: "-- 'NN/SCENARIO:SEED'",
+    summary: "Reproduces a run from its replay string and prints the trace.",
+    exitStatus: "0 no invariant was violated, 1 an invariant was violated, 2 the run could not be replayed.",
+  },
+  quiz: {
+    audience: "learner",
+    args: "[NN]",
+    summary: "Asks you to predict what a cluster does next, with spaced repetition.",
+  },
+  properties: {
+    audience: "learner",
+    needsClone: true,
+    bundled: true,
+    args: "NN | NN.2",
+    summary: "Checks the properties that you wrote, and shows which wrong answers they catch.",
+    exitStatus:
+      "0 every property holds for all correct solutions, 1 one does not, 2 the check failed to run.",
+  },
+  lab: {
+    audience: "learner",
+    args: "10",
+    summary: "Runs your code against a real database: PostgreSQL, etcd or PouchDB.",
+    exitStatus: "0 every scenario passed, 1 some did not, 2 no database server is available.",
+  },
+  cluster: {
+    audience: "learner",
+    bundled: true,
+    args: "12",
+    summary: "Runs your nodes as real processes, which you can kill while clients use them.",
+    exitStatus: "0 the history is valid, 1 it is invalid or a node failed, 2 the cluster could not start.",
+  },
+  "check:history": {
+    audience: "learner",
+    bundled: true,
+    args: "FILE",
+    summary: "Checks the consistency of a history from any store (one JSON operation per line).",
+    exitStatus: "0 the history is valid, 1 it is invalid, 2 it is unreadable or the check was inconclusive.",
+  },
+  reset: {
+    audience: "learner",
+    bundled: true,
+    args: "NN",
+    summary: "Restores a chapter's stubs, after backing up your code.",
+  },
+  "handout:update": {
+    audience: "learner",
+    bundled: true,
+    args: "FOLDER",
+    summary: "Updates this handout from a newer one, without overwriting your code.",
+  },
+
+  handout: {
+    audience: "instructor",
+    args: "",
+    summary: "Writes a handout (the course without solutions) to a folder, or updates one.",
+  },
+  "handout:branches": {
+    audience: "instructor",
+    args: "",
+    summary: "Creates or updates the Git branches `handout` and `solutions` from HEAD.",
+  },
+  "build:book": {
+    audience: "instructor",
+    // Vite loads twice as fast before the TypeScript loader is registered.
+    preload: "vite",
+    args: "",
+    summary: "Builds the book as a static website.",
+  },
+  "grade:class": {
+    audience: "instructor",
+    args: "DIR",
+    summary: "Grades a folder of submissions in sandboxes. Resumes if it was interrupted.",
+    exitStatus: "0 every submission was graded, 2 some were not.",
+  },
+  "grade:merge": {
+    audience: "instructor",
+    args: "OUT1 OUT2 …",
+    summary: "Merges the results of several runs of `grade:class --shard`.",
+    exitStatus: "0 every submission was graded, 2 some were not.",
+  },
+  doctor: {
+    audience: "instructor",
+    args: "",
+    summary: "Tries to escape from the sandbox that `grade:class` uses on this machine.",
+    exitStatus: "0 the sandbox is secure, 2 it is insecure or unavailable.",
+  },
+
+  generate: {
+    audience: "maintainer",
+    args: "[stubs | questions | snippets] [NN]",
+    summary: "Regenerates stubs.json, questions.json and the snippets in Markdown files.",
+    exitStatus: "0 everything is up to date, 1 a snippet is broken or --check found stale content.",
+  },
+  "test:variants": {
+    audience: "maintainer",
+    bundled: true,
+    args: "[NN | NN.2] [NAME …]",
+    summary: "Checks that the suites fail every wrong answer and pass every alternative solution.",
+    exitStatus: "0 every variant was graded as expected, 1 some were not.",
+  },
+  "test:mutants": {
+    audience: "maintainer",
+    bundled: true,
+    args: "[NN | NN.2]",
+    summary: "Runs mutation tests on the solutions and lists the surviving mutants.",
+    exitStatus: "0 every mutant was killed or is listed as equivalent, 1 some survived.",
+  },
+  bench: {
+    audience: "maintainer",
+    args: "[NAME …]",
+    summary: "Runs the benchmarks and prints one line of JSON per measurement.",
+  },
+};
+
+/** Returns the module that implements a command, relative to the project root. */
+export function getCommandFile(name) {
+  return `grader/cli/commands/${name.replace(":", "-")}.ts`;
+}
+
+/** Returns the names of the commands that match a predicate, in table order. */
+export function listCommands(predicate) {
+  return Object.keys(commands).filter((name) => predicate(commands[name]));
+}
