@@ -13,7 +13,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
 import { getCommandFile, listCommands } from "../course/commands.mjs";
@@ -24,24 +24,18 @@ const cache = join(project, ".workbook", "built");
 
 /** Programs of the grader's own. */
 const programs = {
-  fork: "grader/runner/worker/main.ts",
-  member: "grader/real/cluster/node-main.ts",
-  reader: "grader/compiler/subprocess-main.ts",
-  site: "grader/web/vite.config.ts",
+  worker: "grader/runner/worker/main.ts",
+  "cluster-node": "grader/real/cluster/node-main.ts",
+  compiler: "grader/compiler/subprocess-main.ts",
+  "book-server": "grader/web/vite.config.ts",
 };
 const inSandboxes = {
   sandbox: "grader/runner/sandbox/main.ts",
   probes: "grader/runner/sandbox/escape-probes.ts",
 };
 
-/** What the grader itself has done in a fork, beside the learner's work. */
-const tasks = {
-  retell: "grader/replay/explain-task.ts",
-  replay: "grader/replay/replay-task.ts",
-  ask: "grader/practice/quiz/on-submission-task.ts",
-  example: "grader/testkit/example-task.ts",
-  claims: "grader/practice/properties/check-task.ts",
-};
+const workerFolder = dirname(programs.worker);
+const sharedModulesFile = join(project, workerFolder, "shared-modules.ts");
 
 /**
  * What runs in a sandbox: "sandbox" or "probes". As a short script it starts in three quarters of the time that a module takes. The script
@@ -105,13 +99,9 @@ export async function bundleSuites(root, slug) {
   return await kept(`${slug}.cjs`, tableOf(files), { ...besideWork, cwd: root });
 }
 
-/** The grader's own tasks, in the same form: "retell", "replay", "ask", "example", "claims". */
-export async function builtTasks() {
-  // A handout has no wrong answers, and so no claims.
-  const files = Object.entries(tasks)
-    .map(([name, path]) => [name, join(project, path)])
-    .filter(([, path]) => existsSync(path));
-  return await kept("tasks.cjs", tableOf(files), besideWork);
+/** Bundles a module that exports a task, for a worker to load. */
+export async function bundleTask(file) {
+  return await kept(`${basename(file, ".ts")}.cjs`, exportsOf(file), besideWork);
 }
 
 /** What a chapter's protocol exports besides types. */
@@ -146,12 +136,19 @@ const besideWork = {
   resolveId(id, importer) {
     if (/^[a-z#]/.test(id)) return { id, external: true };
     if (!id.startsWith(".")) return undefined;
-    // Of whichever copy of the project: the branches are made from one.
-    const [, name] =
-      /[\\/]grader[\\/]runner[\\/]worker[\\/]([a-z-]+)\.ts$/.exec(join(dirname(importer), id)) ?? [];
-    return name ? { id: `fork:${name}`, external: true } : undefined;
+    const path = join(dirname(importer), id);
+    // Only the end of the path is compared, because the handout branches are built from a copy of the project.
+    if (!dirname(path).endsWith(join("/", workerFolder))) return undefined;
+    if (listSharedModules().includes(basename(path))) return { id: "workbook:worker", external: true };
+    throw new Error(`${importer} imports ${id}, which workers don't share: add it to ${sharedModulesFile}.`);
   },
 };
+
+/** Returns the names of the files that the worker's shared-modules.ts re-exports. */
+function listSharedModules() {
+  const exports = readFileSync(sharedModulesFile, "utf8").matchAll(/^export \* from "\.\/(.+)";/gm);
+  return [...exports].map(([, file]) => file);
+}
 
 const exportsOf = (path) => `export * from ${JSON.stringify(path)};`;
 
@@ -164,7 +161,8 @@ function tableOf(files) {
 async function kept(name, text, options, finish = (code) => code) {
   const key = `${hashOf([text]).slice(0, 6)}-${name}`;
   const list = join(cache, `${key}.sources`);
-  const pathFor = (sources) => join(cache, `${hashOf([text, ...[here, ...sources].map(hashOfFile)])}-${key}`);
+  const pathFor = (sources) =>
+    join(cache, `${hashOf([text, ...[here, sharedModulesFile, ...sources].map(hashOfFile)])}-${key}`);
   const known = existsSync(list) ? pathFor(readFileSync(list, "utf8").split("\n")) : undefined;
   if (known !== undefined && existsSync(known)) return known;
   const { code, sources } = await bundle(text, options);

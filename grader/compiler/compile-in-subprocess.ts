@@ -41,8 +41,8 @@ function refused(file: CompiledFile): CompiledFile {
 
 /** Undefined if the process died of it. */
 async function read(given: SubmissionSource): Promise<CompiledSubmission | undefined> {
-  const command = [process.execPath, await bundleProgram("reader")];
-  const child = spawn("/bin/bash", ["--norc", "-c", `${limits}; exec "$@"`, "reader", ...command], {
+  const command = [process.execPath, await bundleProgram("compiler")];
+  const child = spawn("/bin/bash", ["--norc", "-c", `${limits}; exec "$@"`, "compiler", ...command], {
     stdio: ["pipe", "pipe", "ignore"],
   });
   let said = "";

@@ -1,21 +1,15 @@
-/*
- * Runs like a suite when a verdict is there: makes each failing run again, as short as it can be made, and leaves its story and what a
- * picture shows of it.
- */
-
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { test } from "vitest";
-import { getSettings } from "../runner/worker/settings.ts";
+import { defineTask } from "../runner/task.ts";
+import type { FailureReport } from "./failure-report.ts";
 import { minimizeFailure } from "./minimize.ts";
 
-const { retell } = getSettings();
+type Report = FailureReport | undefined;
 
-for (const [i, line] of (retell?.runs ?? []).entries()) {
-  test(String(i), async () => {
-    if (!retell) return;
-    const path = join(retell.folder, `${i}.json`);
-    for await (const retold of minimizeFailure(line, retell.slug))
-      writeFileSync(path, JSON.stringify(retold));
-  });
-}
+/**
+ * Reruns and shrinks the failing run that a replay string identifies. Each report is checkpointed, so the caller
+ * still gets the original run if the worker is killed while shrinking.
+ */
+export const explainTask = defineTask<string, Report>(import.meta.filename, async (replay, context) => {
+  let report: Report;
+  for await (report of minimizeFailure(replay, context.chapter)) context.checkpoint(report);
+  return report;
+});

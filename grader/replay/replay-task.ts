@@ -1,28 +1,18 @@
-/*
- * Runs like a suite, so that a replay has the same guards around it as a graded run: makes one recorded run of a scenario and writes it
- * into the journal as text.
- */
-
-import { test } from "vitest";
 import { parseExplorationReplay } from "#lib/explore";
 import type { Failure } from "#lib/sim";
 import { formatTrace, formatViolation, pluralize } from "#lib/trace";
+import { defineTask } from "../runner/task.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
-import { JournalWriter } from "../runner/worker/journal.ts";
-import { getSettings } from "../runner/worker/settings.ts";
 import { rerun, rerunExploration } from "./rerun.ts";
 
-const { replay, journalFolder: journal } = getSettings();
-
-test("replay", async () => {
-  if (!replay || journal === undefined) throw new Error("there is nothing to replay");
-  const { lines, failure } = await told(replay.line, replay.slug);
-  const writer = new JournalWriter(journal);
-  writer.write({ event: "told", lines });
-  writer.close();
-  // The caller has to know that a broken promise is no error of the replay.
-  if (failure) throw Object.assign(new Error(failure.message), { name: "AssertionFailure" });
-});
+/** Reruns the run that a replay string identifies, and returns its trace and verdict as text. */
+export const replayTask = defineTask<string, { lines: string[]; isViolated: boolean }>(
+  import.meta.filename,
+  async (replay, { chapter }) => {
+    const { lines, failure } = await told(replay, chapter);
+    return { lines, isViolated: failure !== undefined };
+  },
+);
 
 type Fallen = Pick<Failure, "invariant" | "message" | "error">;
 

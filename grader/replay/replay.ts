@@ -1,5 +1,6 @@
 import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
+import { replayTask } from "./replay-task.ts";
 
 /** What a replay has to say. */
 export interface ReplayOutput {
@@ -17,18 +18,9 @@ export async function replay(
   line: string,
   slug: string,
 ): Promise<ReplayOutput> {
-  const task = {
-    chapter: slug,
-    layers,
-    name: "replay" as const,
-    tests: ["replay"],
-    settings: () => ({ replay: { line, slug } }),
-  };
-  return await grader.do(task, ({ told, outcomes, missing }) => {
-    const outcome = outcomes.get("replay");
-    // A broken claim is part of what was told, and so is a body that is still to be written.
-    const isBroken = outcome?.kind === "AssertionFailure" || outcome?.status === "not-started";
-    const failure = outcome?.status === "failed" && !isBroken ? outcome.message : "";
-    return { lines: told, isBroken, failure: missing ?? failure };
-  });
+  const [result] = await grader.runTask(replayTask, { chapter: slug, overlay: layers, inputs: [line] });
+  const { output, failure } = result ?? {};
+  // Reaching a todo() is an outcome of the run, which the trace already shows, and not a failure to replay it.
+  const isBroken = output?.isViolated === true || failure?.status === "not-started";
+  return { lines: output?.lines ?? [], isBroken, failure: isBroken ? "" : (failure?.message ?? "") };
 }

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { statePath } from "../course/paths.ts";
@@ -8,12 +8,6 @@ import type { TestVerdict } from "../runner/score.ts";
 import type { FailedRun } from "./failed-runs.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { renderTraceHtml } from "./viewer/trace-html.ts";
-
-/** What the fork left about the i-th run, if it came that far. */
-export function retoldIn(folder: string, i: number): FailureReport | undefined {
-  const path = join(folder, `${i}.json`);
-  return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as FailureReport) : undefined;
-}
 
 /** The verdict on a test as its shortest run tells it, with a picture of that run. */
 export async function attachViewer(

@@ -2,103 +2,99 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { type CompiledSubmission, listLocations } from "../compiler/compile-files.ts";
 import type { ResourceLimits } from "./limits.ts";
-import type { PartRun } from "./part-run.ts";
-import type { Pool } from "./pool.ts";
+import type { Pool, TaskJob } from "./pool.ts";
+import type { SuiteRun } from "./suite-run.ts";
 import { Watchdog } from "./watchdog.ts";
 import { readJournals } from "./worker/journal.ts";
 import type { RunSettings } from "./worker/settings.ts";
 
+/** The options of a `ChapterRun`. */
 export interface ChapterRunOptions {
-  readonly host: Pool;
-  readonly work: CompiledSubmission;
-  readonly parts: readonly PartRun[];
-  /** A folder of this run's own. */
+  readonly pool: Pool;
+  readonly submission: CompiledSubmission;
+  /** The suites to run. Their results accumulate in these objects. */
+  readonly suites: readonly SuiteRun[];
+  /** A task to run in place of the chapter's tests. */
+  readonly task?: TaskJob;
+  /** An empty folder for the journals and heartbeats of this run. */
   readonly folder: string;
   readonly limits: ResourceLimits;
   readonly settings: RunSettings;
 }
 
-const mostAttempts = 5;
+const maxAttempts = 5;
 
-/** One chapter's parts on one piece of work: an attempt at all of them, and others at what a fork that had to be ended left undone. */
+/**
+ * Runs the suites of one chapter on one submission, under a watchdog. When a worker dies or is killed, another
+ * attempt runs the tests that it didn't reach.
+ */
 export class ChapterRun {
-  /** What the forks had to tell besides results. */
-  readonly told: string[] = [];
   readonly #options: ChapterRunOptions;
-  #leftMs: number;
-  readonly #broken: { [file: string]: string } = {};
+  #remainingMs: number;
+  readonly #unloadableFiles: { [file: string]: string } = {};
+  /** The time charged to each suite in the attempts so far. */
   readonly #usedMs = new Map<string, number>();
   #watchdog: Watchdog | undefined;
 
   constructor(options: ChapterRunOptions) {
     this.#options = options;
-    this.#leftMs = options.limits.chapterMs;
+    this.#remainingMs = options.limits.chapterMs;
   }
 
+  /** Makes attempts until every suite has finished or a limit is reached. */
   async run(): Promise<void> {
-    const { parts, limits, settings } = this.#options;
+    const { suites, limits, settings } = this.#options;
     let hangs = 0;
-    for (let number = 0; number < mostAttempts; number++) {
-      const unfinished = parts.filter((part) => part.isUnfinished);
+    for (let attempt = 0; attempt < maxAttempts; attempt++) {
+      const unfinished = suites.filter((suite) => suite.isUnfinished);
       const testMs = limits.testMs[hangs];
-      if (unfinished.length === 0 || testMs === undefined || this.#leftMs <= 0) break;
-      await this.#attempt(unfinished, number, testMs);
-      for (const { brokenFile } of unfinished)
-        if (brokenFile) this.#broken[brokenFile.file] = brokenFile.sentence;
-      if (unfinished.some((part) => part.hasHung)) hangs++;
+      if (unfinished.length === 0 || testMs === undefined || this.#remainingMs <= 0) break;
+      await this.#runAttempt(unfinished, attempt, testMs);
+      for (const { unloadableFile } of unfinished)
+        if (unloadableFile) this.#unloadableFiles[unloadableFile.file] = unloadableFile.message;
+      if (unfinished.some((suite) => suite.hasHung)) hangs++;
       if (settings.stopAtFirstFailure && hangs > 0) break;
     }
-    for (const part of parts) {
-      if (part.isUnfinished)
-        part.giveUp(part.brokenFile?.sentence ?? "Not run, because earlier tests never ended.");
+    for (const suite of suites) {
+      if (suite.isUnfinished)
+        suite.giveUp(suite.unloadableFile?.message ?? "Not run, because earlier tests never finished.");
     }
   }
 
-  /** Ends the forks at once. */
-  abandon(): void {
-    this.#watchdog?.killAll("chapter");
+  /** Kills the busy workers immediately. */
+  killWorkers(): void {
+    this.#watchdog?.killAll("chapter-timeout");
   }
 
-  async #attempt(parts: readonly PartRun[], number: number, testMs: number): Promise<void> {
-    const { host, work, limits } = this.#options;
-    const folder = join(this.#options.folder, String(number));
+  async #runAttempt(suites: readonly SuiteRun[], attempt: number, testMs: number): Promise<void> {
+    const { pool, submission, task, limits } = this.#options;
+    const folder = join(this.#options.folder, String(attempt));
     mkdirSync(folder);
     const watchdog = new Watchdog({
       folder,
       limits,
       testMs,
-      chapterMs: this.#leftMs,
+      chapterMs: this.#remainingMs,
       usedMs: this.#usedMs,
-      onDeadline: () => void host.cancel(),
+      onDeadline: () => void pool.cancel(),
     });
     this.#watchdog = watchdog;
     watchdog.start();
-    const finished = Object.fromEntries(parts.map((part) => [part.suite, part.finished]));
-    // The later parts have the longer campaigns: they begin first, so that no core is idle at the end.
-    const suites = parts.map((part) => part.suite).reverse();
     const settings = {
       ...this.#options.settings,
       journalFolder: folder,
-      finishedTests: finished,
-      unloadableFiles: { ...this.#broken },
+      finishedTests: Object.fromEntries(suites.map((suite) => [suite.name, suite.finishedTests])),
+      unloadableFiles: { ...this.#unloadableFiles },
     };
-    const result = await host.run({ submission: work, suites, settings }).finally(() => watchdog.stop());
-    this.#leftMs -= watchdog.spentMs;
+    // Later parts have longer fuzz runs. Starting them first keeps both cores busy until the end.
+    const names = suites.map(({ name }) => name).reverse();
+    const job = { submission, suites: names, settings, task };
+    const result = await pool.run(job).finally(() => watchdog.stop());
+    this.#remainingMs -= watchdog.spentMs;
+    for (const [name, ms] of watchdog.usedMs()) this.#usedMs.set(name, (this.#usedMs.get(name) ?? 0) + ms);
     const journals = readJournals(folder);
-    for (const journal of journals) this.told.push(...journal.told);
-    for (const [suite, ms] of watchdog.usedMs()) {
-      this.#usedMs.set(suite, (this.#usedMs.get(suite) ?? 0) + ms);
-    }
-    for (const part of parts) {
-      part.learnFrom({
-        folder,
-        result,
-        journals,
-        kills: watchdog.kills,
-        testMs,
-        limits,
-        sites: listLocations(work),
-      });
-    }
+    const locations = listLocations(submission);
+    for (const suite of suites)
+      suite.recordAttempt({ folder, result, journals, kills: watchdog.kills, testMs, limits, locations });
   }
 }

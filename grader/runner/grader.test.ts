@@ -196,8 +196,8 @@ test("a regular expression that never ends", async () => {
   const verdict = await grade({ "add.ts": text });
   expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
   expect(messages(verdict)).toEqual([
-    expect.stringMatching(/did not end within 1\.5 s: .*The last line that ran was .*add\.ts:1/),
-    expect.stringMatching(/did not end within 0\.7 s/),
+    expect.stringMatching(/did not finish within 1\.5 s: .*The last line that ran was .*add\.ts:1/),
+    expect.stringMatching(/did not finish within 0\.7 s/),
     "",
   ]);
 });
@@ -208,13 +208,15 @@ test("work that goes on from one line to the next without end isn't taken for a 
   const slow = names.map((name) => `function ${name}() { return "a".repeat(9e3).split(""); }\n`).join("");
   const text = `${slow}export function add() { for (;;) { ${names.join("(); ")}(); } }\n${words}`;
   const sentence = first(await grade({ "add.ts": text }, { ...short, testMs: [700] }));
-  expect(sentence).toMatch(/within 0\.7 s, and your code kept running: .*add\.ts:\d+ was seen most often\.$/);
+  expect(sentence).toMatch(
+    /within 0\.7 s, and your code kept running: .*ran most often was .*add\.ts:\d+\.$/,
+  );
 });
 
 test("a file that never comes back from being loaded takes no other with it", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}/^(a+)+$/.test("a".repeat(40) + "b");\n` });
   expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/^Loading add\.ts did not end within 1 s: does a regular expression/);
+  expect(first(verdict)).toMatch(/^Loading add\.ts did not finish within 1 s: does a regular expression/);
 });
 
 test("runaway recursion", async () => {

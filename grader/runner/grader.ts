@@ -1,132 +1,123 @@
 import { mkdirSync, mkdtempSync } from "node:fs";
-import { join } from "node:path";
-import { type CompiledFile, compile } from "../compiler/compile-folder.ts";
+import { basename, join } from "node:path";
+import { bundleTask } from "../build/bundle-cache.mjs";
+import { compile } from "../compiler/compile-folder.ts";
 import { compileInSubprocess } from "../compiler/compile-in-subprocess.ts";
 import { displayPath, type Overlay } from "../compiler/overlay.ts";
 import { type TypeDiagnostic, typeCheck } from "../compiler/type-check.ts";
 import { findPart, loadRubric, readPristineStubs, UsageError } from "../course/chapters.ts";
 import { chaptersRoot, exercisePath, statePath } from "../course/paths.ts";
-import { listPartFiles, type Rubric } from "../course/rubric.ts";
+import { listPartFiles, type PartRubric, type Rubric } from "../course/rubric.ts";
 import { ChapterRun, type ChapterRunOptions } from "./chapter-run.ts";
 import { getDefaultLimits, type ResourceLimits } from "./limits.ts";
-import { PartRun } from "./part-run.ts";
 import { type Pool, removeFolder, removeStaleRunFolders } from "./pool.ts";
 import { type ChapterVerdict, findNotStartedParts, mergeVerdicts, scoreChapter, scorePart } from "./score.ts";
-import type { TestOutcome } from "./worker/journal.ts";
-import { defaultRuns, defaultSeed, type RunSettings } from "./worker/settings.ts";
+import { SuiteRun } from "./suite-run.ts";
+import type { TaskResult, WorkerTask } from "./task.ts";
+import { defaultRuns, defaultSeed } from "./worker/settings.ts";
+import { readTaskOutput } from "./worker/task-output.ts";
 import { WorkerPool } from "./worker-pool.ts";
 
+/** The options of `Grader.open`. */
 export interface GraderOptions {
-  /** The folder that holds exercises/, solutions/ and grader/suites/NN-slug/: the project, unless a test says otherwise. */
+  /** The root of the course, which holds the exercises, solutions and suites. Defaults to `chaptersRoot`. */
   readonly root?: string;
-  /** What runs the suites: warm forks unless told. */
+  /** The pool that runs the suites. Defaults to an unsandboxed `WorkerPool`. */
   readonly pool?: Pool;
 }
 
+/** The options of `Grader.grade`. */
 export interface GradeOptions {
-  /** "05-partitioning" */
+  /** The slug of the chapter, such as "05-partitioning". */
   readonly chapter: string;
-  /** Whose work: folders laid over one another. The stubs folder unless told. */
+  /** The folders that make up the submission. Defaults to the chapter's exercise folder. */
   readonly overlay?: Overlay;
-  /** Only these parts: "05.2". */
+  /** The parts to grade, such as "05.2". Defaults to all of them. */
   readonly parts?: readonly string[];
+  /** The base seed. */
   readonly seed?: number;
+  /** The number of seeds that each fuzz run tries. */
   readonly runs?: number;
-  /** Each part ends with its first test that does not pass. */
+  /** Whether to skip the rest of a part once one of its tests has failed. */
   readonly stopAtFirstFailure?: boolean;
-  /** Whether the type checker looks too. */
+  /** Whether to type-check the submission while the tests run. */
   readonly types?: boolean;
   readonly limits?: ResourceLimits;
 }
 
-/** Something that the grader itself has done in a fork, on a piece of work and under the same guards as a part. */
-export interface WorkerTask {
-  /** "05-partitioning" */
+/** The options of `Grader.runTask`. */
+export interface RunTaskOptions<Input> {
+  /** The slug of the chapter, such as "05-partitioning". */
   readonly chapter: string;
-  readonly layers: Overlay;
-  readonly name: "retell" | "replay" | "ask" | "example" | "claims";
-  /** The titles of its tests. */
-  readonly tests: readonly string[];
+  /** The folders that make up the submission. */
+  readonly overlay: Overlay;
+  /** The task is called once for each input, in order. */
+  readonly inputs: readonly Input[];
+  /** Each call gets the time limit of a test, and all calls together that of a part. */
   readonly limits?: ResourceLimits;
-  /** What the fork is told besides the seeds, given a folder that is there for as long as the task. */
-  settings(folder: string): Partial<RunSettings>;
 }
 
-/** What came of a task. */
-export interface TaskResult {
-  readonly folder: string;
-  readonly told: readonly string[];
-  readonly outcomes: ReadonlyMap<string, TestOutcome>;
-  /** Why a test has no outcome; undefined if all have one. */
-  readonly missing: string | undefined;
-}
-
-/** Grades chapters, one after another, on warm forks. Whose work it is may differ from call to call. */
+/** Grades submissions one at a time, reusing its worker processes between calls. */
 export class Grader {
   readonly root: string;
-  readonly #host: Pool;
-  /** The grader's own tasks run in warm forks, whatever runs the suites. */
-  #tasks: Pool | undefined;
-  #current: ChapterRun | undefined;
+  readonly #pool: Pool;
+  /** Only a `WorkerPool` can run tasks, so one is opened on demand if the suites run in another kind of pool. */
+  #taskPool: WorkerPool | undefined;
+  #currentRun: ChapterRun | undefined;
 
-  private constructor(root: string, host: Pool) {
+  private constructor(root: string, pool: Pool) {
     this.root = root;
-    this.#host = host;
-    if (host instanceof WorkerPool) this.#tasks = host;
+    this.#pool = pool;
+    if (pool instanceof WorkerPool) this.#taskPool = pool;
   }
 
-  static async open({ root = chaptersRoot, pool: host }: GraderOptions = {}): Promise<Grader> {
+  /** Creates a grader. The caller must `close` it. */
+  static async open({ root = chaptersRoot, pool }: GraderOptions = {}): Promise<Grader> {
     removeStaleRunFolders(statePath(root, "runs"));
-    return new Grader(root, host ?? (await WorkerPool.open(root)));
+    return new Grader(root, pool ?? (await WorkerPool.open(root)));
   }
 
+  /** Shuts down the workers. */
   async close(): Promise<void> {
-    await Promise.all([this.#host.close(), this.#tasks?.close()]);
+    await Promise.all([this.#pool.close(), this.#taskPool?.close()]);
   }
 
-  /** Ends the forks at once, without waiting for anything: for when the grader itself is told to end. */
+  /** Kills the busy workers synchronously, so that it can be called from a signal handler. */
   killWorkers(): void {
-    this.#current?.abandon();
+    this.#currentRun?.killWorkers();
   }
 
+  /** Compiles a submission, runs the chapter's suites on it, and scores the results against the rubric. */
   async grade(options: GradeOptions): Promise<ChapterVerdict> {
-    const { chapter, overlay: layers = [exercisePath(this.root, chapter)] } = options;
-    const {
-      seed = defaultSeed,
-      runs: seeds = defaultRuns,
-      stopAtFirstFailure: stopAtFirstLoss = false,
-    } = options;
+    const { chapter, overlay = [exercisePath(this.root, chapter)] } = options;
+    const { seed = defaultSeed, runs = defaultRuns, stopAtFirstFailure = false } = options;
+    const pool = this.#pool;
+    const { limits = getDefaultLimits(runs, pool.isSandboxed) } = options;
     const rubric = await loadRubric(this.root, chapter);
-    const asked = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
-    const parts = asked.map((part) => new PartRun(part));
-    const work = this.#host.isSandboxed
-      ? await compileInSubprocess(chapter, layers)
-      : compile(chapter, layers);
-    return await this.#inFolder(async (folder) => {
-      const types = options.types ? typeCheck(this.root, layers, folder) : Promise.resolve([]);
-      const settings = { seed, runs: seeds, stopAtFirstFailure: stopAtFirstLoss };
-      await this.#run(this.#host, {
-        work,
-        parts,
-        folder,
-        settings,
-        limits: options.limits ?? getDefaultLimits(seeds, this.#host.isSandboxed),
-      });
-      const spoilt = new Set(work.files.flatMap(refusedFile));
-      const faults = (await types).filter(({ file }) => !spoilt.has(file));
-      return judge(
-        rubric,
-        parts,
-        faults,
-        findNotStartedParts(
-          Object.values(readPristineStubs(this.root, chapter)),
-          work.files.map(({ code }) => code),
-        ),
+    const parts = options.parts?.map((name) => findPart(rubric, name)) ?? rubric.parts;
+    const suites = parts.map(({ part }) => new SuiteRun(part));
+    const submission = pool.isSandboxed
+      ? await compileInSubprocess(chapter, overlay)
+      : compile(chapter, overlay);
+    return await this.#withRunFolder(async (folder) => {
+      const typeChecking = options.types ? typeCheck(this.root, overlay, folder) : Promise.resolve([]);
+      const settings = { seed, runs, stopAtFirstFailure };
+      await this.#run({ pool, submission, suites, folder, settings, limits });
+      // In a file that the compiler rejected, type errors are mostly consequences of the same mistake.
+      const rejected = submission.files.filter(({ error }) => error !== undefined).map(({ file }) => file);
+      const diagnostics = (await typeChecking).filter(({ file }) => !rejected.includes(file));
+      const notStarted = findNotStartedParts(
+        Object.values(readPristineStubs(this.root, chapter)),
+        submission.files.map(({ code }) => code),
       );
+      return scoreRun(rubric, parts, suites, diagnostics, notStarted);
     });
   }
 
-  /** The parts of one file first, which `onFirst` gets as soon as they are there, then the others. */
+  /**
+   * Grades like `grade`, but starts with the parts that belong to `file` and passes their verdict to `onFirst`
+   * before it grades the rest. Watch mode uses this to report on the file that was just saved.
+   */
   async gradeFileFirst(
     options: GradeOptions,
     file: string | undefined,
@@ -139,67 +130,90 @@ export class Grader {
     );
     const others = names.filter((name) => !first.includes(name));
     if (first.length === 0 || others.length === 0) return await this.grade(options);
-    const quick = await this.grade({ ...options, parts: first });
-    onFirst(quick);
-    return mergeVerdicts(rubric, [quick, await this.grade({ ...options, parts: others })]);
+    const firstVerdict = await this.grade({ ...options, parts: first });
+    onFirst(firstVerdict);
+    return mergeVerdicts(rubric, [firstVerdict, await this.grade({ ...options, parts: others })]);
   }
 
-  /** Does a task, and hands on what came of it. */
-  async do<T>(task: WorkerTask, use: (result: TaskResult) => T | Promise<T>): Promise<T> {
-    const { chapter, layers, name, tests } = task;
-    const part = new PartRun({ part: name, title: "", points: 1, file: "", tests, hints: ["", "", ""] });
-    const work = compile(chapter, layers);
-    this.#tasks ??= await WorkerPool.open(this.root);
-    const host = this.#tasks;
-    return await this.#inFolder(async (folder) => {
-      const settings = { seed: defaultSeed, runs: defaultRuns, ...task.settings(folder) };
-      const { limits = getDefaultLimits(defaultRuns, host.isSandboxed) } = task;
-      const { told } = await this.#run(host, { work, parts: [part], folder, settings, limits });
-      const { outcomes, missing } = part.findings();
-      return await use({ folder, told, outcomes, missing: missing?.message });
+  /**
+   * Runs a task in a worker that has loaded the submission, and returns one result per input.
+   *
+   * Each call is supervised like a test. If one hangs or crashes the worker, its result says so, and a new worker
+   * continues with the remaining inputs.
+   */
+  async runTask<Input, Output>(
+    task: WorkerTask<Input, Output>,
+    { chapter, overlay, inputs, limits }: RunTaskOptions<NoInfer<Input>>,
+  ): Promise<TaskResult<Output>[]> {
+    const suite = new SuiteRun(basename(task.file, ".ts"));
+    const submission = compile(chapter, overlay);
+    this.#taskPool ??= await WorkerPool.open(this.root);
+    const pool = this.#taskPool;
+    const bundle = await bundleTask(task.file);
+    return await this.#withRunFolder(async (folder) => {
+      await this.#run({
+        pool,
+        submission,
+        suites: [suite],
+        task: { bundle, inputs, outputFolder: folder },
+        folder,
+        settings: { seed: defaultSeed, runs: defaultRuns },
+        limits: limits ?? getDefaultLimits(defaultRuns, pool.isSandboxed),
+      });
+      const { outcomes, missing } = suite.getResults();
+      const notRun = { status: "failed", message: missing?.message ?? "Not run." } as const;
+      return inputs.map((_, index) => {
+        const outcome = outcomes.get(String(index)) ?? notRun;
+        const output = readTaskOutput(folder, index) as Output | undefined;
+        return { output, failure: outcome.status === "passed" ? undefined : outcome };
+      });
     });
   }
 
-  async #run(host: Pool, options: Omit<ChapterRunOptions, "host">): Promise<ChapterRun> {
-    const run = new ChapterRun({ host, ...options });
-    this.#current = run;
-    await run.run();
-    return run;
+  /** Type-checks a submission without running it. */
+  async typeCheck(overlay: Overlay): Promise<TypeDiagnostic[]> {
+    return await this.#withRunFolder((folder) => typeCheck(this.root, overlay, folder));
   }
 
-  async #inFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
-    const runs = statePath(this.root, "runs");
+  async #run(options: ChapterRunOptions): Promise<void> {
+    this.#currentRun = new ChapterRun(options);
+    await this.#currentRun.run();
+  }
+
+  async #withRunFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
+    const parent = statePath(this.root, "runs");
     let folder: string;
     try {
-      mkdirSync(runs, { recursive: true });
-      // By the number of this process, so that leftovers are known; and a process may have several graders.
-      folder = mkdtempSync(join(runs, `${process.pid}-`));
+      mkdirSync(parent, { recursive: true });
+      // The pid in the name lets a later grader recognize the folder as stale if this process is killed.
+      folder = mkdtempSync(join(parent, `${process.pid}-`));
     } catch (error) {
       throw new UsageError(
-        `${displayPath(runs)} cannot be written to: ${(error as NodeJS.ErrnoException).code}.`,
+        `${displayPath(parent)} cannot be written to: ${(error as NodeJS.ErrnoException).code}.`,
       );
     }
     return await use(folder).finally(() => removeFolder(folder));
   }
 }
 
-/** Type errors in a file that is refused are mostly what follows from that. */
-function refusedFile({ file, error: refusal }: CompiledFile): string[] {
-  return refusal === undefined ? [] : [file];
-}
-
-function judge(
+/** Scores the graded parts, where `suites[i]` holds the results of `parts[i]`. */
+function scoreRun(
   rubric: Rubric,
-  parts: readonly PartRun[],
-  types: readonly TypeDiagnostic[],
-  untouched: ReadonlySet<string>,
+  parts: readonly PartRubric[],
+  suites: readonly SuiteRun[],
+  diagnostics: readonly TypeDiagnostic[],
+  notStarted: ReadonlySet<string>,
 ): ChapterVerdict {
-  const verdicts = parts.map((part) => {
-    const own = types.filter((fault) => listPartFiles(part.rubric).includes(fault.file));
-    const sentences = own.map((fault) => fault.message);
-    return scorePart(part.rubric, part.findings(sentences, untouched.has(part.rubric.part)));
-  });
-  const files = new Set(rubric.parts.flatMap(listPartFiles));
-  const others = types.filter((fault) => !files.has(fault.file)).map((fault) => fault.message);
-  return scoreChapter(rubric, verdicts, others);
+  const listTypeErrors = (includes: (file: string) => boolean) =>
+    diagnostics.filter(({ file }) => includes(file)).map(({ message }) => message);
+  const verdicts = parts.map((part, i) =>
+    scorePart(part, {
+      ...(suites[i] as SuiteRun).getResults(),
+      typeErrors: listTypeErrors((file) => listPartFiles(part).includes(file)),
+      isNotStarted: notStarted.has(part.part),
+    }),
+  );
+  const partFiles = new Set(rubric.parts.flatMap(listPartFiles));
+  const otherTypeErrors = listTypeErrors((file) => !partFiles.has(file));
+  return scoreChapter(rubric, verdicts, otherTypeErrors);
 }

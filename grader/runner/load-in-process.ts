@@ -24,7 +24,7 @@ export function findChapterSlug(number: string): string {
 export function resolveWorkAttribute(slug: string, named = "solutions"): Overlay {
   if (named === "solutions") return [solutionPath(projectRoot, slug)];
   const [, chapter, kind, name = ""] =
-    /^grader\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
+    /^grader\/suites\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
   const found = listVariants(projectRoot, slug).find(
     (answer) => answer.kind === kind && answer.name === name,
   );

@@ -5,12 +5,23 @@ import { isAlive } from "./is-alive.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 import type { RunSettings } from "./worker/settings.ts";
 
-/** What is to be run, and on whose work. */
+/** A request to run suites on a submission. */
 export interface PoolJob {
   readonly submission: CompiledSubmission;
-  /** Parts by their names, "05.2"; or a task of the grader's own, "retell". */
+  /** The names of the parts to run, such as "05.2", or the name of the task. */
   readonly suites: readonly string[];
   readonly settings: RunSettings;
+  /** A task to run in place of the chapter's tests. Only `WorkerPool` supports this. */
+  readonly task?: TaskJob | undefined;
+}
+
+/** A task and its inputs, in the form that is sent to a worker. */
+export interface TaskJob {
+  /** The path of the task's bundle. */
+  readonly bundle: string;
+  readonly inputs: readonly unknown[];
+  /** The folder in which the worker saves the outputs. */
+  readonly outputFolder: string;
 }
 
 /** What is said about one suite. */

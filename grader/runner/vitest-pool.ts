@@ -5,7 +5,7 @@ import type { Plugin } from "vite";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import type { CompiledSubmission } from "../compiler/compile-files.ts";
 import { findTestFile } from "../course/chapters.ts";
-import { exercisePath, projectRoot } from "../course/paths.ts";
+import { exercisePath, folders, projectRoot } from "../course/paths.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 
@@ -50,7 +50,7 @@ export class VitestPool implements Pool {
         hookTimeout: 0,
         teardownTimeout: 1000,
         sequence: { sequencer: InOrder as never },
-        include: ["grader/[0-9][0-9]-*/*.test.ts"],
+        include: [`${folders.suites}/[0-9][0-9]-*/*.test.ts`],
       },
       { plugins: [work], server: { watch: null }, logLevel: "silent" },
       { stdout: heard.listener(), stderr: heard.listener() },
@@ -164,10 +164,10 @@ function moduleOf(work: CompiledSubmission): string {
   const names = work.libraries.map((name) => JSON.stringify(name));
   const exported = Object.keys(work.exports);
   return [
-    `import { bind } from ${JSON.stringify(join(projectRoot, "grader/runner/worker/module-loader.ts"))};`,
+    `import { loadSubmission } from ${JSON.stringify(join(projectRoot, "grader/runner/worker/module-loader.ts"))};`,
     ...names.map((name, i) => `import * as library${i} from ${name};`),
     `const libraries = { ${names.map((name, i) => `${name}: library${i}`).join(", ")} };`,
-    `const work = await bind(${JSON.stringify(work)}, libraries);`,
+    `const work = await loadSubmission(${JSON.stringify(work)}, libraries);`,
     ...exported.map((name, i) => `const export${i} = work[${JSON.stringify(name)}];`),
     `export { ${exported.map((name, i) => `export${i} as ${name}`).join(", ")} };`,
   ].join("\n");

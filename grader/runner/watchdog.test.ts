@@ -30,7 +30,7 @@ function watched(): { readonly watchdog: Watchdog; say(entry: JournalEntry): voi
   watchdog.start();
   const say = (entry: JournalEntry) =>
     writeFileSync(join(folder, "1.jsonl"), `${JSON.stringify(entry)}\n`, { flag: "a" });
-  say({ event: "fork", pid, suite });
+  say({ event: "worker", pid, suite });
   say({ event: "start", test: "two and two are four" });
   return { watchdog, say };
 }
@@ -43,7 +43,7 @@ test("who says how far it is, is slow and not hung", () => {
     expect(watchdog.kills.size).toBe(0);
   }
   vi.advanceTimersByTime(5000);
-  expect(watchdog.kills.get(suite)?.reason).toBe("silent");
+  expect(watchdog.kills.get(suite)?.reason).toBe("unresponsive");
 });
 
 test("a part has its time, whatever it says", () => {
@@ -52,5 +52,5 @@ test("a part has its time, whatever it says", () => {
     say({ event: "progress", progress: `${runs} of 200 runs were done` });
     vi.advanceTimersByTime(1000);
   }
-  expect(watchdog.kills.get(suite)?.reason).toBe("part");
+  expect(watchdog.kills.get(suite)?.reason).toBe("part-timeout");
 });

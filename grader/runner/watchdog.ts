@@ -2,7 +2,7 @@ import type { ResourceLimits } from "./limits.ts";
 import { computeChargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
 import { readJournals, type WorkerJournal } from "./worker/journal.ts";
 
-export type KillReason = "silent" | "memory" | "part" | "chapter";
+export type KillReason = "unresponsive" | "memory" | "part-timeout" | "chapter-timeout";
 
 export interface WorkerKill {
   readonly reason: KillReason;
@@ -89,7 +89,7 @@ export class Watchdog {
     if (this.spentMs > this.#options.chapterMs && !this.#isOver) {
       this.#isOver = true;
       this.#options.onDeadline();
-      this.killAll("chapter");
+      this.killAll("chapter-timeout");
     }
   }
 
@@ -112,8 +112,8 @@ export class Watchdog {
   #verdictOn(journal: WorkerJournal, fork: Watched): KillReason | undefined {
     const { testMs, limits, usedMs } = this.#options;
     const isLoading = journal.running === undefined && journal.loading !== undefined;
-    if (fork.doingMs > (isLoading ? limits.loadMs : testMs)) return "silent";
-    if (fork.totalMs + (usedMs.get(fork.suite) ?? 0) > limits.partMs) return "part";
+    if (fork.doingMs > (isLoading ? limits.loadMs : testMs)) return "unresponsive";
+    if (fork.totalMs + (usedMs.get(fork.suite) ?? 0) > limits.partMs) return "part-timeout";
     if ((fork.pulse?.residentBytes ?? 0) > limits.residentBytes) return "memory";
     return undefined;
   }

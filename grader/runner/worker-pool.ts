@@ -1,93 +1,85 @@
 import { type ChildProcess, spawn } from "node:child_process";
-import { builtTasks, bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
+import { bundleProgram, bundleProtocol } from "../build/bundle-cache.mjs";
 import { getSuitesScript } from "../course/chapters.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 import { readHeartbeat } from "./worker/heartbeat-file.ts";
-import type { WorkerRequest, WorkerResponse } from "./worker/main.ts";
+import type { WorkerMessage, WorkerRequest, WorkerResponse } from "./worker/main.ts";
 import type { SandboxCommand } from "./worker/sandbox-pool.ts";
 
 /**
- * How long the first fork has had a core when a second joins it. A second fork first spends a second on its start, and on compiling what the
- * first one has compiled long ago, so it would bring the verdict on a short chapter no sooner.
+ * The CPU time that a worker must have used before the pool adds a second one. A new worker spends about a second on
+ * startup and JIT warm-up, so it wouldn't speed up a short chapter.
  */
-const secondAfterMs = 2_000;
+const secondWorkerAfterMs = 2_000;
 
+/** The options of `WorkerPool.open`. */
 export interface WorkerPoolOptions {
-  /** Whether each suite gets a fork of its own, and does not begin where another has ended. */
+  /** Whether to start a new worker for every suite instead of reusing one. */
   readonly isolate?: boolean;
-  /** How to start the sandboxes in which the work runs, if it must not run beside the suites. */
+  /** The command that starts a sandbox. If it is set, submissions run in sandboxes instead of in the workers. */
   readonly sandbox?: SandboxCommand;
 }
 
-/** Runs suites in forks that last as long as nothing happens to them. */
+/** Runs suites in long-lived worker processes, and replaces a worker when it dies or a submission taints it. */
 export class WorkerPool implements Pool {
   readonly #root: string;
   readonly #program: string;
-  readonly #isFresh: boolean;
-  readonly #launch: SandboxCommand | undefined;
-  readonly #forks = new Set<Fork>();
+  readonly #isolate: boolean;
+  readonly #sandbox: SandboxCommand | undefined;
+  readonly #workers = new Set<WorkerProcess>();
   #isCancelled = false;
 
-  private constructor(
-    root: string,
-    program: string,
-    { isolate: isFresh = false, sandbox: launch }: WorkerPoolOptions,
-  ) {
+  private constructor(root: string, program: string, { isolate = false, sandbox }: WorkerPoolOptions) {
     this.#root = root;
     this.#program = program;
-    this.#isFresh = isFresh;
-    this.#launch = launch;
-    // It starts while others still read the work.
-    this.#forks.add(new Fork(program));
+    this.#isolate = isolate;
+    this.#sandbox = sandbox;
+    // Start the first worker now, so that it boots while the caller compiles the submission.
+    this.#workers.add(new WorkerProcess(program));
   }
 
+  /** Creates a pool for the course at `root`. */
   static async open(root: string, options: WorkerPoolOptions = {}): Promise<WorkerPool> {
-    return new WorkerPool(root, await bundleProgram("fork"), options);
+    return new WorkerPool(root, await bundleProgram("worker"), options);
   }
 
   get isSandboxed(): boolean {
-    return this.#launch !== undefined;
+    return this.#sandbox !== undefined;
   }
 
-  /** Runs suites one after another, and on a second core as soon as that pays. */
-  async run({ submission: work, suites, settings }: PoolJob): Promise<PoolResult> {
-    const scripts = {
-      tasks: await builtTasks(),
-      suites: await getSuitesScript(this.#root, work.slug),
-      protocol: await bundleProtocol(this.#root, work.slug),
+  /** Runs the suites in order on one worker, and adds a second worker if the job turns out to be long. */
+  async run({ submission, suites, settings, task }: PoolJob): Promise<PoolResult> {
+    const bundles = {
+      suites: await getSuitesScript(this.#root, submission.slug),
+      protocol: await bundleProtocol(this.#root, submission.slug),
     };
     const result = {
       suites: [] as SuiteResult[],
       uncaughtErrors: [] as PoolResult["uncaughtErrors"][number][],
       rawOutput: "",
     };
-    const waiting = [...suites];
+    const queue = [...suites];
     this.#isCancelled = false;
-    const serve = async (): Promise<void> => {
-      for (let suite = waiting.shift(); suite && !this.#isCancelled; suite = waiting.shift()) {
-        const fork = this.#freeFork();
-        const { report, strays, lastWords } = await fork.run({
-          suite,
-          work,
-          settings,
-          scripts,
-          launch: this.#launch,
-        });
-        for (const stray of strays) result.uncaughtErrors.push({ ...stray, suite });
-        if (report) result.suites.push(resultOf(report));
-        else result.rawOutput += lastWords;
-        if (!report || report.isSpoilt || this.#isFresh) this.#end(fork);
+    const drainQueue = async (): Promise<void> => {
+      for (let suite = queue.shift(); suite && !this.#isCancelled; suite = queue.shift()) {
+        const worker = this.#acquireWorker();
+        const request = { suite, submission, settings, task, bundles, sandbox: this.#sandbox };
+        const { response, uncaughtErrors, rawOutput } = await worker.run(request);
+        for (const error of uncaughtErrors) result.uncaughtErrors.push({ ...error, suite });
+        if (response) result.suites.push(toSuiteResult(response));
+        else result.rawOutput += rawOutput;
+        if (!response || response.isTainted || this.#isolate) this.#retire(worker);
       }
     };
-    const first = serve();
+    const first = drainQueue();
     const others: Promise<void>[] = [];
-    // Not by the clock: on a busy machine a fork that waits for a core would get company that waits as well.
+    // This goes by CPU time because, on a busy machine, a second worker would only wait for a core as well.
     const timer = setInterval(() => {
-      const usedMs = Math.max(...[...this.#forks].map((fork) => fork.usedMs(settings.journalFolder)));
-      if (waiting.length === 0 || usedMs < secondAfterMs) return;
+      const cpuMs = Math.max(...[...this.#workers].map((worker) => worker.readCpuMs(settings.journalFolder)));
+      if (queue.length === 0 || cpuMs < secondWorkerAfterMs) return;
       clearInterval(timer);
-      others.push(serve());
+      others.push(drainQueue());
     }, 50);
     await first;
     clearInterval(timer);
@@ -95,15 +87,15 @@ export class WorkerPool implements Pool {
     return result;
   }
 
-  #freeFork(): Fork {
-    const fork = [...this.#forks].find(({ isFree }) => isFree) ?? new Fork(this.#program);
-    this.#forks.add(fork);
-    return fork;
+  #acquireWorker(): WorkerProcess {
+    const worker = [...this.#workers].find(({ isIdle }) => isIdle) ?? new WorkerProcess(this.#program);
+    this.#workers.add(worker);
+    return worker;
   }
 
-  #end(fork: Fork): void {
-    this.#forks.delete(fork);
-    fork.end();
+  #retire(worker: WorkerProcess): void {
+    this.#workers.delete(worker);
+    worker.close();
   }
 
   async cancel(): Promise<void> {
@@ -111,35 +103,29 @@ export class WorkerPool implements Pool {
   }
 
   async close(): Promise<void> {
-    for (const fork of this.#forks) this.#end(fork);
+    for (const worker of this.#workers) this.#retire(worker);
   }
 }
 
-function resultOf({ suite, errors, passed, skipped, names, used }: WorkerResponse): SuiteResult {
-  return {
-    suite,
-    errors,
-    testNames: names,
-    usedExports: used,
-    passed: new Set(passed),
-    skipped: new Set(skipped),
-  };
+function toSuiteResult(response: WorkerResponse): SuiteResult {
+  const { suite, errors, passed, skipped, testNames, usedExports } = response;
+  return { suite, errors, testNames, usedExports, passed: new Set(passed), skipped: new Set(skipped) };
 }
 
-/** What came of an order. */
-interface Answer {
-  /** Undefined if the fork has died. */
-  readonly report: WorkerResponse | undefined;
-  readonly strays: readonly SerializedError[];
-  readonly lastWords: string;
+interface RequestResult {
+  /** The worker's response, or undefined if the worker died first. */
+  readonly response: WorkerResponse | undefined;
+  readonly uncaughtErrors: readonly SerializedError[];
+  readonly rawOutput: string;
 }
 
-class Fork {
+/** A handle on one worker process, which serves one request at a time. */
+class WorkerProcess {
   readonly #process: ChildProcess;
-  #heard = "";
-  #strays: SerializedError[] = [];
-  #answer: ((answer: Answer) => void) | undefined;
-  #isGone = false;
+  #rawOutput = "";
+  #uncaughtErrors: SerializedError[] = [];
+  #resolve: ((result: RequestResult) => void) | undefined;
+  #hasExited = false;
 
   constructor(program: string) {
     this.#process = spawn(process.execPath, [...workerNodeFlags, program], {
@@ -147,46 +133,47 @@ class Fork {
     });
     for (const stream of [this.#process.stdout, this.#process.stderr]) {
       stream?.on("data", (chunk) => {
-        if (this.#heard.length < 20_000) this.#heard += String(chunk);
+        if (this.#rawOutput.length < 20_000) this.#rawOutput += String(chunk);
       });
     }
-    this.#process.on("message", (message: { stray: SerializedError } | { report: WorkerResponse }) => {
-      if ("stray" in message) this.#strays.push(message.stray);
-      else this.#tell(message.report);
+    this.#process.on("message", (message: WorkerMessage) => {
+      if ("uncaughtError" in message) this.#uncaughtErrors.push(message.uncaughtError);
+      else this.#settle(message.response);
     });
-    const gone = () => {
-      this.#isGone = true;
-      this.#tell(undefined);
+    const onExit = () => {
+      this.#hasExited = true;
+      this.#settle(undefined);
     };
-    this.#process.on("close", gone);
-    this.#process.on("error", gone);
+    this.#process.on("close", onExit);
+    this.#process.on("error", onExit);
   }
 
-  get isFree(): boolean {
-    return this.#answer === undefined && !this.#isGone;
+  get isIdle(): boolean {
+    return this.#resolve === undefined && !this.#hasExited;
   }
 
-  /** How long it has had a core, by what it notes in a run's folder. */
-  usedMs(folder = ""): number {
+  /** Returns the worker's total CPU time, according to its heartbeat file in `folder`. */
+  readCpuMs(folder = ""): number {
     return readHeartbeat(folder, this.#process.pid ?? 0)?.cpuMs ?? 0;
   }
 
-  run(order: WorkerRequest): Promise<Answer> {
-    this.#strays = [];
-    return new Promise((done) => {
-      this.#answer = done;
-      if (this.#isGone) this.#tell(undefined);
-      else this.#process.send(order);
+  run(request: WorkerRequest): Promise<RequestResult> {
+    this.#uncaughtErrors = [];
+    return new Promise((resolve) => {
+      this.#resolve = resolve;
+      if (this.#hasExited) this.#settle(undefined);
+      else this.#process.send(request);
     });
   }
 
-  end(): void {
+  /** Closes the IPC channel, which makes the worker exit. */
+  close(): void {
     if (this.#process.connected) this.#process.disconnect();
   }
 
-  #tell(report: WorkerResponse | undefined): void {
-    const done = this.#answer;
-    this.#answer = undefined;
-    done?.({ report, strays: this.#strays, lastWords: this.#heard });
+  #settle(response: WorkerResponse | undefined): void {
+    const resolve = this.#resolve;
+    this.#resolve = undefined;
+    resolve?.({ response, uncaughtErrors: this.#uncaughtErrors, rawOutput: this.#rawOutput });
   }
 }

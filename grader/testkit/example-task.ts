@@ -1,40 +1,38 @@
-/*
- * Runs where there are no suites: loads the work, and runs the examples that its chapter prints.
- */
-
 import { format } from "node:util";
-import { test } from "vitest";
 import { describeOutputMismatch } from "../course/doc-example.ts";
-import { loadScript } from "../runner/worker/chapter-modules.ts";
+import { defineTask } from "../runner/task.ts";
 import { getLoadErrors } from "../runner/worker/module-loader.ts";
-import { getSettings } from "../runner/worker/settings.ts";
-import { AssertionFailure } from "./index.ts";
+import { AssertionFailure } from "./assert.ts";
 
-const { tried } = getSettings();
+/** Either "load", which checks that the submission loads, or a bundled example and the lines that it should print. */
+export type ExampleCheck = "load" | { readonly script: string; readonly expectedOutput: readonly string[] };
 
-test("load", async () => {
-  const [fault] = getLoadErrors(tried?.slug ?? "");
-  if (fault !== undefined) throw new AssertionFailure(fault);
-});
+/** Checks a submission against the examples in its chapter. Handouts without suites use this in place of grading. */
+export const exampleTask = defineTask<ExampleCheck, void>(
+  import.meta.filename,
+  (check, { chapter, runScript }) => {
+    const problem =
+      check === "load"
+        ? getLoadErrors(chapter)[0]
+        : describeOutputMismatch(
+            check,
+            captureOutput(() => runScript(check.script)),
+          );
+    if (problem !== undefined) throw new AssertionFailure(problem);
+  },
+);
 
-for (const { place, file, prints } of tried?.examples ?? []) {
-  test(place, async () => {
-    const wrong = describeOutputMismatch({ expectedOutput: prints }, await printedBy(file));
-    if (wrong !== undefined) throw new AssertionFailure(wrong);
-  });
-}
-
-/** The lines that a module prints as it is loaded. The work has a console of its own. */
-async function printedBy(file: string): Promise<string[]> {
-  const printed: string[] = [];
-  const before = console.log;
+/** Returns the lines that `run` logs. The submission has its own console, so its output isn't included. */
+function captureOutput(run: () => void): string[] {
+  const lines: string[] = [];
+  const { log } = console;
   console.log = (...values) => {
-    printed.push(...format(...values).split("\n"));
+    lines.push(...format(...values).split("\n"));
   };
   try {
-    await loadScript(file);
+    run();
   } finally {
-    console.log = before;
+    console.log = log;
   }
-  return printed;
+  return lines;
 }

@@ -1,15 +1,15 @@
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import colors from "picocolors";
 import { bundleText } from "../../build/bundle-cache.mjs";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
-import { typeCheck } from "../../compiler/type-check.ts";
 import { type ChapterTarget, UsageError } from "../../course/chapters.ts";
 import { type DocExample, findDocExamples } from "../../course/doc-example.ts";
 import { wrap } from "../../report/wrap.ts";
 import { Grader } from "../../runner/grader.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
+import { exampleTask } from "../../testkit/example-task.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
 /** What `grade` does where the suites are with an instructor: everything that can be said about work without them. */
@@ -59,27 +59,17 @@ async function tryChapter(
   layers: Overlay,
   examples: readonly DocExample[],
 ): Promise<Tryout> {
-  const tests = ["load", ...examples.map(({ location: place }) => place)];
-  const scripts = await Promise.all(examples.map(({ code }) => bundleText(code)));
-  const settings = (folder: string) => {
-    const written = examples.map(({ location: place, expectedOutput: prints }, i) => {
-      const file = join(folder, `example-${i}.cjs`);
-      writeFileSync(file, scripts[i] as string);
-      return { place, prints, file };
-    });
-    return { tried: { slug, examples: written } };
-  };
-  return await grader.do(
-    { chapter: slug, layers, name: "example", tests, settings },
-    async ({ folder, outcomes, missing }) => {
-      const none = { status: "failed", message: missing ?? "It was not run." } as const;
-      const types = await typeCheck(grader.root, layers, folder);
-      return {
-        outcomes: new Map(tests.map((name) => [name, outcomes.get(name) ?? none])),
-        types: types.map(({ message: sentence }) => sentence),
-      };
-    },
+  const bundled = await Promise.all(
+    examples.map(async ({ code, expectedOutput }) => ({ script: await bundleText(code), expectedOutput })),
   );
+  const inputs = ["load" as const, ...bundled];
+  const results = await grader.runTask(exampleTask, { chapter: slug, overlay: layers, inputs });
+  const names = ["load", ...examples.map(({ location }) => location)];
+  const passed = { status: "passed", message: "" } as const;
+  return {
+    outcomes: new Map(names.map((name, i) => [name, results[i]?.failure ?? passed])),
+    types: (await grader.typeCheck(layers)).map(({ message }) => message),
+  };
 }
 
 function tryoutLines({ outcomes, types }: Tryout): string[] {

@@ -3,8 +3,15 @@ import { run, type Scenario, shrink } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { reportProgress } from "../../runner/worker/progress.ts";
-import type { ChosenRuns } from "../../runner/worker/settings.ts";
 import type { PropertyResult } from "./result.ts";
+
+/** The scenarios in which properties are checked. */
+export interface ChosenRuns {
+  /** The scenarios that the tests of the parts use. */
+  readonly own: readonly string[];
+  /** Whether to run all of the chapter's scenarios, because some part has none of its own. */
+  readonly all: boolean;
+}
 
 type Scenarios = { readonly [name: string]: Scenario<unknown> };
 type Place = readonly [scenario: Scenario<unknown>, seed: number];

@@ -1,44 +1,43 @@
-/*
- * Runs like a suite, so that claims and designs have the same guards around them as graded work: tries each claim on each design, and
- * writes into the journal what came of it.
- */
-
-import { test } from "vitest";
 import type { ExampleProperty, PropertyList, SafetyProperty } from "#lib/check";
 import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
+import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import { defineTask } from "../../runner/task.ts";
 import { importModules, importScenarios } from "../../runner/worker/chapter-modules.ts";
 import { explainError } from "../../runner/worker/explain-error.ts";
-import { JournalWriter } from "../../runner/worker/journal.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { type ClaimSettings, getSettings } from "../../runner/worker/settings.ts";
 import { CallLog } from "./call-log.ts";
-import { judgeRuns } from "./check-runs.ts";
+import { type ChosenRuns, judgeRuns } from "./check-runs.ts";
 import type { PropertyResult } from "./result.ts";
 
-const { claims: given, journalFolder: journal = "" } = getSettings();
+/** The input of the task: the learner's properties, and one variant to check them on. */
+export interface VariantCheck {
+  /** The name of the variant. */
+  readonly design: string;
+  readonly code: CompiledSubmission;
+  /** The learner's file of properties. */
+  readonly file: CompiledSubmission;
+  readonly runs: ChosenRuns;
+  /** The names of the properties to check. Defaults to all of them. */
+  readonly names?: readonly string[];
+  /** Whether the variant is correct. A property that fails on a correct variant is explained and then skipped. */
+  readonly areRight: boolean;
+}
+
 const account = new CallLog();
 /** Claims that a right design has refused: one is enough. */
 const refused = new Set<string>();
 
-for (const design of Object.keys(given?.designs ?? {})) {
-  test(design, async () => {
-    if (!given) return;
-    const findings = await tried(design, given);
-    const writer = new JournalWriter(journal);
-    writer.write({ event: "told", lines: findings.map((finding) => JSON.stringify({ design, ...finding })) });
-    writer.close();
-  });
-}
+/** Checks the learner's properties on one variant of the solution. */
+export const checkTask = defineTask<VariantCheck, PropertyResult[]>(import.meta.filename, async (check) => {
+  const results = await tried(check);
+  return results.map((result) => ({ design: check.design, ...result }));
+});
 
 type Result = Omit<PropertyResult, "design">;
 
-async function tried(
-  design: string,
-  { file, designs, runs, names, areRight }: ClaimSettings,
-): Promise<Result[]> {
-  const code = designs[design] as ClaimSettings["file"];
+async function tried({ code, file, runs, names, areRight }: VariantCheck): Promise<Result[]> {
   const work = await loadSubmission(code, await importModules(code.libraries));
   const all = await claimsFor(work, file);
   const left = all.filter(({ name }) => !refused.has(name) && (names?.includes(name) ?? true));
@@ -55,7 +54,7 @@ async function tried(
 }
 
 /** Brings the claims to life for one design. They see its functions and nodes through the account. */
-async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<PropertyList> {
+async function claimsFor(work: object, file: CompiledSubmission): Promise<PropertyList> {
   const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
   if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: account.solo() };
@@ -77,7 +76,7 @@ async function claimsFor(work: object, file: ClaimSettings["file"]): Promise<Pro
   return all;
 }
 
-function triedExample({ name, holds }: ExampleProperty, file: ClaimSettings["file"]): Result {
+function triedExample({ name, holds }: ExampleProperty, file: CompiledSubmission): Result {
   account.lines = [];
   resetStepBudget();
   const result = (came: Result["came"], sentence = ""): Result => {

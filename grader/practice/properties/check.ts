@@ -7,8 +7,10 @@ import { findTestFile, UsageError } from "../../course/chapters.ts";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import type { Grader } from "../../runner/grader.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
-import { type ChosenRuns, type ClaimSettings, defaultRuns } from "../../runner/worker/settings.ts";
+import { defaultRuns } from "../../runner/worker/settings.ts";
 import { buildVariantOverlay, listVariants, type Variant } from "../../variants/variants.ts";
+import type { ChosenRuns } from "./check-runs.ts";
+import { checkTask, type VariantCheck } from "./check-task.ts";
 import type { PropertyResult } from "./result.ts";
 
 /** A wrong answer of a part. */
@@ -108,29 +110,25 @@ async function findings(
   grader: Grader,
   slug: string,
   layers: ReadonlyMap<string, Overlay>,
-  given: Omit<ClaimSettings, "designs">,
+  given: Omit<VariantCheck, "design" | "code">,
 ): Promise<PropertyResult[]> {
-  const designs = Object.fromEntries([...layers].map(([name, its]) => [name, compile(slug, its)]));
-  const task = {
+  const results = await grader.runTask(checkTask, {
     chapter: slug,
-    layers: [solutionPath(grader.root, slug)],
-    name: "claims",
-    tests: [...layers.keys()],
-    // There may be many designs. One that hangs is ended by the limit for a test.
+    overlay: [solutionPath(grader.root, slug)],
+    inputs: [...layers].map(([design, overlay]) => ({ ...given, design, code: compile(slug, overlay) })),
+    // There can be many variants, so only the time for each one is limited.
     limits: {
       ...getDefaultLimits(defaultRuns),
       partMs: Number.POSITIVE_INFINITY,
       chapterMs: Number.POSITIVE_INFINITY,
     },
-    settings: () => ({ claims: { ...given, designs } }),
-  } as const;
-  return await grader.do(task, ({ told, outcomes, missing }) => {
-    // With a right design, only the claims can be at fault. A wrong one may well break down, and is not caught by that.
-    const failed = [...outcomes.values()].find(({ status }) => status !== "passed");
-    // The watchdog would name a line of the design.
-    const sentence = (failed?.message ?? missing)?.replace(/ The last line that ran was .*$/, "");
-    if (given.areRight && sentence !== undefined)
-      throw new UsageError(failed?.where === undefined ? sentence : `${sentence} (${failed.where})`);
-    return told.map((line) => JSON.parse(line) as PropertyResult);
   });
+  // With a correct variant, a failure must be the properties' fault. A wrong answer that crashes doesn't count as caught.
+  const failure = results.find((result) => result.failure)?.failure;
+  if (given.areRight && failure) {
+    // The line that the watchdog names would give away part of the solution.
+    const message = failure.message.replace(/ The last line that ran was .*$/, "");
+    throw new UsageError(failure.where === undefined ? message : `${message} (${failure.where})`);
+  }
+  return results.flatMap(({ output }) => output ?? []);
 }

@@ -1,10 +1,9 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { getSuiteMode } from "../../course/chapters.ts";
 import { exercisePath } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
 import { readReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
+import { regenerateTask } from "./on-submission-task.ts";
 
 /** The parts that have full marks in the last report: "12.1". */
 export function passedParts(root: string): ReadonlySet<string> {
@@ -23,25 +22,16 @@ export async function onOwnCode(
 ): Promise<QuizQuestion[]> {
   if (questions.length === 0 || getSuiteMode(root, slug) === "none") return [];
   const grader = await Grader.open({ root });
-  const picked = questions.map(({ id, missed, choices }) => ({ id, missed, wrong: choices }));
-  const task = {
-    chapter: slug,
-    layers: [exercisePath(root, slug)],
-    name: "ask" as const,
-    tests: picked.map(({ id }) => id),
-    settings: (folder: string) => ({ ask: { slug, folder, picked } }),
-  };
+  const inputs = questions.map(({ id, missed, choices }) => ({ id, missed, wrong: choices }));
   try {
-    return await grader.do(task, ({ folder }) =>
-      questions.flatMap((question, i) => {
-        const path = join(folder, `${i}.json`);
-        if (!existsSync(path)) return [];
-        const own = JSON.parse(readFileSync(path, "utf8")) as QuizQuestion;
-        const isSame =
-          own.question === question.question && own.choices[own.answer] === question.choices[question.answer];
-        return isSame ? [{ ...own, choices: question.choices, answer: question.answer }] : [];
-      }),
-    );
+    const overlay = [exercisePath(root, slug)];
+    const results = await grader.runTask(regenerateTask, { chapter: slug, overlay, inputs });
+    return questions.flatMap((question, i) => {
+      const own = results[i]?.output;
+      const isSame =
+        own?.question === question.question && own.choices[own.answer] === question.choices[question.answer];
+      return isSame ? [{ ...own, choices: question.choices, answer: question.answer }] : [];
+    });
   } finally {
     await grader.close();
   }

@@ -7,7 +7,7 @@ import type { FromMember, MaelstromOrder, StoreOrder } from "./node-protocol.ts"
 
 /** Runs one node, which has this process's stdin and stdout, until Maelstrom closes them. Gives the exit status. */
 export async function runForMaelstrom(plan: Omit<StoreOrder, "folder">): Promise<number> {
-  const program = await bundleProgram("member");
+  const program = await bundleProgram("cluster-node");
   const folder = newFolder();
   const child = fork(program, [], { execArgv: [], stdio: ["inherit", "inherit", "inherit", "ipc"] });
   killWithParent(child);

@@ -65,7 +65,7 @@ export class Supervisor {
   }
 
   async open(): Promise<void> {
-    this.#program = await bundleProgram("member");
+    this.#program = await bundleProgram("cluster-node");
     const free = await freePorts(this.ids.length);
     this.doors = Object.fromEntries(this.ids.map((id, i) => [id, free + i]));
     this.#ports = Object.fromEntries(this.ids.map((id, i) => [id, free + 1_000 + i]));

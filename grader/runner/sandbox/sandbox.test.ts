@@ -6,7 +6,7 @@ import { Grader } from "../grader.ts";
 import { WorkerPool } from "../worker-pool.ts";
 import { checkSandboxSupport, createSandboxCommand } from "./launch.ts";
 
-const root = join(import.meta.dirname, "../runner/fixture");
+const root = join(import.meta.dirname, "../fixture");
 const solution = join(root, "solutions/90-counter");
 const folder = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(folder, { recursive: true }));

@@ -24,14 +24,13 @@ export interface TestOutcome {
 
 /** One line of a fork's journal. */
 export type JournalEntry =
-  | { readonly event: "fork"; readonly pid: number; readonly suite: string }
+  | { readonly event: "worker"; readonly pid: number; readonly suite: string }
   | { readonly event: "loading"; readonly file: string | undefined }
   | { readonly event: "start"; readonly test: string }
   | { readonly event: "progress"; readonly progress: string }
   | { readonly event: "end"; readonly test: string; readonly outcome: TestOutcome }
   | { readonly event: "output"; readonly line: string }
   | { readonly event: "more-output"; readonly count: number }
-  | { readonly event: "told"; readonly lines: readonly string[] }
   | { readonly event: "done" };
 
 let begun = 0;
@@ -68,7 +67,6 @@ export interface WorkerJournal {
   readonly loading: string | undefined;
   readonly output: readonly string[];
   readonly omittedLines: number;
-  readonly told: readonly string[];
   readonly done: boolean;
 }
 
@@ -83,7 +81,6 @@ export function readJournals(folder: string): WorkerJournal[] {
 function readJournal(text: string): WorkerJournal | undefined {
   const outcomes = new Map<string, TestOutcome>();
   const output: string[] = [];
-  const told: string[] = [];
   let [pid, suite, moreOutput, done] = [0, "", 0, false];
   let running: string | undefined;
   let soFar: string | undefined;
@@ -92,7 +89,7 @@ function readJournal(text: string): WorkerJournal | undefined {
     // A fork may have been killed in the middle of its last line.
     if (!line.endsWith("}")) continue;
     const entry = parseEntry(line);
-    if (entry?.event === "fork") [pid, suite] = [entry.pid, entry.suite];
+    if (entry?.event === "worker") [pid, suite] = [entry.pid, entry.suite];
     else if (entry?.event === "loading") loading = entry.file;
     else if (entry?.event === "start") [running, soFar] = [entry.test, undefined];
     else if (entry?.event === "progress") soFar = entry.progress;
@@ -101,7 +98,6 @@ function readJournal(text: string): WorkerJournal | undefined {
       running = undefined;
     } else if (entry?.event === "output") output.push(entry.line);
     else if (entry?.event === "more-output") moreOutput += entry.count;
-    else if (entry?.event === "told") told.push(...entry.lines);
     else if (entry?.event === "done") done = true;
   }
   if (pid === 0) return undefined;
@@ -114,7 +110,7 @@ function readJournal(text: string): WorkerJournal | undefined {
     loading,
     output,
     omittedLines: moreOutput,
-    told,
+
     done,
   };
 }

@@ -2,20 +2,33 @@ import { readFileSync } from "node:fs";
 import { Script } from "node:vm";
 import { sealedExtension, unseal } from "../../course/sealed-suites.ts";
 
-type Body = (exports: object, require: (id: string) => unknown) => void;
+type Require = (id: string) => unknown;
 
-const scripts = new Map<string, Script>();
+const compiledBundles = new Map<string, Script>();
 
-/** Brings a built script to life, each time anew, with what it may import. Gives back its exports. */
-export function loadBundle(path: string, given: (id: string) => unknown): object {
-  const script = scripts.get(path) ?? read(path);
-  scripts.set(path, script);
-  const exports = {};
-  (script.runInThisContext() as Body)(exports, given);
-  return exports;
+/**
+ * Runs the CommonJS bundle at `path`, which may be sealed, and returns its exports. The bundle is compiled once, but
+ * every call creates fresh module state.
+ */
+export function loadBundle(path: string, require: Require): object {
+  const script =
+    compiledBundles.get(path) ??
+    compile(path.endsWith(sealedExtension) ? unseal(path) : readFileSync(path, "utf8"), path);
+  compiledBundles.set(path, script);
+  return run(script, require);
 }
 
-function read(path: string): Script {
-  const text = path.endsWith(sealedExtension) ? unseal(path) : readFileSync(path, "utf8");
-  return new Script(`(function (exports, require) { ${text}\n})`, { filename: path });
+/** Runs a CommonJS bundle that isn't stored in a file, and returns its exports. */
+export function loadBundleText(code: string, require: Require): object {
+  return run(compile(code, "script.cjs"), require);
+}
+
+function compile(code: string, filename: string): Script {
+  return new Script(`(function (exports, require) { ${code}\n})`, { filename });
+}
+
+function run(script: Script, require: Require): object {
+  const exports = {};
+  script.runInThisContext()(exports, require);
+  return exports;
 }

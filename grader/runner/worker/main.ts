@@ -1,213 +1,223 @@
 /*
- * What a fork runs: one suite after another, each with the work and itself brought to life anew. Whatever happens to the fork, what it has
- * finished is in its journals, and another fork goes on with the next suite.
+ * The entry point of a worker process. It runs one suite or task per request, and loads a fresh instance of both the
+ * submission and the suite each time. Results go to a journal as they happen, so if the worker dies, a new one can
+ * resume where it stopped.
  */
 
 import { createRequire } from "node:module";
 import * as exercise from "#lib/exercise";
 import * as sim from "#lib/sim";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import * as modules from "./chapter-modules.ts";
-import * as learnersConsole from "./console.ts";
-import * as explain from "./explain-error.ts";
+import type { TaskJob } from "../pool.ts";
+import type { WorkerTask } from "../task.ts";
+import { setModuleLoader } from "./chapter-modules.ts";
+import { countOmittedLines, resetOutput, setOutputListener } from "./console.ts";
+import type { SerializedError } from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
 import { IntrinsicsSnapshot, listIntrinsics } from "./intrinsics-check.ts";
-import * as journal from "./journal.ts";
+import { beginJournal, JournalWriter } from "./journal.ts";
 import { libModules } from "./lib-modules.ts";
-import { loadBundle } from "./load-script.ts";
-import * as realms from "./module-instances.ts";
-import * as binding from "./module-loader.ts";
-import * as progress from "./progress.ts";
+import { loadBundle, loadBundleText } from "./load-script.ts";
+import { loadSubmission, registerSubmission, setLoadingListener } from "./module-loader.ts";
+import { setProgressListener } from "./progress.ts";
 import type { SandboxCommand } from "./sandbox-pool.ts";
 import { createSandboxProxy } from "./sandbox-proxy.ts";
-import * as settings from "./settings.ts";
-import * as account from "./test-notes.ts";
+import { type RunSettings, setSettings } from "./settings.ts";
+import * as sharedModules from "./shared-modules.ts";
+import { writeTaskOutput } from "./task-output.ts";
 import { beginTest, endTest } from "./test-outcome.ts";
 
-/** What the grader asks a fork for. */
+/** A request from the pool to run one suite. */
 export interface WorkerRequest {
-  /** "05.2", or a task: "retell". */
+  /** The name of a part, such as "05.2", or of a task. */
   readonly suite: string;
-  readonly work: CompiledSubmission;
-  readonly settings: settings.RunSettings;
-  /** If given, the work runs in sandboxes, and not in the fork. */
-  readonly launch?: SandboxCommand | undefined;
-  /** The paths of built scripts: the chapter's suites and protocol, and the grader's tasks. */
-  readonly scripts: { readonly suites: string; readonly protocol: string; readonly tasks: string };
+  readonly submission: CompiledSubmission;
+  readonly settings: RunSettings;
+  /** A task to run in place of the part's tests. */
+  readonly task: TaskJob | undefined;
+  /** The command that starts a sandbox. Without it, the submission runs in the worker itself. */
+  readonly sandbox: SandboxCommand | undefined;
+  /** The paths of the bundles of the chapter's suites and protocol. */
+  readonly bundles: { readonly suites: string; readonly protocol: string };
 }
 
-/** What a fork says when a suite is over. */
+/** A worker's summary of a finished suite. The outcomes of the individual tests are in its journal. */
 export interface WorkerResponse {
   readonly suite: string;
-  /** Errors outside of tests. */
-  readonly errors: readonly explain.SerializedError[];
+  /** Errors thrown while the suite was loading. */
+  readonly errors: readonly SerializedError[];
   readonly passed: readonly string[];
   readonly skipped: readonly string[];
-  readonly names: readonly string[];
-  /** The exports of the work that the suite has asked for. */
-  readonly used: readonly string[];
-  /** Whether the work has changed what the next suite would find. */
-  readonly isSpoilt: boolean;
+  readonly testNames: readonly string[];
+  /** The exports of the submission that the suite accessed. */
+  readonly usedExports: readonly string[];
+  /** Whether the submission modified a built-in or a library, which makes this worker unfit for reuse. */
+  readonly isTainted: boolean;
 }
+
+/** An IPC message from a worker to the pool. */
+export type WorkerMessage =
+  | { readonly response: WorkerResponse }
+  | { readonly uncaughtError: SerializedError };
 
 interface Test {
   readonly name: string;
   run(): unknown;
 }
 type Modules = { readonly [id: string]: unknown };
-type Files = { readonly files: { readonly [name: string]: () => Promise<unknown> } };
+type SuitesBundle = { readonly files: { readonly [name: string]: () => Promise<unknown> } };
 
-// Modules with a state that suites share with the fork.
-const own = {
-  "test-notes": account,
-  "module-loader": binding,
-  console: learnersConsole,
-  "explain-error": explain,
-  journal,
-  "chapter-modules": modules,
-  progress,
-  "module-instances": realms,
-  settings,
-};
-const shared: Modules = {
-  ...libModules,
-  ...Object.fromEntries(Object.entries(own).map(([name, value]) => [`fork:${name}`, value])),
-};
-const node = createRequire(import.meta.url);
+const nodeRequire = createRequire(import.meta.url);
 
-async function run(order: WorkerRequest): Promise<Omit<WorkerResponse, "isSpoilt">> {
-  const { suite } = order;
-  const writer = begin(order);
+async function runSuite(request: WorkerRequest): Promise<Omit<WorkerResponse, "isTainted">> {
+  const { suite } = request;
+  const journal = beginSuite(request);
   const tests: Test[] = [];
-  const errors: explain.SerializedError[] = [];
-  const used = new Set<string>();
+  const errors: SerializedError[] = [];
+  const usedExports = new Set<string>();
   try {
-    await load(order, tests, used);
+    await loadSuite(request, tests, usedExports);
   } catch (error) {
-    errors.push(plain(error));
+    errors.push(serializeError(error));
   }
-  const { finishedTests: finished = {}, stopAtFirstFailure: stopAtFirstLoss = false } = order.settings;
-  const alreadyKnown = new Set(finished[suite]);
+  const { finishedTests = {}, stopAtFirstFailure = false } = request.settings;
+  const finished = new Set(finishedTests[suite]);
   const passed: string[] = [];
   const skipped: string[] = [];
-  let isLost = false;
+  let hasFailed = false;
   for (const { name, run } of errors.length > 0 ? [] : tests) {
-    if (alreadyKnown.has(name) || (stopAtFirstLoss && isLost)) {
+    if (finished.has(name) || (stopAtFirstFailure && hasFailed)) {
       skipped.push(name);
       continue;
     }
-    writer.write({ event: "start", test: name });
+    journal.write({ event: "start", test: name });
     beginTest();
-    const thrown = await thrownBy(run);
-    const { outcome } = endTest(thrown);
+    const { outcome } = endTest(await collectErrors(run));
     if (outcome.status === "passed") passed.push(name);
-    else isLost = true;
-    writer.write({ event: "end", test: name, outcome });
+    else hasFailed = true;
+    journal.write({ event: "end", test: name, outcome });
   }
   if (errors.length === 0) {
-    const count = learnersConsole.countOmittedLines();
-    if (count > 0) writer.write({ event: "more-output", count });
-    writer.write({ event: "done" });
+    const count = countOmittedLines();
+    if (count > 0) journal.write({ event: "more-output", count });
+    journal.write({ event: "done" });
   }
-  writer.close();
-  const names = tests.map(({ name }) => name);
-  return { suite, errors: errors.map(sendable), passed, skipped, names, used: [...used] };
+  journal.close();
+  const testNames = tests.map(({ name }) => name);
+  return { suite, errors, passed, skipped, testNames, usedExports: [...usedExports] };
 }
 
-/** Forgets the suite before, and opens a journal. */
-function begin({ suite, settings: given }: WorkerRequest): journal.JournalWriter {
-  const { journalFolder: folder = "" } = given;
-  settings.setSettings(given);
+/** Clears the state left by the previous suite and opens a new journal. */
+function beginSuite({ suite, settings }: WorkerRequest): JournalWriter {
+  const { journalFolder = "" } = settings;
+  setSettings(settings);
   exercise.resetStepBudget();
-  journal.beginJournal();
-  const writer = new journal.JournalWriter(folder);
-  writer.write({ event: "fork", pid: process.pid, suite });
-  startHeartbeat(folder);
-  learnersConsole.resetOutput();
-  learnersConsole.setOutputListener((line) => writer.write({ event: "output", line }));
-  progress.setProgressListener((soFar) => writer.write({ event: "progress", progress: soFar }));
-  binding.setLoadingListener((file) => writer.write({ event: "loading", file }));
-  return writer;
+  beginJournal();
+  const journal = new JournalWriter(journalFolder);
+  journal.write({ event: "worker", pid: process.pid, suite });
+  startHeartbeat(journalFolder);
+  resetOutput();
+  setOutputListener((line) => journal.write({ event: "output", line }));
+  setProgressListener((progress) => journal.write({ event: "progress", progress }));
+  setLoadingListener((file) => journal.write({ event: "loading", file }));
+  return journal;
 }
 
-/** Brings the work to life, and then the suite, which names its tests. */
-async function load(
-  { suite, work, scripts, launch }: WorkerRequest,
+/** Loads the submission and then the suite or task, and appends to `tests` what there is to run. */
+async function loadSuite(
+  { suite, submission, task, bundles, sandbox }: WorkerRequest,
   tests: Test[],
-  used: Set<string>,
+  usedExports: Set<string>,
 ): Promise<void> {
-  const protocol = `#protocol/${work.slug}`;
-  const modulesHere: { [id: string]: unknown } = {
-    ...shared,
+  const { slug } = submission;
+  const modules: { [id: string]: unknown } = {
+    ...libModules,
+    "workbook:worker": sharedModules,
+    // Suites are ordinary vitest files, but `test` is all that they use.
     vitest: { test: (name: string, run: () => unknown) => tests.push({ name, run }) },
   };
-  const given = (id: string) => (id in modulesHere ? modulesHere[id] : node(id));
-  modulesHere[protocol] = loadBundle(scripts.protocol, given);
-  const needed = Object.fromEntries(work.libraries.map((id) => [id, modulesHere[id]]));
-  const exports = launch
-    ? await binding.registerSubmission(work.slug, await createSandboxProxy(work, scripts.protocol, launch))
-    : await binding.loadSubmission(work, needed);
-  modulesHere[`#work/${work.slug}`] = noting(exports, used);
-  const filesOf = (path: string) => (loadBundle(path, given) as Files).files;
-  modules.setModuleLoader(async (id) => {
-    if (id in modulesHere) return modulesHere[id];
-    return id === "scenarios" || id === "questions"
-      ? await filesOf(scripts.suites)[id]?.()
-      : loadBundle(id, given);
-  });
-  const [, part] = /^\d\d\.(\d+)$/.exec(suite) ?? [];
-  const start = part === undefined ? filesOf(scripts.tasks)[suite] : filesOf(scripts.suites)[part];
-  if (!start) throw new Error(`there is no suite ${suite}`);
-  await start();
+  const require = (id: string) => (id in modules ? modules[id] : nodeRequire(id));
+  modules[`#protocol/${slug}`] = loadBundle(bundles.protocol, require);
+  const libraries = Object.fromEntries(submission.libraries.map((id) => [id, modules[id]]));
+  const exports = sandbox
+    ? await registerSubmission(slug, await createSandboxProxy(submission, bundles.protocol, sandbox))
+    : await loadSubmission(submission, libraries);
+  modules[`#work/${slug}`] = trackAccess(exports, usedExports);
+  const loadSuiteFiles = () => (loadBundle(bundles.suites, require) as SuitesBundle).files;
+  setModuleLoader(async (id) => (id in modules ? modules[id] : await loadSuiteFiles()[id]?.()));
+  if (task) {
+    tests.push(...loadTask(task, slug, require));
+    return;
+  }
+  const importTestFile = loadSuiteFiles()[suite.slice(suite.indexOf(".") + 1)];
+  if (!importTestFile) throw new Error(`there is no suite ${suite}`);
+  await importTestFile();
 }
 
-/** The same exports. Each adds its name to `used` when it is asked for. */
-function noting(exports: Modules, used: Set<string>): Modules {
-  const noted = {};
+/** Returns one call of the task per input, named by its index, so that each is supervised like a test. */
+function loadTask(
+  { bundle, inputs, outputFolder }: TaskJob,
+  chapter: string,
+  require: (id: string) => unknown,
+): Test[] {
+  const exports: WorkerTask<unknown, unknown>[] = Object.values(loadBundle(bundle, require));
+  const task = exports.find((value) => typeof value?.run === "function");
+  if (!task) throw new Error("the task's module must export the result of defineTask");
+  const runScript = (code: string) => void loadBundleText(code, require);
+  return inputs.map((input, index) => {
+    const checkpoint = (output: unknown) => writeTaskOutput(outputFolder, index, output);
+    const run = async () => checkpoint(await task.run(input, { chapter, checkpoint, runScript }));
+    return { name: String(index), run };
+  });
+}
+
+/** Wraps `exports` in getters that add the name of each accessed export to `usedExports`. */
+function trackAccess(exports: Modules, usedExports: Set<string>): Modules {
+  const tracked = {};
   for (const [name, value] of Object.entries(exports)) {
     const get = () => {
-      used.add(name);
+      usedExports.add(name);
       return value;
     };
-    Object.defineProperty(noted, name, { enumerable: true, get });
+    Object.defineProperty(tracked, name, { enumerable: true, get });
   }
-  return noted;
+  return tracked;
 }
 
-async function thrownBy(run: () => unknown): Promise<explain.SerializedError[]> {
+async function collectErrors(run: () => unknown): Promise<SerializedError[]> {
   try {
     await run();
     return [];
   } catch (error) {
-    return [plain(error)];
+    return [toErrorObject(error)];
   }
 }
 
-function plain(error: unknown): explain.SerializedError {
+function toErrorObject(error: unknown): SerializedError {
   return typeof error === "object" && error !== null ? error : { name: "Error", message: String(error) };
 }
 
-/** What crosses to another process of an error. */
-function sendable(error: unknown): explain.SerializedError {
-  const { name, message, stack } = plain(error);
+/** Copies the standard fields of an error. They aren't enumerable, so IPC would drop them. */
+function serializeError(error: unknown): SerializedError {
+  const { name, message, stack } = toErrorObject(error);
   return { name, message, stack };
 }
 
 const { exit } = process;
-const say = (message: { stray: explain.SerializedError } | { report: WorkerResponse }) =>
-  process.send?.(message);
+const send = (message: WorkerMessage) => process.send?.(message);
+// The wording is vitest's, so that explainError recognizes it in both pools.
 process.exit = ((code: unknown) => {
   throw new Error(`process.exit unexpectedly called with "${code}"`);
 }) as never;
 for (const event of ["uncaughtException", "unhandledRejection"])
-  process.on(event, (error) => say({ stray: sendable(error) }));
+  process.on(event, (error) => send({ uncaughtError: serializeError(error) }));
 process.on("disconnect", () => exit(0));
 
-// They are the simulator's own, and stay.
+// The traps modify built-ins, so they must be in place before the snapshot is taken.
 sim.installTraps();
-const untouched = new IntrinsicsSnapshot([...listIntrinsics(), ...Object.values(libModules)]);
+const intrinsics = new IntrinsicsSnapshot([...listIntrinsics(), ...Object.values(libModules)]);
 
-process.on("message", async (order: WorkerRequest) => {
-  const report = await run(order);
-  say({ report: { ...report, isSpoilt: !untouched.isUnchanged() } });
+process.on("message", async (request: WorkerRequest) => {
+  const response = await runSuite(request);
+  send({ response: { ...response, isTainted: !intrinsics.isUnchanged() } });
 });

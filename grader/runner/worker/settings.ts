@@ -1,80 +1,32 @@
-import type { CompiledSubmission } from "../../compiler/compile-files.ts";
-import type { QuestionBankEntry } from "../../course/question.ts";
-
-/** What a run is told from outside. It crosses into the forks, so it is data. */
+/** The settings of one run of the suites. They are sent to the workers as JSON. */
 export interface RunSettings {
-  /** The base seed: the same one gives the same verdict. */
+  /** The base seed. Grading the same submission with the same base seed gives the same verdict. */
   readonly seed: number;
-  /** How many nemesis runs a campaign does. */
+  /** The number of seeds that each fuzz run tries. */
   readonly runs: number;
-  /** Where the forks write what happens. */
+  /** The folder in which workers write their journals and heartbeats. */
   readonly journalFolder?: string;
-  /** Tests, by suite, that an earlier attempt has finished: they do not run again. */
+  /** The tests to skip because an earlier attempt finished them, by suite. */
   readonly finishedTests?: { readonly [suite: string]: readonly string[] };
-  /** Files of the work, by name, that never come back from being loaded, and the sentence that says so: they are left out. */
+  /** The files to skip because loading them hung or crashed an earlier attempt, each with its error message. */
   readonly unloadableFiles?: { readonly [file: string]: string };
-  /** Whether a part ends with its first test that does not pass. */
+  /** Whether to skip the rest of a part once one of its tests has failed. */
   readonly stopAtFirstFailure?: boolean;
-  /** For `npm run replay`. */
-  readonly replay?: { readonly line: string; readonly slug: string };
-  /** For what a failing run is told by. */
-  readonly retell?: RetellSettings;
-  /** For questions about the work: which ones, and the folder for `0.json`, `1.json` … */
-  readonly ask?: {
-    readonly slug: string;
-    readonly folder: string;
-    readonly picked: readonly QuestionBankEntry[];
-  };
-  /** For a chapter without suites: the examples that it prints, each a built script of its own. */
-  readonly tried?: { readonly slug: string; readonly examples: readonly TriedExample[] };
-  /** For `npm run properties`. */
-  readonly claims?: ClaimSettings;
 }
 
-export interface ClaimSettings {
-  /** The file with the claims. */
-  readonly file: CompiledSubmission;
-  /** The designs to try them on, by the names of their tests. */
-  readonly designs: { readonly [test: string]: CompiledSubmission };
-  readonly runs: ChosenRuns;
-  /** Only the claims with these names; all unless told. */
-  readonly names?: readonly string[];
-  /** Whether the designs are right ones: then a claim that falls is told as a story, and tried no further. */
-  readonly areRight: boolean;
-}
-
-/** The runs of a chapter in which claims are judged. */
-export interface ChosenRuns {
-  /** The scenarios that the tests of a part use. */
-  readonly own: readonly string[];
-  /** Whether all campaigns of the chapter are run, since a part has no tests with runs. */
-  readonly all: boolean;
-}
-
-export interface TriedExample {
-  readonly place: string;
-  readonly file: string;
-  readonly prints: readonly string[];
-}
-
-/** What a fork is to retell, and where it puts it: `0.json`, `1.json` … in the folder. */
-export interface RetellSettings {
-  readonly slug: string;
-  readonly folder: string;
-  /** The replay strings. */
-  readonly runs: readonly string[];
-}
-
+/** The base seed that is used without `--seed`. */
 export const defaultSeed = 0;
+/** The number of seeds per fuzz run that is used without `--runs`. */
 export const defaultRuns = 200;
 
 let current: RunSettings = { seed: defaultSeed, runs: defaultRuns };
 
-/** The settings of this run; the defaults outside of one. */
+/** Returns the settings of the current run, or the defaults outside a worker. */
 export function getSettings(): RunSettings {
   return current;
 }
 
-export function setSettings(next: RunSettings): void {
-  current = next;
+/** Replaces the settings. Workers call this before they load a suite. */
+export function setSettings(settings: RunSettings): void {
+  current = settings;
 }

@@ -35,7 +35,7 @@ const suite = inject("suites")[expect.getState().testPath ?? ""] ?? "";
 
 if (folder !== undefined) {
   const journal = new JournalWriter(folder);
-  journal.write({ event: "fork", pid: process.pid, suite });
+  journal.write({ event: "worker", pid: process.pid, suite });
   startHeartbeat(folder);
   setOutputListener((line) => journal.write({ event: "output", line }));
 

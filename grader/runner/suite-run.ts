@@ -1,0 +1,196 @@
+import { formatSeconds, type ResourceLimits } from "./limits.ts";
+import type { PoolResult, SuiteResult } from "./pool.ts";
+import type { PartResults } from "./score.ts";
+import type { WorkerKill } from "./watchdog.ts";
+import { explainError } from "./worker/explain-error.ts";
+import { readHeartbeat } from "./worker/heartbeat-file.ts";
+import type { TestOutcome, WorkerJournal } from "./worker/journal.ts";
+
+/** The evidence from one attempt. A worker may have died, so the pool's result alone isn't enough. */
+export interface AttemptRecord {
+  /** The folder that holds the attempt's heartbeat files. */
+  readonly folder: string;
+  readonly result: PoolResult;
+  readonly journals: readonly WorkerJournal[];
+  /** The workers that the watchdog killed, by suite. */
+  readonly kills: ReadonlyMap<string, WorkerKill>;
+  /** The time limit per test in this attempt. */
+  readonly testMs: number;
+  readonly limits: ResourceLimits;
+  /** The "file:line" of each loop and function in the submission. Heartbeats hold indexes into this list. */
+  readonly locations: readonly string[];
+}
+
+/** Accumulates the results of one suite over the attempts of a `ChapterRun`. */
+export class SuiteRun {
+  /** The name of a part, such as "05.2", or of a task. */
+  readonly name: string;
+  readonly #outcomes = new Map<string, TestOutcome>();
+  #output: readonly string[] = [];
+  #omittedLines = 0;
+  #missing: PartResults["missing"];
+  /** Whether another attempt could produce more results. */
+  isUnfinished = true;
+  /** The submission file that was loading when the worker died in the last attempt. */
+  unloadableFile: { readonly file: string; readonly message: string } | undefined;
+  /** Whether the worker died or was killed during a test in the last attempt. */
+  hasHung = false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  get finishedTests(): string[] {
+    return [...this.#outcomes.keys()];
+  }
+
+  /** Returns the test outcomes and the console output collected so far. */
+  getResults(): Omit<PartResults, "typeErrors" | "isNotStarted"> {
+    const missing = this.#missing;
+    return {
+      outcomes: this.#outcomes,
+      output: this.#output,
+      omittedLines: this.#omittedLines,
+      ...(missing ? { missing } : {}),
+    };
+  }
+
+  /** Marks the suite as finished. Tests that still have no outcome will be reported with `message`. */
+  giveUp(message: string, isGraderError = false): void {
+    this.#missing ??= { message, isGraderError };
+    this.isUnfinished = false;
+  }
+
+  /** Adds the results of an attempt, and decides whether the suite needs another. */
+  recordAttempt(attempt: AttemptRecord): void {
+    this.unloadableFile = undefined;
+    this.hasHung = false;
+    const journal = attempt.journals.find(({ suite }) => suite === this.name);
+    const result = attempt.result.suites.find(({ suite }) => suite === this.name);
+    const kill = attempt.kills.get(this.name);
+    if (!journal) {
+      const isOutOfTime = [...attempt.kills.values()].some(({ reason }) => reason === "chapter-timeout");
+      if (kill ?? isOutOfTime) this.giveUp(describeNotRun(attempt, "chapter-timeout"));
+      else this.giveUp(`The suite could not be started: ${describeStartFailure(attempt, result)}`, true);
+      return;
+    }
+    for (const [name, outcome] of journal.outcomes)
+      if (outcome.status !== "skipped") this.#outcomes.set(name, outcome);
+    if (this.#output.length === 0)
+      [this.#output, this.#omittedLines] = [journal.output, journal.omittedLines];
+    if (journal.done) this.#onCompleted(attempt, result);
+    else this.#onWorkerDied(attempt, journal, kill, result);
+  }
+
+  /** A pass in the journal stands only if the pool's result agrees and no uncaught error occurred. */
+  #onCompleted({ result: { uncaughtErrors } }: AttemptRecord, result: SuiteResult | undefined): void {
+    this.isUnfinished = false;
+    const [suiteError] = result?.errors ?? [];
+    if (suiteError)
+      this.giveUp(`The suite of ${this.name} failed outside of its tests: ${suiteError.message}`, true);
+    const uncaught = uncaughtErrors.find((error) => (error.suite ?? this.name) === this.name);
+    for (const [name, outcome] of this.#outcomes) {
+      if (outcome.status !== "passed") continue;
+      if (uncaught) this.#outcomes.set(name, explainError(uncaught));
+      else if (result?.testNames.includes(name) && !result.passed.has(name) && !result.errors.length)
+        this.#onResultMismatch(name, result);
+    }
+  }
+
+  #onResultMismatch(name: string, result: SuiteResult): void {
+    // A test that passed in an earlier attempt is skipped in this one, which is no contradiction.
+    if (result.skipped.has(name)) return;
+    this.#outcomes.set(name, { status: "failed", message: "The test reported two different results." });
+  }
+
+  #onWorkerDied(
+    attempt: AttemptRecord,
+    journal: WorkerJournal,
+    kill: WorkerKill | undefined,
+    result: SuiteResult | undefined,
+  ): void {
+    const { location = -1, hotLocation = -1 } = readHeartbeat(attempt.folder, journal.pid) ?? {};
+    const where = { last: attempt.locations[location], hot: attempt.locations[hotLocation] };
+    if (result?.errors.length && !kill && journal.running === undefined && this.#outcomes.size === 0) {
+      this.giveUp(`The suite of ${this.name} cannot be loaded: ${result.errors[0]?.message}`, true);
+      return;
+    }
+    if (journal.running === undefined) {
+      this.#onDiedWhileLoading(attempt, journal, kill, where);
+      return;
+    }
+    this.hasHung = true;
+    const message = describeDeath(attempt, kill, where, "The test", attempt.testMs, journal.progress);
+    this.#outcomes.set(journal.running, { status: "failed", kind: "Died", message });
+    if (kill?.reason === "part-timeout" || kill?.reason === "chapter-timeout")
+      this.giveUp(describeNotRun(attempt, kill.reason));
+  }
+
+  /** Records the file that was loading, so that the next attempt can skip it and still grade the other files. */
+  #onDiedWhileLoading(
+    attempt: AttemptRecord,
+    { loading }: WorkerJournal,
+    kill: WorkerKill | undefined,
+    where: DeathLocation,
+  ): void {
+    if (loading === undefined) {
+      this.giveUp(describeDeath(attempt, kill, where, "The suite", attempt.testMs), true);
+      return;
+    }
+    const message = describeDeath(attempt, kill, where, `Loading ${loading}`, attempt.limits.loadMs);
+    this.unloadableFile = { file: loading, message };
+    if (kill?.reason === "part-timeout" || kill?.reason === "chapter-timeout") this.giveUp(message);
+  }
+}
+
+/** The position of the submission when its worker died, as "file:line". */
+interface DeathLocation {
+  /** The last loop or function that ran. */
+  readonly last: string | undefined;
+  /** The most frequently sampled location. It is undefined if the submission was stuck in a single call. */
+  readonly hot: string | undefined;
+}
+
+const growthHint = "is an array or a map growing without bound?";
+
+function describeDeath(
+  { limits }: AttemptRecord,
+  kill: WorkerKill | undefined,
+  where: DeathLocation,
+  subject: string,
+  limitMs: number,
+  progress?: string,
+): string {
+  const soFar = progress === undefined ? "" : `. By then, ${progress}, and none had violated an invariant`;
+  const lastLine = where.last === undefined ? "" : ` The last line that ran was ${where.last}.`;
+  switch (kill?.reason) {
+    case "unresponsive": {
+      const timedOut = `${subject} did not finish within ${formatSeconds(limitMs)}`;
+      if (kill.residentBytes > 300e6)
+        return `${timedOut}, and was using ${Math.round(kill.residentBytes / 1e6)} MB of memory by then: ${growthHint}${lastLine}`;
+      // The code was still moving between lines, so the last one is arbitrary and the hottest is the better clue.
+      if (where.hot !== undefined)
+        return `${timedOut}, and your code kept running: does each message, timer or call trigger another one forever? The line that ran most often was ${where.hot}.`;
+      return `${timedOut}: does a regular expression or a built-in function run forever?${lastLine}`;
+    }
+    case "part-timeout":
+      return `${subject} was still running when the time limit of ${formatSeconds(limits.partMs)} per part expired${soFar}. Look for code that is unusually slow.${lastLine}`;
+    case "chapter-timeout":
+      return `${subject} was still running when the time limit of ${formatSeconds(limits.chapterMs)} per chapter expired${soFar}.${lastLine}`;
+    case "memory":
+      return `${subject} was stopped because it used more than 1.2 GB of memory: ${growthHint}${lastLine}`;
+    default:
+      // A worker only dies by itself when it reaches the heap limit. Node's message about that doesn't always arrive.
+      return `${subject} ran out of memory (512 MB): ${growthHint}${lastLine}`;
+  }
+}
+
+function describeNotRun({ limits }: AttemptRecord, reason: "part-timeout" | "chapter-timeout"): string {
+  const [scope, ms] = reason === "part-timeout" ? ["part", limits.partMs] : ["chapter", limits.chapterMs];
+  return `Not run, because the time limit of ${formatSeconds(ms)} per ${scope} had expired.`;
+}
+
+function describeStartFailure({ result: pool }: AttemptRecord, result: SuiteResult | undefined): string {
+  const error = result?.errors[0]?.message ?? pool.uncaughtErrors[0]?.message;
+  return error ?? (pool.rawOutput.slice(0, 300) || "the reason is unknown");
+}

@@ -1,0 +1,14 @@
+/*
+ * The worker modules that suites and tasks may import.
+ *
+ * These modules hold the worker's state, so a bundle must use the worker's instance of them instead of including a
+ * copy. The bundler reads this list, redirects imports of these files to the worker, and rejects an import of any
+ * other file in this folder.
+ */
+export * from "./chapter-modules.ts";
+export * from "./explain-error.ts";
+export * from "./module-instances.ts";
+export * from "./module-loader.ts";
+export * from "./progress.ts";
+export * from "./settings.ts";
+export * from "./test-notes.ts";
