@@ -2,10 +2,13 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
-/** A built book as a handout holds it: the length of a list, the list as JSON, and the files one after another, compressed together. */
+/**
+ * The path of the built book in a handout. The archive is a single Brotli stream that contains the length of the index
+ * (32 bits, little-endian), the index as a JSON array of `[name, size]` pairs, and the concatenated files.
+ */
 export const bookArchiveFile = "grader/book/book.packed";
 
-/** The files of a folder in one, which has the same bytes wherever it is made. */
+/** Packs a folder into an archive. The output is deterministic, so that handouts are reproducible. */
 export function packArchive(folder: string): Buffer {
   const names = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -16,31 +19,31 @@ export function packArchive(folder: string): Buffer {
     )
     .sort();
   const contents = names.map((name) => readFileSync(join(folder, name)));
-  const list = Buffer.from(JSON.stringify(names.map((name, i) => [name, contents[i]?.length])));
+  const index = Buffer.from(JSON.stringify(names.map((name, i) => [name, contents[i]?.length])));
   const length = Buffer.alloc(4);
-  length.writeUInt32LE(list.length);
-  // Recorded runs are alike: with a window over all of them, they take a fifteenth of their size.
+  length.writeUInt32LE(index.length);
+  // The recorded traces resemble each other, so a window that spans all of them compresses about 15 times.
   const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_LGWIN]: 24 };
-  return brotliCompressSync(Buffer.concat([length, list, ...contents]), { params });
+  return brotliCompressSync(Buffer.concat([length, index, ...contents]), { params });
 }
 
-/** Writes the files back into a folder. */
-export function extractArchive(packed: Buffer, folder: string): void {
-  for (const [name, content] of readArchive(packed)) {
+/** Extracts an archive into a folder. */
+export function extractArchive(archive: Buffer, folder: string): void {
+  for (const [name, content] of readArchive(archive)) {
     const path = join(folder, name);
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, content);
   }
 }
 
-/** The files by their names. */
-export function readArchive(packed: Buffer): Map<string, Buffer> {
-  const bytes = brotliDecompressSync(packed);
-  let at = 4 + bytes.readUInt32LE();
+/** Returns the contents of an archive, keyed by relative path. */
+export function readArchive(archive: Buffer): Map<string, Buffer> {
+  const bytes = brotliDecompressSync(archive);
+  let offset = 4 + bytes.readUInt32LE();
   const files = new Map<string, Buffer>();
-  for (const [name, length] of JSON.parse(String(bytes.subarray(4, at))) as [string, number][]) {
-    files.set(name, bytes.subarray(at, at + length));
-    at += length;
+  for (const [name, length] of JSON.parse(String(bytes.subarray(4, offset))) as [string, number][]) {
+    files.set(name, bytes.subarray(offset, offset + length));
+    offset += length;
   }
   return files;
 }

@@ -5,15 +5,15 @@ import { exercisePath, projectRoot, suitePath } from "./paths.ts";
 import type { PartRubric, Rubric } from "./rubric.ts";
 import { sealedExtension, unseal } from "./sealed-suites.ts";
 
-/** An ordinary mistake on the command line or in a file: one sentence, no stack. */
+/** An error in the user's input or files. The CLI prints its message without a stack trace. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
 }
 
-/** Where a handout says what it is. */
+/** The file at the root of a handout that lists its contents. A clone doesn't have one. */
 export const handoutManifestFile = "handout.json";
 
-/** The chapters that there are today: "05-partitioning". */
+/** Returns the slugs of all chapters in order, such as "05-partitioning". */
 export function listChapters(root: string): string[] {
   const folder = suitePath(root);
   return readdirSync(folder)
@@ -22,44 +22,49 @@ export function listChapters(root: string): string[] {
     .sort();
 }
 
-/** How a chapter's suites are here: as they were written, sealed, or not at all. */
+/** The form in which a chapter's suites are distributed: as source code, obfuscated, or not at all. */
 export type SuiteMode = "open" | "sealed" | "none";
 
+/** Detects the form of a chapter's suites from the files that are present. */
 export function getSuiteMode(root: string, slug: string): SuiteMode {
   const folder = suitePath(root, slug);
   if (existsSync(join(folder, "rubric.ts"))) return "open";
   return existsSync(join(folder, `rubric${sealedExtension}`)) ? "sealed" : "none";
 }
 
-/** The script with a chapter's suites and scenarios, sealed or not. */
+/** Returns the path of the bundle with a chapter's suites and scenarios, building it if necessary. */
 export async function getSuitesScript(root: string, slug: string): Promise<string> {
   if (getSuiteMode(root, slug) === "sealed") return suitePath(root, slug, `suites${sealedExtension}`);
   return await bundleSuites(root, slug);
 }
 
+/** A chapter, or one of its parts, as named on the command line. */
 export interface ChapterTarget {
   readonly slug: string;
-  /** "05.2", if one part was asked for. */
+  /** The ID of the part, such as "05.2". It is absent if the target is the whole chapter. */
   readonly part?: string;
 }
 
-/** Reads "05", "5", "05.2" or "05-partitioning". */
-export function findTarget(root: string, asked: string): ChapterTarget {
+/** Resolves an argument such as "05", "5", "05.2" or "05-partitioning". Throws if there is no such chapter. */
+export function findTarget(root: string, argument: string): ChapterTarget {
   const chapters = listChapters(root);
-  const [, digits, slugRest, part] = /^(\d{1,2})(-[a-z0-9-]+)?(?:\.(\d+))?$/.exec(asked) ?? [];
-  const there = `there ${chapters.length === 1 ? "is" : "are"} ${chapters.join(", ") || "none yet"}`;
+  const [, digits, slugRest, part] = /^(\d{1,2})(-[a-z0-9-]+)?(?:\.(\d+))?$/.exec(argument) ?? [];
+  const available = `Available chapters: ${chapters.join(", ") || "none"}`;
   if (digits === undefined)
-    throw new UsageError(`"${asked}" is not a chapter or a part: write 01 or 01.2; ${there}.`);
+    throw new UsageError(`Expected a chapter or part such as 01 or 01.2, got "${argument}". ${available}.`);
   const number = digits.padStart(2, "0");
   const slug = chapters.find((name) => name.startsWith(`${number}-`));
   if (!slug || (slugRest && slug !== number + slugRest)) {
     if (!existsSync(join(root, handoutManifestFile)))
-      throw new UsageError(`There is no chapter ${asked}: ${there}.`);
-    throw new UsageError(`This handout has no chapter ${asked}, which this command needs: ${there}.`);
+      throw new UsageError(`There is no chapter ${argument}. ${available}.`);
+    throw new UsageError(
+      `This command needs chapter ${argument}, which isn't in this handout. ${available}.`,
+    );
   }
   return part === undefined ? { slug } : { slug, part: `${number}.${part}` };
 }
 
+/** Loads a chapter's rubric from open or sealed suites. Throws in a handout without suites. */
 export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   switch (getSuiteMode(root, slug)) {
     case "open":
@@ -68,20 +73,21 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
       return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedExtension}`))) as Rubric;
     case "none":
       throw new UsageError(
-        `The suites, runs and hints of ${slug} are not in this handout: \`npm run grade ${slug.slice(0, 2)}\` tries your work, and your instructor grades it.`,
+        `This handout doesn't include the suites, scenarios or hints of ${slug}, because your instructor grades it. \`npm run grade ${slug.slice(0, 2)}\` runs basic checks on your code.`,
       );
   }
 }
 
+/** Returns the part with the given ID, or throws a `UsageError` that lists the valid IDs. */
 export function findPart(rubric: Rubric, name: string): PartRubric {
   const found = rubric.parts.find(({ part }) => part === name);
   if (found) return found;
   throw new UsageError(
-    `Chapter ${rubric.chapter} has no part ${name}: its parts are ${rubric.parts.map(({ part }) => part).join(", ")}.`,
+    `Chapter ${rubric.chapter} has no part ${name}. Its parts are ${rubric.parts.map(({ part }) => part).join(", ")}.`,
   );
 }
 
-/** The test file of a part, where the suites are open: 05.2 is `2-….test.ts`. */
+/** Returns the path of a part's test file (`2-….test.ts` for 05.2), or undefined unless the suites are open. */
 export function findTestFile(root: string, slug: string, part: string): string | undefined {
   const folder = suitePath(root, slug);
   const name = readdirSync(folder).find(
@@ -99,17 +105,17 @@ export function readStubs(root: string, slug: string): { [file: string]: string 
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
 }
 
-/** The pristine stubs of a chapter, by file name. */
+/** Reads the original stubs of a chapter from its stubs.json, keyed by file name. */
 export function readPristineStubs(root: string, slug: string): { [file: string]: string } {
   const path = suitePath(root, slug, "stubs.json");
   if (!existsSync(path))
-    throw new UsageError(`${slug} has no stubs.json; its author runs \`npm run generate stubs\`.`);
+    throw new UsageError(`${slug} has no stubs.json. Create it with \`npm run generate stubs\`.`);
   return JSON.parse(readFileSync(path, "utf8"));
 }
 
 /**
- * The text of a file of the project. Of a stub it is the pristine one: what a learner has made of it is theirs, and a
- * file that they have added is no file of the project.
+ * Reads a project file as it was distributed, ignoring the learner's edits. For an exercise file this returns the
+ * original stub, or an empty string if the learner added the file.
  */
 export function readProjectSource(path: string): string {
   const [, slug, file] = /^exercises\/(\d\d-[a-z0-9-]+)\/(.+)$/.exec(path) ?? [];

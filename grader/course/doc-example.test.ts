@@ -3,9 +3,9 @@ import { describeOutputMismatch } from "./doc-example.ts";
 
 test.each([
   [["a", "b"], ["a", "b"], undefined],
-  [["a", "b"], ["a", "c"], 'It should print "b", but it printed "c".'],
-  [["a", "b"], ["a"], 'It should print "b", but it printed nothing more.'],
-  [["a"], ["a", "b"], 'It should print nothing more, but it printed "b".'],
-])("an example that should print %j and prints %j: %s", (prints, printed, sentence) => {
-  expect(describeOutputMismatch({ expectedOutput: prints }, printed)).toBe(sentence);
+  [["a", "b"], ["a", "c"], 'Wrong output: expected "b", got "c".'],
+  [["a", "b"], ["a"], 'Wrong output: expected "b", got no more output.'],
+  [["a"], ["a", "b"], 'Wrong output: expected no more output, got "b".'],
+])("compares the expected output %j with %j: %s", (expectedOutput, printed, message) => {
+  expect(describeOutputMismatch({ expectedOutput }, printed)).toBe(message);
 });

@@ -1,13 +1,13 @@
-/** A piece of documentation that claims to run: a `ts example` fence. */
+/** A runnable example in the documentation, written as a `ts example` fence. */
 export interface DocExample {
-  /** "lib/sim/index.ts:5" */
+  /** The file and line of the fence, such as "lib/sim/index.ts:5". */
   readonly location: string;
   readonly code: string;
-  /** The lines that it says it prints: what stands behind `// → `. */
+  /** The lines that the example should print, taken from its `// → ` comments. */
   readonly expectedOutput: readonly string[];
 }
 
-/** The `ts example` fences of a document. */
+/** Extracts all runnable examples from the text of a document. */
 export function findDocExamples(path: string, text: string): DocExample[] {
   return [...text.matchAll(/^```ts example\b.*\n([\s\S]*?)^```$/gm)].map(({ index, 1: code = "" }) => ({
     location: `${path}:${text.slice(0, index).split("\n").length}`,
@@ -16,17 +16,20 @@ export function findDocExamples(path: string, text: string): DocExample[] {
   }));
 }
 
-/** What is wrong with what an example printed: a sentence, or nothing. */
+/**
+ * Describes the first difference between an example's expected and actual output, or returns undefined if they match.
+ */
 export function describeOutputMismatch(
   { expectedOutput }: Pick<DocExample, "expectedOutput">,
   printed: readonly string[],
 ): string | undefined {
-  const at = expectedOutput.findIndex((line, i) => line !== printed[i]);
-  if (at >= 0) return `It should print "${expectedOutput[at]}", but it printed ${quoted(printed[at])}.`;
-  const more = printed[expectedOutput.length];
-  return more === undefined ? undefined : `It should print nothing more, but it printed "${more}".`;
+  for (let i = 0; i < Math.max(expectedOutput.length, printed.length); i++) {
+    if (expectedOutput[i] !== printed[i])
+      return `Wrong output: expected ${formatLine(expectedOutput[i])}, got ${formatLine(printed[i])}.`;
+  }
+  return undefined;
 }
 
-function quoted(line: string | undefined): string {
-  return line === undefined ? "nothing more" : `"${line}"`;
+function formatLine(line: string | undefined): string {
+  return line === undefined ? "no more output" : `"${line}"`;
 }

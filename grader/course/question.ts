@@ -1,68 +1,71 @@
 import type { Random } from "#lib/random";
 
-/** What a template makes of one seed. */
+/** The output of a question template for one seed. */
 export interface GeneratedQuestion {
-  /** One to three sentences: who is there, and what they know. */
+  /** One to three sentences that introduce the nodes and their state. */
   readonly setting: string;
-  /** The run up to the moment of the question, a line an event; or a table. It may be empty. */
+  /** The trace up to the moment of the question, with one line per event, or a table. It may be empty. */
   readonly run: readonly string[];
   readonly question: string;
-  /** What really came next: read from the run, never typed in. */
+  /** The correct answer. Templates must read it from the run instead of hard-coding it. */
   readonly answer: string;
-  /** Other answers that a reader may think of. Those of the chapter's wrong answers come first. */
+  /** Plausible incorrect choices. They are used after the choices that the chapter's wrong answers produce. */
   readonly distractors: readonly string[];
-  /** How the run went on, or what else shows that the answer is right. */
+  /** The rest of the trace, or other evidence for the answer. */
   readonly next: readonly string[];
-  /** Why it had to come so, in a sentence. */
+  /** A one-sentence explanation of the answer. */
   readonly explanation: string;
 }
 
-/** What one question is drawn from. */
+/** The inputs from which a template generates one question. */
 export interface QuestionDraw {
   readonly seed: number;
-  /** Decides everything up to the question, and what the question asks. */
+  /** The source of all random choices up to and including the question itself. */
   readonly random: Random;
-  /** Which future it is. In future 0 no message is late. In the others, nodes are slower or quicker from the question on. */
+  /**
+   * Selects the timing after the moment of the question. Future 0 has no extra delays, and the others slow nodes down
+   * and skew their clocks. A question is only used if all futures give the same answer.
+   */
   readonly future: number;
-  /** Whether the run is told. Most are made only to see whether they come to the same answer. */
+  /** Whether to record a trace. Most runs only cross-check the answer and don't need one. */
   readonly isTraced: boolean;
 }
 
-/** Makes questions of one kind about the work of a chapter, one from each seed. */
-export interface QuestionTemplate<Work> {
-  /** "12.3/survives": the part whose section explains the answer, and a name. */
+/** Generates one kind of quiz question by running an implementation of a chapter. */
+export interface QuestionTemplate<Impl> {
+  /** The ID of the part that explains the answer, followed by a name, such as "12.3/survives". */
   readonly name: string;
-  /** Returns undefined if nothing that is worth asking came about. */
-  make(work: Work, draw: QuestionDraw): GeneratedQuestion | undefined;
+  /** Generates the question for a seed, or returns undefined if the run produced nothing worth asking. */
+  make(impl: Impl, draw: QuestionDraw): GeneratedQuestion | undefined;
 }
 
-/** A question as a reader gets it. */
+/** A multiple-choice question, ready to be displayed. See `GeneratedQuestion` for the fields that they share. */
 export interface QuizQuestion {
-  /** "12.3/survives:7" */
+  /** The template's name and the seed, such as "12.3/survives:7". */
   readonly id: string;
-  /** "12.3" */
+  /** The ID of the part that explains the answer, such as "12.3". */
   readonly part: string;
   readonly setting: string;
   readonly run: readonly string[];
   readonly question: string;
   readonly choices: readonly string[];
-  /** The index of the right choice. */
+  /** The index of the correct choice. */
   readonly answer: number;
   readonly next: readonly string[];
   readonly explanation: string;
-  /** How many of the chapter's wrong answers foresee something else. */
+  /** The number of wrong answers whose runs end differently, which serves as a measure of difficulty. */
   readonly missed: number;
 }
 
 /**
- * A question that was found worth asking. The run and the answer aren't kept: they are made again from the seed, so that they are
- * always true.
+ * An entry in a chapter's questions.json. The trace and the answer aren't stored, because regenerating them from the
+ * seed keeps them consistent with the code.
  */
 export interface QuestionBankEntry {
-  /** "12.3/survives:7" */
+  /** The template's name and the seed, such as "12.3/survives:7". */
   readonly id: string;
-  /** How many of the chapter's wrong answers foresee something else. */
+  /** The number of wrong answers whose runs end differently, which serves as a measure of difficulty. */
   readonly missed: number;
-  /** The wrong choices. */
+  /** The incorrect choices. */
   readonly wrong: readonly string[];
 }

@@ -1,67 +1,71 @@
-/** One part of a chapter: one test file, one section of the text, one `todo`. */
+/**
+ * The grading rules for one part of a chapter. A part has one test file, one section in the text and one `todo` label.
+ */
 export interface PartRubric {
-  /** "05.2": the part's name in `todo`, in the chapter's headings, and on the command line. */
+  /** The part's ID, such as "05.2", as it appears in `todo`, in the chapter's headings and on the command line. */
   readonly part: string;
   readonly title: string;
-  /** Divided evenly over the tests. */
+  /** The points for the whole part, which are split evenly among its tests. */
   readonly points: number;
-  /** A stretch part is counted beside the chapter's points, not in them. */
+  /** Marks an optional part, whose points are reported separately from the chapter's total. */
   readonly stretch?: true;
-  /** The file that a learner edits for this part: "hash.ts". */
+  /** The main file that a learner edits for this part, such as "hash.ts". */
   readonly file: string;
-  /** Other files that belong to the part. */
+  /** Any other files that a learner edits for this part. */
   readonly also?: readonly string[];
-  /** What the part asks for is done all over the chapter's files: a slip may be in any of them. */
+  /** Marks a part whose failures can be caused by any file of the chapter, so the report doesn't blame a single one. */
   readonly spreads?: true;
-  /** The titles of all tests of the part's test file, in their order. A test that is missing from a run has failed. */
+  /** The titles of the part's tests, in order. A listed test that is missing from a run counts as failed. */
   readonly tests: readonly string[];
-  /** A question, the idea with its paragraph, and the step in words. */
+  /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
 }
 
-/** What a chapter is worth, and for what: the only place that points come from. */
+/** The parts of a chapter and their points. The rubric is the only source of points. */
 export interface Rubric {
-  /** "05-partitioning": the name of the chapter's folder everywhere. */
+  /** The chapter's slug, such as "05-partitioning", which is also the name of its folders. */
   readonly chapter: string;
   readonly title: string;
   readonly parts: readonly PartRubric[];
 }
 
-/** Checks a chapter's rubric as it is loaded, so that a slip is told to the author and never to a learner. */
-export function rubric(text: Rubric): Rubric {
-  const number = text.chapter.slice(0, 2);
-  if (!/^\d\d-[a-z0-9-]+$/.test(text.chapter))
-    throw new Error(`"${text.chapter}" is not a chapter's name: use NN-slug`);
+/** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
+export function rubric(definition: Rubric): Rubric {
+  const number = definition.chapter.slice(0, 2);
+  if (!/^\d\d-[a-z0-9-]+$/.test(definition.chapter))
+    throw new Error(`Invalid chapter name: expected the form NN-slug, got "${definition.chapter}".`);
   const seen = new Set<string>();
-  for (const { part, points, tests, hints, file } of text.parts) {
-    const slip = (what: string) => new Error(`the rubric of ${text.chapter}: part ${part} ${what}`);
-    if (!/^\d\d\.\d+$/.test(part) || !part.startsWith(`${number}.`)) throw slip(`is not called ${number}.N`);
-    if (seen.has(part)) throw slip("is there twice");
-    if (!(points > 0)) throw slip("has no points");
-    if (tests.length === 0) throw slip("has no tests");
-    if (new Set(tests).size < tests.length) throw slip("has two tests with one title");
-    if (hints.length !== 3 || hints.some((hint) => hint.trim() === "")) throw slip("needs three hints");
-    if (!file.endsWith(".ts")) throw slip("names no file");
+  for (const { part, points, tests, hints, file } of definition.parts) {
+    const invalid = (problem: string) =>
+      new Error(`Invalid rubric for ${definition.chapter}: part ${part} ${problem}.`);
+    if (!/^\d\d\.\d+$/.test(part) || !part.startsWith(`${number}.`))
+      throw invalid(`must have an ID of the form ${number}.N`);
+    if (seen.has(part)) throw invalid("is listed twice");
+    if (!(points > 0)) throw invalid("has no points");
+    if (tests.length === 0) throw invalid("has no tests");
+    if (new Set(tests).size < tests.length) throw invalid("has two tests with the same title");
+    if (hints.length !== 3 || hints.some((hint) => hint.trim() === "")) throw invalid("needs three hints");
+    if (!file.endsWith(".ts")) throw invalid("must name a .ts file");
     seen.add(part);
   }
-  return text;
+  return definition;
 }
 
-/** A hint that is a list of steps, numbered, one on each line. */
-export function steps(...each: readonly string[]): string {
-  return each.map((step, i) => `${i + 1}. ${step}`).join("\n");
+/** Formats a hint as a numbered list with one step per line. */
+export function steps(...items: readonly string[]): string {
+  return items.map((step, i) => `${i + 1}. ${step}`).join("\n");
 }
 
-/** Every file that a learner edits for a part. */
+/** Returns all files that a learner edits for a part. */
 export function listPartFiles({ file, also = [] }: PartRubric): readonly string[] {
   return [file, ...also];
 }
 
 /**
- * The points of each test, in hundredths: whole numbers whose sum is exactly the part's points. A third of 10 points is
- * 3.33, 3.34 and 3.33.
+ * Returns the points for each test in hundredths, rounded so that they add up exactly to the part's points. For
+ * example, 10 points over three tests gives 333, 334 and 333.
  */
 export function splitPoints(part: Pick<PartRubric, "points" | "tests">): number[] {
-  const upTo = (count: number) => Math.round((part.points * 100 * count) / part.tests.length);
-  return part.tests.map((_, index) => upTo(index + 1) - upTo(index));
+  const cumulative = (count: number) => Math.round((part.points * 100 * count) / part.tests.length);
+  return part.tests.map((_, index) => cumulative(index + 1) - cumulative(index));
 }

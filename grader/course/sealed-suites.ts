@@ -1,20 +1,20 @@
 import { readFileSync } from "node:fs";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 
-/** What a sealed file's name ends in: in a handout, `suites.sealed` takes the place of a chapter's suites. */
+/** The extension of sealed files. In a handout, `suites.sealed` replaces the source code of a chapter's suites. */
 export const sealedExtension = ".sealed";
 
-const width = 120;
-/** The best quality would save a few kilobytes, and cost seconds for each handout. */
+const lineLength = 120;
+/** Maximum quality would save a few kilobytes but add seconds to every handout build. */
 const params = { [constants.BROTLI_PARAM_QUALITY]: 6 };
 
-/** A text that you can't read by accident. It is no secret, because anyone can decode the file in a minute. */
+/** Obfuscates text (Brotli, then Base64) so that nobody reads it by accident. This is not encryption. */
 export function seal(text: string): string {
-  const letters = brotliCompressSync(text, { params }).toString("base64");
-  return `${(letters.match(new RegExp(`.{1,${width}}`, "g")) ?? []).join("\n")}\n`;
+  const encoded = brotliCompressSync(text, { params }).toString("base64");
+  return `${(encoded.match(new RegExp(`.{1,${lineLength}}`, "g")) ?? []).join("\n")}\n`;
 }
 
-/** The text of a sealed file. */
+/** Reads a sealed file and returns the original text. */
 export function unseal(path: string): string {
   return brotliDecompressSync(Buffer.from(readFileSync(path, "utf8"), "base64")).toString();
 }

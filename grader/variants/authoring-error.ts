@@ -1,12 +1,13 @@
 import { UsageError } from "../course/chapters.ts";
 
-/** What is wrong with a file that an author wrote, and where: "grader/suites/12-raft/wrong/1-election.md:23". */
+/** A problem in a file that a course author wrote. */
 export interface AuthoringProblem {
+  /** The file and line, such as "grader/suites/12-raft/wrong/1-election.md:23". */
   readonly location: string;
   readonly message: string;
 }
 
-/** All faults that were found, so that an author can mend them in one go. */
+/** An error that carries every problem found, so that the author can fix them all in one pass. */
 export class AuthoringError extends UsageError {
   readonly problems: readonly AuthoringProblem[];
 
@@ -16,20 +17,21 @@ export class AuthoringError extends UsageError {
   }
 }
 
+/** Creates an `AuthoringError` with a single problem. */
 export function createAuthoringError(at: string, message: string): AuthoringError {
   return new AuthoringError([{ location: at, message }]);
 }
 
-/** Does the same with every item, and only then throws the faults of all of them. */
+/** Works like `items.map(transform)`, but continues after an `AuthoringError` and throws all problems at the end. */
 export function mapCollectingErrors<Item, Result>(
   items: readonly Item[],
-  use: (item: Item, index: number) => Result,
+  transform: (item: Item, index: number) => Result,
 ): Result[] {
   const results: Result[] = [];
   const problems: AuthoringProblem[] = [];
   for (const [i, item] of items.entries()) {
     try {
-      results.push(use(item, i));
+      results.push(transform(item, i));
     } catch (error) {
       if (!(error instanceof AuthoringError)) throw error;
       problems.push(...error.problems);
@@ -39,11 +41,14 @@ export function mapCollectingErrors<Item, Result>(
   return results;
 }
 
-/** A line for each fault. If one changed line of a solution spoils many edits, its sentence is said once, below their places. */
+/** Formats the problems, grouped by message, because one changed line in a solution can break many patches. */
 function formatProblems(problems: readonly AuthoringProblem[]): string {
-  const places = new Map<string, string[]>();
-  for (const { location: at, message } of problems) places.set(message, [...(places.get(message) ?? []), at]);
-  return [...places]
-    .map(([message, ats]) => (ats.length === 1 ? `${ats[0]}: ${message}` : `${ats.join(",\n")}: ${message}`))
+  const locationsByMessage = new Map<string, string[]>();
+  for (const { location: at, message } of problems)
+    locationsByMessage.set(message, [...(locationsByMessage.get(message) ?? []), at]);
+  return [...locationsByMessage]
+    .map(([message, locations]) =>
+      locations.length === 1 ? `${locations[0]}: ${message}` : `${locations.join(",\n")}: ${message}`,
+    )
     .join("\n");
 }

@@ -4,31 +4,34 @@ import { join } from "node:path";
 import { UsageError } from "../course/chapters.ts";
 import type { DiffHunk } from "./write-patch.ts";
 
-/** A file that is not as git has it. What is staged counts as had, so that a chapter need not be committed first. */
+/**
+ * A file that differs from the Git index. Using the index as the baseline lets authors work on an uncommitted chapter.
+ */
 export interface ChangedFile {
   readonly file: string;
-  /** As git has it. */
+  /** The content in the index. */
   readonly before: string;
   readonly after: string;
   readonly hunks: readonly DiffHunk[];
 }
 
-/** What was changed in the files of a folder: "solutions/12-raft". */
+/** Returns the unstaged changes in a folder such as "solutions/12-raft". Throws if files were added or deleted. */
 export function listUnstagedChanges(root: string, folder: string): ChangedFile[] {
-  const list = (...words: string[]) =>
-    git(root, [...words, "-z", "--", folder])
+  const list = (...args: string[]) =>
+    runGit(root, [...args, "-z", "--", folder])
       .split("\0")
       .filter(Boolean);
-  const [unknown] = list("ls-files", "--others", "--exclude-standard");
-  if (unknown !== undefined)
+  const [untracked] = list("ls-files", "--others", "--exclude-standard");
+  if (untracked !== undefined)
     throw new UsageError(
-      `git does not have ${unknown}, so nothing says what is wrong in it. If it is a part of the right solution, \`git add\` it without the mistake. If it belongs to the mistake, move its code into another file.`,
+      `${untracked} is untracked, so there is nothing to compare it with. If it belongs to the solution, \`git add\` a correct version. If it belongs to the wrong answer, move its code into an existing file.`,
     );
-  const [gone] = list("ls-files", "--deleted");
-  if (gone !== undefined) throw new UsageError(`${gone} was deleted, and a wrong answer only changes files.`);
+  const [deleted] = list("ls-files", "--deleted");
+  if (deleted !== undefined)
+    throw new UsageError(`${deleted} was deleted, but a wrong answer can only modify files. Restore it.`);
   return list("diff", "--name-only", "--relative").map((path) => {
     const after = readFileSync(join(root, path), "utf8");
-    const forms = [
+    const diffFlags = [
       "--unified=0",
       "--inter-hunk-context=0",
       "--no-color",
@@ -37,16 +40,16 @@ export function listUnstagedChanges(root: string, folder: string): ChangedFile[]
     ];
     return {
       file: path.slice(folder.length + 1),
-      before: git(root, ["show", `:./${path}`]),
+      before: runGit(root, ["show", `:./${path}`]),
       after,
-      hunks: parseHunks(git(root, ["diff", ...forms, "--", path]), after),
+      hunks: parseHunks(runGit(root, ["diff", ...diffFlags, "--", path]), after),
     };
   });
 }
 
-/** Brings files back to what git has. */
+/** Discards the unstaged changes to the given files. */
 export function restoreFiles(root: string, paths: readonly string[]): void {
-  git(root, ["checkout", "--quiet", "--", ...paths]);
+  runGit(root, ["checkout", "--quiet", "--", ...paths]);
 }
 
 function parseHunks(diff: string, after: string): DiffHunk[] {
@@ -55,20 +58,20 @@ function parseHunks(diff: string, after: string): DiffHunk[] {
     const [start = 0, count = 1, newStart = 0, newCount = 1] = numbers
       .slice(1)
       .map((number) => (number === undefined ? undefined : Number(number)));
-    // Of no lines, git names the line above them.
+    // For an empty range, Git reports the number of the preceding line.
     const from = count === 0 ? start : start - 1;
     const newFrom = newCount === 0 ? newStart : newStart - 1;
     return { from, to: from + count, lines: lines.slice(newFrom, newFrom + newCount) };
   });
 }
 
-function git(root: string, words: readonly string[]): string {
-  const { status, stdout, stderr, error } = spawnSync("git", words, {
+function runGit(root: string, args: readonly string[]): string {
+  const { status, stdout, stderr, error } = spawnSync("git", args, {
     cwd: root,
     encoding: "utf8",
     maxBuffer: 1e9,
   });
-  if (error) throw new UsageError(`git cannot be run (${error.message}): install it first.`);
-  if (status !== 0) throw new UsageError(`git ${words[0]} failed: ${stderr.trim()}`);
+  if (error) throw new UsageError(`Could not run git (${error.message}). Make sure that it is installed.`);
+  if (status !== 0) throw new UsageError(`git ${args[0]} failed: ${stderr.trim()}`);
   return stdout;
 }

@@ -5,20 +5,25 @@ import { UsageError } from "../course/chapters.ts";
 import { solutionPath, suitePath } from "../course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 
-/** One small change of a solution, such as `<` to `<=`. */
+/** A solution with one small automatic change, such as `<` to `<=`. */
 export interface Mutant {
-  /** "ring.ts" */
+  /** The name of the mutated file, such as "ring.ts". */
   readonly file: string;
   readonly line: number;
-  /** The line that it begins in, what it replaces, and by what: one line each. Together they name it, wherever the line moves. */
+  /**
+   * The line on which the mutation starts. Together with `before` and `after`, it identifies the mutant even if the
+   * line moves.
+   */
   readonly sourceLine: string;
+  /** The original code, collapsed to one line. */
   readonly before: string;
+  /** The replacement code, collapsed to one line. */
   readonly after: string;
-  /** The file with the change made. */
+  /** The full text of the mutated file. */
   readonly text: string;
 }
 
-const library = "@stryker-mutator/instrumenter@9.6.1";
+const strykerPackage = "@stryker-mutator/instrumenter@9.6.1";
 
 interface StrykerMutant {
   readonly location: { readonly start: Position; readonly end: Position };
@@ -32,23 +37,23 @@ interface Instrumenter {
   instrument(files: readonly object[], options: object): Promise<{ mutants: readonly StrykerMutant[] }>;
 }
 
-/** Every small change of a chapter's solution that Stryker knows, in the order of the files and lines. */
+/** Generates all of Stryker's mutants for a chapter's solution, ordered by file and line. */
 export async function generateMutants(root: string, slug: string): Promise<Mutant[]> {
   const instrumenter = await loadInstrumenter();
   const folder = solutionPath(root, slug);
-  const mutations: Mutant[] = [];
+  const mutants: Mutant[] = [];
   for (const file of listOverlayFiles([folder]).filter((name) => name !== "index.ts")) {
     const content = readFileSync(join(folder, file), "utf8");
-    const { mutants } = await instrumenter.instrument([{ name: file, mutate: true, content }], {
+    const result = await instrumenter.instrument([{ name: file, mutate: true, content }], {
       plugins: null,
       excludedMutations: [],
       ignorers: [],
     });
-    const found = mutants.map((mutant) => toMutant(file, content, mutant));
-    // That a switch is complete is for the type checker, and runs in no test.
-    mutations.push(...found.filter(({ before }) => !before.includes(" satisfies ")));
+    const fileMutants = result.mutants.map((mutant) => toMutant(file, content, mutant));
+    // Exhaustiveness checks with `satisfies` exist only for the type checker, so no test could kill their mutants.
+    mutants.push(...fileMutants.filter(({ before }) => !before.includes(" satisfies ")));
   }
-  return mutations;
+  return mutants;
 }
 
 function toMutant(file: string, content: string, { location, replacement }: StrykerMutant): Mutant {
@@ -66,7 +71,7 @@ function toMutant(file: string, content: string, { location, replacement }: Stry
   };
 }
 
-/** Without its comments, so that an author can reword them and the mutation keeps its name. */
+/** Collapses code to one short line. Comments are dropped so that rewording one doesn't rename a mutant. */
 function normalizeSnippet(text: string): string {
   const line = text
     .replace(/(?<!\S)\/\/ .*/g, "")
@@ -77,52 +82,59 @@ function normalizeSnippet(text: string): string {
 }
 
 async function loadInstrumenter(): Promise<Instrumenter> {
-  const quiet = () => {};
-  const logger = { debug: quiet, info: quiet, warn: quiet, isDebugEnabled: () => false };
+  const noop = () => {};
+  const logger = { debug: noop, info: noop, warn: noop, isDebugEnabled: () => false };
   try {
-    const [packageName] = library.split(/(?<=.)@/);
+    const [packageName] = strykerPackage.split(/(?<=.)@/);
     const { createInstrumenter } = await import(packageName as string);
     const { createInjector } = await import("typed-inject" as string);
     const injector = createInjector().provideValue("logger", logger).provideValue("options", {});
     return injector.injectFunction(createInstrumenter);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    // 25 MB for one command of authors do not belong into every `npm ci`.
-    throw new UsageError(`This needs a package that \`npm ci\` leaves out: npm install --no-save ${library}`);
+    // Stryker is 25 MB and only this command uses it, so it isn't a regular dependency.
+    throw new UsageError(
+      `Mutation testing needs an optional package. Install it with: npm install --no-save ${strykerPackage}`,
+    );
   }
 }
 
-/** How a mutation is named in harmless.md. */
+/** Formats the name under which a mutant is listed in equivalent-mutants.md. */
 export function formatMutantName({ file, sourceLine, before, after }: Mutant): string {
   return `\`${file}\` in \`${sourceLine}\`: \`${before}\` → \`${after}\``;
 }
 
 /**
- * The names of a chapter's mutations that change nothing: `grader/suites/NN-slug/harmless.md` has them as lists, each below the reason that
- * its changes share.
+ * Reads the names of the mutants that don't change behavior from a chapter's equivalent-mutants.md. The file lists
+ * them in groups, each preceded by a justification.
+ *
+ * @throws AuthoringError if a group has no justification or an entry matches none of `mutants`.
  */
 export function readEquivalentMutants(
   root: string,
   slug: string,
-  mutations: readonly Mutant[],
+  mutants: readonly Mutant[],
 ): ReadonlySet<string> {
   const path = suitePath(root, slug, "equivalent-mutants.md");
   if (!existsSync(path)) return new Set();
-  const made = new Set(mutations.map(formatMutantName));
+  const existing = new Set(mutants.map(formatMutantName));
   let hasReason = false;
   const entries = readFileSync(path, "utf8")
     .split("\n")
     .flatMap((line, i) => {
       if (line.startsWith("- "))
-        return [{ name: line.slice(2), at: `${displayPath(path)}:${i + 1}`, hasReason }];
+        return [{ name: line.slice(2), location: `${displayPath(path)}:${i + 1}`, hasReason }];
       if (line !== "") hasReason = !line.startsWith("#");
       return [];
     });
   const names = mapCollectingErrors(entries, (entry) => {
     if (!entry.hasReason)
-      throw createAuthoringError(entry.at, "Write above the list why its changes change nothing.");
-    if (!made.has(entry.name))
-      throw createAuthoringError(entry.at, "The solution has no such change any more: take the line out.");
+      throw createAuthoringError(
+        entry.location,
+        "Missing justification. Explain above this list why its mutants are equivalent.",
+      );
+    if (!existing.has(entry.name))
+      throw createAuthoringError(entry.location, "This mutant no longer exists. Remove the line.");
     return entry.name;
   });
   return new Set(names);

@@ -17,7 +17,7 @@ function first(all: number[]): number | undefined {
 }
 `;
 
-const good = `# 90.1 Add: wrong answers
+const validFile = `# 90.1 Add: wrong answers
 
 ## off-by-one
 > expected 4, got 5
@@ -27,76 +27,72 @@ const good = `# 90.1 Add: wrong answers
 \`\`\`
 `;
 
-/** The solution after the only edit of a section with these lines in its fence. */
-function after(...lines: string[]): string {
+/** Applies a patch with the given diff lines to the solution, and returns the result. */
+function applyDiff(...lines: string[]): string {
   const text = ["## name", "> message", "```diff add.ts", ...lines, "```"].join("\n");
   return applyPatch(solution, parsePatches(text, "1-add.md")[0]!.edits[0]!, "solutions/add.ts");
 }
 
-function complaint(use: () => unknown): string {
+function captureError(action: () => unknown): string {
   try {
-    use();
+    action();
   } catch (error) {
     return (error as Error).message;
   }
   return "";
 }
 
-test("a section has a name, a message, and edits", () => {
-  const [mistake, ...others] = parsePatches(good, "1-add.md");
+test("parses the name, message and edits of a section", () => {
+  const [patch, ...others] = parsePatches(validFile, "1-add.md");
   expect(others).toEqual([]);
-  expect(mistake).toMatchObject({ name: "off-by-one", at: "1-add.md:3", message: "expected 4, got 5" });
-  expect(applyPatch(solution, mistake!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
+  expect(patch).toMatchObject({ name: "off-by-one", at: "1-add.md:3", message: "expected 4, got 5" });
+  expect(applyPatch(solution, patch!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
 });
 
-test("line ends do not matter, neither in an edit nor in a solution", () => {
-  const dos = (text: string) => text.replaceAll("\n", "\r\n");
-  const [mistake] = parsePatches(dos(good), "1-add.md");
-  expect(applyPatch(dos(solution), mistake!.edits[0]!, "add.ts")).toBe(
+test("accepts CRLF in both the patch and the solution", () => {
+  const toCrlf = (text: string) => text.replaceAll("\n", "\r\n");
+  const [patch] = parsePatches(toCrlf(validFile), "1-add.md");
+  expect(applyPatch(toCrlf(solution), patch!.edits[0]!, "add.ts")).toBe(
     solution.replace("a + b", "a + b + 1"),
   );
 });
 
-test("an edit may have several places, and add to the end", () => {
-  expect(after("-  return a + b;", "+  return sum(a, b);", "@@", "+const sum = Math.max;")).toBe(
+test("a patch can have several hunks and append to the file", () => {
+  expect(applyDiff("-  return a + b;", "+  return sum(a, b);", "@@", "+const sum = Math.max;")).toBe(
     `${solution.replace("a + b", "sum(a, b)")}const sum = Math.max;\n`,
   );
 });
 
 test.each([
-  [
-    "## off-by-one",
-    "## Off by one",
-    ':3: "## Off by one" is no heading of a mistake: write "## small-letters',
-  ],
-  ["## off-by-one", "##off-by-one", ':3: "##off-by-one" is no heading'],
-  ["## off-by-one", "### off-by-one", ':3: "### off-by-one" is no heading'],
+  ["## off-by-one", "## Off by one", ':3: Invalid heading "## Off by one": expected "## kebab-case'],
+  ["## off-by-one", "##off-by-one", ':3: Invalid heading "##off-by-one"'],
+  ["## off-by-one", "### off-by-one", ':3: Invalid heading "### off-by-one"'],
   [
     "## off-by-one",
     "off-by-one",
-    ':4: This line belongs to no mistake: write "## name-of-the-mistake" above it.',
+    ':4: This line is outside any variant. Add a heading "## variant-name" above it.',
   ],
-  ["## off-by-one", "## off-by-one on other", ':3: "## off-by-one on other" is no heading'],
-  ["> expected 4, got 5\n", "", ':3: off-by-one has no message: write "> a piece'],
+  ["## off-by-one", "## off-by-one on other", ':3: Invalid heading "## off-by-one on other"'],
+  ["> expected 4, got 5\n", "", ':3: off-by-one has no message. Add "> part of'],
   ["> expected 4, got 5", ">", ":3: off-by-one has no message"],
-  ["> expected", "> twice\n> expected", ":5: off-by-one has a second message here"],
-  ["diff add.ts", "ts", ':5: "```ts" does not say which file is changed'],
-  ["+  return a + b + 1;", "+  return a + b;", ":6: This edit changes nothing"],
-  ["-  return a + b;\n+  return a + b + 1;\n", "", ":5: This edit changes nothing"],
-  ["-  return a + b;", "return a + b;", ':6: "return a + b;" is no line of an edit'],
+  ["> expected", "> twice\n> expected", ":5: off-by-one has a second message"],
+  ["diff add.ts", "ts", ':5: "```ts" doesn\'t name the file to patch'],
+  ["+  return a + b + 1;", "+  return a + b;", ":6: This hunk changes nothing"],
+  ["-  return a + b;\n+  return a + b + 1;\n", "", ":5: This hunk changes nothing"],
+  ["-  return a + b;", "return a + b;", ':6: Invalid diff line "return a + b;"'],
   ["1;\n```\n", "1;\n", ":5: This fence is never closed"],
   ["1;\n```\n", "1;\n```\n```diff add.ts\n-}\n```\n", ":9: off-by-one has a second fence for add.ts"],
-])("%j written as %j gets a sentence with its place", (right, typo, sentence) => {
-  const text = good.replace(right, typo);
-  expect(text).not.toBe(good);
-  const said = complaint(() => parsePatches(text, "1-add.md"));
-  expect(said).toContain(`1-add.md${sentence}`);
-  expect(said.split("\n")).toHaveLength(1);
+])("reports %j mistyped as %j, with its location", (original, typo, expected) => {
+  const text = validFile.replace(original, typo);
+  expect(text).not.toBe(validFile);
+  const message = captureError(() => parsePatches(text, "1-add.md"));
+  expect(message).toContain(`1-add.md${expected}`);
+  expect(message.split("\n")).toHaveLength(1);
 });
 
-test("a file's faults are told together, and an open fence spoils only its own section", () => {
-  const text = `${good.replace("1;\n```\n", "1;\n")}\n## second\n\n## third\n> message\n`;
-  expect(complaint(() => parsePatches(text, "1-add.md")).match(/^1-add\.md:\d+/gm)).toEqual([
+test("reports all problems in a file, and confines an unclosed fence to its section", () => {
+  const text = `${validFile.replace("1;\n```\n", "1;\n")}\n## second\n\n## third\n> message\n`;
+  expect(captureError(() => parsePatches(text, "1-add.md")).match(/^1-add\.md:\d+/gm)).toEqual([
     "1-add.md:5",
     "1-add.md:9",
     "1-add.md:11",
@@ -113,20 +109,20 @@ test.each([
     "1-add.md:5: solutions/add.ts has no line `return sum;`.",
   ],
   [["-  while (true) yield* everything;"], "has no line `while (true) yield* everything;`."],
-  [["-}"], "1-add.md:4: These lines stand in solutions/add.ts more than once, at 3, 7, 12"],
+  [["-}"], "1-add.md:4: This hunk matches solutions/add.ts more than once, at lines 3, 7, 12"],
   [
     [" function first(all: number[]): number | undefined {", "-  return all[0];"],
-    "1-add.md:4: solutions/add.ts has these lines, but not one right after the other: see 9, 11 there.",
+    "1-add.md:4: solutions/add.ts has these lines, but they aren't consecutive. See lines 9, 11.",
   ],
   [
     ["-  return a + b;", "@@", "   return a + b;", "-}"],
-    "This edit and another one change the same lines of solutions/add.ts",
+    "This hunk overlaps another one in solutions/add.ts",
   ],
-])("%j has lost its place", (lines, sentence) => {
-  expect(complaint(() => after(...lines))).toContain(sentence);
+])("explains why %j doesn't apply", (lines, expected) => {
+  expect(captureError(() => applyDiff(...lines))).toContain(expected);
 });
 
-test("a section that is written reads as the change that it was made of", () => {
+test("a formatted section parses back to the original change", () => {
   const lines = solution.split("\n");
   const hunks = [
     { from: 2, to: 3, lines: ["  // Never reached.", "}"] },
@@ -150,7 +146,7 @@ test("a section that is written reads as the change that it was made of", () => 
   expect(applyPatch(solution, parsePatches(text, "1-add.md")[0]!.edits[0]!, "add.ts")).toBe(lines.join("\n"));
 });
 
-test("sections stand in the order of their names", () => {
+test("inserts sections in alphabetical order", () => {
   const section = (name: string) => `## ${name}\n> message\n`;
   const file = insertSection(insertSection("# Title\n", "b", section("b")), "c", section("c"));
   expect(insertSection(file, "a", section("a"))).toBe(
@@ -172,12 +168,12 @@ test.each([
     "Nobody has voted for it in term 8: it should not lead, and it tells its application BecameLeader of term 8",
     "it should not lead, and it tells its application",
   ],
-])("of %j the telling piece is kept", (message, piece) => {
-  expect(pickExpectedMessage(message)).toBe(piece);
-  expect(message).toContain(piece);
+])("picks the distinctive part of %j", (message, excerpt) => {
+  expect(pickExpectedMessage(message)).toBe(excerpt);
+  expect(message).toContain(excerpt);
 });
 
-test("names and lines are compared by what they have in common", () => {
+test("similarity ranks names and lines by their shared text", () => {
   expect(diceSimilarity("abc", "abc")).toBe(1);
   expect(diceSimilarity("abc", "xyz")).toBe(0);
   expect(suggestNames("half-is-majority", ["no-wrap", "half-is-a-majority"])).toEqual(["half-is-a-majority"]);

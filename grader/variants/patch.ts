@@ -1,27 +1,34 @@
 /*
- * Reads and makes answers that are written as changes of the solution. A file `grader/suites/NN-slug/wrong/P-name.md` holds the wrong
- * answers of part NN.P. Each has a heading with the mistake's name, a quotation with a piece of the message that it must get, and a fence
- * "```diff ring.ts" for each file that it changes. There, lines with a blank or a minus stand in the file once, together; lines with a
- * blank or a plus take their place. `@@` begins another place. One with nothing but plus lines is added at the end of the file.
- * "## name on right/other" changes that right answer instead of the solution. `right/changes.md` holds right answers in the same
- * form: there, the quotation says what is different.
+ * Parses and applies variants that are written as patches to the solution.
+ *
+ * The wrong answers for part NN.P are in `grader/suites/NN-slug/wrong/P-name.md`. Each one is a section with:
+ *
+ * - a heading, "## name", or "## name on right/other" to patch an alternative solution instead;
+ * - a block quote with a substring of the failure message that the grader must produce;
+ * - one fence, "```diff ring.ts", for each file that it changes.
+ *
+ * Fences use unified diff syntax without line numbers, and `@@` separates hunks. The context and removed lines of a
+ * hunk must match exactly one place in the file. A hunk that only adds lines is appended to the file.
+ *
+ * Alternative solutions in `right/changes.md` use the same format, with the block quote describing the difference.
  */
 
 import { diceSimilarity } from "../compiler/did-you-mean.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 
+/** One parsed section of a patch file. */
 export interface VariantPatch {
   readonly name: string;
-  /** Where its heading is: "grader/suites/12-raft/wrong/1-election.md:3". */
+  /** The file and line of the heading, such as "grader/suites/12-raft/wrong/1-election.md:3". */
   readonly location: string;
-  /** The right answer that is changed: "right/other". The solution, if there is none. */
+  /** The alternative solution to patch, such as "right/other", or undefined for the reference solution. */
   readonly base: string | undefined;
-  /** A piece of the message that it must get, or what is different in a right answer. */
+  /** A substring of the expected failure message, or the description of an alternative solution. */
   readonly message: string;
   readonly edits: readonly FilePatch[];
 }
 
-/** The lines that an answer changes in one file. */
+/** The changes that a variant makes to one file. */
 export interface FilePatch {
   readonly file: string;
   readonly location: string;
@@ -39,28 +46,29 @@ interface SourceLine {
   readonly text: string;
 }
 
-const name = "[a-z0-9]+(?:-[a-z0-9]+)*";
-const headingPattern = new RegExp(`^## (${name})(?: on (right/${name}))?$`);
+const namePattern = "[a-z0-9]+(?:-[a-z0-9]+)*";
+const headingPattern = new RegExp(`^## (${namePattern})(?: on (right/${namePattern}))?$`);
 const fencePattern = /^```diff ([a-z0-9-]+\.ts)$/;
 
+/** Returns whether the text is a valid name for a variant: lowercase letters and digits in kebab case. */
 export function isVariantName(text: string): boolean {
-  return new RegExp(`^${name}$`).test(text);
+  return new RegExp(`^${namePattern}$`).test(text);
 }
 
-/** The answers in the text of one file. `path` is for complaints. */
+/** Parses the text of a patch file. `path` is used only in error messages. */
 export function parsePatches(text: string, path: string): VariantPatch[] {
   const sections: SourceLine[][] = [[]];
   for (const [i, line] of splitLines(text).entries()) {
-    // No line of an edit begins with "#": a fence that was left open ends here, and spoils only its own section.
+    // Diff lines never start with "#", so splitting here confines an unclosed fence to its own section.
     if (line.startsWith("#") && !(i === 0 && line.startsWith("# "))) sections.push([]);
     sections.at(-1)?.push({ location: `${path}:${i + 1}`, text: line });
   }
-  const [top = [], ...rest] = sections;
-  const stray = top.find((line) => /^(>|```)/.test(line.text));
+  const [preamble = [], ...rest] = sections;
+  const stray = preamble.find((line) => /^(>|```)/.test(line.text));
   if (stray)
     throw createAuthoringError(
       stray.location,
-      'This line belongs to no mistake: write "## name-of-the-mistake" above it.',
+      'This line is outside any variant. Add a heading "## variant-name" above it.',
     );
   return mapCollectingErrors(rest, parseSection);
 }
@@ -71,7 +79,7 @@ function parseSection([heading, ...lines]: readonly SourceLine[]): VariantPatch 
   if (name === undefined)
     throw createAuthoringError(
       location,
-      `"${text}" is no heading of a mistake: write "## small-letters-and-hyphens", or "## name on right/other".`,
+      `Invalid heading "${text}": expected "## kebab-case-name" or "## name on right/other".`,
     );
   const fences: { head: SourceLine; lines: SourceLine[]; isOpen: boolean }[] = [];
   const messages: SourceLine[] = [];
@@ -87,40 +95,37 @@ function parseSection([heading, ...lines]: readonly SourceLine[]): VariantPatch 
   if (second)
     throw createAuthoringError(
       second.location,
-      `${name} has a second message here: remove it, or write the "## name" that is missing above it.`,
+      `${name} has a second message. Remove it, or add the missing "## name" above it.`,
     );
-  const piece = message?.text.slice(1).trim() ?? "";
-  if (piece === "")
+  const messageText = message?.text.slice(1).trim() ?? "";
+  if (messageText === "")
     throw createAuthoringError(
       location,
-      `${name} has no message: write "> a piece of what the learner is told" below.`,
+      `${name} has no message. Add "> part of the expected failure message" below the heading.`,
     );
   if (fences.length === 0)
-    throw createAuthoringError(
-      location,
-      `${name} changes no file: write a fence "\`\`\`diff file.ts" below.`,
-    );
+    throw createAuthoringError(location, `${name} changes no file. Add a fence "\`\`\`diff file.ts" below.`);
   const edits = mapCollectingErrors(fences, ({ head, lines, isOpen }): FilePatch => {
     const [, file] = fencePattern.exec(head.text.trimEnd()) ?? [];
     if (file === undefined)
       throw createAuthoringError(
         head.location,
-        `"${head.text}" does not say which file is changed: write "\`\`\`diff file.ts".`,
+        `"${head.text}" doesn't name the file to patch. Use "\`\`\`diff file.ts".`,
       );
     if (isOpen)
-      throw createAuthoringError(head.location, "This fence is never closed: write ``` below its last line.");
+      throw createAuthoringError(head.location, "This fence is never closed. Add ``` after its last line.");
     return { file, location: head.location, hunks: mapCollectingErrors(splitHunks(head, lines), parseHunk) };
   });
-  const again = edits.find(({ file }, i) => edits.findIndex((edit) => edit.file === file) < i);
-  if (again)
+  const duplicate = edits.find(({ file }, i) => edits.findIndex((edit) => edit.file === file) < i);
+  if (duplicate)
     throw createAuthoringError(
-      again.location,
-      `${name} has a second fence for ${again.file}: join the two, with @@ between them.`,
+      duplicate.location,
+      `${name} has a second fence for ${duplicate.file}. Merge the two, separated by @@.`,
     );
-  return { name, location, base, message: piece, edits };
+  return { name, location, base, message: messageText, edits };
 }
 
-/** The lines of a fence, parted at each `@@`. Each place has the line above it, which says where it is if it is empty. */
+/** Splits a fence at each `@@`. Each group starts with its delimiter line, which gives an empty hunk a location. */
 function splitHunks(head: SourceLine, lines: readonly SourceLine[]): SourceLine[][] {
   const hunks = [[head]];
   for (const line of lines) {
@@ -130,54 +135,55 @@ function splitHunks(head: SourceLine, lines: readonly SourceLine[]): SourceLine[
   return hunks;
 }
 
-function parseHunk([above, ...lines]: readonly SourceLine[]): PatchHunk {
+function parseHunk([delimiter, ...lines]: readonly SourceLine[]): PatchHunk {
   mapCollectingErrors(lines, ({ location, text }) => {
     if (!/^([-+ ]|$)/.test(text))
       throw createAuthoringError(
         location,
-        `"${text}" is no line of an edit: begin it with "-", with "+", or with a blank.`,
+        `Invalid diff line "${text}": expected it to start with "-", "+" or a space.`,
       );
   });
-  const side = (sign: string) =>
+  const linesWithout = (sign: string) =>
     lines
       .filter(({ text }) => text.charAt(0) !== sign)
       .map(({ location, text }) => ({ location, text: text.slice(1) }));
-  const [before, after] = [side("+"), side("-").map(({ text }) => text)];
-  const location = lines[0]?.location ?? above?.location ?? "";
+  const [before, after] = [linesWithout("+"), linesWithout("-").map(({ text }) => text)];
+  const location = lines[0]?.location ?? delimiter?.location ?? "";
   if (before.map(({ text }) => text).join("\n") === after.join("\n"))
     throw createAuthoringError(
       location,
-      "This edit changes nothing: begin the wrong lines with +, and the lines that they replace with -.",
+      "This hunk changes nothing. Start added lines with + and removed lines with -.",
     );
   return { location, before, after };
 }
 
-/** The text of a file with its changes made. Each place must be found once in the text as it was. `path` is for complaints. */
+/**
+ * Applies a patch and returns the new text. `path` is used only in error messages.
+ *
+ * @throws AuthoringError unless each hunk matches exactly one place in the original text.
+ */
 export function applyPatch(text: string, { hunks }: FilePatch, path: string): string {
-  // With the empty line behind the last line end: an edit may take that along.
+  // Unlike splitLines, this keeps the empty string after the final newline, which a hunk may include as context.
   const lines = text.split(/\r?\n/);
   const added = hunks.filter(({ before }) => before.length === 0).flatMap(({ after }) => after);
   const found = mapCollectingErrors(
     hunks.filter(({ before }) => before.length > 0),
     ({ location, before, after }) => {
       const from = locateHunk(lines, before, path);
-      return { at: location, from, to: from + before.length, after };
+      return { location, from, to: from + before.length, after };
     },
   ).sort((a, b) => b.from - a.from);
   for (const [i, { from, to, after }] of found.entries()) {
     const next = found[i - 1];
     if (next && to > next.from)
-      throw createAuthoringError(
-        next.at,
-        `This edit and another one change the same lines of ${path}: join the two.`,
-      );
+      throw createAuthoringError(next.location, `This hunk overlaps another one in ${path}. Merge the two.`);
     lines.splice(from, to - from, ...after);
   }
   if (lines.at(-1) === "") lines.pop();
   return [...lines, ...added, ""].join("\n");
 }
 
-/** Without their ends, whichever the editor writes. */
+/** Splits text into lines at LF or CRLF, ignoring a final newline. */
 export function splitLines(text: string): string[] {
   return text.replace(/\r?\n$/, "").split(/\r?\n/);
 }
@@ -190,23 +196,23 @@ function locateHunk(lines: readonly string[], before: readonly SourceLine[], pat
   const numbers = [from, ...others].map((line) => line + 1).join(", ");
   throw createAuthoringError(
     before[0]?.location ?? "",
-    `These lines stand in ${path} more than once, at ${numbers}: add a line from above or below them.`,
+    `This hunk matches ${path} more than once, at lines ${numbers}. Add a line of context.`,
   );
 }
 
-/** Where a block of lines begins, as often as it is there. */
+/** Returns the start index of every occurrence of `block` in `lines`. */
 export function findBlock(lines: readonly string[], block: readonly string[]): number[] {
   return lines.flatMap((_, i) => (block.every((line, j) => lines[i + j] === line) ? [i] : []));
 }
 
-/** For an author who has changed a solution: the first missing line, and the line that may have taken its place. */
+/** Explains why a hunk no longer matches, naming the first missing line and its most likely replacement. */
 function diagnoseMismatch(lines: readonly string[], before: readonly SourceLine[], path: string): Error {
   const scoreAt = (start: number) =>
     before.reduce((sum, { text }, j) => sum + diceSimilarity(lines[start + j] ?? "", text), 0);
   const start = indexOfMax(lines.map((_, i) => scoreAt(i)));
   const missing = before.find(({ text }) => !lines.includes(text));
   if (missing === undefined) {
-    const hunks = before.map(({ text }, j) => {
+    const lineNumbers = before.map(({ text }, j) => {
       const distances = lines.map((line, i) =>
         line === text ? Math.abs(i - start - j) : Number.POSITIVE_INFINITY,
       );
@@ -214,14 +220,17 @@ function diagnoseMismatch(lines: readonly string[], before: readonly SourceLine[
     });
     return createAuthoringError(
       before[0]?.location ?? "",
-      `${path} has these lines, but not one right after the other: see ${hunks.join(", ")} there.`,
+      `${path} has these lines, but they aren't consecutive. See lines ${lineNumbers.join(", ")}.`,
     );
   }
-  // Of two lines that are as like it, the one among its old neighbors.
+  // Among similar lines, prefer the one where the rest of the hunk suggests it should be.
   const expected = start + before.indexOf(missing);
   const scores = lines.map((line, i) => diceSimilarity(line, missing.text) + (i === expected ? 0.2 : 0));
-  const now = indexOfMax(scores);
-  const guess = (scores[now] ?? 0) < 0.5 ? "" : ` Is it now line ${now + 1}, \`${lines[now]?.trim()}\`?`;
+  const bestIndex = indexOfMax(scores);
+  const guess =
+    (scores[bestIndex] ?? 0) < 0.5
+      ? ""
+      : ` Is it now line ${bestIndex + 1}, \`${lines[bestIndex]?.trim()}\`?`;
   return createAuthoringError(missing.location, `${path} has no line \`${missing.text.trim()}\`.${guess}`);
 }
 

@@ -20,50 +20,53 @@ beforeEach(() => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-test("every wrong answer of the course finds the lines that it changes", () => {
-  // All complaints at once: one changed line of a solution may be needed by many.
-  const answers = mapCollectingErrors(listChapters(projectRoot), (slug) =>
+test("every patch in the course applies cleanly", () => {
+  // Collect all errors, because one changed line in a solution can break many patches.
+  const variants = mapCollectingErrors(listChapters(projectRoot), (slug) =>
     listVariants(projectRoot, slug),
   ).flat();
-  mapCollectingErrors(answers, ({ slug, name }) => buildVariantOverlay(projectRoot, slug, name));
+  mapCollectingErrors(variants, ({ slug, name }) => buildVariantOverlay(projectRoot, slug, name));
 });
 
-test("a name belongs to one mistake of a chapter", () => {
+test("variant names must be unique within a chapter", () => {
   writeFileSync(join(folder, "1-add.md"), `${section("one")}\n${section("one")}`);
   writeFileSync(join(folder, "2-count.md"), section("one"));
   expect(() => listVariants(root, slug)).toThrow(
-    /1-add\.md:8.*2-count\.md:1: one is already an answer of this chapter, at .*1-add\.md:1/s,
+    /1-add\.md:8.*2-count\.md:1: one is already defined at .*1-add\.md:1/s,
   );
 });
 
-test.each(["9-later.md", "1-sum.md", "add.md"])("%s belongs to no part", (file) => {
+test.each(["9-later.md", "1-sum.md", "add.md"])("rejects %s, which matches no suite", (file) => {
   writeFileSync(join(folder, file), section("one"));
   expect(() => listVariants(root, slug)).toThrow(
-    `${file}: No suite has this name: call the file 1-add.md, 2-count.md, 3-realms.md.`,
+    `${file}: No suite has this name. Rename the file to one of 1-add.md, 2-count.md, 3-realms.md.`,
   );
 });
 
 test.each([
-  [section("one", "sum.ts"), "1-add.md:3: The solution has no sum.ts: it has add.ts, counter.ts, index.ts."],
-  [section("one on right/nobody"), "1-add.md:1: 90-counter has no right answer right/nobody."],
-])("what an answer changes must be there", (text, sentence) => {
+  [
+    section("one", "sum.ts"),
+    "1-add.md:3: The solution has no sum.ts. Its files are add.ts, counter.ts, index.ts.",
+  ],
+  [section("one on right/nobody"), "1-add.md:1: 90-counter has no alternative solution right/nobody."],
+])("rejects a patch whose file or base doesn't exist", (text, message) => {
   writeFileSync(join(folder, "1-add.md"), text);
-  expect(() => buildVariantOverlay(root, slug, "one")).toThrow(sentence);
+  expect(() => buildVariantOverlay(root, slug, "one")).toThrow(message);
 });
 
-test("when a line of the solution changes, all edits that need it are named", () => {
+test("reports every patch that a changed line of the solution breaks", () => {
   const path = join(root, "solutions", slug, "add.ts");
   writeFileSync(path, readFileSync(path, "utf8").replace("a + b", "b + a"));
-  const tryAll = () =>
+  const buildAll = () =>
     mapCollectingErrors(listVariants(root, slug), ({ name }) => buildVariantOverlay(root, slug, name));
-  expect(tryAll).toThrow(
+  expect(buildAll).toThrow(
     /1-add\.md:6,\n.*1-add\.md:13: .*add\.ts has no line `return a \+ b;`\. Is it now line 2, `return b \+ a;`\?$/,
   );
 });
 
-test("a right design with code in its index is refused, because the solution would be graded in its place", () => {
-  const design = join(folder, "../right/other");
-  mkdirSync(design, { recursive: true });
-  writeFileSync(join(design, "index.ts"), "export const add = () => 0;");
+test("rejects an alternative solution with code in index.ts, which the grader would ignore", () => {
+  const alternative = join(folder, "../right/other");
+  mkdirSync(alternative, { recursive: true });
+  writeFileSync(join(alternative, "index.ts"), "export const add = () => 0;");
   expect(() => listVariants(root, slug)).toThrow("other/index.ts: The grader never runs this file");
 });

@@ -3,34 +3,34 @@ import { basename, join } from "node:path";
 import { getChildren, parse } from "../compiler/ast.ts";
 import { displayPath, findFile, isFolder, listOverlayFiles, type Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
-import { solutionPath, statePath, suitePath } from "../course/paths.ts";
+import { folders, solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 import { applyPatch, parsePatches, type VariantPatch } from "./patch.ts";
 
-/** A solution that is wrong in one way, or right in a second way. */
+/** A variation on the reference solution that tests the suites: a wrong answer or an alternative solution. */
 export interface Variant {
   readonly kind: "wrong" | "right";
   readonly slug: string;
   readonly name: string;
-  /** For a wrong answer: the part that it must lose, and a piece of the message that it must get. */
+  /** For a wrong answer, the part that it must fail and a substring of the expected failure message. */
   readonly expect?: { readonly part: string; readonly message: string };
 }
 
-/** A chapter's wrong and right answers, in order of their names. */
+/** Lists a chapter's wrong answers and then its alternative solutions, each sorted by name. */
 export function listVariants(root: string, slug: string): Variant[] {
-  const changed = readChapterPatches(root, slug).map(({ part, name, message }): Variant => {
+  const patched = readChapterPatches(root, slug).map(({ part, name, message }): Variant => {
     return part === undefined
       ? { kind: "right", slug, name }
       : { kind: "wrong", slug, name, expect: { part, message } };
   });
   const folder = suitePath(root, slug, "right");
   const names = isFolder(folder) ? readdirSync(folder).filter((name) => isFolder(join(folder, name))) : [];
-  return [...changed, ...names.map((name) => readAlternativeSolution(root, slug, name))].sort(
+  return [...patched, ...names.map((name) => readAlternativeSolution(root, slug, name))].sort(
     (a, b) => Number(a.kind === "right") - Number(b.kind === "right") || (a.name < b.name ? -1 : 1),
   );
 }
 
-/** A change of the solution. If it makes the solution wrong, it has the part that must notice. */
+/** A patch and, if it is a wrong answer, the ID of the part that must catch it. */
 type ChapterPatch = VariantPatch & { readonly part?: string };
 
 function readChapterPatches(root: string, slug: string): ChapterPatch[] {
@@ -40,60 +40,60 @@ function readChapterPatches(root: string, slug: string): ChapterPatch[] {
   const suites = paths.length > 0 ? listSuiteNames(root, slug) : [];
   const found = mapCollectingErrors(paths, (path): ChapterPatch[] => {
     const part = findPartForFile(suites, slug, path);
-    return readPatchFile(path).map((change) => ({ ...change, part }));
+    return readPatchFile(path).map((patch) => ({ ...patch, part }));
   }).flat();
   const right = join(folder, "right", "changes.md");
   if (existsSync(right)) found.push(...readPatchFile(right));
-  const first = new Map<string, ChapterPatch>();
-  return mapCollectingErrors(found, (change) => {
-    const other = first.get(change.name);
+  const byName = new Map<string, ChapterPatch>();
+  return mapCollectingErrors(found, (patch) => {
+    const other = byName.get(patch.name);
     if (other)
       throw createAuthoringError(
-        change.location,
-        `${change.name} is already an answer of this chapter, at ${other.location}: choose another name.`,
+        patch.location,
+        `${patch.name} is already defined at ${other.location}. Choose another name.`,
       );
-    first.set(change.name, change);
-    return change;
+    byName.set(patch.name, patch);
+    return patch;
   });
 }
 
-/** A file has up to a hundred answers, and each of them asks for it. */
-const known = new Map<string, { readonly bytes: Buffer; readonly changes: readonly VariantPatch[] }>();
+/** Parsed patch files by path. A file holds up to a hundred variants, and building each one reads the file again. */
+const patchCache = new Map<string, { readonly bytes: Buffer; readonly patches: readonly VariantPatch[] }>();
 
 function readPatchFile(path: string): readonly VariantPatch[] {
   const bytes = readFileSync(path);
-  const before = known.get(path);
-  if (before?.bytes.equals(bytes)) return before.changes;
-  const changes = parsePatches(bytes.toString("utf8"), displayPath(path));
-  known.set(path, { bytes, changes });
-  return changes;
+  const cached = patchCache.get(path);
+  if (cached?.bytes.equals(bytes)) return cached.patches;
+  const patches = parsePatches(bytes.toString("utf8"), displayPath(path));
+  patchCache.set(path, { bytes, patches });
+  return patches;
 }
 
-/** The wrong answer of a part that changes the same lines in the same way, if there is one. */
+/** Finds an existing wrong answer of the part that makes exactly the same changes as `patch`. */
 export function findDuplicateVariant(
   root: string,
   slug: string,
   part: string,
-  own: VariantPatch,
+  patch: VariantPatch,
 ): VariantPatch | undefined {
-  const linesOf = ({ edits }: VariantPatch) =>
-    edits.map(({ file, hunks: places }) => [
+  const extractLines = ({ edits }: VariantPatch) =>
+    edits.map(({ file, hunks }) => [
       file,
-      places.map(({ before, after }) => [before.map(({ text }) => text), after]),
+      hunks.map(({ before, after }) => [before.map(({ text }) => text), after]),
     ]);
-  const wanted = JSON.stringify(linesOf(own));
+  const wanted = JSON.stringify(extractLines(patch));
   return readChapterPatches(root, slug).find(
-    (other) => other.part === part && JSON.stringify(linesOf(other)) === wanted,
+    (other) => other.part === part && JSON.stringify(extractLines(other)) === wanted,
   );
 }
 
-/** Wrong answers lie in a file that is called as the suite which must catch them. */
+/** Returns the part that a file of wrong answers belongs to. The file is named after the suite that must catch them. */
 function findPartForFile(suites: readonly string[], slug: string, path: string): string {
   const name = basename(path, ".md");
   if (suites.includes(name)) return `${slug.slice(0, 2)}.${Number.parseInt(name, 10)}`;
   throw createAuthoringError(
     displayPath(path),
-    `No suite has this name: call the file ${suites.join(".md, ")}.md.`,
+    `No suite has this name. Rename the file to one of ${suites.join(".md, ")}.md.`,
   );
 }
 
@@ -103,78 +103,83 @@ function listSuiteNames(root: string, slug: string): string[] {
   );
 }
 
-/** Where the wrong answers of a part are, or will be. */
+/** Returns the path of the file for a part's wrong answers, which may not exist yet. */
 export function getWrongAnswersPath(root: string, slug: string, part: string): string {
   const name = listSuiteNames(root, slug).find((suite) => suite.startsWith(`${part.slice(3)}-`));
   if (name === undefined)
     throw new UsageError(
-      `Part ${part} has no suite: write grader/suites/${slug}/${part.slice(3)}-name.test.ts.`,
+      `Part ${part} has no suite. Create ${folders.suites}/${slug}/${part.slice(3)}-name.test.ts.`,
     );
   return suitePath(root, slug, "wrong", `${name}.md`);
 }
 
 function readAlternativeSolution(root: string, slug: string, name: string): Variant {
   const folder = suitePath(root, slug, "right", name);
-  const known = listOverlayFiles([solutionPath(root, slug)]);
-  const own = listOverlayFiles([folder]);
-  const text = own.map((file) => readFileSync(join(folder, file), "utf8")).join("");
-  // Another design may need another file; one that nothing asks for is a slip of the pen.
-  const strange = own.find((file) => !known.includes(file) && !text.includes(`"./${file}"`));
-  if (strange)
-    throw new UsageError(`right/${name} of ${slug} has ${strange}, and the solution has no such file.`);
+  const solutionFiles = listOverlayFiles([solutionPath(root, slug)]);
+  const variantFiles = listOverlayFiles([folder]);
+  const text = variantFiles.map((file) => readFileSync(join(folder, file), "utf8")).join("");
+  // An alternative solution may add files, but one that nothing imports is probably a misspelled name.
+  const unused = variantFiles.find((file) => !solutionFiles.includes(file) && !text.includes(`"./${file}"`));
+  if (unused)
+    throw new UsageError(
+      `right/${name} of ${slug} has ${unused}, which isn't in the solution and is never imported.`,
+    );
   const index = join(folder, "index.ts");
-  if (own.includes("index.ts") && !hasOnlyReExports(readFileSync(index, "utf8")))
+  if (variantFiles.includes("index.ts") && !hasOnlyReExports(readFileSync(index, "utf8")))
     throw createAuthoringError(
       displayPath(index),
-      "The grader never runs this file: move its code to another file, and export it from there.",
+      "The grader never runs this file. Move its code to another file and re-export it.",
     );
   return { kind: "right", slug, name };
 }
 
-/** Whether a text has nothing but lines such as `export { a } from "./a.ts"`. */
+/** Returns whether a module consists only of statements such as `export { a } from "./a.ts"`. */
 function hasOnlyReExports(text: string): boolean {
   return getChildren(parse(text), "body").every(
     ({ type, source }) => type === "ExportNamedDeclaration" && source,
   );
 }
 
-/** An answer as a few changed files over the solution. If it is written as a change, these are made in `.workbook/variants`. */
+/**
+ * Returns the overlay of a variant: its own files on top of the solution. For a variant that is written as a patch,
+ * this first writes the patched files to `.workbook/variants`.
+ */
 export function buildVariantOverlay(root: string, slug: string, name: string): Overlay {
-  const design = suitePath(root, slug, "right", name);
-  if (isFolder(design)) return [design, solutionPath(root, slug)];
-  const change = readChapterPatches(root, slug).find((one) => one.name === name);
-  if (!change) throw new UsageError(`${slug} has no answer ${name}.`);
-  return buildPatchOverlay(root, slug, change);
+  const folder = suitePath(root, slug, "right", name);
+  if (isFolder(folder)) return [folder, solutionPath(root, slug)];
+  const patch = readChapterPatches(root, slug).find((candidate) => candidate.name === name);
+  if (!patch) throw new UsageError(`${slug} has no variant named ${name}.`);
+  return buildPatchOverlay(root, slug, patch);
 }
 
-function buildPatchOverlay(root: string, slug: string, change: VariantPatch): Overlay {
-  const { name } = change;
+function buildPatchOverlay(root: string, slug: string, patch: VariantPatch): Overlay {
+  const { name } = patch;
   const solution = solutionPath(root, slug);
-  const base = change.base === undefined ? [solution] : [suitePath(root, slug, change.base), solution];
+  const base = patch.base === undefined ? [solution] : [suitePath(root, slug, patch.base), solution];
   if (!base.every(isFolder))
-    throw createAuthoringError(change.location, `${slug} has no right answer ${change.base}.`);
+    throw createAuthoringError(patch.location, `${slug} has no alternative solution ${patch.base}.`);
   const folder = statePath(root, "variants", slug, name);
   mkdirSync(folder, { recursive: true });
-  const files = change.edits.map(({ file }) => file);
+  const files = patch.edits.map(({ file }) => file);
   for (const file of readdirSync(folder))
     if (file.endsWith(".ts") && !files.includes(file)) rmSync(join(folder, file), { force: true });
-  mapCollectingErrors(change.edits, (edit) => {
+  mapCollectingErrors(patch.edits, (edit) => {
     const from = findFile(base, edit.file);
     if (from === undefined)
       throw createAuthoringError(
         edit.location,
-        `The solution has no ${edit.file}: it has ${listOverlayFiles(base).join(", ")}.`,
+        `The solution has no ${edit.file}. Its files are ${listOverlayFiles(base).join(", ")}.`,
       );
     const text = applyPatch(readFileSync(from, "utf8"), edit, displayPath(from));
     const to = join(folder, edit.file);
-    // Others may be reading it.
+    // Another process may be reading the file, so replace it atomically and only if it changed.
     if (!existsSync(to) || readFileSync(to, "utf8") !== text) writeAtomically(to, text);
   });
   return [folder, ...base];
 }
 
 function writeAtomically(path: string, text: string): void {
-  const draft = `${path}.${process.pid}`;
-  writeFileSync(draft, text);
-  renameSync(draft, path);
+  const tempPath = `${path}.${process.pid}`;
+  writeFileSync(tempPath, text);
+  renameSync(tempPath, path);
 }
