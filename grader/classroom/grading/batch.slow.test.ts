@@ -10,53 +10,56 @@ import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
 import { computeGradingVersion } from "./batch.ts";
 import { gradeSubmission, prepareScratchFolder } from "./grade-submission.ts";
 
-const lacks = checkSandboxSupport();
-if (lacks) console.log(`Grading a class was skipped: ${lacks}`);
+const sandboxProblem = checkSandboxSupport();
+if (sandboxProblem) console.log(`Skipping the class grading tests: ${sandboxProblem}`);
 const hasQueue =
   existsSync(join(projectRoot, "node_modules/bullmq")) &&
   spawnSync("redis-server", ["--version"]).status === 0;
-if (!hasQueue) console.log("Grading a class over a queue was skipped: it needs redis-server and BullMQ.");
+if (!hasQueue) console.log("Skipping the queue test: it needs redis-server and BullMQ.");
 
-test("machines with the same course agree on its version, whatever they are grading", () => {
+test("the grading version depends on the seed, but not on temporary files", () => {
   const root = join(projectRoot, "grader/runner/fixture");
-  const exam = { chapters: ["90-counter"], seed: 1, runs: 1 };
-  const before = computeGradingVersion(root, exam);
+  const config = { chapters: ["90-counter"], seed: 1, runs: 1 };
+  const before = computeGradingVersion(root, config);
   mkdirSync(join(root, ".workbook"), { recursive: true });
   const folder = mkdtempSync(join(root, ".workbook/version-"));
   writeFileSync(join(folder, "add.ts"), "");
-  expect(computeGradingVersion(root, exam)).toBe(before);
-  expect(computeGradingVersion(root, { ...exam, seed: 2 })).not.toBe(before);
+  expect(computeGradingVersion(root, config)).toBe(before);
+  expect(computeGradingVersion(root, { ...config, seed: 2 })).not.toBe(before);
   rmSync(folder, { recursive: true });
 });
 
-test("a chapter that was left as it was handed out is graded once for all, unless the machine got in the way", async () => {
+test("unmodified stubs are graded once per class, unless that verdict is abnormal", async () => {
   const root = join(projectRoot, "grader/runner/fixture");
-  const exam = { chapters: ["90-counter"], seed: 1, runs: 1 };
+  const config = { chapters: ["90-counter"], seed: 1, runs: 1 };
   const stubs = Object.entries(readPristineStubs(root, "90-counter"));
-  const withEnd = (end: string) => ({
-    files: new Map(stubs.map(([file, stub]) => [`90-counter/${file}`, stub + end])),
+  const stubsWithSuffix = (suffix: string) => ({
+    files: new Map(stubs.map(([file, stub]) => [`90-counter/${file}`, stub + suffix])),
   });
-  const [handedOut, touched] = [withEnd(""), withEnd("\n")];
-  const grades = vi.spyOn(Grader.prototype, "grade");
+  const [unmodified, modified] = [stubsWithSuffix(""), stubsWithSuffix("\n")];
+  const gradeSpy = vi.spyOn(Grader.prototype, "grade");
   prepareScratchFolder(root);
 
-  const own = await gradeSubmission(root, exam, touched, undefined);
-  expect(own.report?.points).toBe(0);
-  for (const submission of [handedOut, { files: new Map() }, handedOut])
-    expect(await gradeSubmission(root, exam, submission, undefined)).toEqual(own);
-  expect(grades).toHaveBeenCalledTimes(2);
+  const expected = await gradeSubmission(root, config, modified, undefined);
+  expect(expected.report?.points).toBe(0);
+  for (const submission of [unmodified, { files: new Map() }, unmodified])
+    expect(await gradeSubmission(root, config, submission, undefined)).toEqual(expected);
+  expect(gradeSpy).toHaveBeenCalledTimes(2);
 
-  const verdict = await grades.mock.results[1]?.value;
-  const late = { ...verdict, parts: verdict.parts.map((part: object) => ({ ...part, status: "failed" })) };
-  grades.mockResolvedValueOnce(late);
-  const other = { ...exam, seed: 2 };
-  expect(await gradeSubmission(root, other, handedOut, undefined)).toEqual(
-    await gradeSubmission(root, other, touched, undefined),
+  const verdict = await gradeSpy.mock.results[1]?.value;
+  const timedOut = {
+    ...verdict,
+    parts: verdict.parts.map((part: object) => ({ ...part, status: "failed" })),
+  };
+  gradeSpy.mockResolvedValueOnce(timedOut);
+  const other = { ...config, seed: 2 };
+  expect(await gradeSubmission(root, other, unmodified, undefined)).toEqual(
+    await gradeSubmission(root, other, modified, undefined),
   );
-  expect(grades).toHaveBeenCalledTimes(5);
+  expect(gradeSpy).toHaveBeenCalledTimes(5);
 });
 
-test("files that a learner has added count in a class, because they count at home", async () => {
+test("helper files that a learner added are graded along with the exercise files", async () => {
   const root = join(projectRoot, "grader/runner/fixture");
   const solution = readFileSync(join(root, "solutions/90-counter/add.ts"), "utf8");
   const files = new Map([
@@ -73,14 +76,14 @@ test("files that a learner has added count in a class, because they count at hom
   expect(report?.chapters[0]?.parts[0]?.status).toBe("passed");
 });
 
-test.skipIf(lacks !== undefined)(
-  "a grader that is killed again and again loses nothing and does nothing twice",
+test.skipIf(sandboxProblem !== undefined)(
+  "a grader that is killed repeatedly neither loses nor repeats a result",
   async () => {
     expect(await withKills(4, 3)).toMatchObject({ wronged: [], redone: [] });
   },
 );
 
-test.skipIf(lacks !== undefined || !hasQueue)(
+test.skipIf(sandboxProblem !== undefined || !hasQueue)(
   "if one of two machines is killed, the other one finishes the class",
   async () => {
     expect(await withQueue(4)).toMatchObject({ wronged: [], redone: [] });

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { exercisePath, projectRoot, suitePath } from "../../course/paths.ts";
+import { exercisePath, folders, projectRoot, suitePath } from "../../course/paths.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import {
   type GradingConfig,
@@ -11,90 +11,107 @@ import {
 import { type ClassSubmission, listSubmissions, readSubmission } from "./intake.ts";
 import { ResultStore, type SubmissionRecord, sha256Hex } from "./result-store.ts";
 
+/** Options for {@link gradeClass}. */
 export interface BatchOptions {
+  /** The root of the course whose suites do the grading. */
   readonly root: string;
-  /** The folder with the submissions. */
+  /** The folder that contains one folder or zip archive per learner. */
   readonly submissionsFolder: string;
+  /** The folder that receives the results. */
   readonly out: string;
   readonly config: GradingConfig;
-  /** How many submissions are given to `grade` at the same time. */
+  /** The maximum number of concurrent calls to `grade`. */
   readonly jobs: number;
-  /** Of `count` graders this is number `index`, from 1 on. */
+  /** Restricts the batch to one of `count` shards of the class. `index` starts at 1. */
   readonly shard: { readonly index: number; readonly count: number };
   readonly grade: GradeFunction;
-  onDone(record: SubmissionRecord, done: number, all: number): void;
+  /** Reports progress after each submission, including those whose stored result was reused. */
+  onDone(record: SubmissionRecord, done: number, total: number): void;
 }
 
-/** Has a submission graded, here or elsewhere, and hands the result to `keep`. Once `keep` has returned, the result is safe. */
+/**
+ * Grades one submission, locally or on another machine, and passes the result to `save`. The result is on disk once
+ * `save` returns. `key` is the submission's cache key ({@link SubmissionRecord.key}).
+ */
 export type GradeFunction = (
   submission: ClassSubmission,
   key: string,
-  keep: (result: GradingResult) => void,
+  save: (result: GradingResult) => void,
 ) => Promise<void>;
 
-/** Grades a class, except for what is graded already. Gives back all results that there are. */
+/** Grades every submission that has no up-to-date result in `out`, and returns all the results stored there. */
 export async function gradeClass(options: BatchOptions): Promise<SubmissionRecord[]> {
-  const { root, submissionsFolder: from, config: exam, jobs, shard, grade } = options;
-  const records = new ResultStore(options.out);
-  const version = computeGradingVersion(root, exam);
-  const mine = listSubmissions(from).filter(
+  const { root, submissionsFolder, config, jobs, shard, grade } = options;
+  const store = new ResultStore(options.out);
+  const version = computeGradingVersion(root, config);
+  const entries = listSubmissions(submissionsFolder).filter(
     (name) => Number.parseInt(sha256Hex(name).slice(0, 8), 16) % shard.count === shard.index - 1,
   );
-  const waiting = [...mine];
+  // All jobs pull from one generator, so only one archive is in memory at a time.
+  const submissions = (async function* () {
+    for (const entry of entries) yield await readSubmission(root, submissionsFolder, entry, config.chapters);
+  })();
   let done = 0;
-  const serve = async () => {
-    for (let entry = waiting.shift(); entry !== undefined; entry = waiting.shift()) {
-      const submission = readSubmission(root, from, entry, exam.chapters);
-      const { name, id, rejection: refusal, files, commitTimes: committed } = submission;
-      const key = sha256Hex(JSON.stringify([version, refusal, committed, ...files]));
-      const finish = (record: SubmissionRecord) => options.onDone(record, ++done, mine.length);
-      const keep = (result: GradingResult) => {
-        const record = { name, id, key, committed, ...result };
-        records.save(record);
+  const runJob = async () => {
+    for await (const submission of submissions) {
+      const { name, id, rejection, files, commitTimes } = submission;
+      const key = sha256Hex(JSON.stringify([version, rejection, commitTimes, ...files]));
+      const finish = (record: SubmissionRecord) => options.onDone(record, ++done, entries.length);
+      const save = (result: GradingResult) => {
+        const record = { name, id, key, commitTimes, ...result };
+        store.save(record);
         finish(record);
       };
-      const known = records.find(id, key);
-      if (known) finish(known);
-      else if (refusal !== undefined) keep({ ungradedReason: refusal });
-      else await grade(submission, key, keep);
+      const stored = store.find(id, key);
+      if (stored) finish(stored);
+      else if (rejection !== undefined) save({ ungradedReason: rejection });
+      else await grade(submission, key, save);
     }
   };
-  await Promise.all(Array.from({ length: jobs }, serve));
-  return records.readAll();
+  await Promise.all(Array.from({ length: jobs }, runJob));
+  return store.readAll();
 }
 
-/** Grades on this machine. */
+/** Returns a {@link GradeFunction} that grades on this machine, and skips submissions that keep crashing the grader. */
 export function createLocalGrader(
   root: string,
-  exam: GradingConfig,
+  config: GradingConfig,
   out: string,
-  launch: SandboxCommand | undefined,
+  sandbox: SandboxCommand | undefined,
 ): GradeFunction {
   prepareScratchFolder(root);
-  const records = new ResultStore(out);
-  return async (submission, key, keep) => {
-    if (records.beginAttempt(submission.id, key)) keep(await gradeSubmission(root, exam, submission, launch));
-    else keep({ ungradedReason: "The grader itself was ended three times while it graded this." });
+  const store = new ResultStore(out);
+  return async (submission, key, save) => {
+    if (store.beginAttempt(submission.id, key))
+      save(await gradeSubmission(root, config, submission, sandbox));
+    else save({ ungradedReason: "The grader was terminated three times while grading this submission." });
   };
 }
 
-/** All that a result depends on besides the submission, wherever the project lies: if it changes, the class is graded again. */
-export function computeGradingVersion(root: string, exam: GradingConfig): string {
-  const machinery = ["lib", "grader"].map((top) =>
-    sourcesIn(join(projectRoot, top), (path) => !/^\d\d-/.test(path)),
-  );
-  const own = exam.chapters.flatMap((slug) => [
-    sourcesIn(suitePath(root, slug)),
+/**
+ * Hashes everything besides the submission that can affect a result: `lib/`, the grader, the graded chapters' suites
+ * and protocols, and the seed. The hash doesn't depend on where the project is checked out.
+ */
+export function computeGradingVersion(root: string, config: GradingConfig): string {
+  const shared = [
+    hashSources(join(projectRoot, folders.lib)),
+    // Editing the suite of a chapter that isn't being graded must not trigger a regrade.
+    hashSources(join(projectRoot, folders.grader), (path) => !/^suites[\\/]/.test(path)),
+  ];
+  const perChapter = config.chapters.flatMap((slug) => [
+    hashSources(suitePath(root, slug)),
     readFileSync(exercisePath(root, slug, "protocol.ts"), "utf8"),
   ]);
-  return sha256Hex(JSON.stringify([machinery, own, exam.chapters, exam.seed, exam.runs]));
+  return sha256Hex(JSON.stringify([shared, perChapter, config.chapters, config.seed, config.runs]));
 }
 
-function sourcesIn(folder: string, counts: (path: string) => boolean = () => true): string {
+function hashSources(folder: string, isIncluded: (path: string) => boolean = () => true): string {
   const paths = readdirSync(folder, { recursive: true, encoding: "utf8" });
-  // What graders write while they work, in the folders of our tests, too, is no source.
+  // Test fixtures have state folders of their own, which fill with temporary files during grading.
   const sources = paths
-    .filter((path) => /\.(ts|mjs|cjs|sealed)$/.test(path) && !path.includes(".workbook") && counts(path))
+    .filter(
+      (path) => /\.(ts|mjs|cjs|sealed)$/.test(path) && !path.includes(folders.state) && isIncluded(path),
+    )
     .sort();
   return sha256Hex(sources.map((path) => `${path}\0${readFileSync(join(folder, path), "utf8")}\0`).join(""));
 }

@@ -6,10 +6,10 @@ import { renderLearnerPage } from "./pages.ts";
 import type { AdjustedRecord } from "./policy.ts";
 import { renderSummaryPage } from "./summary.ts";
 
-const nasty = '=HYPERLINK("http://x")<script>\u001b[2J';
+const hostileText = '=HYPERLINK("http://x")<script>\u001b[2J';
 const graded: AdjustedRecord = {
   daysLate: {},
-  name: nasty,
+  name: hostileText,
   id: "x",
   key: "",
   report: {
@@ -35,7 +35,7 @@ const graded: AdjustedRecord = {
               {
                 name: "order does not matter",
                 status: "failed",
-                message: nasty,
+                message: hostileText,
                 replay: "90/add:7341000001",
               },
             ],
@@ -53,15 +53,15 @@ const ungraded: AdjustedRecord = {
   ungradedReason: "It is a link.",
 };
 
-test("no cell of a gradebook is a formula", () => {
-  for (const sign of ["=", "+", "-", "@", "\t", "\r"]) expect(escapeCsvCell(`${sign}1`)).toMatch(/^"?'/);
+test("gradebook cells are escaped so that none becomes a formula", () => {
+  for (const prefix of ["=", "+", "-", "@", "\t", "\r"]) expect(escapeCsvCell(`${prefix}1`)).toMatch(/^"?'/);
   expect(toGradebookCsv([graded, ungraded]).split("\r\n").slice(1, 3)).toEqual([
-    `"'${nasty.replaceAll('"', '""')}",4,4,graded`,
+    `"'${hostileText.replaceAll('"', '""')}",4,4,graded`,
     "bob,,,ungraded: It is a link.",
   ]);
 });
 
-test("what learners write stays text in every format, and no one learns the seed", () => {
+test("every format escapes learner-controlled text and omits the seed", () => {
   for (const text of [toJUnitXml([graded]), renderLearnerPage(graded), renderSummaryPage([graded], [])]) {
     expect(text).not.toContain("<script");
     expect(text).not.toContain("\u001b");
@@ -71,7 +71,7 @@ test("what learners write stays text in every format, and no one learns the seed
     expect(JSON.stringify(format(graded))).not.toContain("7341");
 });
 
-test("ungraded is no 0 and no pass", () => {
+test("an ungraded submission is reported as neither a zero nor a pass", () => {
   expect(toGradescopeResult(ungraded)).not.toHaveProperty("score");
   expect(toPrairieLearnResult(ungraded)).toMatchObject({ gradable: false });
   for (const format of [toCanvasCsv, toMoodleCsv]) expect(format([graded, ungraded])).not.toContain("bob");
@@ -79,7 +79,7 @@ test("ungraded is no 0 and no pass", () => {
   expect(renderLearnerPage(ungraded)).toContain("Not graded yet");
 });
 
-test("Canvas finds a learner by login, or by the number that its own archive has", () => {
+test("the Canvas export identifies a learner by login, or by the user ID in the file name", () => {
   const names = ["ada", "lovelaceada_12345_678_work", "lovelaceada_LATE_12345_678_work"];
   const rows = toCanvasCsv(names.map((name) => ({ ...graded, name }))).split("\r\n");
   expect(rows).toEqual([
@@ -92,13 +92,13 @@ test("Canvas finds a learner by login, or by the number that its own archive has
   ]);
 });
 
-test("Moodle gets the points of each chapter, and feedback beside them", () => {
+test("the Moodle export has a points column and a feedback column per chapter", () => {
   expect(toMoodleCsv([{ ...graded, name: "ada" }])).toBe(
     "username,90-counter,90-counter feedback\r\nada,4,90.1: 4 of 10\r\n",
   );
 });
 
-test("PrairieLearn gets a share of 1, and points for every part", () => {
+test("the PrairieLearn export has a fractional score and points for each part", () => {
   expect(toPrairieLearnResult(graded)).toMatchObject({
     gradable: true,
     score: 0.4,
@@ -107,20 +107,20 @@ test("PrairieLearn gets a share of 1, and points for every part", () => {
 });
 
 const [text, number] = [{ type: "string" }, { type: "number" }];
-const closed = { type: "object", additionalProperties: false };
+const strictObject = { type: "object", additionalProperties: false };
 const format = { enum: ["text", "html", "simple_format", "md", "ansi"] };
 const visibility = { enum: ["visible", "hidden", "after_due_date", "after_published"] };
 
-/** Of all fields that Gradescope's specification of results.json has, those that we write. */
-const gradescopeResult = {
-  ...closed,
+/** The subset of Gradescope's results.json specification that we use. */
+const gradescopeSchema = {
+  ...strictObject,
   anyOf: [{ required: ["score"] }, { required: ["tests"] }],
   properties: {
     ...{ score: number, output: text, output_format: format, stdout_visibility: visibility },
     tests: {
       type: "array",
       items: {
-        ...closed,
+        ...strictObject,
         properties: {
           ...{ score: number, max_score: number, status: { enum: ["passed", "failed"] } },
           ...{ name: text, number: text, output: text, output_format: format },
@@ -130,9 +130,9 @@ const gradescopeResult = {
   },
 };
 
-/** The same of PrairieLearn's. It shows points only if every test has both numbers. */
-const prairielearnResult = {
-  ...closed,
+/** The subset of PrairieLearn's specification that we use. It shows points only if every test has both point fields. */
+const prairieLearnSchema = {
+  ...strictObject,
   required: ["gradable"],
   anyOf: [
     { properties: { gradable: { const: true } }, required: ["score"] },
@@ -144,7 +144,7 @@ const prairielearnResult = {
     tests: {
       type: "array",
       items: {
-        ...closed,
+        ...strictObject,
         required: ["name", "points", "max_points"],
         properties: { name: text, points: number, max_points: number, output: text },
       },
@@ -153,10 +153,10 @@ const prairielearnResult = {
 };
 
 test.each([
-  ["Gradescope", toGradescopeResult, gradescopeResult],
-  ["PrairieLearn", toPrairieLearnResult, prairielearnResult],
-])("%s gets the fields that it documents", (_, write, schema) => {
+  ["Gradescope", toGradescopeResult, gradescopeSchema],
+  ["PrairieLearn", toPrairieLearnResult, prairieLearnSchema],
+])("the %s export matches the platform's documented schema", (_, convert, schema) => {
   const isValid = new Ajv({ strictTypes: false, strictRequired: false }).compile(schema);
   for (const record of [graded, ungraded, { ...graded, daysLate: { "90-counter": 2 } }])
-    expect(isValid(JSON.parse(JSON.stringify(write(record)))), JSON.stringify(isValid.errors)).toBe(true);
+    expect(isValid(JSON.parse(JSON.stringify(convert(record)))), JSON.stringify(isValid.errors)).toBe(true);
 });

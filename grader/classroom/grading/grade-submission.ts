@@ -12,118 +12,130 @@ import { WorkerPool } from "../../runner/worker-pool.ts";
 import type { ClassSubmission } from "./intake.ts";
 import type { SubmissionRecord } from "./result-store.ts";
 
-/** What every submission of a class is asked. */
+/** The settings that are shared by all submissions in a class. */
 export interface GradingConfig {
+  /** The slugs of the chapters to grade, such as "05-partitioning". */
   readonly chapters: readonly string[];
+  /** The base seed, from which the seed of each run is derived. */
   readonly seed: number;
+  /** The number of seeds that each fuzz test tries. */
   readonly runs: number;
 }
 
+/** The outcome of grading a submission: either a report, or the reason why there is none. */
 export type GradingResult = Pick<SubmissionRecord, "report" | "ungradedReason">;
 
-/** Where submissions lie while they are graded: in folders with the number of the grader's process, so that leftovers are known. */
-const workFolder = (root: string) => statePath(root, "class");
+/** Returns the folder that holds submissions during grading. Its subfolders are named after the grader's process ID. */
+const scratchFolder = (root: string) => statePath(root, "class");
 
-/** Makes room for submissions, and removes what graders that were killed have left there. */
+/** Creates the scratch folder, and removes any files that killed graders left in it. */
 export function prepareScratchFolder(root: string): void {
-  mkdirSync(workFolder(root), { recursive: true });
-  removeStaleRunFolders(workFolder(root));
+  mkdirSync(scratchFolder(root), { recursive: true });
+  removeStaleRunFolders(scratchFolder(root));
 }
 
-/** Grades one submission. Without `launch`, it runs beside the suites, as at a learner's home. */
+/**
+ * Grades one submission. Failures of the grader itself are returned as `ungradedReason` instead of being thrown.
+ *
+ * If `sandbox` is undefined, the submission runs without a sandbox, as it does under `npm run grade`.
+ */
 export async function gradeSubmission(
   root: string,
-  exam: GradingConfig,
+  config: GradingConfig,
   { files }: Pick<ClassSubmission, "files">,
-  launch: SandboxCommand | undefined,
+  sandbox: SandboxCommand | undefined,
 ): Promise<GradingResult> {
   try {
     const verdicts = new Map<string, ChapterVerdict>();
-    for (const chapter of exam.chapters) {
+    for (const chapter of config.chapters) {
       const verdict =
-        isUntouched(root, chapter, files) && (await verdictOnStubs(root, exam, chapter, launch));
+        isUnmodified(root, chapter, files) && (await gradeStubsOnce(root, config, chapter, sandbox));
       if (verdict) verdicts.set(chapter, verdict);
     }
-    const others = exam.chapters.filter((chapter) => !verdicts.has(chapter));
-    for (const verdict of await verdictsOn(root, { ...exam, chapters: others }, files, launch))
+    const remaining = config.chapters.filter((chapter) => !verdicts.has(chapter));
+    for (const verdict of await gradeChapters(root, { ...config, chapters: remaining }, files, sandbox))
       verdicts.set(verdict.rubric.chapter, verdict);
-    const inOrder = exam.chapters.map((chapter) => verdicts.get(chapter) as ChapterVerdict);
-    const fault = inOrder
+    const inOrder = config.chapters.map((chapter) => verdicts.get(chapter) as ChapterVerdict);
+    const graderError = inOrder
       .flatMap(({ parts }) => parts.flatMap(({ tests }) => tests))
       .find((test) => test.status === "error");
-    if (fault)
-      return { ungradedReason: `The grader could not judge "${fault.name}": ${fault.outcome.message}` };
-    return { report: buildReport(exam.seed, inOrder) };
+    if (graderError)
+      return {
+        ungradedReason: `The grader couldn't evaluate "${graderError.name}": ${graderError.outcome.message}`,
+      };
+    return { report: buildReport(config.seed, inOrder) };
   } catch (error) {
     return { ungradedReason: `The grader failed: ${(error as Error).message}` };
   }
 }
 
-/** Whether a submission leaves a chapter as it was handed out. */
-function isUntouched(root: string, chapter: string, files: ClassSubmission["files"]): boolean {
+/** Returns true if each of the chapter's exercise files is either missing or identical to its stub. */
+function isUnmodified(root: string, chapter: string, files: ClassSubmission["files"]): boolean {
   return Object.entries(readPristineStubs(root, chapter)).every(
     ([file, stub]) => (files.get(`${chapter}/${file}`) ?? stub) === stub,
   );
 }
 
-const onStubs = new Map<string, Promise<ChapterVerdict | undefined>>();
+const stubVerdicts = new Map<string, Promise<ChapterVerdict | undefined>>();
 
 /**
- * The verdict on a chapter as it was handed out, which most submissions have many of: graded once, in processes that no submission has
- * used. Undefined if something else went wrong than that nothing is written: a submission that keeps the machine busy may be the reason,
- * and others must not pay for that.
+ * Returns the verdict on a chapter's unmodified stubs. Most submissions leave several chapters untouched, so the
+ * verdict is computed once, in fresh workers, and cached.
+ *
+ * Returns undefined unless every part is "not started". Any other result could be a timeout caused by a submission
+ * that overloaded the machine, and must not be shared with the whole class.
  */
-function verdictOnStubs(
+function gradeStubsOnce(
   root: string,
-  exam: GradingConfig,
+  config: GradingConfig,
   chapter: string,
-  launch: SandboxCommand | undefined,
+  sandbox: SandboxCommand | undefined,
 ): Promise<ChapterVerdict | undefined> {
-  const key = JSON.stringify([root, chapter, exam.seed, exam.runs, launch]);
-  const known =
-    onStubs.get(key) ??
-    verdictsOn(root, { ...exam, chapters: [chapter] }, new Map(), launch).then(
+  const key = JSON.stringify([root, chapter, config.seed, config.runs, sandbox]);
+  const pending =
+    stubVerdicts.get(key) ??
+    gradeChapters(root, { ...config, chapters: [chapter] }, new Map(), sandbox).then(
       ([verdict]) => (verdict?.parts.every(({ status }) => status === "not-started") ? verdict : undefined),
       () => undefined,
     );
-  onStubs.set(key, known);
-  return known;
+  stubVerdicts.set(key, pending);
+  return pending;
 }
 
-/** Grades chapters one after another, in processes of their own: what a submission has done to them ends with them. */
-async function verdictsOn(
+/** Grades chapters sequentially in a new worker pool, so that one submission can't affect the next. */
+async function gradeChapters(
   root: string,
-  { chapters, seed, runs: seeds }: GradingConfig,
+  { chapters, seed, runs }: GradingConfig,
   files: ClassSubmission["files"],
-  launch: SandboxCommand | undefined,
+  sandbox: SandboxCommand | undefined,
 ): Promise<ChapterVerdict[]> {
   if (chapters.length === 0) return [];
-  const work = mkdtempSync(join(workFolder(root), `${process.pid}-`));
+  const scratch = mkdtempSync(join(scratchFolder(root), `${process.pid}-`));
   const grader = await Grader.open({
     root,
-    pool: await WorkerPool.open(root, launch ? { sandbox: launch } : {}),
+    pool: await WorkerPool.open(root, sandbox ? { sandbox } : {}),
   });
   try {
     const verdicts: ChapterVerdict[] = [];
     for (const chapter of chapters) {
-      const folder = exercisePath(work, chapter);
-      layOut(folder, files, readPristineStubs(root, chapter), chapter);
-      verdicts.push(await grader.grade({ chapter, overlay: [folder], seed, runs: seeds }));
+      const folder = exercisePath(scratch, chapter);
+      writeChapterFiles(folder, files, readPristineStubs(root, chapter), chapter);
+      verdicts.push(await grader.grade({ chapter, overlay: [folder], seed, runs }));
     }
-    // A learner knows the files by where they lie at home.
+    // Strip the scratch folder from messages, so that learners see the paths of their own repository.
     const text = JSON.stringify(verdicts).replaceAll(
-      JSON.stringify(`${displayPath(work)}/`).slice(1, -1),
+      JSON.stringify(`${displayPath(scratch)}/`).slice(1, -1),
       "",
     );
     return JSON.parse(text) as ChapterVerdict[];
   } finally {
     await grader.close();
-    rmSync(work, { recursive: true, force: true });
+    rmSync(scratch, { recursive: true, force: true });
   }
 }
 
-/** The stubs, and over them what was handed in. */
-function layOut(
+/** Writes a chapter's stubs to `folder`, then overwrites them with the submitted files. */
+function writeChapterFiles(
   folder: string,
   files: ReadonlyMap<string, string>,
   stubs: { readonly [file: string]: string },

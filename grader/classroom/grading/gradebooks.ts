@@ -1,18 +1,18 @@
 import type { AdjustedRecord } from "./policy.ts";
 
-/** A cell of a table that a spreadsheet must not take for a formula, whatever a learner calls a folder. */
+/** Escapes a CSV field. Learners control some values, so text that looks like a formula gets a leading apostrophe. */
 export function escapeCsvCell(text: string): string {
-  const harmless = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
-  return /[",\r\n]/.test(harmless) ? `"${harmless.replaceAll('"', '""')}"` : harmless;
+  const literal = /^[=+\-@\t\r]/.test(text) ? `'${text}` : text;
+  return /[",\r\n]/.test(literal) ? `"${literal.replaceAll('"', '""')}"` : literal;
 }
 
-function table(rows: readonly (readonly (string | number)[])[]): string {
+function toCsv(rows: readonly (readonly (string | number)[])[]): string {
   const lines = rows.map((row) => row.map((value) => escapeCsvCell(String(value))).join(","));
   return `${lines.join("\r\n")}\r\n`;
 }
 
-/** The chapters that any submission was graded on, and what full marks are worth. */
-function columnsOf(records: readonly AdjustedRecord[]): [chapter: string, maxPoints: number][] {
+/** Returns every chapter that appears in at least one report, along with its maximum points. */
+function listChapterColumns(records: readonly AdjustedRecord[]): [chapter: string, maxPoints: number][] {
   const chapters = new Map(
     records.flatMap(
       ({ report }) => report?.chapters.map(({ chapter, maxPoints }) => [chapter, maxPoints] as const) ?? [],
@@ -21,17 +21,17 @@ function columnsOf(records: readonly AdjustedRecord[]): [chapter: string, maxPoi
   return [...chapters].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-const pointsIn = ({ report }: AdjustedRecord, chapter: string) =>
-  report?.chapters.find((one) => one.chapter === chapter)?.points ?? "";
+const getChapterPoints = ({ report }: AdjustedRecord, chapter: string) =>
+  report?.chapters.find((entry) => entry.chapter === chapter)?.points ?? "";
 
-/** A row for each learner and a column for each chapter. A cell without marks is empty: "ungraded" is no 0. */
+/** Returns a CSV table with a row per learner and a column per chapter. Ungraded submissions get empty cells, not 0. */
 export function toGradebookCsv(records: readonly AdjustedRecord[]): string {
-  const columns = columnsOf(records);
-  return table([
-    ["Submission", ...columns.map(([name, most]) => `${name} (${most})`), "Total", "Status"],
+  const columns = listChapterColumns(records);
+  return toCsv([
+    ["Submission", ...columns.map(([name, maxPoints]) => `${name} (${maxPoints})`), "Total", "Status"],
     ...records.map((record) => [
       record.name,
-      ...columns.map(([chapter]) => pointsIn(record, chapter)),
+      ...columns.map(([chapter]) => getChapterPoints(record, chapter)),
       record.report?.points ?? "",
       record.report ? "graded" : `ungraded: ${record.ungradedReason}`,
     ]),
@@ -39,35 +39,41 @@ export function toGradebookCsv(records: readonly AdjustedRecord[]): string {
 }
 
 /**
- * What Canvas imports as a gradebook. It finds a learner by the number that its own archives of submissions have in their names, and otherwise
- * by the login. What is ungraded has no row, so that Canvas leaves the old grade as it is.
+ * Returns a CSV file for Canvas's gradebook import. A learner is identified by the user ID that Canvas puts in the
+ * names of downloaded submissions, or else by login. Ungraded submissions are omitted, so Canvas keeps their grades.
  */
 export function toCanvasCsv(records: readonly AdjustedRecord[]): string {
-  const columns = columnsOf(records);
-  return table([
+  const columns = listChapterColumns(records);
+  return toCsv([
     ["Student", "ID", "SIS User ID", "SIS Login ID", "Section", ...columns.map(([chapter]) => chapter)],
-    ["    Points Possible", "", "", "", "", ...columns.map(([, most]) => most)],
+    ["    Points Possible", "", "", "", "", ...columns.map(([, maxPoints]) => maxPoints)],
     ...records
       .filter(({ report }) => report)
       .map((record) => {
         const [, login = "", id] = /^([^_]+)_(?:LATE_)?(\d+)_\d+_/.exec(record.name) ?? [];
-        const known = id === undefined ? [record.name, "", "", record.name] : [login, id, "", ""];
-        return [...known, "", ...columns.map(([chapter]) => pointsIn(record, chapter))];
+        const identity = id === undefined ? [record.name, "", "", record.name] : [login, id, "", ""];
+        return [...identity, "", ...columns.map(([chapter]) => getChapterPoints(record, chapter))];
       }),
   ]);
 }
 
-/** What Moodle imports as grades. Each column of points has one with feedback, because Moodle takes feedback alone for a deleted grade. */
+/**
+ * Returns a CSV file for Moodle's grade import. Feedback is always paired with points, because Moodle treats feedback
+ * without points as a deleted grade.
+ */
 export function toMoodleCsv(records: readonly AdjustedRecord[]): string {
-  const columns = columnsOf(records);
-  return table([
+  const columns = listChapterColumns(records);
+  return toCsv([
     ["username", ...columns.flatMap(([chapter]) => [chapter, `${chapter} feedback`])],
     ...records.flatMap((record) =>
       record.report
         ? [
             [
               record.name,
-              ...columns.flatMap(([chapter]) => [pointsIn(record, chapter), partsIn(record, chapter)]),
+              ...columns.flatMap(([chapter]) => [
+                getChapterPoints(record, chapter),
+                formatPartScores(record, chapter),
+              ]),
             ],
           ]
         : [],
@@ -75,8 +81,8 @@ export function toMoodleCsv(records: readonly AdjustedRecord[]): string {
   ]);
 }
 
-/** "05.1: 9 of 9, 05.2: 3 of 10". */
-function partsIn({ report }: AdjustedRecord, chapter: string): string {
-  const parts = report?.chapters.find((one) => one.chapter === chapter)?.parts ?? [];
+/** Formats the scores of a chapter's parts, as in "05.1: 9 of 9, 05.2: 3 of 10". */
+function formatPartScores({ report }: AdjustedRecord, chapter: string): string {
+  const parts = report?.chapters.find((entry) => entry.chapter === chapter)?.parts ?? [];
   return parts.map(({ part, points, maxPoints }) => `${part}: ${points} of ${maxPoints}`).join(", ");
 }

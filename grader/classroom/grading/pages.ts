@@ -1,9 +1,9 @@
 import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport } from "../../report/json.ts";
-import { describeLatePenalties } from "./export-formats.ts";
 import type { AdjustedRecord } from "./policy.ts";
+import { describeLatePenalties } from "./export-formats.ts";
 
-/** By chapter and file. */
+/** The source text of the reference solutions that learners may see, by chapter slug and file name. */
 export interface ReleasedSolutions {
   readonly [chapter: string]: { readonly [file: string]: string };
 }
@@ -19,47 +19,50 @@ td.number, th.number { text-align: right; font-variant-numeric: tabular-nums }
 pre { white-space: pre-wrap; overflow-wrap: anywhere } summary { cursor: pointer }
 </style>`;
 
+/** Wraps lines of HTML in a self-contained document. The caller must escape `title` and `body`. */
 export function renderPage(title: string, body: readonly string[]): string {
-  // No script runs and nothing is fetched, whatever a learner's message holds.
-  const policy = `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`;
-  const head = `<meta charset="utf-8">${policy}<meta name="viewport" content="width=device-width"><title>${title}</title>`;
+  // Messages contain text from submissions, so forbid scripts and network requests as a second line of defense.
+  const csp = `<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">`;
+  const head = `<meta charset="utf-8">${csp}<meta name="viewport" content="width=device-width"><title>${title}</title>`;
   return `<!doctype html>\n<html lang="en"><head>${head}${style}</head><body>\n${body.join("\n")}\n</body></html>\n`;
 }
 
-/** What a learner is told of their own submission. `solutions` are the files of the chapters that are released. */
+/**
+ * Renders the feedback page for one learner, including the reference solution of any chapter that has been released.
+ */
 export function renderLearnerPage(record: AdjustedRecord, solutions: ReleasedSolutions = {}): string {
-  const { name, report, ungradedReason: why } = record;
+  const { name, report, ungradedReason } = record;
   const title = escapeHtml(name);
   if (!report)
     return renderPage(title, [
       `<h1>${title}</h1>`,
       "<p>Not graded yet.</p>",
-      `<p>${escapeHtml(why ?? "")}</p>`,
+      `<p>${escapeHtml(ungradedReason ?? "")}</p>`,
     ]);
   const chapters = report.chapters.flatMap(({ chapter, points, maxPoints, parts }) => [
     `<h2>${escapeHtml(chapter)}: ${points} of ${maxPoints} points</h2>`,
-    ...parts.map(partOfPage),
+    ...parts.map(renderPart),
     ...Object.entries(solutions[chapter] ?? {}).map(
       ([file, text]) =>
-        `<details><summary>Our ${escapeHtml(file)}</summary><pre>${escapeHtml(text)}</pre></details>`,
+        `<details><summary>Reference solution: ${escapeHtml(file)}</summary><pre>${escapeHtml(text)}</pre></details>`,
     ),
   ]);
   return renderPage(title, [
     `<h1>${title}</h1>`,
     `<p>${report.points} of ${report.maxPoints} points</p>`,
-    ...describeLatePenalties(record).map((sentence) => `<p>${escapeHtml(sentence)}</p>`),
+    ...describeLatePenalties(record).map((message) => `<p>${escapeHtml(message)}</p>`),
     ...chapters,
   ]);
 }
 
-function partOfPage({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
-  const lost = tests.filter((test) => test.status !== "passed");
+function renderPart({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
+  const failed = tests.filter((test) => test.status !== "passed");
   const head = `${part} ${escapeHtml(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
-  if (lost.length === 0) return `<p>✓ ${head}</p>`;
+  if (failed.length === 0) return `<p>✓ ${head}</p>`;
   if (status === "not-started") return `<p>○ ${head}, not started</p>`;
-  const items = lost.map(({ name, message, trace: story = [] }) => {
-    const told = story.length === 0 ? "" : `<pre>${escapeHtml(story.join("\n"))}</pre>`;
-    return `<li><strong>${escapeHtml(name)}</strong><br>${escapeHtml(message).replaceAll("\n", "<br>")}${told}</li>`;
+  const items = failed.map(({ name, message, trace = [] }) => {
+    const traceHtml = trace.length === 0 ? "" : `<pre>${escapeHtml(trace.join("\n"))}</pre>`;
+    return `<li><strong>${escapeHtml(name)}</strong><br>${escapeHtml(message).replaceAll("\n", "<br>")}${traceHtml}</li>`;
   });
   return `<details open><summary>✗ ${head}</summary><ul>${items.join("")}</ul></details>`;
 }

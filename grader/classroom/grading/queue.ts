@@ -11,12 +11,12 @@ import {
 } from "./grade-submission.ts";
 import { sha256Hex } from "./result-store.ts";
 
-/** What BullMQ brings, as far as we use it. */
-interface Library {
+/** The subset of BullMQ's API that we use. BullMQ is optional, so its own types may not be installed. */
+interface BullMq {
   readonly Queue: new (name: string, options: object) => Queue;
   readonly Worker: new (
     name: string,
-    work: (job: Job) => Promise<GradingResult>,
+    processJob: (job: Job) => Promise<GradingResult>,
     options: object,
   ) => Closable;
 }
@@ -28,32 +28,32 @@ interface Closable {
 
 interface Queue extends Closable {
   waitUntilReady(): Promise<unknown>;
-  add(name: string, task: Task, options: object): Promise<unknown>;
+  add(name: string, data: JobData, options: object): Promise<unknown>;
   getJob(id: string): Promise<Job | undefined>;
   getJobState(id: string): Promise<string>;
 }
 
 interface Job {
-  readonly data: Task;
+  readonly data: JobData;
   readonly returnvalue: GradingResult | null;
   readonly failedReason?: string;
   remove(): Promise<void>;
 }
 
-/** A submission on its way to another machine. */
-interface Task {
-  readonly exam: GradingConfig;
+/** The payload of a job: everything that another machine needs to grade one submission. */
+interface JobData {
+  readonly config: GradingConfig;
   readonly name: string;
   readonly files: readonly (readonly [file: string, text: string])[];
 }
 
 const packages = "bullmq@6.7.12 ioredis@5.11.1";
 
-/** Loads BullMQ, or says how to install it. */
-export async function loadBullMq(): Promise<Library> {
+/** Imports BullMQ. Throws a `UsageError` with installation instructions if it is missing. */
+export async function loadBullMq(): Promise<BullMq> {
   try {
     await import("ioredis" as string);
-    return (await import("bullmq" as string)) as Library;
+    return (await import("bullmq" as string)) as BullMq;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
     throw new UsageError(
@@ -63,76 +63,81 @@ export async function loadBullMq(): Promise<Library> {
 }
 
 /**
- * A helper renews its lock on a submission while it grades. If the lock is 10 s old, the helper is gone, and another one gets the submission:
- * 15 s after the end at the latest. A submission that has ended three helpers is given up.
+ * A worker renews its lock on a job while grading. The lock expires after 10 s and is checked every 5 s, so a dead
+ * worker's job is reassigned within 15 s. A job fails for good once three workers have died while holding it.
  */
-const locks = { lockDuration: 10_000, stalledInterval: 5_000, maxStalledCount: 2 };
+const lockOptions = { lockDuration: 10_000, stalledInterval: 5_000, maxStalledCount: 2 };
 
-/** How often we ask for each result. */
-const lookMs = 1000;
+/** The time between two checks of a pending job's state. */
+const pollIntervalMs = 1000;
 
-/** Only machines with the same course find each other, because others might give other marks. */
-const queueName = (root: string) =>
+/** Derives the queue's name from the course's version, so that machines with different suites never share jobs. */
+const getQueueName = (root: string) =>
   `workbook-${computeGradingVersion(root, { chapters: listChapters(root), seed: 0, runs: 0 }).slice(0, 16)}`;
 
-/** Commands wait for a Redis that is away for a while, instead of failing. */
-const connectionTo = (url: string) => ({ connection: { url, maxRetriesPerRequest: null } });
+/** Returns connection options that make commands wait out a Redis outage instead of failing. */
+const getConnectionOptions = (url: string) => ({ connection: { url, maxRetriesPerRequest: null } });
 
-/** Grades submissions from the queue on this machine, `jobs` at a time, until it is closed. */
+/** Starts grading submissions from the Redis queue at `url`, up to `jobs` at a time, until `close` is called. */
 export async function startQueueWorker(
   url: string,
   root: string,
-  launch: SandboxCommand | undefined,
+  sandbox: SandboxCommand | undefined,
   jobs: number,
   onDone: (name: string) => void = () => {},
 ): Promise<{ close(): Promise<void> }> {
   const { Worker } = await loadBullMq();
   prepareScratchFolder(root);
-  const work = async ({ data: { exam, name, files } }: Job) => {
-    const result = await gradeSubmission(root, exam, { files: new Map(files) }, launch);
+  const processJob = async ({ data: { config, name, files } }: Job) => {
+    const result = await gradeSubmission(root, config, { files: new Map(files) }, sandbox);
     onDone(name);
     return result;
   };
-  const worker = new Worker(queueName(root), work, { ...connectionTo(url), ...locks, concurrency: jobs });
-  // It goes on by itself when Redis is back.
+  const worker = new Worker(getQueueName(root), processJob, {
+    ...getConnectionOptions(url),
+    ...lockOptions,
+    concurrency: jobs,
+  });
+  // The worker reconnects by itself, so connection errors can be ignored.
   worker.on("error", () => {});
   return { close: () => worker.close(true) };
 }
 
-/** Puts submissions into the queue, and takes the results out of it. */
+/** Returns a {@link GradeFunction} that enqueues each submission in Redis and waits for a worker's result. */
 export async function createQueueGrader(
   url: string,
   root: string,
-  exam: GradingConfig,
+  config: GradingConfig,
   out: string,
 ): Promise<{ readonly grade: GradeFunction; close(): Promise<void> }> {
   const { Queue } = await loadBullMq();
-  const queue = new Queue(queueName(root), connectionTo(url));
-  await answers(queue, url);
+  const queue = new Queue(getQueueName(root), getConnectionOptions(url));
+  await waitForRedis(queue, url);
   return {
     close: () => queue.close(),
-    async grade({ id, name, files }, key, keep) {
-      // The same after a restart, so that nothing is asked twice. Another class has another one.
+    async grade({ id, name, files }, key, save) {
+      // The job ID is stable across restarts, so a job is never enqueued twice. Including `out` keeps classes apart.
       const jobId = sha256Hex([hostname(), out, id, key].join("\0"));
       let state = "unknown";
       while (state !== "completed" && state !== "failed") {
-        // New, or forgotten by a Redis that was started again.
-        if (state === "unknown") await queue.add("submission", { exam, name, files: [...files] }, { jobId });
-        await setTimeout(lookMs);
+        // "unknown" means that the job is new, or that Redis restarted and lost it.
+        if (state === "unknown")
+          await queue.add("submission", { config, name, files: [...files] }, { jobId });
+        await setTimeout(pollIntervalMs);
         state = await queue.getJobState(jobId);
       }
       const job = await queue.getJob(jobId);
-      keep(job?.returnvalue ?? { ungradedReason: `No machine could grade it: ${job?.failedReason}.` });
-      // Not before the result is safe.
+      save(job?.returnvalue ?? { ungradedReason: `No machine could grade it: ${job?.failedReason}.` });
+      // Remove the job only after its result is on disk, so that a crash in between loses nothing.
       await job?.remove();
     },
   };
 }
 
-async function answers(queue: Queue, url: string): Promise<void> {
+async function waitForRedis(queue: Queue, url: string): Promise<void> {
   const failed = new Promise<Error>((resolve) => queue.on("error", resolve));
   const error = await Promise.race([queue.waitUntilReady().then(() => undefined), failed]);
   if (!error) return;
   await queue.close();
-  throw new UsageError(`${url} doesn't answer (${error.message}): start Redis there, or correct --queue.`);
+  throw new UsageError(`Can't connect to ${url} (${error.message}). Start Redis there, or correct --queue.`);
 }

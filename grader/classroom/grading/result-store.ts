@@ -3,77 +3,79 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:f
 import { join } from "node:path";
 import { type GradeReport, writeFileAtomic } from "../../report/json.ts";
 
-/** What is known of one submission when it is done. */
+/** The stored result for one submission. */
 export interface SubmissionRecord {
   readonly name: string;
   readonly id: string;
-  /** What the result depends on: the submission, the grader, the suites and the seeds. */
+  /** A cache key that hashes everything the result depends on: the submission, the grader, the suites and the seed. */
   readonly key: string;
-  /** When each chapter was last committed, if the submission is a git checkout. */
+  /** The time of the last commit to each chapter, if the submission is a git checkout. */
   readonly commitTimes?: { readonly [chapter: string]: string };
-  /** The marks. Without them the submission is ungraded, which is neither a pass nor 0 points. */
+  /** The grading report. If it is absent, the submission is ungraded, which is not the same as scoring 0. */
   readonly report?: GradeReport;
-  /** Why it is ungraded, as a sentence. */
+  /** A message that explains why there is no report. */
   readonly ungradedReason?: string;
 }
 
-/** How often a submission is begun. One that ends the grader itself each time must not do so forever. */
-const mostAttempts = 3;
+/** The maximum number of attempts per submission, so that one that crashes the grader can't block the class forever. */
+const maxAttempts = 3;
 
 /**
- * The results of a class, in a folder: a file for each submission, whole or not there at all. So the grader may be killed at any time, and
- * a command that begins again finds all that was finished.
+ * Stores a class's results on disk, in one JSON file per submission. Files are written atomically and carry a
+ * checksum, so the grader can be killed at any point and resume without losing finished results.
  */
 export class ResultStore {
-  readonly #folder: string;
-  readonly #attempts: string;
+  readonly #resultsFolder: string;
+  readonly #attemptsFolder: string;
 
   constructor(out: string) {
-    this.#folder = join(out, "results");
-    this.#attempts = join(out, "attempts");
-    for (const folder of [this.#folder, this.#attempts]) {
+    this.#resultsFolder = join(out, "results");
+    this.#attemptsFolder = join(out, "attempts");
+    for (const folder of [this.#resultsFolder, this.#attemptsFolder]) {
       mkdirSync(folder, { recursive: true });
-      // Drafts of a grader that was killed while it wrote.
+      // Remove temporary files from atomic writes that were interrupted.
       for (const name of readdirSync(folder))
         if (name.endsWith(".new")) rmSync(join(folder, name), { force: true });
     }
   }
 
-  /** The marks, unless something that they depend on has changed since. What is ungraded is tried again. */
+  /** Returns the stored record if its cache key matches. Ungraded records are never returned, so they get retried. */
   find(id: string, key: string): SubmissionRecord | undefined {
-    const found = this.#read(`${id}.json`);
-    return found?.report && found.key === key ? found : undefined;
+    const record = this.#read(`${id}.json`);
+    return record?.report && record.key === key ? record : undefined;
   }
 
+  /** Returns every intact record, sorted by file name. */
   readAll(): SubmissionRecord[] {
-    return readdirSync(this.#folder)
+    return readdirSync(this.#resultsFolder)
       .sort()
       .flatMap((name) => this.#read(name) ?? []);
   }
 
+  /** Stores a record and resets the submission's attempt count. */
   save(record: SubmissionRecord): void {
     const text = JSON.stringify(record, null, 2);
     writeFileAtomic(
-      join(this.#folder, `${record.id}.json`),
+      join(this.#resultsFolder, `${record.id}.json`),
       `${text.slice(0, -2)},\n  "hash": "${sha256Hex(text)}"\n}\n`,
     );
-    rmSync(join(this.#attempts, record.id), { force: true });
+    rmSync(join(this.#attemptsFolder, record.id), { force: true });
   }
 
-  /** Notes that a submission is begun. False if that has ended the grader too often. */
+  /** Records an attempt to grade a submission. Returns false if too many earlier attempts never finished. */
   beginAttempt(id: string, key: string): boolean {
-    const path = join(this.#attempts, id);
-    const [known, count] = existsSync(path) ? readFileSync(path, "utf8").split(" ") : [];
-    const before = known === key ? Number(count) : 0;
-    writeFileAtomic(path, `${key} ${before + 1}`);
-    return before < mostAttempts;
+    const path = join(this.#attemptsFolder, id);
+    const [previousKey, count] = existsSync(path) ? readFileSync(path, "utf8").split(" ") : [];
+    const attempts = previousKey === key ? Number(count) : 0;
+    writeFileAtomic(path, `${key} ${attempts + 1}`);
+    return attempts < maxAttempts;
   }
 
-  /** A file that was changed, or cut off by a full disk, counts as none. */
+  /** Reads a record, or returns undefined if the file is missing, truncated or fails its checksum. */
   #read(name: string): SubmissionRecord | undefined {
     try {
       const { hash, ...record } = JSON.parse(
-        readFileSync(join(this.#folder, name), "utf8"),
+        readFileSync(join(this.#resultsFolder, name), "utf8"),
       ) as SubmissionRecord & {
         hash: string;
       };
@@ -84,6 +86,7 @@ export class ResultStore {
   }
 }
 
+/** Returns the SHA-256 hash of `text` in hexadecimal. */
 export function sha256Hex(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }

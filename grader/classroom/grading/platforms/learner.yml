@@ -1,4 +1,4 @@
-# Grades your work on GitHub whenever you push. What it says is no grade of your instructor's.
+# Grades your code on GitHub whenever you push. The result is feedback only, not your official grade.
 name: Grade
 on: push
 permissions:
@@ -14,5 +14,5 @@ jobs:
           node-version: 22
           cache: npm
       - run: npm ci
-      # Missing marks are no fault of the workflow.
+      # Exit status 1 only means that some points are missing, so it shouldn't fail the workflow.
       - run: npm run grade || [ $? -eq 1 ]

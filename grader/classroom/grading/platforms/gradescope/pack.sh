@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Packs an autograder for Gradescope: `pack.sh class.json seed.txt` writes autograder.zip. It holds what is committed, without the answers, because
-# a submission runs on the same machine.
+# Builds autograder.zip for Gradescope from the last commit. Usage: pack.sh class.json seed.txt
+# Solutions and variants are left out, because submissions run on the same machine as the autograder.
 set -euo pipefail
 here=$(dirname "$0")
 added=()
 for file in "$here/setup.sh" "$here/run_autograder" "$@"; do added+=("--add-file=$file"); done
 git archive --format=zip --output=autograder.zip "${added[@]}" HEAD . \
-  ':!chapters' ':!solutions' ':!grader/*/wrong/*' ':!grader/*/right/*'
+  ':!chapters' ':!solutions' ':!grader/suites/*/wrong/*' ':!grader/suites/*/right/*' ':!grader/suites/*/equivalent-mutants.md'

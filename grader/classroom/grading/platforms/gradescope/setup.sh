@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gradescope runs this once, as root, when it makes the image for an assignment.
+# Gradescope runs this script once, as root, when it builds the image for an assignment.
 set -euo pipefail
 curl -fsSL https://deb.nodesource.com/setup_22.x | bash -
 apt-get install -y nodejs bubblewrap git
