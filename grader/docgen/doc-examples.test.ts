@@ -12,12 +12,12 @@ import { listDocuments } from "./snippets.ts";
 
 const examples = collectExamples(listDocuments());
 
-test.each(listLibModules())("the comment of lib/%s has one example", (name) => {
-  expect(examples.filter(({ location: place }) => place.startsWith(`lib/${name}/`))).toHaveLength(1);
+test.each(listLibModules())("the module comment of lib/%s has a runnable example", (name) => {
+  expect(examples.filter(({ location }) => location.startsWith(`lib/${name}/`))).toHaveLength(1);
 });
 
-test.each(examples)("the example at $place prints what it says", async ({ code, expectedOutput: prints }) => {
-  expect(prints, "an example says with `// → ` what it prints").not.toEqual([]);
+test.each(examples)("the example at $location prints its documented output", async ({ code, expectedOutput }) => {
+  expect(expectedOutput, "an example must document its output with `// → `").not.toEqual([]);
   const printed: string[] = [];
   const spy = vi.spyOn(console, "log").mockImplementation((...values) => {
     printed.push(...format(...values).split("\n"));
@@ -25,17 +25,17 @@ test.each(examples)("the example at $place prints what it says", async ({ code, 
   try {
     await withTempFolder(async (folder) => {
       const file = join(folder, "example.ts");
-      writeFileSync(file, onSolutions(code));
+      writeFileSync(file, importSolutions(code));
       await import(/* @vite-ignore */ pathToFileURL(file).href);
     });
   } finally {
     spy.mockRestore();
   }
-  expect(printed).toEqual(prints);
+  expect(printed).toEqual(expectedOutput);
 });
 
-/** A chapter's examples use the reader's work. The checks run them on the solution, which nobody has changed. */
-function onSolutions(code: string): string {
+/** Redirects `#work/` imports to the solutions, since the files in exercises/ are stubs or a learner's own code. */
+function importSolutions(code: string): string {
   return code.replace(/"#work\/([a-z0-9-]+)"/g, (_, slug) =>
     JSON.stringify(join(projectRoot, "solutions", slug, "index.ts")),
   );
@@ -44,25 +44,25 @@ function onSolutions(code: string): string {
 test("examples have no type errors", async () => {
   await withTempFolder(async (folder) => {
     for (const [i, { code }] of examples.entries())
-      writeFileSync(join(folder, `example-${i}.ts`), onSolutions(code));
+      writeFileSync(join(folder, `example-${i}.ts`), importSolutions(code));
     const tsconfig = { extends: join(projectRoot, "tsconfig.json"), include: ["*.ts"], exclude: [] };
     writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(tsconfig));
     const tsc = join(projectRoot, "node_modules", ".bin", "tsc");
     const { stdout } = await promisify(execFile)(tsc, ["-p", folder, "--pretty", "false"]).catch(
       (error) => error,
     );
-    const named = String(stdout).replace(
+    const errors = String(stdout).replace(
       /\S*example-(\d+)\.ts/g,
       (_, i) => `${examples[i]?.location} example`,
     );
-    expect(named.trim()).toBe("");
+    expect(errors.trim()).toBe("");
   });
 });
 
-test("an example is found where it stands, with what it prints", () => {
+test("extracts an example from a module comment, with its line number and expected output", () => {
   const text = "/**\n * One.\n *\n * ```ts example\n * f(); // → a\n * // →   b\n * ```\n */\nexport {};\n";
   expect(findDocExamples("x.ts", extractModuleComment(text) ?? "")).toEqual([
-    { place: "x.ts:4", code: "f(); // → a\n// →   b\n", prints: ["a", "  b"] },
+    { place: "x.ts:4", code: "f(); // → a\n// →   b\n", expectedOutput: ["a", "  b"] },
   ]);
   expect(extractModuleComment("export {};\n")).toBeUndefined();
 });

@@ -1,26 +1,26 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type DocExample, findDocExamples } from "../course/doc-example.ts";
-import { projectRoot } from "../course/paths.ts";
+import { folders, projectRoot } from "../course/paths.ts";
 
-/** The comment that opens a module, as Markdown; a line of it has the number that it has in the file. */
+/** Returns the doc comment at the top of a module as Markdown, with each line at its original line number. */
 export function extractModuleComment(text: string): string | undefined {
   const comment = /^\/\*\*\n([\s\S]*?)\n \*\//.exec(text)?.[1];
   return comment && `\n${comment.replace(/^ \* ?/gm, "")}\n`;
 }
 
-/** The folders of lib/, each a module. */
+/** Returns the names of the modules in `lib/`, such as "sim". */
 export function listLibModules(): string[] {
-  const entries = readdirSync(join(projectRoot, "lib"), { withFileTypes: true });
+  const entries = readdirSync(join(projectRoot, folders.lib), { withFileTypes: true });
   return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name);
 }
 
-/** The examples of lib's modules and of some documents. */
+/** Returns the runnable examples from the module comments of `lib/` and from the given Markdown documents. */
 export function collectExamples(documents: readonly string[]): DocExample[] {
   const read = (path: string) => readFileSync(join(projectRoot, path), "utf8");
-  const ofModules = listLibModules().flatMap((name) => {
-    const path = `lib/${name}/index.ts`;
+  const moduleExamples = listLibModules().flatMap((name) => {
+    const path = `${folders.lib}/${name}/index.ts`;
     return findDocExamples(path, extractModuleComment(read(path)) ?? "");
   });
-  return [...ofModules, ...documents.flatMap((path) => findDocExamples(path, read(path)))];
+  return [...moduleExamples, ...documents.flatMap((path) => findDocExamples(path, read(path)))];
 }

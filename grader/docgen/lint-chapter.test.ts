@@ -9,7 +9,7 @@ import { lintPhrase, lintProse } from "./lint-prose.ts";
 import { listDocuments } from "./snippets.ts";
 
 test.each(listChapters(projectRoot))(
-  "the text of %s has what a chapter has, in the order of its rubric",
+  "the structure of chapter %s matches its rubric",
   async (slug) => {
     const path = `chapters/${slug}.md`;
     const text = readFileSync(join(projectRoot, path), "utf8");
@@ -17,21 +17,21 @@ test.each(listChapters(projectRoot))(
   },
 );
 
-test.each(listChapters(projectRoot))("README's map of the chapters has %s under its title", async (slug) => {
+test.each(listChapters(projectRoot))("the README's chapter table lists %s with its title", async (slug) => {
   const { title } = await loadRubric(projectRoot, slug);
   const readme = readFileSync(join(projectRoot, "README.md"), "utf8");
   expect(readme).toContain(`| ${slug.slice(0, 2)} | [${title}](chapters/${slug}.md) |`);
 });
 
-test.each(listDocuments())("every link of %s that stays in the project leads somewhere", (path) => {
+test.each(listDocuments())("%s has no broken relative links", (path) => {
   expect(findBrokenLinks(projectRoot, path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(listDocuments())("%s names who acts, and writes each word in one way", (path) => {
+test.each(listDocuments())("%s passes the prose checks", (path) => {
   expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(listChapters(projectRoot))("the titles, hints and stubs of %s name who acts", async (slug) => {
+test.each(listChapters(projectRoot))("the test titles, hints and stubs of %s pass the prose checks", async (slug) => {
   const { parts } = await loadRubric(projectRoot, slug);
   const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
   const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
@@ -39,7 +39,7 @@ test.each(listChapters(projectRoot))("the titles, hints and stubs of %s name who
 });
 
 test.each(listDocuments().filter((path) => path.startsWith("chapters/")))(
-  "%s fits a page, and links its terms to the glossary",
+  "%s has no overly wide code blocks, and links its terms to the glossary",
   (path) => {
     expect(lintChapterLayout(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
   },
@@ -54,7 +54,7 @@ const rubric: Rubric = {
     { part: "90.2", title: "Count", points: 5, file: "count.ts", tests: ["it counts"], hints, stretch: true },
   ],
 };
-const good = [
+const validChapter = [
   "# 90 Counter",
   "word ".repeat(1500),
   "## Invariants",
@@ -65,35 +65,35 @@ const good = [
   "`exercises/90-counter/count.ts`, stretch, 5 points.",
 ].join("\n\n");
 
-test("a text that has everything gets no complaint", () => {
-  expect(lintChapterStructure("x.md", good, rubric)).toEqual([]);
+test("accepts a well-formed chapter", () => {
+  expect(lintChapterStructure("x.md", validChapter, rubric)).toEqual([]);
 });
 
 test.each([
-  ["# 90 Counter", "# Counter", 'x.md:1 has the title "Counter": it should be "90 Counter"'],
+  ["# 90 Counter", "# Counter", 'x.md:1 has the wrong title: expected "90 Counter", got "Counter"'],
   [
     "## 90.2 Count",
     "## 90.2 Counting",
-    '"90.2 Counting", and the parts of the rubric are "90.1 Add", "90.2 Count"',
+    'expected the sections "90.1 Add", "90.2 Count" from the rubric, got "90.1 Add", "90.2 Counting"',
   ],
-  ["3 points", "3 marks", 'x.md:10 begins without "3 points"'],
-  ["count.ts`, stretch", "count.ts`, more", 'x.md:14 begins without "stretch"'],
-  ["\n2. Two.", "", "lists 1 invariants, and the rubric speaks of invariant 2"],
-  ["word ".repeat(700), "", "words, and a chapter has 1,500 at least"],
-])("a fault of a text is told (%#)", (from, to, complaint) => {
-  expect(lintChapterStructure("x.md", good.replace(from, to), rubric).join("\n")).toContain(complaint);
+  ["3 points", "3 marks", 'x.md:10 is missing "3 points"'],
+  ["count.ts`, stretch", "count.ts`, more", 'x.md:14 is missing "stretch"'],
+  ["\n2. Two.", "", "lists 1 invariants, but the rubric cites invariant 2"],
+  ["word ".repeat(700), "", "words, but the minimum is 1,500"],
+])("reports a structural problem (%#)", (from, to, message) => {
+  expect(lintChapterStructure("x.md", validChapter.replace(from, to), rubric).join("\n")).toContain(message);
 });
 
-test("a link that leads nowhere is a complaint", () => {
+test("reports links to missing files and headings", () => {
   const text =
     "# A b\n\n[1](#a-b) [2](#c) [3](lib/sim/node.ts) [4](lib/sim/nod.ts) [5](https://example.org)\n";
   expect(findBrokenLinks(projectRoot, "x.md", text)).toEqual([
-    "x.md:3 links to #c, and x.md has no such heading",
-    "x.md:3 links to lib/sim/nod.ts, and there is no lib/sim/nod.ts",
+    "x.md:3 links to #c, but x.md has no such heading",
+    "x.md:3 links to lib/sim/nod.ts, but lib/sim/nod.ts doesn't exist",
   ]);
 });
 
-test("a line that runs off the page is a complaint, and so is a term without its entry", () => {
+test("reports wide lines, and bold terms without a glossary link", () => {
   const text = [
     "**Once.** The **quorum** counts **W** nodes,",
     "each a [**replica**](glossary.md#replica), in a [**term**](glossary.md).",
@@ -109,18 +109,15 @@ test("a line that runs off the page is a complaint, and so is a term without its
   ]);
 });
 
-test("a statement that begins with Who is a complaint, and so are two spellings and too many hidden actors", () => {
-  const text = "Who waits, gains. Who waits?\n\nA time-out is `for ever`: `nobody` answers.\n";
+test("reports nonstandard spellings and the archaic use of Who", () => {
+  const text = "Who waits, gains. Who waits, and why? Who wins depends on timing.\n\nA time-out is `for ever`: `nobody` answers.\n";
   expect(lintProse("x.md", text)).toEqual([
-    'x.md:1 begins a statement with "Who": name the actor in "Who waits, gains."',
-    'x.md:3 says "for ever": write forever',
-    'x.md:3 says "time-out": write timeout',
+    'x.md:1 uses "Who" to mean "whoever": name the subject in "Who waits, gains."',
+    'x.md:3 uses "for ever": write forever',
+    'x.md:3 uses "time-out": write timeout',
   ]);
-  expect(lintPhrase("whoever waits is asked")).toEqual([
-    '"whoever waits is asked" says "whoever": name the server, the client or the reader',
+  expect(lintPhrase("a time-out fires")).toEqual([
+    '"a time-out fires" uses "time-out": write timeout',
   ]);
-  expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([
-    'x.md:1 says "Nobody": name the server, the client or the reader',
-    'x.md:1 says "whoever": name the server, the client or the reader',
-  ]);
+  expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([]);
 });

@@ -1,56 +1,61 @@
 import MarkdownIt, { type Token } from "markdown-it";
 
-/** A fence of a document: what it says after the backticks, and the text between them. */
+/** A fenced code block. */
 export interface MarkdownFence {
-  /** The language: the first word after the backticks. */
+  /** The language, which is the first word of the info string. */
   readonly lang: string;
-  /** What follows the language: `quote=lib/sim/node.ts#Context` has the value "lib/sim/node.ts#Context", and a bare word "". */
+  /** The remaining `key=value` words of the info string. A word without "=" has the value "". */
   readonly attributes: ReadonlyMap<string, string>;
-  /** The line of the opening backticks, counted from 1. */
+  /** The 1-based line number of the opening backticks. */
   readonly line: number;
   readonly text: string;
-  /** The lines between the backticks, counted from 0: the first, and the one after the last. */
+  /** The 0-based line range of the content: `from` is inclusive and `to` is exclusive. */
   readonly from: number;
   readonly to: number;
-  /** What stands before the backticks in a list or a quotation. */
+  /** The prefix of the opening line, which is nonempty inside a list or a block quote. */
   readonly indent: string;
 }
 
+/** A heading, along with a summary of the content between it and the next heading of any level. */
 export interface MarkdownHeading {
   readonly level: number;
   readonly text: string;
   readonly line: number;
-  /** The paragraphs, lists and quotations up to the next heading of any level, as text without marks. */
+  /** The plain text of each paragraph, list item and table cell under the heading. */
   readonly blocks: readonly string[];
-  /** How many items of numbered lists there are up to the next heading. */
+  /** The number of ordered-list items under the heading. */
   readonly numberedCount: number;
 }
 
+/** The target and line number of a link or an image. */
 export interface MarkdownLink {
   readonly href: string;
   readonly line: number;
 }
 
-/** A paragraph, an item of a list or a cell of a table, as text without marks. */
+/** A paragraph, list item or table cell, reduced to plain text. */
 export interface MarkdownParagraph {
   readonly text: string;
   readonly line: number;
-  /** The words in bold that something stands before. Bold words at the beginning are a heading of their own kind. */
+  /**
+   * The bold phrases and their link targets. Bold text that opens a paragraph is a run-in heading, so it is excluded.
+   */
   readonly terms: readonly { readonly text: string; readonly href: string | undefined }[];
 }
 
-/** What a document is made of, as the reader's own Markdown sees it. */
+/** The parts of a Markdown document that the linters and the snippet generator need. */
 export interface MarkdownDocument {
   readonly fences: readonly MarkdownFence[];
   readonly headings: readonly MarkdownHeading[];
   readonly links: readonly MarkdownLink[];
   readonly paragraphs: readonly MarkdownParagraph[];
-  /** Words outside of fences. */
+  /** The number of words, excluding code blocks. */
   readonly wordCount: number;
 }
 
 const markdown = new MarkdownIt({ html: true });
 
+/** Parses a document with markdown-it, the same parser that renders the book. */
 export function parseMarkdown(text: string): MarkdownDocument {
   const lines = text.split("\n");
   const fences: MarkdownFence[] = [];
@@ -61,13 +66,13 @@ export function parseMarkdown(text: string): MarkdownDocument {
   let heading = "";
   let line = 1;
   for (const token of markdown.parse(text, {})) {
-    // What stands in a cell of a table has no line of its own; its row has.
+    // Table cells have no source position, so they inherit the line of their row.
     if (token.map) line = token.map[0] + 1;
     if (token.type === "heading_open") heading = token.tag;
     if (token.type === "fence" && token.map)
-      fences.push(fenceOf(token.info, token.content, token.map, lines));
-    const last = headings.at(-1);
-    // markdown-it keeps the number of an item of a numbered list there.
+      fences.push(parseFence(token.info, token.content, token.map, lines));
+    const last = headings.separator(-1);
+    // For an ordered-list item, markdown-it stores the item's number in `info`.
     if (token.type === "list_item_open" && token.info !== "" && last) last.numberedCount++;
     if (token.type !== "inline") continue;
     const words = (token.children ?? []).map(({ type, content }) =>
@@ -80,7 +85,7 @@ export function parseMarkdown(text: string): MarkdownDocument {
       heading = "";
     } else {
       last?.blocks.push(content);
-      paragraphs.push({ text: content, line, terms: termsIn(token.children ?? []) });
+      paragraphs.push({ text: content, line, terms: findBoldTerms(token.children ?? []) });
     }
     for (const child of token.children ?? []) {
       const href = child.attrGet("href") ?? (child.type === "image" ? child.attrGet("src") : null);
@@ -90,7 +95,7 @@ export function parseMarkdown(text: string): MarkdownDocument {
   return { fences, headings, links, paragraphs, wordCount };
 }
 
-function termsIn(children: readonly Token[]): MarkdownParagraph["terms"] {
+function findBoldTerms(children: readonly Token[]): MarkdownParagraph["terms"] {
   const terms: { text: string; href: string | undefined }[] = [];
   let href: string | undefined;
   let before = "";
@@ -110,31 +115,31 @@ function termsIn(children: readonly Token[]): MarkdownParagraph["terms"] {
   return terms;
 }
 
-function fenceOf(
+function parseFence(
   info: string,
   text: string,
   [first, after]: [number, number],
   lines: string[],
 ): MarkdownFence {
   const [lang = "", ...rest] = info.trim().split(/\s+/);
-  const words = rest.map((word): [string, string] => {
-    const at = word.indexOf("=");
-    return at < 0 ? [word, ""] : [word.slice(0, at), word.slice(at + 1)];
+  const attributes = rest.map((word): [string, string] => {
+    const separator = word.indexOf("=");
+    return separator < 0 ? [word, ""] : [word.slice(0, separator), word.slice(separator + 1)];
   });
   const opening = lines[first] ?? "";
-  const margin = opening.slice(0, opening.search(/[`~]/));
+  const indent = opening.slice(0, opening.search(/[`~]/));
   return {
     lang,
-    attributes: new Map(words),
+    attributes: new Map(attributes),
     line: first + 1,
     text,
     from: first + 1,
     to: after - 1,
-    indent: margin,
+    indent,
   };
 }
 
-/** The anchor that readers of Markdown give a heading: "05.2 Ring" is `#052-ring`. */
+/** Returns the anchor that GitHub generates for a heading. For example, "05.2 Ring" becomes "052-ring". */
 export function slugifyHeading(heading: string): string {
   return heading
     .toLowerCase()

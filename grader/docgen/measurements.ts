@@ -1,49 +1,52 @@
 import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { UsageError } from "../course/chapters.ts";
-import { projectRoot } from "../course/paths.ts";
+import { folders, projectRoot } from "../course/paths.ts";
 import { loadInProcess, resolveWorkAttribute } from "../runner/load-in-process.ts";
 
+type Tables = { readonly [name: string]: string };
+
 /**
- * The numbers of a chapter, which come from runs: `text figure=NAME` is what `figures` in the `figures.ts` of its folder in grader/ gives for
- * the solutions, and for wrong answers by their names. They are made when the first one is needed.
+ * Supplies the content of a chapter's `figure=NAME` blocks. It comes from the `figures` function in the suite's
+ * `measurements.ts`, which runs the solution and any wrong answers that it needs. That function is called at most once.
  */
 export class ChapterMeasurements {
   readonly #slug: string;
-  readonly #source: string;
-  readonly #quoted = new Set<string>();
-  #made: Promise<{ readonly [name: string]: string }> | undefined;
+  readonly #modulePath: string;
+  readonly #usedNames = new Set<string>();
+  #tables: Promise<Tables> | undefined;
 
-  /** `path` is that of the chapter's text. */
+  /** Takes the path of the chapter's Markdown file. */
   constructor(path: string) {
     this.#slug = basename(path, ".md");
-    this.#source = `grader/${this.#slug}/figures.ts`;
+    this.#modulePath = `${folders.suites}/${this.#slug}/measurements.ts`;
   }
 
-  async quote(name: string): Promise<string> {
-    const figure = (await this.#all())[name];
-    if (figure === undefined) throw new UsageError(`${this.#source} makes no figure ${name}`);
-    this.#quoted.add(name);
-    return figure;
+  /** Returns the text of the named figure, and marks the figure as used. */
+  async render(name: string): Promise<string> {
+    const table = (await this.#getTables())[name];
+    if (table === undefined) throw new UsageError(`${this.#modulePath} has no figure named ${name}`);
+    this.#usedNames.add(name);
+    return table;
   }
 
-  /** A sentence for each figure that is made, and stands nowhere in the text. */
-  async unused(): Promise<string[]> {
-    const names = Object.keys(await this.#all()).filter((name) => !this.#quoted.has(name));
-    return names.map((name) => `${this.#source} makes the figure ${name}, and the chapter does not show it`);
+  /** Returns an error message for each figure that was never passed to `render`. */
+  async reportUnused(): Promise<string[]> {
+    const unused = Object.keys(await this.#getTables()).filter((name) => !this.#usedNames.has(name));
+    return unused.map((name) => `${this.#modulePath} computes the figure ${name}, but the chapter doesn't show it`);
   }
 
-  #all() {
-    this.#made ??= this.#make();
-    return this.#made;
+  #getTables(): Promise<Tables> {
+    this.#tables ??= this.#measure();
+    return this.#tables;
   }
 
-  async #make(): Promise<{ readonly [name: string]: string }> {
-    const source = join(projectRoot, this.#source);
-    if (!existsSync(source)) return {};
-    const { figures } = await import(source);
-    const wrong = (name: string) =>
-      loadInProcess(resolveWorkAttribute(this.#slug, `grader/${this.#slug}/wrong/${name}`));
-    return figures(await loadInProcess(resolveWorkAttribute(this.#slug, "solutions")), wrong);
+  async #measure(): Promise<Tables> {
+    const path = join(projectRoot, this.#modulePath);
+    if (!existsSync(path)) return {};
+    const { figures } = await import(path);
+    const load = (target: string) => loadInProcess(resolveWorkAttribute(this.#slug, target));
+    const loadWrongAnswer = (name: string) => load(`${folders.suites}/${this.#slug}/wrong/${name}`);
+    return figures(await load(folders.solutions), loadWrongAnswer);
   }
 }

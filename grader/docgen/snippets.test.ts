@@ -4,14 +4,14 @@ import { parseMarkdown } from "./markdown.ts";
 import { regenerateSnippets, updateSnippets } from "./snippets.ts";
 import { renderTraceSvg } from "./trace-svg.ts";
 
-test("every quotation in the documents is what it quotes (npm run generate snippets makes them anew)", async () => {
-  const requoted = await regenerateSnippets();
-  expect(requoted.flatMap(({ differences, errors: faults }) => [...faults, ...differences])).toEqual([]);
+test("every snippet is up to date (to fix, run `npm run generate snippets`)", async () => {
+  const files = await regenerateSnippets();
+  expect(files.flatMap(({ differences, errors }) => [...errors, ...differences])).toEqual([]);
 });
 
 const source = `import { a } from "./a.ts";
 
-/** What it is. */
+/** A liveness probe. */
 export interface Ping {
   readonly type: "Ping";
 }
@@ -23,21 +23,21 @@ export function pong(): void {
 }
 `;
 
-test("a name stands for the exported declaration with its comment", () => {
+test("extracts a region, or an exported declaration with its doc comment", () => {
   expect(extractCode(source, "Ping")).toBe(
-    '/** What it is. */\nexport interface Ping {\n  readonly type: "Ping";\n}',
+    '/** A liveness probe. */\nexport interface Ping {\n  readonly type: "Ping";\n}',
   );
-  expect(extractCode(source, "half,Ping").startsWith("const x = 1;\n\n/** What")).toBe(true);
-  expect(() => extractCode(source, "a")).toThrow("there is no exported a");
+  expect(extractCode(source, "half,Ping").startsWith("const x = 1;\n\n/** A liveness")).toBe(true);
+  expect(() => extractCode(source, "a")).toThrow("no export or region is named a");
 });
 
 const noGrader = () => Promise.reject(new Error("nothing to grade here"));
 
-test("a fence in a list keeps its margin, and what is before and after it stays", async () => {
+test("preserves the indentation of a block in a list, and the text around it", async () => {
   const quote = "ts quote=lib/exercise/todo.ts#clearReachedTodos";
   const before = `1. first\n\n   \`\`\`${quote}\n   old\n   \`\`\`\n\nafter\n`;
   const { text, differences } = await updateSnippets("x.md", before, noGrader);
-  expect(differences).toEqual(["x.md:3 is not what lib/exercise/todo.ts#clearReachedTodos says now"]);
+  expect(differences).toEqual(["x.md:3 is out of date with lib/exercise/todo.ts#clearReachedTodos"]);
   expect(text).toBe(
     `1. first\n\n   \`\`\`${quote}\n   export function clearReachedTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
   );
@@ -45,30 +45,30 @@ test("a fence in a list keeps its margin, and what is before and after it stays"
 });
 
 test.each([
-  ["ts quote=solutions/05-partitioning/ring.ts#createRing", "solutions and suites are not shown"],
-  ["ts quote=lib/../grader/cli.ts#main", "solutions and suites are not shown"],
-  ["ts quote=lib/sim/nowhere.ts#Node", "there is no lib/sim/nowhere.ts"],
-  ["ts quote=lib/sim/node.ts", "say what of lib/sim/node.ts"],
-  ["text trace=05/nowhere seed=1", "there is no scenario 05/nowhere"],
-  ["text figure=nowhere", "grader/x/figures.ts makes no figure nowhere"],
+  ["ts quote=solutions/05-partitioning/ring.ts#createRing", "solutions and suites can't be quoted"],
+  ["ts quote=lib/../grader/cli.ts#main", "solutions and suites can't be quoted"],
+  ["ts quote=lib/sim/nowhere.ts#Node", "lib/sim/nowhere.ts doesn't exist"],
+  ["ts quote=lib/sim/node.ts", "name the export or region to show: quote=lib/sim/node.ts#NAME"],
+  ["text trace=05/nowhere seed=1", "unknown scenario 05/nowhere"],
+  ["text figure=nowhere", "grader/suites/x/measurements.ts has no figure named nowhere"],
   ["text trace=01/retry seed=1 work=grader/suites/01-first-node/wrong/nobody", "write solutions, or"],
-])("%s is refused with a sentence", async (info, sentence) => {
-  const { errors: faults, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
-  expect(faults.join()).toContain(sentence);
+])("reports an error for %s, and leaves the block unchanged", async (info, message) => {
+  const { errors, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
+  expect(errors.join()).toContain(message);
   expect(text).toContain("old");
 });
 
-test("a run is drawn with a lane for each machine, and a lost message has a cross", () => {
-  const drawing = renderTraceSvg(
+test("draws a lane for each node, and a cross for a lost message", () => {
+  const svg = renderTraceSvg(
     "  1  0 ms  c1 ⇢ s1  Add by = <2>  ✗ lost by the network\n     …\n  7  9 ms  ✗ the count is wrong\n",
   );
-  expect(drawing.match(/class="head"[^>]*>[^<]*/g)?.map((head) => head.split(">")[1])).toEqual(["c1", "s1"]);
-  expect(drawing.match(/class="cross"/g)).toHaveLength(1);
-  expect(drawing).toContain('<tspan class="value">&#60;2&#62;</tspan>');
-  expect(drawing).toContain('<rect class="falls"');
+  expect(svg.match(/class="head"[^>]*>[^<]*/g)?.map((head) => head.split(">")[1])).toEqual(["c1", "s1"]);
+  expect(svg.match(/class="cross"/g)).toHaveLength(1);
+  expect(svg).toContain('<tspan class="value">&#60;2&#62;</tspan>');
+  expect(svg).toContain('<rect class="falls"');
 });
 
-test("Markdown is read as its readers see it", () => {
+test("parses headings, links, code block attributes and the word count", () => {
   const text =
     "# One\n\nsee [it](a.md#b) and\nmore\n\n```text trace=05/move seed=4 past\nnot words\n```\n\n## Two\n";
   const { fences, headings, links, wordCount } = parseMarkdown(text);

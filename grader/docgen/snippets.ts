@@ -9,118 +9,119 @@ import { ChapterMeasurements } from "./measurements.ts";
 import { renderTraceSnippet, renderVerdictSnippet } from "./trace-snippets.ts";
 import { renderTraceSvg } from "./trace-svg.ts";
 
-/** A document whose quotations are made anew: what it should say, and where it says something else. */
+/** The up-to-date content of a document or a diagram, and how it differs from the file on disk. */
 export interface RegeneratedFile {
-  /** "chapters/05-partitioning.md" */
+  /** The path relative to the project root, such as "chapters/05-partitioning.md". */
   readonly path: string;
   readonly text: string;
-  /** "chapters/05-partitioning.md:31 is not what lib/sim/node.ts#Node says": one sentence for each. */
+  /** One message for each snippet or diagram that is out of date. */
   readonly differences: readonly string[];
-  /** Quotations that cannot be made. */
+  /** One message for each snippet that couldn't be generated. */
   readonly errors: readonly string[];
 }
 
-/** The documents that may quote: the chapters, and what stands at the top. */
+/** Returns the paths of the documents that may contain snippets: the top-level guides and the chapters. */
 export function listDocuments(): string[] {
   const chapters = readdirSync(chapterPath(projectRoot))
     .filter((name) => name.endsWith(".md"))
     .sort()
     .map((name) => `chapters/${name}`);
-  const top = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/instructors.md"];
-  return [...top, ...chapters].filter((path) => existsSync(join(projectRoot, path)));
+  const guides = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/instructors.md"];
+  return [...guides, ...chapters].filter((path) => existsSync(join(projectRoot, path)));
 }
 
-/** Makes the quotations of some documents anew. One grader serves all of their verdicts. */
+/** Regenerates the snippets and diagrams of the given documents in memory. It doesn't write any files. */
 export async function regenerateSnippets(
   paths: readonly string[] = listDocuments(),
 ): Promise<RegeneratedFile[]> {
   let grader: Promise<Grader> | undefined;
-  const open = () => {
+  const getGrader = () => {
     grader ??= Grader.open({ root: projectRoot });
     return grader;
   };
   try {
-    const requoted: RegeneratedFile[] = [];
+    const files: RegeneratedFile[] = [];
     for (const path of paths) {
-      const document = await updateSnippets(path, readFileSync(join(projectRoot, path), "utf8"), open);
-      requoted.push(document, ...drawingsOf(document));
+      const document = await updateSnippets(path, readFileSync(join(projectRoot, path), "utf8"), getGrader);
+      files.push(document, ...regenerateDiagrams(document));
     }
-    return requoted;
+    return files;
   } finally {
     await (await grader)?.close();
   }
 }
 
+/** Regenerates the snippets in one document. `getGrader` is called only if the document contains a verdict. */
 export async function updateSnippets(
   path: string,
   text: string,
-  open: () => Promise<Grader>,
+  getGrader: () => Promise<Grader>,
 ): Promise<RegeneratedFile> {
   const lines: (string | undefined)[] = text.split("\n");
   const differences: string[] = [];
-  const faults: string[] = [];
-  const figures = new ChapterMeasurements(path);
+  const errors: string[] = [];
+  const measurements = new ChapterMeasurements(path);
   for (const fence of parseMarkdown(text).fences) {
-    const origin = originOf(fence, figures);
-    if (origin === undefined) continue;
+    const source = findSnippetSource(fence, measurements);
+    if (source === undefined) continue;
     try {
-      const quoted = (await origin.make(open)).trimEnd();
-      if (quoted === fence.text.trimEnd()) continue;
-      differences.push(`${path}:${fence.line} is not what ${origin.name} says now`);
-      const block = quoted.split("\n").map((line) => (fence.indent + line).trimEnd());
+      const generated = (await source.generate(getGrader)).trimEnd();
+      if (generated === fence.text.trimEnd()) continue;
+      differences.push(`${path}:${fence.line} is out of date with ${source.name}`);
+      const block = generated.split("\n").map((line) => (fence.indent + line).trimEnd());
       lines.fill(undefined, fence.from, fence.to);
       lines[fence.from - 1] += `\n${block.join("\n")}`;
     } catch (error) {
-      faults.push(`${path}:${fence.line} cannot be quoted: ${(error as Error).message}`);
+      errors.push(`${path}:${fence.line} can't be generated: ${(error as Error).message}`);
     }
   }
-  faults.push(...(await figures.unused()));
-  return { path, text: lines.filter((line) => line !== undefined).join("\n"), differences, errors: faults };
+  errors.push(...(await measurements.reportUnused()));
+  return { path, text: lines.filter((line) => line !== undefined).join("\n"), differences, errors };
 }
 
-/** A picture that stands right above a run is a drawing of that run. */
-function drawingsOf({ path, text }: RegeneratedFile): RegeneratedFile[] {
+/** Redraws each SVG image that is placed directly above a trace snippet, using that trace. */
+function regenerateDiagrams({ path, text }: RegeneratedFile): RegeneratedFile[] {
   const lines = text.split("\n");
   return parseMarkdown(text).fences.flatMap((fence) => {
     const [, image] = /^!\[.+\]\((images\/[\w-]+\.svg)\)$/.exec(lines[fence.line - 3] ?? "") ?? [];
     if (!fence.attributes.has("trace") || !image) return [];
-    const place = join(dirname(path), image);
-    const drawing = renderTraceSvg(fence.text);
-    const isSame =
-      existsSync(join(projectRoot, place)) && readFileSync(join(projectRoot, place), "utf8") === drawing;
-    const differences = isSame ? [] : [`${place} is not a drawing of the run at ${path}:${fence.line}`];
-    return [{ path: place, text: drawing, differences, errors: [] }];
+    const imagePath = join(dirname(path), image);
+    const svg = renderTraceSvg(fence.text);
+    const isCurrent =
+      existsSync(join(projectRoot, imagePath)) && readFileSync(join(projectRoot, imagePath), "utf8") === svg;
+    const differences = isCurrent ? [] : [`${imagePath} is out of date with the trace at ${path}:${fence.line}`];
+    return [{ path: imagePath, text: svg, differences, errors: [] }];
   });
 }
 
-interface Origin {
+interface SnippetSource {
   readonly name: string;
-  make(open: () => Promise<Grader>): Promise<string>;
+  generate(getGrader: () => Promise<Grader>): Promise<string>;
 }
 
-function originOf(fence: MarkdownFence, figures: ChapterMeasurements): Origin | undefined {
-  const { attributes: words } = fence;
-  const [quote, trace, verdict] = [words.get("quote"), words.get("trace"), words.get("verdict")];
-  const figure = words.get("figure");
-  if (quote !== undefined) return { name: quote, make: async () => readQuote(quote) };
-  if (trace !== undefined) return { name: `trace ${trace}`, make: () => renderTraceSnippet(fence) };
+function findSnippetSource(fence: MarkdownFence, measurements: ChapterMeasurements): SnippetSource | undefined {
+  const { attributes } = fence;
+  const [quote, trace, verdict] = [attributes.get("quote"), attributes.get("trace"), attributes.get("verdict")];
+  const figure = attributes.get("figure");
+  if (quote !== undefined) return { name: quote, generate: async () => readCodeSnippet(quote) };
+  if (trace !== undefined) return { name: `trace ${trace}`, generate: () => renderTraceSnippet(fence) };
   if (verdict !== undefined) {
     return {
-      name: `verdict ${words.get("part") ?? verdict}`,
-      make: (open) => renderVerdictSnippet(fence, open),
+      name: `verdict ${attributes.get("part") ?? verdict}`,
+      generate: (getGrader) => renderVerdictSnippet(fence, getGrader),
     };
   }
-  if (figure !== undefined) return { name: `figure ${figure}`, make: () => figures.quote(figure) };
+  if (figure !== undefined) return { name: `figure ${figure}`, generate: () => measurements.render(figure) };
   return undefined;
 }
 
-/** A chapter may show what a learner has before them anyway. */
-function readQuote(origin: string): string {
-  const [path = "", name] = origin.split("#");
+/** Resolves a `quote=` attribute. Only files that learners already have may be quoted, so that no solution leaks. */
+function readCodeSnippet(source: string): string {
+  const [path = "", name] = source.split("#");
   if (!/^(lib|exercises)\//.test(path) || path.includes("..")) {
-    throw new UsageError(`${path} is neither in lib/ nor in exercises/: solutions and suites are not shown`);
+    throw new UsageError(`${path} is outside lib/ and exercises/: solutions and suites can't be quoted`);
   }
-  if (!existsSync(join(projectRoot, path))) throw new UsageError(`there is no ${path}`);
-  if (name === undefined) throw new UsageError(`say what of ${path}: quote=${path}#NAME`);
+  if (!existsSync(join(projectRoot, path))) throw new UsageError(`${path} doesn't exist`);
+  if (name === undefined) throw new UsageError(`name the export or region to show: quote=${path}#NAME`);
   return extractCode(readProjectSource(path), name);
 }

@@ -14,83 +14,88 @@ import {
 import type { MarkdownFence } from "./markdown.ts";
 
 /**
- * The text of one run, made now. `trace=05/move seed=41`, or a replay string alone; `work=` says whose, `most=`, `about=` and
- * `past` say how much of it, `lines=3-9` which of its numbered lines, and `show=value,term` which fields.
+ * Runs a scenario and formats its trace. The block's attributes are:
+ *
+ * - `trace=`: a replay string, or a scenario name together with `seed=`.
+ * - `work=`: the implementation to run.
+ * - `most=`, `about=` and `past`: the `maxLines`, `about` and `pastOnly` options of `formatTraceLines`.
+ * - `lines=3-9,12`: the numbered lines to keep.
+ * - `show=value,term`: the message fields to keep.
  */
-export async function renderTraceSnippet({ attributes: words }: MarkdownFence): Promise<string> {
-  const named = words.get("trace") ?? "";
-  const seed = words.get("seed");
-  const { scenario: name, ...replay } = parseReplay(seed === undefined ? named : `${named}:${seed}`);
+export async function renderTraceSnippet({ attributes }: MarkdownFence): Promise<string> {
+  const reference = attributes.get("trace") ?? "";
+  const seed = attributes.get("seed");
+  const { scenario: name, ...replay } = parseReplay(seed === undefined ? reference : `${reference}:${seed}`);
   const slug = findChapterSlug(name.slice(0, 2));
   const scenarios = Object.values(await loadScenarios(slug));
   const scenario = scenarios.find((candidate) => candidate.name === name);
   if (!scenario) {
     throw new UsageError(
-      `there is no scenario ${name}: there are ${scenarios.map((it) => it.name).join(", ")}`,
+      `unknown scenario ${name}. Available scenarios: ${scenarios.map((candidate) => candidate.name).join(", ")}`,
     );
   }
-  const work = await loadInProcess(resolveWorkAttribute(slug, words.get("work")));
+  const implementation = await loadInProcess(resolveWorkAttribute(slug, attributes.get("work")));
   const trace = new Trace();
-  const { injectedFaults: deviations } = replay;
-  run(scenario, work, {
+  const { injectedFaults } = replay;
+  run(scenario, implementation, {
     seed: replay.seed,
     recorder: trace,
-    ...(deviations ? { injectedFaults: deviations } : {}),
+    ...(injectedFaults ? { injectedFaults } : {}),
   });
-  const told = formatTraceLines(trace, tellOptions(words));
-  return formatTraceText(words.has("lines") ? linesFrom(told, words.get("lines") ?? "") : told).join("\n");
+  const lines = formatTraceLines(trace, parseFormatOptions(attributes));
+  return formatTraceText(attributes.has("lines") ? selectLines(lines, attributes.get("lines") ?? "") : lines).join("\n");
 }
 
-function tellOptions(words: MarkdownFence["attributes"]): FormatTraceOptions {
-  const [most, about, show] = [words.get("most"), words.get("about"), words.get("show")];
+function parseFormatOptions(attributes: MarkdownFence["attributes"]): FormatTraceOptions {
+  const [maxLines, about, show] = [attributes.get("most"), attributes.get("about"), attributes.get("show")];
   return {
-    ...(most === undefined ? {} : { maxLines: Number(most) }),
+    ...(maxLines === undefined ? {} : { maxLines: Number(maxLines) }),
     ...(about === undefined ? {} : { about: about.split(",") }),
     ...(show === undefined ? {} : { show: show.split(",") }),
-    ...(words.has("past") ? { pastOnly: true } : {}),
+    ...(attributes.has("past") ? { pastOnly: true } : {}),
   };
 }
 
-/** The lines with the numbers from 3 to 9, for "3-9". */
-function linesFrom(told: readonly TraceLine[], range: string): TraceLine[] {
-  const wanted = range.split(",").flatMap((piece) => {
+/** Selects lines by number, given comma-separated ranges such as "3-9,12". */
+function selectLines(lines: readonly TraceLine[], range: string): TraceLine[] {
+  const numbers = range.split(",").flatMap((piece) => {
     const [first = "", last = first] = piece.split("-");
     const [from, to] = [Number(first), Number(last)];
-    if (!(from >= 1 && to >= from)) throw new UsageError(`lines=${range}: write lines=3-9 or lines=3-9,12`);
+    if (!(from >= 1 && to >= from)) throw new UsageError(`lines=${range}: expected ranges such as lines=3-9 or lines=3-9,12`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   });
-  const numbered = new Map(told.map((line) => [line.number, line]));
-  return wanted.map((number) => {
-    const line = numbered.get(number);
-    if (line === undefined) throw new UsageError(`lines=${range}: the run is told in ${told.length} lines`);
+  const byNumber = new Map(lines.map((line) => [line.number, line]));
+  return numbers.map((number) => {
+    const line = byNumber.get(number);
+    if (line === undefined) throw new UsageError(`lines=${range}: the trace has only ${lines.length} lines`);
     return line;
   });
 }
 
-/** What a learner with this work is told about one part, as `npm run grade 05.2` prints it. */
+/** Grades the implementation named by `work=`, and returns the output that `npm run grade` would print for it. */
 export async function renderVerdictSnippet(
-  { attributes: words }: MarkdownFence,
-  open: () => Promise<Grader>,
+  { attributes }: MarkdownFence,
+  getGrader: () => Promise<Grader>,
 ): Promise<string> {
-  const slug = findChapterSlug(words.get("verdict") ?? "");
-  const part = words.get("part");
-  const layers = resolveWorkAttribute(slug, words.get("work"));
-  const grader = await open();
+  const slug = findChapterSlug(attributes.get("verdict") ?? "");
+  const part = attributes.get("part");
+  const overlay = resolveWorkAttribute(slug, attributes.get("work"));
+  const grader = await getGrader();
   const parts = part === undefined ? {} : { parts: [part] };
   const verdict = await explainFailures(
     grader,
-    await grader.grade({ chapter: slug, overlay: layers, ...parts }),
-    layers,
+    await grader.grade({ chapter: slug, overlay, ...parts }),
+    overlay,
   );
-  const around = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 3 };
-  const lines = [...formatChapter(verdict, around), "", formatNextStep([verdict], () => around)];
-  // A learner who made this mistake would have made it in exercises/.
-  const folders = new RegExp(
+  const context = { folder: `exercises/${slug}`, isOwnSubmission: true, hintsLeft: () => 3 };
+  const lines = [...formatChapter(verdict, context), "", formatNextStep([verdict], () => context)];
+  // Rewrite paths to exercises/, where a learner who made the same mistake would see them.
+  const variantFolder = new RegExp(
     `(solutions/${slug}|(grader/suites/${slug}/right|\\.workbook/variants/${slug})/[a-z0-9-]+)/`,
     "g",
   );
   return lines
-    .map((line) => line.replace(folders, `exercises/${slug}/`).trimEnd())
+    .map((line) => line.replace(variantFolder, `exercises/${slug}/`).trimEnd())
     .join("\n")
     .replace(/^\n+/, "");
 }

@@ -15,41 +15,41 @@ import {
   type TraceLayoutRow,
 } from "./trace-layout.ts";
 
-/** As wide as GitHub shows a picture. Lengths are in px. */
+/** The width at which GitHub displays images. All lengths in this file are in pixels. */
 const width = 880;
 const margin = 14;
-/** Where the lanes begin: before them stand the line's number, and the time. */
+/** The left edge of the lanes. The line number and the time are drawn to the left of it. */
 const lanesFrom = 122;
 const headHeight = 40;
 const lineHeight = 18;
-/** No font is known here: this is the width of a letter in the widest that people have. */
+/** A conservative estimate of a character's width, since the reader's font is unknown. */
 const letterWidth = 7.1;
 
-/** A run as a picture, for pages that only show text and pictures: the same lanes and signs as in the book. */
+/** Renders the text of a trace as a standalone SVG diagram, in the same style as the book's traces. */
 export function renderTraceSvg(text: string): string {
   const lines = parseTraceText(text);
   const lanes = layOutLanes(lines);
-  const drawn = Math.min(42 * measureLanes(lanes), 330);
-  const textFrom = lanesFrom + drawn + 10;
+  const lanesWidth = Math.min(42 * measureLanes(lanes), 330);
+  const textFrom = lanesFrom + lanesWidth + 10;
   const room = Math.floor((width - margin - textFrom) / letterWidth);
   const noted = lines.filter((line) => line?.note);
-  const longest = (key: "what" | "note") => Math.max(0, ...noted.map((line) => line?.[key].length ?? 0));
-  const noteAt = longest("what") + 3;
-  const isBeside = noteAt + longest("note") <= room;
+  const maxLength = (key: "what" | "note") => Math.max(0, ...noted.map((line) => line?.[key].length ?? 0));
+  const noteAt = maxLength("what") + 3;
+  const isBeside = noteAt + maxLength("note") <= room;
   let y = headHeight;
   const rows = layOutRows(lines).map((row) => {
-    const said = spoken(row, room, isBeside);
-    const height = Math.max(26, 8 + lineHeight * said.length);
-    const drawing = rowDrawing(row, lanes, { y, height, drawn });
-    const words = said.map((pieces, i) => textOf(pieces, textFrom, y + 17 + lineHeight * i));
-    const note = isBeside && row.line?.note ? noteOf(row.line.note) : [];
-    const beside = note.length > 0 ? textOf(note, textFrom + noteAt * letterWidth, y + 17) : "";
+    const textLines = layOutText(row, room, isBeside);
+    const height = Math.max(26, 8 + lineHeight * textLines.length);
+    const drawing = renderRow(row, lanes, { y, height, lanesWidth });
+    const words = textLines.map((pieces, i) => renderText(pieces, textFrom, y + 17 + lineHeight * i));
+    const note = isBeside && row.line?.note ? styleNote(row.line.note) : [];
+    const beside = note.length > 0 ? renderText(note, textFrom + noteAt * letterWidth, y + 17) : "";
     y += height;
     return [drawing, ...words, beside].join("");
   });
-  const heads = lanes.map(({ name, at }) => headOf(name, lanesFrom + (at / 100) * drawn));
+  const heads = lanes.map(({ name, at }) => renderLaneHeading(name, lanesFrom + (at / 100) * lanesWidth));
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${y + 8}" width="${width}" height="${y + 8}">
-<style>${style()}</style>
+<buildStylesheet>${buildStylesheet()}</buildStylesheet>
 <rect class="paper" x=".5" y=".5" width="${width - 1}" height="${y + 7}" rx="10"/>
 ${heads.join("")}
 ${rows.join("\n")}
@@ -59,23 +59,23 @@ ${rows.join("\n")}
 
 type Word = Omit<TextSpan, "kind"> & { readonly kind: TextSpan["kind"] | "note" | "fault" | "broken" };
 
-/** What a row says, line by line: the message, and below it what was done, if that does not stand beside it. */
-function spoken({ line }: TraceLayoutRow, room: number, isBeside: boolean): Word[][] {
+/** Wraps a row's description into lines, followed by its note unless the note fits beside it. */
+function layOutText({ line }: TraceLayoutRow, room: number, isBeside: boolean): Word[][] {
   if (!line) return [];
   const isFault = line.what.startsWith("✗");
   const kind = line.who === "" ? "broken" : "fault";
   const what = splitIntoSpans(line.what).map((piece) => (isFault ? { ...piece, kind } : piece) as Word);
-  // All of it is bold, and so wider.
+  // A violation is set in bold, which takes more room.
   const fitting = line.who === "" ? 0.9 * room : room;
-  return [...broken(what, fitting), ...(isBeside || !line.note ? [] : broken(noteOf(line.note), room))];
+  return [...wrapWords(what, fitting), ...(isBeside || !line.note ? [] : wrapWords(styleNote(line.note), room))];
 }
 
-function noteOf(note: string): Word[] {
+function styleNote(note: string): Word[] {
   return [{ text: note, kind: note.startsWith("✗") ? "fault" : "note" }];
 }
 
-/** The words in lines of at most `room` letters. */
-function broken(words: readonly Word[], room: number): Word[][] {
+/** Wraps words into lines of at most `room` characters. */
+function wrapWords(words: readonly Word[], room: number): Word[][] {
   const lines: Word[][] = [[]];
   let length = 0;
   for (const { text, kind } of words)
@@ -90,33 +90,33 @@ function broken(words: readonly Word[], room: number): Word[][] {
   return lines;
 }
 
-function textOf(words: readonly Word[], x: number, y: number): string {
+function renderText(words: readonly Word[], x: number, y: number): string {
   const spans = words.map(({ text, kind }) => `<tspan class="${kind}">${escapeHtml(text)}</tspan>`);
   return `<text x="${Math.round(x)}" y="${y}">${spans.join(" ")}</text>`;
 }
 
-function rowDrawing(
+function renderRow(
   row: TraceLayoutRow,
   lanes: readonly TraceLane[],
-  at: { y: number; height: number; drawn: number },
+  at: { y: number; height: number; lanesWidth: number },
 ): string {
-  const { y, height, drawn } = at;
+  const { y, height, lanesWidth } = at;
   const { line } = row;
-  const isFall = line?.who === "" && line.what.startsWith("✗");
-  const back = isFall ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>` : "";
+  const isViolation = line?.who === "" && line.what.startsWith("✗");
+  const back = isViolation ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>` : "";
   const side = (x: number, text: string) => `<text class="side" x="${x}" y="${y + 17}">${text}</text>`;
   const sides = line ? side(36, String(line.number)) + side(106, `${line.ms} ms`) : side(36, "…");
-  return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${drawn}" height="${height}">${renderRowMarks(row, lanes)}</svg>`;
+  return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${lanesWidth}" height="${height}">${renderRowMarks(row, lanes)}</svg>`;
 }
 
-function headOf(name: string, x: number): string {
+function renderLaneHeading(name: string, x: number): string {
   const [node = "", isApp] = name.split("'s ");
   const app = isApp ? `<text class="head app" x="${x}" y="32">app</text>` : "";
   return `<text class="head" x="${x}" y="19">${escapeHtml(node)}</text>${app}`;
 }
 
-/** The book's own signs and colors, which know light and dark. */
-function style(): string {
+/** Builds the diagram's stylesheet from the book's CSS, including its light and dark colors. */
+function buildStylesheet(): string {
   const run = readFileSync(join(projectRoot, "grader/web/client/trace.css"), "utf8").replace(/\s+/g, " ");
   const variables = readThemeCss();
   const signs = [...run.matchAll(/(?<=} )\.lanes [^{@]*{[^}]*}/g)].map(([rule]) => rule);

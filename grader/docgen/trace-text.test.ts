@@ -29,7 +29,7 @@ const lines: TraceLine[] = [
   },
 ];
 
-test("a run fits a page: notes go where there is room, and what is long goes on in the next line", () => {
+test("fits a trace to the page by moving notes and wrapping long lines", () => {
   expect(formatTraceText(lines)).toEqual([
     "  3     10 ms  c1's app → c1  Put value = 7",
     "  4     20 ms  c1 → n1        Put value = 7    n1 writes x = 7, syncs",
@@ -45,47 +45,47 @@ test("a run fits a page: notes go where there is room, and what is long goes on 
   ]);
 });
 
-test("the numbers of a long run stand below each other", () => {
+test("right-aligns line numbers in a long trace", () => {
   const [first, last] = [lines[4], lines[5]].map((line, i) => ({
     ...(line as TraceLine),
     number: i ? 1234 : 9,
   }));
-  const told = formatTraceText([first, last] as TraceLine[]);
-  expect(told[0]).toBe("   9   1200 ms  n1  ✗ crashes");
-  expect(told[2]).toMatch(/^1234 {3}1300 ms {2}✗ n1 acknowledged/);
-  expect(parseTraceText(told.join("\n")).filter((line) => line !== undefined)).toEqual([first, last]);
+  const formatted = formatTraceText([first, last] as TraceLine[]);
+  expect(formatted[0]).toBe("   9   1200 ms  n1  ✗ crashes");
+  expect(formatted[2]).toMatch(/^1234 {3}1300 ms {2}✗ n1 acknowledged/);
+  expect(parseTraceText(formatted.join("\n")).filter((line) => line !== undefined)).toEqual([first, last]);
 });
 
-test("what was written can be taken apart again", () => {
-  const read = parseTraceText(formatTraceText(lines).join("\n"));
-  expect(read.filter((line) => line !== undefined)).toEqual(lines);
-  expect(read.flatMap((line, i) => (line ? [] : [i]))).toEqual([3, 6]);
+test("parsing a formatted trace returns the original lines", () => {
+  const parsed = parseTraceText(formatTraceText(lines).join("\n"));
+  expect(parsed.filter((line) => line !== undefined)).toEqual(lines);
+  expect(parsed.flatMap((line, i) => (line ? [] : [i]))).toEqual([3, 6]);
 });
 
-test("`show=` keeps the fields that it names, and refuses one that is nowhere", async () => {
-  const quote = (info: string) => {
+test("`show=` keeps the named fields, and rejects a field that no message has", async () => {
+  const render = (info: string) => {
     const [fence] = parseMarkdown(`\`\`\`text ${info}\n\`\`\`\n`).fences;
     return renderTraceSnippet(fence as NonNullable<typeof fence>);
   };
   const run = "trace=01/twice seed=1 lines=3-4";
-  expect(await quote(`${run} show=amount,seats`)).toBe(
+  expect(await render(`${run} show=amount,seats`)).toBe(
     "  3     30 ms  c1 → s1  Add amount = -2  s1 writes seats = 8, syncs\n" +
       "  4     30 ms  s1 ⇢ c1  Counted          ✗ lost by the network",
   );
-  await expect(quote(`${run} show=amont`)).rejects.toThrow('has a field "amont"');
+  await expect(render(`${run} show=amont`)).rejects.toThrow('has a field "amont"');
 });
 
-test("each run in a document can be taken apart", () => {
-  const complaints = listDocuments().flatMap((path) => {
+test("every trace in the documents survives a parse and format round trip", () => {
+  const problems = listDocuments().flatMap((path) => {
     const { fences } = parseMarkdown(readFileSync(join(projectRoot, path), "utf8"));
     return fences
       .filter(({ attributes: words }) => words.has("trace"))
       .filter(
         ({ text }) =>
-          formatTraceText(parseTraceText(text).filter((it) => it !== undefined)).join("\n") !==
+          formatTraceText(parseTraceText(text).filter((line) => line !== undefined)).join("\n") !==
           text.trimEnd(),
       )
-      .map(({ line }) => `${path}:${line} is not read as it was written`);
+      .map(({ line }) => `${path}:${line} changes in a round trip`);
   });
-  expect(complaints).toEqual([]);
+  expect(problems).toEqual([]);
 });
