@@ -1,7 +1,7 @@
 import { runBenchmarks } from "../../dev/benchmarks/index.ts";
 import { parseArguments } from "../args.ts";
 
-/** Prints a JSON line for each measurement, as it is made. */
+/** Runs the named benchmark groups, or all of them, and prints one line of JSON per result. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("bench", args, {}, Number.POSITIVE_INFINITY);
   await runBenchmarks(positionals);

@@ -1,50 +1,46 @@
 import { explore, exploreModel } from "#lib/explore";
 import { abstractCommit } from "../checks/explorer/abstract-commit.ts";
 import { atomicCommit } from "../checks/explorer/atomic-commit.ts";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
-const prototype = "this explorer's prototype, on two cores";
-
-export function* exploreRows(): Generator<Row> {
+/** Measures the model checker on two models of two-phase commit. */
+export function* benchmarkModelChecker(): Generator<BenchmarkResult> {
   let states = 0;
-  const abstractSeconds = best(5, () => {
+  const abstractSeconds = measureBestSeconds(5, () => {
     states = exploreModel(abstractCommit(5)).states;
   });
   yield {
-    name: "explore: abstract two-phase commit, 5 resource managers",
+    name: "explore: state throughput",
+    input: "abstract two-phase commit with 5 resource managers",
     value: states / abstractSeconds,
     unit: "states/s",
-    baseline: { value: 94_000, source: prototype },
   };
-  let found = explore(atomicCommit(3));
-  const seconds = best(5, () => {
-    found = explore(atomicCommit(3));
+  let result = explore(atomicCommit(3));
+  const seconds = measureBestSeconds(5, () => {
+    result = explore(atomicCommit(3));
   });
+  const input = "message-passing two-phase commit with 3 participants and 1 crash";
+  const source = "an earlier prototype of this model checker, recorded on two cores";
+  yield { name: "explore: time for an exhaustive search", input, value: seconds, unit: "s" };
   yield {
-    name: "explore: two-phase commit by messages, 3 participants, 1 crash, every state",
-    value: seconds,
-    unit: "s",
-    baseline: {
-      value: 10,
-      source: "the shortest limit of a search in the tests of DSLabs (labs/*/*Test.java)",
-    },
-  };
-  yield {
-    name: "explore: the same, states",
-    value: found.states / seconds,
+    name: "explore: state throughput",
+    input,
+    value: result.states / seconds,
     unit: "states/s",
-    baseline: { value: 2991 / 0.12, source: `${prototype}: 2,991 states in 0.12 s` },
+    reference: { value: 2991 / 0.12, source, input: "a model with 2,991 states" },
   };
   yield {
-    name: "explore: the same, steps",
-    value: found.transitions / seconds,
-    unit: "steps/s",
-    baseline: { value: 1_580_000, source: `${prototype}, on a toy Raft` },
+    name: "explore: transition throughput",
+    input,
+    value: result.transitions / seconds,
+    unit: "transitions/s",
+    reference: { value: 1_580_000, source, input: "a simplified Raft" },
   };
   yield {
-    name: "explore: the same, steps for each handler that runs",
-    value: found.transitions / found.handlerRuns,
-    unit: "steps",
-    baseline: { value: 1_187_112 / 3282, source: `${prototype}, on a toy Raft` },
+    name: "explore: reuse of cached handler results (higher is better)",
+    input,
+    value: result.transitions / result.handlerRuns,
+    unit: "transitions per handler call",
+    reference: { value: 1_187_112 / 3282, source, input: "a simplified Raft" },
   };
 }

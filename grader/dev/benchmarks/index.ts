@@ -1,39 +1,44 @@
+/**
+ * The benchmarks behind `npm run bench`. Each file measures one part of the project, and each result is printed as a
+ * line of JSON. A line has a `ratio` only if both sides ran on the same input in this run; see result.ts.
+ *
+ * Benchmarks never fail because of a slow result, since timings depend on the machine and its load.
+ */
 import { UsageError } from "../../course/chapters.ts";
-import { bookRows } from "./book.ts";
-import { exploreRows } from "./explore.ts";
-import { verdictRows } from "./grading.ts";
-import { checkRows } from "./linearizability.ts";
-import { raftRows } from "./raft.ts";
-import { print, type Row } from "./result.ts";
-import { ringRows } from "./ring.ts";
-import { sandboxRows } from "./sandbox.ts";
-import { kernelRows } from "./simulator.ts";
-import { transactionRows } from "./transactions.ts";
-import { pictureRows } from "./viewer.ts";
-import { watchRows } from "./watch.ts";
+import { benchmarkBook } from "./book.ts";
+import { benchmarkModelChecker } from "./explore.ts";
+import { benchmarkGrading } from "./grading.ts";
+import { benchmarkLinearizability } from "./linearizability.ts";
+import { benchmarkRaft } from "./raft.ts";
+import { type BenchmarkResult, formatBenchmarkResult } from "./result.ts";
+import { benchmarkRing } from "./ring.ts";
+import { benchmarkSandbox } from "./sandbox.ts";
+import { benchmarkSimulator } from "./simulator.ts";
+import { benchmarkTransactions } from "./transactions.ts";
+import { benchmarkViewer } from "./viewer.ts";
+import { benchmarkWatchMode } from "./watch.ts";
 
-const groups: { readonly [name: string]: () => Iterable<Row> | AsyncIterable<Row> } = {
-  verdicts: verdictRows,
-  watch: watchRows,
-  sandbox: sandboxRows,
-  kernel: kernelRows,
-  explore: exploreRows,
-  raft: raftRows,
-  ring: ringRows,
-  picture: pictureRows,
-  book: bookRows,
-  check: checkRows,
-  transactions: transactionRows,
+const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } = {
+  grading: benchmarkGrading,
+  watch: benchmarkWatchMode,
+  sandbox: benchmarkSandbox,
+  simulator: benchmarkSimulator,
+  explore: benchmarkModelChecker,
+  raft: benchmarkRaft,
+  ring: benchmarkRing,
+  viewer: benchmarkViewer,
+  book: benchmarkBook,
+  linearizability: benchmarkLinearizability,
+  transactions: benchmarkTransactions,
 };
 
-/** Measures the groups of rows with these names, or all if none is named, and prints each row as soon as it is there. */
+/** Runs the named groups, or all groups if `names` is empty, and prints each result as soon as it is available. */
 export async function runBenchmarks(names: readonly string[]): Promise<void> {
   const unknown = names.find((name) => !Object.hasOwn(groups, name));
   if (unknown !== undefined)
-    throw new UsageError(
-      `There is no benchmark "${unknown}": choose from ${Object.keys(groups).join(", ")}.`,
-    );
-  for (const [name, rows] of Object.entries(groups)) {
-    if (names.length === 0 || names.includes(name)) for await (const row of rows()) print(row);
+    throw new UsageError(`Unknown benchmark "${unknown}". Choose from: ${Object.keys(groups).join(", ")}.`);
+  for (const [name, runGroup] of Object.entries(groups)) {
+    if (names.length > 0 && !names.includes(name)) continue;
+    for await (const result of runGroup()) console.log(formatBenchmarkResult(result));
   }
 }

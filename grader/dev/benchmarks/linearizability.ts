@@ -2,12 +2,12 @@ import { type KvInput, kv, linearizable, type Model, type RegisterInput, registe
 import { History, type Operation, SequentialClient } from "#lib/history";
 import { Stream } from "#lib/random";
 import { type Context, canonical, type Json, type Node, type NodeId, Simulation } from "#lib/sim";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
 type Input = KvInput | { readonly type: "append"; readonly key: string; readonly value: string };
 
-/** The store of the library, with texts that grow: no two states of a key are the same. */
-const textStore: Model<Input, Json, Json> = {
+/** The `kv` model plus an append operation. Appends produce ever-new states, which defeats the checker's cache. */
+const appendableStore: Model<Input, Json, Json> = {
   name: "store",
   initial: null,
   step: (state, input) =>
@@ -16,62 +16,62 @@ const textStore: Model<Input, Json, Json> = {
   isReadOnly: (input, output) => input.type !== "append" && (kv.isReadOnly?.(input, output) ?? false),
 };
 
-interface Ask {
-  type: "Ask";
+interface StoreRequest {
+  type: "Request";
   id: number;
   input: Input;
 }
-interface Answer {
-  type: "Answer";
+interface StoreResponse {
+  type: "Response";
   id: number;
   output: Json;
 }
-type Timer = { does: "apply" | "answer"; to: NodeId; ask: Ask; output: Json };
+type Timer = { action: "apply" | "respond"; to: NodeId; request: StoreRequest; output: Json };
 
-/** One node that holds every key, takes its time before and after it does something, and may answer with an old value. */
-class SlowStore implements Node<Ask | Answer, Timer> {
-  readonly stale: number;
+/** A single-node store that delays each operation and each response at random, and can be set to serve stale reads. */
+class SlowStore implements Node<StoreRequest | StoreResponse, Timer> {
+  readonly staleReadRate: number;
   readonly values = new Map<string, Json>();
-  readonly olds = new Map<string, Json>();
+  readonly previousValues = new Map<string, Json>();
 
-  constructor(stale: number) {
-    this.stale = stale;
+  constructor(staleReadRate: number) {
+    this.staleReadRate = staleReadRate;
   }
 
-  onMessage(ctx: Context<Ask | Answer, Timer>, from: NodeId, ask: Ask | Answer): void {
-    if (ask.type !== "Ask") return;
-    ctx.setTimer({ does: "apply", to: from, ask, output: null }, ctx.random.int(20));
+  onMessage(ctx: Context<StoreRequest | StoreResponse, Timer>, from: NodeId, request: StoreRequest | StoreResponse): void {
+    if (request.type !== "Request") return;
+    ctx.setTimer({ action: "apply", to: from, request, output: null }, ctx.random.int(20));
   }
 
-  onTimer(ctx: Context<Ask | Answer, Timer>, { does, to, ask, output }: Timer): void {
-    if (does === "answer") return ctx.send(to, { type: "Answer", id: ask.id, output });
-    const { key } = ask.input;
+  onTimer(ctx: Context<StoreRequest | StoreResponse, Timer>, { action, to, request, output }: Timer): void {
+    if (action === "respond") return ctx.send(to, { type: "Response", id: request.id, output });
+    const { key } = request.input;
     const before = this.values.get(key) ?? null;
-    const step = textStore.step(before, ask.input);
+    const step = appendableStore.step(before, request.input);
     if (canonical(step.state) !== canonical(before)) {
-      this.olds.set(key, before);
+      this.previousValues.set(key, before);
       this.values.set(key, step.state);
     }
-    const isStale = ask.input.type === "get" && ctx.random.chance(this.stale);
-    const result = isStale ? (this.olds.get(key) ?? null) : (step.output ?? null);
-    ctx.setTimer({ does: "answer", to, ask, output: result }, ctx.random.int(20));
+    const isStale = request.input.type === "get" && ctx.random.chance(this.staleReadRate);
+    const result = isStale ? (this.previousValues.get(key) ?? null) : (step.output ?? null);
+    ctx.setTimer({ action: "respond", to, request, output: result }, ctx.random.int(20));
   }
 }
 
-type Make = (random: Pick<Stream, "int" | "pick">, name: string, index: number) => Input;
+type InputGenerator = (random: Pick<Stream, "int" | "pick">, name: string, index: number) => Input;
 
-/** What 50 clients see of a store in one run: 34 operations each. */
-function history(make: Make, stale: number, seed: number): Operation<Input, Json>[] {
+/** Simulates 50 clients that run 34 operations each against a `SlowStore`, and returns their history. */
+function simulateHistory(generateInput: InputGenerator, staleReadRate: number, seed: number): Operation<Input, Json>[] {
   const history = new History<Input, Json>();
   const client = (process: NodeId) =>
-    new SequentialClient<Input, Json, Ask | Answer>({
+    new SequentialClient<Input, Json, StoreRequest | StoreResponse>({
       process,
       history,
       random: new Stream(seed, process),
-      next: (index, random) => (index < 34 ? make(random, process, index) : undefined),
-      request: ({ id, input }) => ({ to: "n1", message: { type: "Ask", id, input } }),
+      next: (index, random) => (index < 34 ? generateInput(random, process, index) : undefined),
+      request: ({ id, input }) => ({ to: "n1", message: { type: "Request", id, input } }),
       response: (message, { id }) =>
-        message.type === "Answer" && message.id === id
+        message.type === "Response" && message.id === id
           ? { outcome: "ok", output: message.output }
           : undefined,
       thinkMs: 20,
@@ -79,7 +79,7 @@ function history(make: Make, stale: number, seed: number): Operation<Input, Json
   const clients = Object.fromEntries(
     Array.from({ length: 50 }, (_, i) => [`c${i + 1}`, client(`c${i + 1}`)]),
   );
-  const nodes = { n1: () => new SlowStore(stale) };
+  const nodes = { n1: () => new SlowStore(staleReadRate) };
   const sim = new Simulation({ seed, nodes, applications: clients, delayMs: 20 });
   sim.runUntil(60_000);
   return history.operations;
@@ -87,7 +87,7 @@ function history(make: Make, stale: number, seed: number): Operation<Input, Json
 
 const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
 
-const appends: Make = (random, name, index) => {
+const generateAppend: InputGenerator = (random, name, index) => {
   const key = random.pick(keys);
   const draw = random.int(10);
   if (draw < 4) return { type: "get", key };
@@ -95,7 +95,7 @@ const appends: Make = (random, name, index) => {
   return draw < 8 ? { type: "append", key, value } : { type: "put", key, value };
 };
 
-const swaps: Make = (random) => {
+const generateCas: InputGenerator = (random) => {
   const key = random.pick(keys);
   const draw = random.int(10);
   if (draw < 4) return { type: "get", key };
@@ -103,69 +103,76 @@ const swaps: Make = (random) => {
   return { type: "cas", key, from: random.int(5), to: random.int(5) };
 };
 
-/** A register that twenty clients use, each value written once. */
-function registerHistory(count: number): Operation<RegisterInput, Json>[] {
+/** Generates a linearizable register history with 20 concurrent operations, in which every written value is unique. */
+function generateRegisterHistory(count: number): Operation<RegisterInput, Json>[] {
   const history = new History<RegisterInput, Json>();
   const random = new Stream(20, "register");
-  const open: Operation<RegisterInput, Json>[] = [];
+  const pending: Operation<RegisterInput, Json>[] = [];
   let value: Json = null;
-  for (let ms = 0; history.operations.length < count || open.length > 0; ms++) {
-    if (open.length < 20 && history.operations.length < count) {
+  for (let ms = 0; history.operations.length < count || pending.length > 0; ms++) {
+    if (pending.length < 20 && history.operations.length < count) {
       const input: RegisterInput = random.chance(0.5) ? { type: "read" } : { type: "write", value: ms };
-      open.push(history.invoke(`c${ms % 20}`, input, ms));
+      pending.push(history.invoke(`c${ms % 20}`, input, ms));
     }
-    if (open.length < 20 && history.operations.length < count) continue;
-    const [operation] = open.splice(random.int(open.length), 1) as [Operation<RegisterInput, Json>];
+    if (pending.length < 20 && history.operations.length < count) continue;
+    const [operation] = pending.splice(random.int(pending.length), 1) as [Operation<RegisterInput, Json>];
     if (operation.input.type === "write") value = operation.input.value;
     history.complete(operation, "ok", ms, value);
   }
   return history.operations;
 }
 
-export function* checkRows(): Generator<Row> {
-  const porcupine = (name: string, ms: number, count: number) => ({
+/** Measures the linearizability checker on concurrent key-value histories and on long register histories. */
+export function* benchmarkLinearizability(): Generator<BenchmarkResult> {
+  // The difficulty of a history depends heavily on its details, so these figures say nothing about relative speed.
+  // When both checkers ran on Porcupine's own 50-client history, ours took about four times as long.
+  const porcupine = (file: string, ms: number, count: number) => ({
     value: ms,
-    source: `recorded: Porcupine (Go) on its ${name} history, ${count} operations, 2 cores`,
+    source: "Porcupine (Go), recorded on two cores",
+    input: `Porcupine's ${file} history of ${count} operations, which is not comparable to ours`,
   });
-  const good = { stale: 0, baseline: porcupine("c50-ok", 224, 1712) };
-  const bad = { stale: 0.05, baseline: porcupine("c50-bad", 35, 2024) };
-  for (const [name, make, { stale, baseline }] of [
-    ["growing texts, good", appends, good],
-    ["growing texts, stale reads", appends, bad],
-    ["swaps, good", swaps, good],
-    ["swaps, stale reads", swaps, bad],
+  const valid = { staleReadRate: 0, reference: porcupine("c50-ok", 224, 1712) };
+  const invalid = { staleReadRate: 0.05, reference: porcupine("c50-bad", 35, 2024) };
+  for (const [name, generateInput, { staleReadRate, reference }] of [
+    ["appends, linearizable", generateAppend, valid],
+    ["appends, stale reads", generateAppend, invalid],
+    ["compare-and-set, linearizable", generateCas, valid],
+    ["compare-and-set, stale reads", generateCas, invalid],
   ] as const) {
-    // How hard a history is, is chance: one in five may take ten times as long as the others.
-    const histories = [1, 2, 3, 4, 5].map((seed) => history(make, stale, seed));
+    // Average over five seeds, because one history can take ten times as long to check as the next.
+    const histories = [1, 2, 3, 4, 5].map((seed) => simulateHistory(generateInput, staleReadRate, seed));
     const count = (histories[0] as Operation<Input, Json>[]).length;
-    const seconds = best(3, () => {
-      for (const operations of histories) expectVerdict(linearizable(operations, textStore).ok, stale === 0);
+    const seconds = measureBestSeconds(3, () => {
+      for (const operations of histories) expectVerdict(linearizable(operations, appendableStore).ok, staleReadRate === 0);
     });
     yield {
-      name: `check: ${count} operations of 50 clients, ${name}, mean of 5 (less is better)`,
+      name: "linearizability: mean time per history",
+      input: `5 generated histories of ${count} operations by 50 clients: ${name}`,
       value: (1000 * seconds) / histories.length,
       unit: "ms",
-      baseline,
+      reference,
     };
   }
   for (const [count, prototypeMs] of [
     [100_000, 82],
     [1_000_000, 351],
   ] as const) {
-    const operations = registerHistory(count);
-    const seconds = best(3, () => expectVerdict(linearizable(operations, register).ok, true));
+    const operations = generateRegisterHistory(count);
+    const seconds = measureBestSeconds(3, () => expectVerdict(linearizable(operations, register).ok, true));
     yield {
-      name: `check: a register of ${count} operations`,
+      name: "linearizability: register throughput",
+      input: `${count} operations by 20 clients, with unique values`,
       value: count / seconds,
       unit: "operations/s",
-      baseline: {
+      reference: {
         value: (1000 * count) / prototypeMs,
-        source: "recorded: the prototype of the zones, on typed arrays, 2 cores",
+        source: "an earlier prototype of the zone algorithm that used typed arrays, recorded on two cores",
+        input: `a different register history of ${count} operations`,
       },
     };
   }
 }
 
-function expectVerdict(found: boolean | "unknown", right: boolean): void {
-  if (found !== right) throw new Error(`linearizable says ${found} of a history of which ${right} is true`);
+function expectVerdict(actual: boolean | "unknown", expected: boolean): void {
+  if (actual !== expected) throw new Error(`Wrong linearizability verdict: expected ${expected}, got ${actual}`);
 }

@@ -5,10 +5,10 @@ import type { Exercise } from "#protocol/12-raft";
 import * as solution from "../../../solutions/12-raft/index.ts";
 import { exploration, explored } from "../../suites/12-raft/explorations.ts";
 import { scenarios } from "../../suites/12-raft/scenarios.ts";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
-/** The 24 scenarios of MIT's Raft lab (6.824, 2021, tests 2A to 2D). Two of theirs, on bytes and on counts, are one here. */
-const asAtMit: readonly Scenario<Exercise>[] = [
+/** Our equivalents of the 24 tests in MIT's Raft lab (6.824, 2021, 2A to 2D). `rpcBudget` covers two of them. */
+const mitLabScenarios: readonly Scenario<Exercise>[] = [
   scenarios.initialElection,
   scenarios.reElection,
   scenarios.manyElections,
@@ -34,87 +34,74 @@ const asAtMit: readonly Scenario<Exercise>[] = [
   scenarios.snapshotInstallCrashLoss,
 ];
 
-const prototype = "this project's prototype, on two cores";
-const mit = "MIT 6.824, 2021, tests 2A to 2D with a passing solution, measured on two cores";
-
-function all(list: readonly Scenario<Exercise>[], seeds: number): { events: number; virtualSeconds: number } {
-  const sum = { events: 0, virtualSeconds: 0 };
+function runScenarios(list: readonly Scenario<Exercise>[], runs: number): { events: number; virtualSeconds: number } {
+  const totals = { events: 0, virtualSeconds: 0 };
   for (const scenario of list) {
-    for (let seed = 1; seed <= seeds; seed++) {
+    for (let seed = 1; seed <= runs; seed++) {
       const result = run(scenario, solution, { seed, recorder: new Trace() });
       if (result.failure)
         throw new Error(`${scenario.name} failed on seed ${seed}: ${result.failure.message}`);
-      sum.events += result.eventCount;
-      sum.virtualSeconds += result.virtualMs / 1000;
+      totals.events += result.eventCount;
+      totals.virtualSeconds += result.virtualMs / 1000;
     }
   }
-  return sum;
+  return totals;
 }
 
-/** The cost that remains without any checks. */
-function withoutInvariants(setting: ScenarioContext): Cluster<Exercise> {
-  return { ...scenarios.nemesisFive.build(setting), invariants: [] };
+/** Builds the five-server cluster with no invariants, to show how much of the run time goes into checking them. */
+function buildWithoutInvariants(context: ScenarioContext): Cluster<Exercise> {
+  return { ...scenarios.nemesisFive.build(context), invariants: [] };
 }
 
-export function* raftRows(): Generator<Row> {
-  let sum = all(asAtMit, 1);
-  const storySeconds = best(3, () => {
-    sum = all(asAtMit, 1);
+/** Measures how fast the simulator and the model checker run chapter 12's Raft solution. */
+export function* benchmarkRaft(): Generator<BenchmarkResult> {
+  let totals = runScenarios(mitLabScenarios, 1);
+  const labSeconds = measureBestSeconds(3, () => {
+    totals = runScenarios(mitLabScenarios, 1);
+  });
+  const labInput = "our scenarios that correspond to MIT's Raft lab, with one seed each";
+  const mit = {
+    value: 290,
+    source: "a passing solution in Go, running in real time, recorded on two cores",
+    input: "MIT 6.824 (2021), tests 2A to 2D",
+  };
+  yield { name: "raft: wall-clock time", input: labInput, value: labSeconds, unit: "s", reference: mit };
+  yield { name: "raft: simulated time", input: labInput, value: totals.virtualSeconds, unit: "s", reference: mit };
+
+  // Warm up the JIT compiler.
+  runScenarios([scenarios.nemesisFive], 200);
+  const seconds = measureBestSeconds(3, () => {
+    totals = runScenarios([scenarios.nemesisFive], 200);
+  });
+  const input = "five servers with random faults and tracing, 200 seeds";
+  yield { name: "raft: event throughput", input, value: totals.events / seconds, unit: "events/s" };
+  yield { name: "raft: simulation speed", input, value: totals.virtualSeconds / seconds, unit: "simulated s/s" };
+  const unchecked = { ...scenarios.nemesisFive, build: buildWithoutInvariants };
+  const uncheckedSeconds = measureBestSeconds(3, () => {
+    totals = runScenarios([unchecked], 200);
   });
   yield {
-    name: "raft: the scenarios of MIT's Raft lab, real seconds",
-    value: storySeconds,
-    unit: "s",
-    baseline: { value: 290, source: mit },
-  };
-  yield {
-    name: "raft: the same, virtual seconds",
-    value: sum.virtualSeconds,
-    unit: "s",
-    baseline: { value: 290, source: mit },
-  };
-  all([scenarios.nemesisFive], 200);
-  const seconds = best(3, () => {
-    sum = all([scenarios.nemesisFive], 200);
-  });
-  yield {
-    name: "raft: five servers under the nemesis, with trace and invariants",
-    value: sum.events / seconds,
+    name: "raft: event throughput without invariant checks",
+    input,
+    value: totals.events / uncheckedSeconds,
     unit: "events/s",
-    baseline: { value: 600_000, source: prototype },
   };
-  yield {
-    name: "raft: the same",
-    value: sum.virtualSeconds / seconds,
-    unit: "virtual s/s",
-    baseline: { value: 3600, source: prototype },
-  };
-  const unasked = { ...scenarios.nemesisFive, build: withoutInvariants };
-  const bare = best(3, () => {
-    sum = all([unasked], 200);
-  });
-  yield {
-    name: "raft: five servers under the nemesis, with trace, without invariants",
-    value: sum.events / bare,
-    unit: "events/s",
-    baseline: { value: 600_000, source: prototype },
-  };
-  yield* exploredRows();
+  yield* benchmarkModelChecking();
 }
 
-function* exploredRows(): Generator<Row> {
-  for (const [name, what, baseline] of [
-    ["one term, one entry, a crash, a heartbeat", explored.heartbeat, 104_424 / 1.1],
-    ["from Figure 8 (b) on, and a crash", explored.figure8Crash, 412_577 / 3.9],
+function* benchmarkModelChecking(): Generator<BenchmarkResult> {
+  for (const [name, model] of [
+    ["one term, one entry, a crash and a heartbeat", explored.heartbeat],
+    ["Figure 8 from step (b), with a crash", explored.figure8Crash],
   ] as const) {
     const started = performance.now();
-    const found = explore({ ...exploration(solution, what), maxStates: 1_000_000 });
+    const result = explore({ ...exploration(solution, model), maxStates: 1_000_000 });
     const seconds = (performance.now() - started) / 1000;
     yield {
-      name: `explore: Raft with three servers, ${name}: ${found.states} states, ${found.stopped}`,
-      value: found.states / seconds,
+      name: "raft: model checking throughput",
+      input: `three servers, ${name} (${result.states} states, ${result.stopped})`,
+      value: result.states / seconds,
       unit: "states/s",
-      baseline: { value: baseline, source: prototype },
     };
   }
 }

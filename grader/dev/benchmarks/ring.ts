@@ -1,8 +1,8 @@
 import { createRequire } from "node:module";
 import { createRing } from "../../../solutions/05-partitioning/index.ts";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds, SideBySideResult } from "./result.ts";
 
-/** What is used of the package hashring, which has no types of its own. */
+/** The part of the hashring package that we use. The package ships without types. */
 type HashRing = new (
   servers: readonly string[],
   algorithm: string,
@@ -10,39 +10,43 @@ type HashRing = new (
 ) => { get(key: string): string };
 const HashRing = createRequire(import.meta.url)("hashring") as HashRing;
 
-const nodes = Array.from({ length: 50 }, (_, i) => `10.0.0.${i}`);
-/** hashring puts each of its 40 virtual nodes at four positions. */
-const pointsPerNode = 160;
-const keys = Array.from({ length: 200_000 }, (_, i) => `user:${i}:cart`);
+type FindOwner = (key: string) => string | null;
 
-/** The largest share of a node, as a multiple of a fair one. */
-function worstShare(ownerOf: (key: string) => string | null): number {
+const nodes = Array.from({ length: 50 }, (_, i) => `10.0.0.${i}`);
+/** This matches hashring, which places each of a server's 40 virtual nodes at four points on the ring. */
+const pointsPerNode = 160;
+
+function measureLookupRate(findOwner: FindOwner, keys: readonly string[]): number {
+  const seconds = measureBestSeconds(3, () => {
+    for (const key of keys) findOwner(key);
+  });
+  return keys.length / seconds;
+}
+
+/** Returns the number of keys on the busiest node, divided by the mean number of keys per node. */
+function measureImbalance(findOwner: FindOwner, keys: readonly string[]): number {
   const counts = new Map<string | null, number>();
-  for (const key of keys) counts.set(ownerOf(key), (counts.get(ownerOf(key)) ?? 0) + 1);
+  for (const owner of keys.map(findOwner)) counts.set(owner, (counts.get(owner) ?? 0) + 1);
   return Math.max(...counts.values()) / (keys.length / nodes.length);
 }
 
-export function* ringRows(): Generator<Row> {
-  const ours = createRing(pointsPerNode);
-  for (const node of nodes) ours.add(node);
-  // Every lookup is of another key, so that its cache does not answer in place of the ring.
-  const theirs = new HashRing(nodes, "md5", { "vnode count": 40, "max cache size": 1 });
-  const source = "hashring 3.2.0 from npm with md5, as many points, in this run";
-  const lookups = (ring: (key: string) => unknown) =>
-    keys.length /
-    best(3, () => {
-      for (const key of keys) ring(key);
-    });
-  yield {
-    name: "ring: lookups",
-    value: lookups((key) => ours.owner(key)),
-    unit: "lookups/s",
-    baseline: { value: lookups((key) => theirs.get(key)), source },
+/** Compares chapter 05's consistent hash ring with the hashring package from npm. */
+export async function* benchmarkRing(): AsyncGenerator<BenchmarkResult> {
+  const ring = createRing(pointsPerNode);
+  for (const node of nodes) ring.add(node);
+  // Shrink hashring's cache to one entry, so that we measure its ring and not its cache.
+  const hashring = new HashRing(nodes, "md5", { "vnode count": 40, "max cache size": 1 });
+  const setup = {
+    input: "200,000 keys on 50 nodes, with 160 points per node",
+    data: Array.from({ length: 200_000 }, (_, i) => `user:${i}:cart`),
+    ours: (key: string) => ring.owner(key),
+    baseline: { name: "hashring 3.2.0 with MD5", implementation: (key: string) => hashring.get(key) },
   };
-  yield {
-    name: "ring: the largest share of 50 nodes (less is better)",
-    value: worstShare((key) => ours.owner(key)),
-    unit: "fair shares",
-    baseline: { value: worstShare((key) => theirs.get(key)), source },
-  };
+  yield SideBySideResult.measure({ ...setup, name: "ring: lookups", unit: "lookups/s", measure: measureLookupRate });
+  yield SideBySideResult.measure({
+    ...setup,
+    name: "ring: load on the busiest node",
+    unit: "times the mean",
+    measure: measureImbalance,
+  });
 }

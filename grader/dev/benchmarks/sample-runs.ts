@@ -7,63 +7,64 @@ import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
 import { StoreNode, storeScenario } from "./simulator.ts";
 
-/** What pictures are tried on: real runs of wrong answers, by name. */
+/** Failing runs of real wrong answers, which the trace viewer's tests use as input. */
 export const samples = {
   "forgets-what-it-told": { slug: "01-first-node", answer: "nothing-synced", scenario: "01/once" },
   "done-twice": { slug: "05-partitioning", answer: "sessions-left-behind", scenario: "05/move" },
   "never-ends": { slug: "05-partitioning", answer: "flip-not-durable", scenario: "05/move" },
 } as const;
 
+/** The name of an entry in {@link samples}. */
 export type SampleName = keyof typeof samples;
 
-const made = new Map<SampleName, Promise<ViewerData>>();
+const cache = new Map<SampleName, Promise<ViewerData>>();
 
-/** The picture of the first seed on which the wrong answer falls. */
+/** Returns the result of {@link buildSampleRun}, computing it only once per sample. */
 export function getSampleRun(name: SampleName): Promise<ViewerData> {
-  const data = made.get(name) ?? buildSampleRun(name);
-  made.set(name, data);
+  const data = cache.get(name) ?? buildSampleRun(name);
+  cache.set(name, data);
   return data;
 }
 
-/** As `sampleData`; with `isShrunk`, of the smallest run that falls in the same way. */
+/** Returns viewer data for the first seed on which the sample fails. With `isShrunk`, the run is shrunk first. */
 export async function buildSampleRun(name: SampleName, isShrunk = false): Promise<ViewerData> {
-  const { slug, answer, scenario: asked } = samples[name];
-  const found = Object.values(await loadScenarios(slug)).find((it) => it.name === asked);
-  if (!found) throw new Error(`there is no scenario ${asked}`);
-  const work = await loadInProcess(buildVariantOverlay(projectRoot, slug, answer));
+  const { slug, answer, scenario: scenarioName } = samples[name];
+  const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === scenarioName);
+  if (!scenario) throw new Error(`Unknown scenario ${scenarioName}`);
+  const implementation = await loadInProcess(buildVariantOverlay(projectRoot, slug, answer));
   for (let seed = 1; seed <= 300; seed++) {
-    const first = run(found, work, { seed, recorder: new Trace() });
+    const first = run(scenario, implementation, { seed, recorder: new Trace() });
     if (!first.failure) continue;
-    const told = isShrunk ? shrink(found, work, first).result : { seed };
-    return dataOf(found, work, told, `${answer}: an answer that falls`);
+    const replay = isShrunk ? shrink(scenario, implementation, first).result : { seed };
+    return recordViewerData(scenario, implementation, replay, `${answer}: a failing run`);
   }
-  throw new Error(`${answer} does not fall in ${asked}`);
+  throw new Error(`${answer} doesn't fail ${scenarioName} within 300 seeds`);
 }
 
-function dataOf(
+function recordViewerData(
   scenario: Scenario<object>,
-  work: object,
-  { seed, injectedFaults: given }: Pick<ReplaySpec, "seed" | "injectedFaults">,
+  implementation: object,
+  { seed, injectedFaults }: Pick<ReplaySpec, "seed" | "injectedFaults">,
   test: string,
 ): ViewerData {
   const trace = new Trace({ states: true });
-  const result = run(scenario, work, { seed, recorder: trace, ...(given && { injectedFaults: given }) });
-  const { failure, injectedFaults: deviations = [] } = result;
-  if (!failure) throw new Error("the run did not fall again");
-  const isMissing = failure.kind === "eventually";
-  const told = buildFailureTrace(trace, {
-    faults: deviations,
-    isLiveness: isMissing,
+  const result = run(scenario, implementation, { seed, recorder: trace, ...(injectedFaults && { injectedFaults }) });
+  const { failure, injectedFaults: faults = [] } = result;
+  if (!failure) throw new Error("The failure didn't reproduce on replay.");
+  const isLiveness = failure.kind === "eventually";
+  const failureTrace = buildFailureTrace(trace, {
+    faults,
+    isLiveness,
     ...(failure.about && { about: failure.about }),
   });
-  const replay = formatReplay({ scenario: scenario.name, seed, ...(given && { injectedFaults: given }) });
-  const picture = buildViewerData({ trace, result, failure, failureTrace: told, replay });
-  return { part: scenario.name.slice(0, 2), test, ...picture };
+  const replay = formatReplay({ scenario: scenario.name, seed, ...(injectedFaults && { injectedFaults }) });
+  const data = buildViewerData({ trace, result, failure, failureTrace, replay });
+  return { part: scenario.name.slice(0, 2), test, ...data };
 }
 
 const bar = { process: "c1", input: "put k1 = 7", output: "6", isWitness: false };
 
-/** An operation of each outcome, at times at which c1 does something in "done-twice". */
+/** One client operation for each possible outcome, timed to overlap c1's activity in the "done-twice" sample. */
 export const barsOfEachOutcome: readonly OperationBar[] = [
   { ...bar, id: 0, outcome: "ok", invokedMs: 500, returnedMs: 560, isWitness: true },
   { ...bar, id: 1, outcome: "fail", invokedMs: 600, returnedMs: 700 },
@@ -71,17 +72,17 @@ export const barsOfEachOutcome: readonly OperationBar[] = [
   { ...bar, id: 3, outcome: "open", process: "c2", invokedMs: 13, returnedMs: undefined },
 ];
 
-/** A store under all faults, until there are at least so many events. Then the run fails. */
+/** Returns viewer data for a run of at least `eventCount` events, with a synthetic invariant violation at the end. */
 export function buildLongRun(eventCount: number): ViewerData {
   const trace = new Trace({ states: true });
   const scenario = { ...storeScenario, faultsMs: eventCount * 4 };
   const result = run(scenario, { Store: StoreNode }, { seed: 1, recorder: trace });
-  if (result.eventCount < eventCount) throw new Error(`only ${result.eventCount} events`);
+  if (result.eventCount < eventCount) throw new Error(`Expected at least ${eventCount} events, got ${result.eventCount}.`);
   const { virtualMs: ms, eventCount: eventIndex } = result;
-  const message = "c1 was told that k7 = 1, and has been looking for it since.";
+  const message = "The write k7 = 1 was acknowledged to c1, and then lost.";
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
-  const failure = { kind: "invariant", invariant: "what was told is so", message, eventIndex, ms } as const;
-  const told = { faults: [], lines: [], finalStates: [] };
-  const picture = buildViewerData({ trace, result, failure, failureTrace: told, replay: "00/bench:1" });
-  return { part: "00.1 Store", test: "a long run", ...picture };
+  const failure = { kind: "invariant", invariant: "an acknowledged write is never lost", message, eventIndex, ms } as const;
+  const failureTrace = { faults: [], lines: [], finalStates: [] };
+  const data = buildViewerData({ trace, result, failure, failureTrace, replay: "00/bench:1" });
+  return { part: "00.1 Store", test: "a long run", ...data };
 }

@@ -4,48 +4,52 @@ import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/
 import { type SandboxCommand, SandboxProcess } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool, type WorkerPoolOptions } from "../../runner/worker-pool.ts";
 import { firstFailure } from "../check-variant.ts";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds, SideBySideResult } from "./result.ts";
 
-/** The chapter with the most events, each of which has to cross into a sandbox and back. */
+/** Raft is the worst case: it has the most events, and each one is a round trip to a sandbox. */
 const chapter = "12-raft";
 
-/** What an instructor pays for sandboxes. */
-export async function* sandboxRows(): AsyncGenerator<Row> {
-  const lacks = checkSandboxSupport();
-  if (lacks !== undefined) {
-    console.error(`sandbox: no figures: ${lacks}`);
+/** Measures the overhead of the sandboxes that `npm run grade:class` uses. */
+export async function* benchmarkSandbox(): AsyncGenerator<BenchmarkResult> {
+  const problem = checkSandboxSupport();
+  if (problem !== undefined) {
+    console.error(`Skipping the sandbox benchmarks: ${problem}`);
     return;
   }
-  const launch = await createSandboxCommand();
+  const sandbox = await createSandboxCommand();
   yield {
-    name: "sandbox: from its start to its first answer (less is better)",
-    value: best(10, () => startAndAsk(launch)) * 1_000,
+    name: "sandbox: time from launch to first response",
+    input: "one request",
+    value: measureBestSeconds(10, () => launchAndRequest(sandbox)) * 1_000,
     unit: "ms",
-    baseline: { value: 100, source: "the most that it should take" },
+    budget: 100,
   };
-  // The first verdict may have to build something.
-  const atHome = Math.min(await verdictSeconds({}), await verdictSeconds({}));
-  yield {
-    name: `sandbox: a verdict on solutions/${chapter} (less is better)`,
-    value: await verdictSeconds({ sandbox: launch }),
+  // Fill the bundle cache first, so that neither side pays for building it.
+  await measureGradingSeconds({}, chapter);
+  yield SideBySideResult.measure<WorkerPoolOptions, string>({
+    name: "sandbox: grading time",
+    input: `solutions/${chapter}`,
     unit: "s",
-    baseline: { value: atHome, source: "the same verdict without sandboxes, just before" },
-  };
+    data: chapter,
+    ours: { sandbox },
+    baseline: { name: "without a sandbox", implementation: {} },
+    measure: measureGradingSeconds,
+  });
 }
 
-function startAndAsk(launch: SandboxCommand): void {
-  const life = new SandboxProcess(launch);
-  life.ask({ ask: "place", to: "n1" });
-  life.end();
+function launchAndRequest(sandbox: SandboxCommand): void {
+  const child = new SandboxProcess(sandbox);
+  child.ask({ ask: "place", to: "n1" });
+  child.end();
 }
 
-async function verdictSeconds(options: WorkerPoolOptions): Promise<number> {
-  const begun = performance.now();
+async function measureGradingSeconds(options: WorkerPoolOptions, chapter: string): Promise<number> {
+  const start = performance.now();
   const grader = await Grader.open({ pool: await WorkerPool.open(projectRoot, options) });
   try {
-    const lost = firstFailure(await grader.grade({ chapter, overlay: [solutionPath(projectRoot, chapter)] }));
-    if (lost) throw new Error(`The solution lost "${lost.lostTest}": ${lost.message}`);
-    return (performance.now() - begun) / 1_000;
+    const failure = firstFailure(await grader.grade({ chapter, overlay: [solutionPath(projectRoot, chapter)] }));
+    if (failure) throw new Error(`The solution failed "${failure.lostTest}": ${failure.message}`);
+    return (performance.now() - start) / 1_000;
   } finally {
     await grader.close();
   }

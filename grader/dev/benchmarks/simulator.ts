@@ -1,35 +1,35 @@
 import { faultKinds, type RunResult, run, scenario } from "#lib/nemesis";
 import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
 import { Trace } from "#lib/trace";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
 type Ping = { type: "Ping"; n: number };
 
-class Player implements Node<Ping> {
+class PingNode implements Node<Ping> {
   onMessage(ctx: Context<Ping>, from: NodeId, message: Ping): void {
     ctx.send(from, { type: "Ping", n: message.n + 1 });
   }
 }
 
-/** Sixteen balls between two nodes, and nothing else: what the kernel costs by itself. */
-function pingPong(): number {
-  const throwIn = {
+/** Bounces 16 messages between two nodes, to isolate the simulator's own overhead. Returns the number of events. */
+function runPingPong(): number {
+  const sender = {
     onStart(ctx: Context<unknown, unknown>) {
       for (let i = 0; i < 16; i++) ctx.send("n1", { type: "Ping", n: i });
     },
     onMessage: (ctx: Context<unknown, unknown>, from: NodeId, message: unknown) => ctx.send(from, message),
   };
-  const sim = new Simulation({ seed: 1, nodes: { n1: () => new Player() }, applications: { c1: throwIn } });
+  const sim = new Simulation({ seed: 1, nodes: { n1: () => new PingNode() }, applications: { c1: sender } });
   sim.runUntil(300_000);
   return sim.eventCount;
 }
 
-/** The same number of events from a sorted list of nothing but times: what no kernel can beat. */
-function bareLoop(events: number): void {
-  const heap: number[][] = Array.from({ length: 16 }, (_, i) => [0, i]);
+/** Cycles timestamps through a queue and does nothing else, which gives an upper bound on event throughput. */
+function runBareLoop(events: number): void {
+  const queue: number[][] = Array.from({ length: 16 }, (_, i) => [0, i]);
   for (let i = 0; i < events; i++) {
-    const first = heap.shift() as number[];
-    heap.push([(first[0] as number) + 10, i]);
+    const first = queue.shift() as number[];
+    queue.push([(first[0] as number) + 10, i]);
   }
 }
 
@@ -38,7 +38,7 @@ type Message =
   | { type: "Get"; id: string; key: string }
   | { type: "Reply"; id: string; value: number | null };
 
-/** A store with a table of answered requests, both durable. */
+/** A durable key-value store that deduplicates writes by remembering each client's last request ID. */
 export class StoreNode implements Node<Message> {
   onMessage(ctx: Context<Message>, from: NodeId, message: Message): void {
     if (message.type === "Reply") return;
@@ -52,7 +52,7 @@ export class StoreNode implements Node<Message> {
   }
 }
 
-/** Five clients that put and get without a pause, and ask again when no answer comes. */
+/** Three stores under every kind of fault, with five closed-loop clients that retry after 60 ms. */
 export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
   name: "00/bench",
   faults: faultKinds,
@@ -65,7 +65,7 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
       const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
       let n = 0;
       let id = "";
-      const ask = (ctx: Context<unknown, unknown>) => {
+      const sendRequest = (ctx: Context<unknown, unknown>) => {
         const key = keys[Math.floor(draws.at(n) * 20)] as string;
         id = `${name}.${n}`;
         const to = `n${1 + (n % 3)}`;
@@ -73,20 +73,20 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
         ctx.setTimer("again", 60);
       };
       return {
-        onStart: ask,
-        onTimer: ask,
+        onStart: sendRequest,
+        onTimer: sendRequest,
         onMessage(ctx: Context<unknown, unknown>, _from: NodeId, message: unknown) {
           if ((message as Message).id !== id) return;
           completed++;
           n++;
-          ask(ctx);
+          sendRequest(ctx);
         },
       };
     };
-    const make = (work: { Store: new () => Node<Message> }) => new work.Store();
+    const createNode = (impl: { Store: new () => Node<Message> }) => new impl.Store();
     let writes = 0;
     return {
-      nodes: { n1: make, n2: make, n3: make },
+      nodes: { n1: createNode, n2: createNode, n3: createNode },
       applications: {
         c1: client("c1"),
         c2: client("c2"),
@@ -96,14 +96,14 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
       },
       invariants: [
         {
-          name: "what is written is synced in the same handler",
+          name: "the write count is not negative",
           onEvent(event) {
             for (const effect of event.effects) if (effect.effect === "write") writes++;
             return writes < 0 ? "never" : undefined;
           },
         },
         {
-          name: "a value is not negative",
+          name: "k1 is not negative",
           onEvent: (event, sim) =>
             Number(sim.disk(event.node).records.get("k1") ?? 0) < 0 ? "negative" : undefined,
         },
@@ -113,10 +113,12 @@ export const storeScenario = scenario<{ Store: new () => Node<Message> }>({
   },
 });
 
-export function* kernelRows(): Generator<Row> {
-  // The store first: what the compiler learns from a ball that bounces would slow it down.
+/** Measures the simulator's event throughput, under both a realistic and a trivial workload. */
+export function* benchmarkSimulator(): Generator<BenchmarkResult> {
+  // Run the store first. JIT feedback from the ping-pong workload would specialize the simulator and slow this one
+  // down.
   let count = 0;
-  const seconds = best(6, () => {
+  const seconds = measureBestSeconds(6, () => {
     count = 0;
     for (let seed = 1; seed <= 40; seed++) {
       const result: RunResult = run(storeScenario, { Store: StoreNode }, { seed, recorder: new Trace() });
@@ -125,23 +127,30 @@ export function* kernelRows(): Generator<Row> {
     }
   });
   yield {
-    name: "kernel: store under every fault, with trace and invariants",
+    name: "simulator: event throughput with tracing and invariants",
+    input: "a three-node store with every kind of fault, 40 seeds",
     value: count / seconds,
     unit: "events/s",
-    baseline: {
+    reference: {
       value: 600_000,
-      source: "recorded: the prototype of this kernel, 5-node Raft under faults, 2 cores",
+      source: "an earlier prototype of this simulator, recorded on two cores",
+      input: "five-node Raft with faults",
     },
   };
   let events = 0;
-  const kernel = best(5, () => {
-    events = pingPong();
+  const pingPongSeconds = measureBestSeconds(5, () => {
+    events = runPingPong();
   });
-  const bare = best(5, () => bareLoop(events));
+  const bareSeconds = measureBestSeconds(5, () => runBareLoop(events));
   yield {
-    name: "kernel: ping-pong",
-    value: events / kernel,
+    name: "simulator: event throughput with trivial handlers",
+    input: "16 messages bouncing between two nodes",
+    value: events / pingPongSeconds,
     unit: "events/s",
-    baseline: { value: events / bare, source: "a bare loop over a queue of times, in this run" },
+    reference: {
+      value: events / bareSeconds,
+      source: "a bare loop, measured in this run",
+      input: "a queue of 16 timestamps, with no messages or handlers",
+    },
   };
 }

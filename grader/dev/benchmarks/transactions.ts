@@ -8,22 +8,22 @@ import {
   type TransactionOperation,
 } from "#lib/check";
 import { Stream } from "#lib/random";
-import { best, type Row } from "./result.ts";
+import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
 const count = 100_000;
 const elle = {
   value: 10_000,
-  source:
-    "Elle: hundreds of thousands of transactions in tens of seconds (Kingsbury and Alvaro, VLDB 2020, §7)",
+  source: "Elle, as an order of magnitude (Kingsbury and Alvaro, VLDB 2020, §7)",
+  input: "the paper's own histories: hundreds of thousands of transactions, checked in tens of seconds",
 };
 
-function operation<Step>(id: number, output: readonly Step[]): TransactionOperation<Step> {
+function createOperation<Step>(id: number, output: readonly Step[]): TransactionOperation<Step> {
   const times = { invokedAt: 2 * id, returnedAt: 2 * id + 1, invokedMs: id, returnedMs: id + 1 };
   return { id, process: `c${id % 20}`, input: output, output, outcome: "ok", ...times };
 }
 
-/** One to four steps each, on ten keys at a time, which change as lists get long: what Elle's own workloads do. */
-function listHistory(): TransactionOperation<ListStep>[] {
+/** Generates a list-append history like Elle's: one to four steps per transaction, on a rotating set of ten keys. */
+function generateListHistory(): TransactionOperation<ListStep>[] {
   const random = new Stream(1, "lists");
   const lists = new Map<string, number[]>();
   let appendCount = 0;
@@ -35,12 +35,12 @@ function listHistory(): TransactionOperation<ListStep>[] {
       lists.set(key, [...list, ++appendCount]);
       return { type: "append", key, value: appendCount };
     });
-    return operation(id, steps);
+    return createOperation(id, steps);
   });
 }
 
-/** The same, and in the middle two transactions that each miss the other's append. */
-function withWriteSkew(history: readonly TransactionOperation<ListStep>[]): TransactionOperation<ListStep>[] {
+/** Adds a write skew to the middle of a history: two transactions that each miss the other's append. */
+function injectWriteSkew(history: readonly TransactionOperation<ListStep>[]): TransactionOperation<ListStep>[] {
   const skewed: ListStep[][] = [
     [
       { type: "read", key: "p", value: [] },
@@ -52,19 +52,19 @@ function withWriteSkew(history: readonly TransactionOperation<ListStep>[]): Tran
     ],
   ];
   const half = count / 2;
-  return history.map((good, id) => {
+  return history.map((valid, id) => {
     const steps = skewed[id - half];
-    return steps ? operation(id, [...steps, ...good.input]) : good;
+    return steps ? createOperation(id, [...steps, ...valid.input]) : valid;
   });
 }
 
 /**
- * 2,000 transactions of twenty clients on fifty registers, each with four steps, of which half write without reading. With
- * `isSkewed`, two in the middle miss each other's write.
+ * Generates 2,000 transactions by 20 clients on 50 registers. Each has up to four steps, half of them blind writes.
+ * With `isSkewed`, two transactions in the middle form a write skew.
  */
-function registerHistory(isSkewed: boolean): TransactionOperation<RegisterStep>[] {
+function generateRegisterHistory(isSkewed: boolean): TransactionOperation<RegisterStep>[] {
   const random = new Stream(1, "registers");
-  const newest = new Map<string, number>();
+  const latest = new Map<string, number>();
   return Array.from({ length: 2000 }, (_, id) => {
     const steps = new Map<string, RegisterStep>();
     for (let i = 0; i < 4; i++) {
@@ -73,78 +73,76 @@ function registerHistory(isSkewed: boolean): TransactionOperation<RegisterStep>[
       const isRead = random.chance(0.5);
       steps.set(
         key,
-        isRead ? { type: "read", key, value: newest.get(key) ?? null } : { type: "write", key, value },
+        isRead ? { type: "read", key, value: latest.get(key) ?? null } : { type: "write", key, value },
       );
     }
-    for (const { type, key, value } of steps.values()) if (type === "write") newest.set(key, value as number);
-    const [mine, other] = id === 1000 ? ["p", "q"] : ["q", "p"];
+    for (const { type, key, value } of steps.values()) if (type === "write") latest.set(key, value as number);
+    const [readKey, writeKey] = id === 1000 ? ["p", "q"] : ["q", "p"];
     if (isSkewed && id === 999)
       for (const key of ["p", "q"]) steps.set(key, { type: "write", key, value: 1 });
     if (isSkewed && (id === 1000 || id === 1001)) {
-      steps.set(mine, { type: "read", key: mine, value: 1 });
-      steps.set(other, { type: "write", key: other, value: 2 });
+      steps.set(readKey, { type: "read", key: readKey, value: 1 });
+      steps.set(writeKey, { type: "write", key: writeKey, value: 2 });
     }
-    return operation(id, [...steps.values()]);
+    return createOperation(id, [...steps.values()]);
   });
 }
 
-/** Twenty sessions that put and get fifty keys of a store that never lies. */
-function sessionHistory(): SessionOperation[] {
+/** Generates a history of 20 sessions on 50 keys, in which every read returns the latest write. */
+function generateSessionHistory(): SessionOperation[] {
   const random = new Stream(1, "sessions");
-  const newest = new Map<string, number>();
+  const latest = new Map<string, number>();
   return Array.from({ length: count }, (_, id): SessionOperation => {
     const key = `k${random.int(50)}`;
     const times = { invokedAt: 2 * id, returnedAt: 2 * id + 1, invokedMs: id, returnedMs: id + 1 };
     const common = { id, process: `c${random.int(20)}`, outcome: "ok" as const, ...times };
     if (random.chance(0.5))
-      return { ...common, input: { type: "get", key }, output: newest.get(key) ?? null };
-    newest.set(key, id);
+      return { ...common, input: { type: "get", key }, output: latest.get(key) ?? null };
+    latest.set(key, id);
     return { ...common, input: { type: "put", key, value: id } };
   });
 }
 
-export function* transactionRows(): Generator<Row> {
-  const good = listHistory();
-  const bad = withWriteSkew(good);
-  const perSecond = (call: () => void) => count / best(3, call);
-  const expect = (isRight: boolean) => {
-    if (!isRight) throw new Error("the checker gave another verdict than this history was made for");
+/** Measures the checkers for transaction isolation and causal consistency. */
+export function* benchmarkTransactions(): Generator<BenchmarkResult> {
+  const valid = generateListHistory();
+  const invalid = injectWriteSkew(valid);
+  const measureRate = (call: () => void) => count / measureBestSeconds(3, call);
+  const assertVerdict = (isExpected: boolean) => {
+    if (!isExpected) throw new Error("The checker's verdict differs from the one that this history was built to get.");
   };
   const unit = "transactions/s";
   yield {
-    name: "transactions: 100,000 on lists, strict serializable",
-    value: perSecond(() => expect(listTransactions(good, "strict-serializable").ok === true)),
+    name: "transactions: strict serializability", input: "100,000 list-append transactions, valid",
+    value: measureRate(() => assertVerdict(listTransactions(valid, "strict-serializable").ok === true)),
     unit,
-    baseline: elle,
+    reference: elle,
   };
   yield {
-    name: "transactions: the same with one write skew",
-    value: perSecond(() => {
-      const verdict = listTransactions(bad, "strict-serializable");
-      expect(verdict.ok === false && verdict.witness.anomaly === "write skew (G2)");
+    name: "transactions: strict serializability", input: "100,000 list-append transactions, with one write skew",
+    value: measureRate(() => {
+      const verdict = listTransactions(invalid, "strict-serializable");
+      assertVerdict(verdict.ok === false && verdict.witness.anomaly === "write skew (G2)");
     }),
     unit,
-    baseline: elle,
+    reference: elle,
   };
   for (const isSkewed of [false, true]) {
-    const history = registerHistory(isSkewed);
-    const seconds = best(3, () => expect(registerTransactions(history, "serializable").ok === !isSkewed));
+    const history = generateRegisterHistory(isSkewed);
+    const seconds = measureBestSeconds(3, () => assertVerdict(registerTransactions(history, "serializable").ok === !isSkewed));
     yield {
-      name: `transactions: 2,000 on registers in no given order, ${isSkewed ? "one write skew" : "good"} (less is better)`,
+      name: "transactions: serializability with an unknown version order", input: `2,000 register transactions, ${isSkewed ? "with one write skew" : "valid"}`,
       value: 1000 * seconds,
       unit: "ms",
-      baseline: { value: 1000, source: "the goal: a verdict within a second" },
+      budget: 1000,
     };
   }
-  const sessions = sessionHistory();
+  const sessions = generateSessionHistory();
   yield {
-    name: "transactions: causal, 100,000 operations of 20 sessions",
-    value: perSecond(() => expect(causal(sessions).ok === true)),
-    unit: "operations/s",
-    baseline: {
-      value: 10_000,
-      source:
-        "the goal: 100,000 operations in 10 s; AWDIT (PLDI 2025) has the same bound, operations times sessions",
-    },
+    name: "transactions: causal consistency",
+    input: "100,000 operations by 20 sessions",
+    value: 1000 * measureBestSeconds(3, () => assertVerdict(causal(sessions).ok === true)),
+    unit: "ms",
+    budget: 10_000,
   };
 }

@@ -5,16 +5,16 @@ import { pathToFileURL } from "node:url";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
 import { viewerLimits } from "../../replay/viewer/serialize.ts";
 import { renderTraceHtml } from "../../replay/viewer/trace-html.ts";
-import type { Row } from "./result.ts";
+import type { BenchmarkResult } from "./result.ts";
 import { buildLongRun } from "./sample-runs.ts";
 
-/** Longer than this, and a step is felt. */
-const feltMs = 50;
-/** A verdict may be late by as much for the sake of its picture. */
-const waitMs = 100;
+/** Users notice the delay if stepping to the next event takes longer than this. */
+const maxStepMs = 50;
+/** The maximum time that generating a viewer page should add to a verdict. */
+const maxRenderMs = 100;
 
-/** What a page does for one key, and the layout that follows from it; in ms, for each of 100 steps back from the end. */
-const steps = `(() => {
+/** A browser script that steps backward 100 times, and returns the sorted times in milliseconds, including layout. */
+const stepScript = `(() => {
   const times = [];
   for (let i = 0; i < 100; i++) {
     const before = document.querySelector(".row.selected .number").textContent;
@@ -22,51 +22,52 @@ const steps = `(() => {
     document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "k", bubbles: true }));
     document.querySelector(".row.selected").getBoundingClientRect();
     times.push(performance.now() - start);
-    if (document.querySelector(".row.selected .number").textContent === before) throw new Error("it did not step");
+    if (document.querySelector(".row.selected .number").textContent === before) throw new Error("The selected event didn't change.");
   }
   return times.sort((a, b) => a - b);
 })()`;
 
-export async function* pictureRows(): AsyncGenerator<Row> {
+/** Measures how long the trace viewer takes to generate and to respond, on the longest trace that it supports. */
+export async function* benchmarkViewer(): AsyncGenerator<BenchmarkResult> {
   const data = buildLongRun(viewerLimits.maxEvents);
   const html = await renderTraceHtml(data);
-  let madeMs = Number.POSITIVE_INFINITY;
+  let renderMs = Number.POSITIVE_INFINITY;
   for (let i = 0; i < 5; i++) {
     const start = performance.now();
     await renderTraceHtml(data);
-    madeMs = Math.min(madeMs, performance.now() - start);
+    renderMs = Math.min(renderMs, performance.now() - start);
   }
-  const felt = { value: feltMs, source: "the most that is not felt" };
+  const input = "a trace of 10,000 events";
   yield {
-    name: "picture: making one of 10,000 events (less is better)",
-    value: madeMs,
+    name: "viewer: time to generate the page", input,
+    value: renderMs,
     unit: "ms",
-    baseline: { value: waitMs, source: "the most that a verdict should wait for it" },
+    budget: maxRenderMs,
   };
   if (missingBrowserReason !== undefined) {
-    console.error(`picture: no figures of its steps: ${missingBrowserReason}`);
+    console.error(`Skipping the viewer's browser benchmarks: ${missingBrowserReason}`);
     return;
   }
-  const folder = mkdtempSync(join(tmpdir(), "workbook-picture-"));
+  const folder = mkdtempSync(join(tmpdir(), "workbook-viewer-"));
   const browser = await openBrowser();
   try {
-    const path = join(folder, "picture.html");
+    const path = join(folder, "trace.html");
     writeFileSync(path, html);
     const page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
     await page.goto(pathToFileURL(path).href);
-    const times = (await page.evaluate(steps)) as number[];
-    const name = "picture: a step among 10,000 events, with its layout";
+    const times = (await page.evaluate(stepScript)) as number[];
+    const name = "viewer: time to step to the next event";
     yield {
-      name: `${name}, median (less is better)`,
+      name: `${name}, median`, input,
       value: times[50] as number,
       unit: "ms",
-      baseline: felt,
+      budget: maxStepMs,
     };
     yield {
-      name: `${name}, worst of 100 (less is better)`,
+      name: `${name}, worst of 100`, input,
       value: times[99] as number,
       unit: "ms",
-      baseline: felt,
+      budget: maxStepMs,
     };
   } finally {
     await browser.close();

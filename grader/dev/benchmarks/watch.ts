@@ -4,22 +4,22 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { projectRoot, solutionPath } from "../../course/paths.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
-import type { Row } from "./result.ts";
+import type { BenchmarkResult } from "./result.ts";
 
-/** A part whose own tests take next to no time, so that the rest is what watch mode adds. */
+/** This part's tests take almost no time, so the measurement is dominated by the overhead of watch mode. */
 const [slug, part, file] = ["11-paxos", "11.2", "acceptor.ts"];
 
-/** What a learner waits for in watch mode. */
-export async function* watchRows(): AsyncGenerator<Row> {
+/** Measures the latency of `npm run grade -- --watch`. */
+export async function* benchmarkWatchMode(): AsyncGenerator<BenchmarkResult> {
   yield {
-    name: `watch: from a save to the verdict on ${part}, the median of five (less is better)`,
-    value: (await withTempFolder(timesAfterSaves)).sort((a, b) => a - b)[2] as number,
+    name: "watch: time from saving a file to the verdict, median of five", input: `the solution of ${part}`,
+    value: (await withTempFolder(measureSaveLatencies)).sort((a, b) => a - b)[2] as number,
     unit: "ms",
-    baseline: { value: 300, source: "the most that a learner should wait" },
+    budget: 300,
   };
 }
 
-async function timesAfterSaves(folder: string): Promise<number[]> {
+async function measureSaveLatencies(folder: string): Promise<number[]> {
   cpSync(solutionPath(projectRoot, slug), join(folder, slug), { recursive: true });
   const args = ["grader/cli.mjs", "grade", part, "--against", folder, "--watch"];
   const grader = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["ignore", "pipe", "inherit"] });
