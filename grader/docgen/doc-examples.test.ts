@@ -16,23 +16,26 @@ test.each(listLibModules())("the module comment of lib/%s has a runnable example
   expect(examples.filter(({ location }) => location.startsWith(`lib/${name}/`))).toHaveLength(1);
 });
 
-test.each(examples)("the example at $location prints its documented output", async ({ code, expectedOutput }) => {
-  expect(expectedOutput, "an example must document its output with `// → `").not.toEqual([]);
-  const printed: string[] = [];
-  const spy = vi.spyOn(console, "log").mockImplementation((...values) => {
-    printed.push(...format(...values).split("\n"));
-  });
-  try {
-    await withTempFolder(async (folder) => {
-      const file = join(folder, "example.ts");
-      writeFileSync(file, importSolutions(code));
-      await import(/* @vite-ignore */ pathToFileURL(file).href);
+test.each(examples)(
+  "the example at $location prints its documented output",
+  async ({ code, expectedOutput }) => {
+    expect(expectedOutput, "an example must document its output with `// → `").not.toEqual([]);
+    const printed: string[] = [];
+    const spy = vi.spyOn(console, "log").mockImplementation((...values) => {
+      printed.push(...format(...values).split("\n"));
     });
-  } finally {
-    spy.mockRestore();
-  }
-  expect(printed).toEqual(expectedOutput);
-});
+    try {
+      await withTempFolder(async (folder) => {
+        const file = join(folder, "example.ts");
+        writeFileSync(file, importSolutions(code));
+        await import(/* @vite-ignore */ pathToFileURL(file).href);
+      });
+    } finally {
+      spy.mockRestore();
+    }
+    expect(printed).toEqual(expectedOutput);
+  },
+);
 
 /** Redirects `#work/` imports to the solutions, since the files in exercises/ are stubs or a learner's own code. */
 function importSolutions(code: string): string {

@@ -8,14 +8,11 @@ import { findBrokenLinks, lintChapterLayout, lintChapterStructure } from "./lint
 import { lintPhrase, lintProse } from "./lint-prose.ts";
 import { listDocuments } from "./snippets.ts";
 
-test.each(listChapters(projectRoot))(
-  "the structure of chapter %s matches its rubric",
-  async (slug) => {
-    const path = `chapters/${slug}.md`;
-    const text = readFileSync(join(projectRoot, path), "utf8");
-    expect(lintChapterStructure(path, text, await loadRubric(projectRoot, slug))).toEqual([]);
-  },
-);
+test.each(listChapters(projectRoot))("the structure of chapter %s matches its rubric", async (slug) => {
+  const path = `chapters/${slug}.md`;
+  const text = readFileSync(join(projectRoot, path), "utf8");
+  expect(lintChapterStructure(path, text, await loadRubric(projectRoot, slug))).toEqual([]);
+});
 
 test.each(listChapters(projectRoot))("the README's chapter table lists %s with its title", async (slug) => {
   const { title } = await loadRubric(projectRoot, slug);
@@ -31,12 +28,15 @@ test.each(listDocuments())("%s passes the prose checks", (path) => {
   expect(lintProse(path, readFileSync(join(projectRoot, path), "utf8"))).toEqual([]);
 });
 
-test.each(listChapters(projectRoot))("the test titles, hints and stubs of %s pass the prose checks", async (slug) => {
-  const { parts } = await loadRubric(projectRoot, slug);
-  const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
-  const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
-  expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
-});
+test.each(listChapters(projectRoot))(
+  "the test titles, hints and stubs of %s pass the prose checks",
+  async (slug) => {
+    const { parts } = await loadRubric(projectRoot, slug);
+    const phrases = parts.flatMap(({ tests, hints }) => [...tests, ...hints]);
+    const lines = Object.values(readPristineStubs(projectRoot, slug)).flatMap((text) => text.split("\n"));
+    expect([...phrases, ...lines].flatMap(lintPhrase)).toEqual([]);
+  },
+);
 
 test.each(listDocuments().filter((path) => path.startsWith("chapters/")))(
   "%s has no overly wide code blocks, and links its terms to the glossary",
@@ -110,14 +110,13 @@ test("reports wide lines, and bold terms without a glossary link", () => {
 });
 
 test("reports nonstandard spellings and the archaic use of Who", () => {
-  const text = "Who waits, gains. Who waits, and why? Who wins depends on timing.\n\nA time-out is `for ever`: `nobody` answers.\n";
+  const text =
+    "Who waits, gains. Who waits, and why? Who wins depends on timing.\n\nA time-out is `for ever`: `nobody` answers.\n";
   expect(lintProse("x.md", text)).toEqual([
     'x.md:1 uses "Who" to mean "whoever": name the subject in "Who waits, gains."',
     'x.md:3 uses "for ever": write forever',
     'x.md:3 uses "time-out": write timeout',
   ]);
-  expect(lintPhrase("a time-out fires")).toEqual([
-    '"a time-out fires" uses "time-out": write timeout',
-  ]);
+  expect(lintPhrase("a time-out fires")).toEqual(['"a time-out fires" uses "time-out": write timeout']);
   expect(lintProse("x.md", "Nobody knows whoever it was.\n")).toEqual([]);
 });

@@ -71,7 +71,7 @@ export function parseMarkdown(text: string): MarkdownDocument {
     if (token.type === "heading_open") heading = token.tag;
     if (token.type === "fence" && token.map)
       fences.push(parseFence(token.info, token.content, token.map, lines));
-    const last = headings.separator(-1);
+    const last = headings.at(-1);
     // For an ordered-list item, markdown-it stores the item's number in `info`.
     if (token.type === "list_item_open" && token.info !== "" && last) last.numberedCount++;
     if (token.type !== "inline") continue;

@@ -33,7 +33,9 @@ export class ChapterMeasurements {
   /** Returns an error message for each figure that was never passed to `render`. */
   async reportUnused(): Promise<string[]> {
     const unused = Object.keys(await this.#getTables()).filter((name) => !this.#usedNames.has(name));
-    return unused.map((name) => `${this.#modulePath} computes the figure ${name}, but the chapter doesn't show it`);
+    return unused.map(
+      (name) => `${this.#modulePath} computes the figure ${name}, but the chapter doesn't show it`,
+    );
   }
 
   #getTables(): Promise<Tables> {

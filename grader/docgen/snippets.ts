@@ -89,7 +89,9 @@ function regenerateDiagrams({ path, text }: RegeneratedFile): RegeneratedFile[] 
     const svg = renderTraceSvg(fence.text);
     const isCurrent =
       existsSync(join(projectRoot, imagePath)) && readFileSync(join(projectRoot, imagePath), "utf8") === svg;
-    const differences = isCurrent ? [] : [`${imagePath} is out of date with the trace at ${path}:${fence.line}`];
+    const differences = isCurrent
+      ? []
+      : [`${imagePath} is out of date with the trace at ${path}:${fence.line}`];
     return [{ path: imagePath, text: svg, differences, errors: [] }];
   });
 }
@@ -99,9 +101,16 @@ interface SnippetSource {
   generate(getGrader: () => Promise<Grader>): Promise<string>;
 }
 
-function findSnippetSource(fence: MarkdownFence, measurements: ChapterMeasurements): SnippetSource | undefined {
+function findSnippetSource(
+  fence: MarkdownFence,
+  measurements: ChapterMeasurements,
+): SnippetSource | undefined {
   const { attributes } = fence;
-  const [quote, trace, verdict] = [attributes.get("quote"), attributes.get("trace"), attributes.get("verdict")];
+  const [quote, trace, verdict] = [
+    attributes.get("quote"),
+    attributes.get("trace"),
+    attributes.get("verdict"),
+  ];
   const figure = attributes.get("figure");
   if (quote !== undefined) return { name: quote, generate: async () => readCodeSnippet(quote) };
   if (trace !== undefined) return { name: `trace ${trace}`, generate: () => renderTraceSnippet(fence) };

@@ -69,7 +69,9 @@ export function layOutRows(lines: readonly (TraceLine | undefined)[]): TraceLayo
   for (const line of lines)
     if (line && parseDownState(line) !== undefined && !firstTransitions.has(line.who))
       firstTransitions.set(line.who, parseDownState(line) === false);
-  let down: ReadonlySet<string> = new Set([...firstTransitions].filter(([, isDown]) => isDown).map(([name]) => name));
+  let down: ReadonlySet<string> = new Set(
+    [...firstTransitions].filter(([, isDown]) => isDown).map(([name]) => name),
+  );
   return lines.map((line) => {
     const downBefore = down;
     const isDown = line && parseDownState(line);
@@ -110,7 +112,10 @@ function renderEvent({ who, what, note }: TraceLine, lanes: readonly TraceLane[]
   const offset = to !== undefined && to < from ? -13 : 7;
   const durableClass = /\bsyncs\b/.test(note) ? " safe" : "";
   const disk = /\b(writes|appends|deletes|truncates|drops)\b/.test(note)
-    ? placeShape(to ?? from, `<rect class="disk${durableClass}" x="${offset}" y="-3" width="6" height="6" rx="1"/>`)
+    ? placeShape(
+        to ?? from,
+        `<rect class="disk${durableClass}" x="${offset}" y="-3" width="6" height="6" rx="1"/>`,
+      )
     : "";
   if (to === undefined) return placeShape(from, renderNodeEvent(what)) + disk;
   if (to === from)

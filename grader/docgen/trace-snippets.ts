@@ -43,7 +43,9 @@ export async function renderTraceSnippet({ attributes }: MarkdownFence): Promise
     ...(injectedFaults ? { injectedFaults } : {}),
   });
   const lines = formatTraceLines(trace, parseFormatOptions(attributes));
-  return formatTraceText(attributes.has("lines") ? selectLines(lines, attributes.get("lines") ?? "") : lines).join("\n");
+  return formatTraceText(
+    attributes.has("lines") ? selectLines(lines, attributes.get("lines") ?? "") : lines,
+  ).join("\n");
 }
 
 function parseFormatOptions(attributes: MarkdownFence["attributes"]): FormatTraceOptions {
@@ -61,7 +63,8 @@ function selectLines(lines: readonly TraceLine[], range: string): TraceLine[] {
   const numbers = range.split(",").flatMap((piece) => {
     const [first = "", last = first] = piece.split("-");
     const [from, to] = [Number(first), Number(last)];
-    if (!(from >= 1 && to >= from)) throw new UsageError(`lines=${range}: expected ranges such as lines=3-9 or lines=3-9,12`);
+    if (!(from >= 1 && to >= from))
+      throw new UsageError(`lines=${range}: expected ranges such as lines=3-9 or lines=3-9,12`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   });
   const byNumber = new Map(lines.map((line) => [line.number, line]));

@@ -67,7 +67,10 @@ function layOutText({ line }: TraceLayoutRow, room: number, isBeside: boolean): 
   const what = splitIntoSpans(line.what).map((piece) => (isFault ? { ...piece, kind } : piece) as Word);
   // A violation is set in bold, which takes more room.
   const fitting = line.who === "" ? 0.9 * room : room;
-  return [...wrapWords(what, fitting), ...(isBeside || !line.note ? [] : wrapWords(styleNote(line.note), room))];
+  return [
+    ...wrapWords(what, fitting),
+    ...(isBeside || !line.note ? [] : wrapWords(styleNote(line.note), room)),
+  ];
 }
 
 function styleNote(note: string): Word[] {
@@ -103,7 +106,9 @@ function renderRow(
   const { y, height, lanesWidth } = at;
   const { line } = row;
   const isViolation = line?.who === "" && line.what.startsWith("✗");
-  const back = isViolation ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>` : "";
+  const back = isViolation
+    ? `<rect class="falls" x="1" y="${y}" width="${width - 2}" height="${height}"/>`
+    : "";
   const side = (x: number, text: string) => `<text class="side" x="${x}" y="${y + 17}">${text}</text>`;
   const sides = line ? side(36, String(line.number)) + side(106, `${line.ms} ms`) : side(36, "…");
   return `${back}${sides}<svg class="lanes" x="${lanesFrom}" y="${y}" width="${lanesWidth}" height="${height}">${renderRowMarks(row, lanes)}</svg>`;

@@ -59,8 +59,8 @@ test("reads the learner's source files from any depth of an archive, and ignores
       { name: "workbook-main/package.json", text: '{ "scripts": { "preinstall": "rm -rf /" } }' },
       { name: "workbook-main/vitest.config.ts", text: "" },
       { name: `workbook-main/grader/suites/${add}`, text: "not theirs" },
-      { name: "workbook-main/exercises/90-counter/protocol.ts", text: "" }
-    ])
+      { name: "workbook-main/exercises/90-counter/protocol.ts", text: "" },
+    ]),
   );
   expect([name, rejection]).toEqual(["ada", undefined]);
   expect([...files]).toEqual([

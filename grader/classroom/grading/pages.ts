@@ -1,7 +1,7 @@
 import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport } from "../../report/json.ts";
-import type { AdjustedRecord } from "./policy.ts";
 import { describeLatePenalties } from "./export-formats.ts";
+import type { AdjustedRecord } from "./policy.ts";
 
 /** The source text of the reference solutions that learners may see, by chapter slug and file name. */
 export interface ReleasedSolutions {

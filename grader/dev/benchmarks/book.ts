@@ -94,7 +94,8 @@ async function measureFrameMs({ page, busyMs }: LoadedPage): Promise<number> {
     times.push(((await busyMs()) - before) / frameCount);
   }
   const visibleMessages = await figureElement.locator(".flight").count();
-  if (visibleMessages < stressLoad.inFlight * 0.9) throw new Error(`Expected about ${stressLoad.inFlight} messages in flight, got ${visibleMessages}.`);
+  if (visibleMessages < stressLoad.inFlight * 0.9)
+    throw new Error(`Expected about ${stressLoad.inFlight} messages in flight, got ${visibleMessages}.`);
   return Math.min(...times);
 }
 
@@ -102,7 +103,12 @@ async function measureFrameMs({ page, busyMs }: LoadedPage): Promise<number> {
 async function measureFirstPageMs(clone: string): Promise<number> {
   rmSync(statePath(clone), { recursive: true, force: true });
   const reportCpuUsage = `process.on("exit", () => console.log(JSON.stringify(process.cpuUsage())))`;
-  const args = ["--import", `data:text/javascript,${encodeURIComponent(reportCpuUsage)}`, "grader/cli.mjs", "start"];
+  const args = [
+    "--import",
+    `data:text/javascript,${encodeURIComponent(reportCpuUsage)}`,
+    "grader/cli.mjs",
+    "start",
+  ];
   const server = spawn(process.execPath, args, { cwd: clone, stdio: ["ignore", "pipe", "inherit"] });
   const output = createInterface(server.stdout)[Symbol.asyncIterator]();
   const address = /http:\S+/.exec((await output.next()).value)?.[0] ?? "";
@@ -115,12 +121,19 @@ async function measureFirstPageMs(clone: string): Promise<number> {
 /** Measures the book's startup time, page size, first paint and animation cost. */
 export async function* benchmarkBook(): AsyncGenerator<BenchmarkResult> {
   yield await withTempFolder(async (clone) => {
-    for (const name of readdirSync(projectRoot).filter((entry) => !/^(node_modules|\.git|\.workbook)$/.test(entry)))
+    for (const name of readdirSync(projectRoot).filter(
+      (entry) => !/^(node_modules|\.git|\.workbook)$/.test(entry),
+    ))
       cpSync(join(projectRoot, name), join(clone, name), { recursive: true });
     symlinkSync(realpathSync(join(projectRoot, "node_modules")), join(clone, "node_modules"), "junction");
-    const times = [await measureFirstPageMs(clone), await measureFirstPageMs(clone), await measureFirstPageMs(clone)];
+    const times = [
+      await measureFirstPageMs(clone),
+      await measureFirstPageMs(clone),
+      await measureFirstPageMs(clone),
+    ];
     return {
-      name: "book: time until `npm start` serves its first page", input: "a fresh clone",
+      name: "book: time until `npm start` serves its first page",
+      input: "a fresh clone",
       value: Math.min(...times),
       unit: "ms of CPU time",
       budget: maxStartMs,
@@ -144,20 +157,25 @@ export async function* benchmarkBook(): AsyncGenerator<BenchmarkResult> {
       await page.close();
     }
     yield {
-      name: "book: page size without images", input: "the largest chapter",
+      name: "book: page size without images",
+      input: "the largest chapter",
       value: Math.max(...sizes) / 1_000,
       unit: "kB",
       budget: maxPageBytes / 1_000,
     };
     yield {
-      name: "book: first paint", input: "the slowest chapter",
+      name: "book: first paint",
+      input: "the slowest chapter",
       value: Math.max(...paints),
       unit: "ms of CPU time",
       budget: maxPaintMs,
     };
-    const loaded = await openPage(browser, "12-raft.html", { [`figures/${figure}.json`]: buildStressRecording() });
+    const loaded = await openPage(browser, "12-raft.html", {
+      [`figures/${figure}.json`]: buildStressRecording(),
+    });
     yield {
-      name: "book: one animation frame", input: "7 nodes with 200 messages in flight",
+      name: "book: one animation frame",
+      input: "7 nodes with 200 messages in flight",
       value: await measureFrameMs(loaded),
       unit: "ms of CPU time",
       budget: maxFrameMs,

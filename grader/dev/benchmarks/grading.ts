@@ -8,7 +8,13 @@ import type { BenchmarkResult } from "./result.ts";
 export function* benchmarkGrading(): Generator<BenchmarkResult> {
   for (const slug of listChapters(projectRoot)) {
     for (const folder of [folders.exercises, folders.solutions]) {
-      const value = measureCpuSeconds([join(projectRoot, folders.grader, "cli.mjs"), "grade", slug, "--against", folder]);
+      const value = measureCpuSeconds([
+        join(projectRoot, folders.grader, "cli.mjs"),
+        "grade",
+        slug,
+        "--against",
+        folder,
+      ]);
       yield { name: "grading: one chapter", input: `${folder}/${slug}`, value, unit: "s of CPU time" };
     }
   }

@@ -18,19 +18,20 @@ import { benchmarkTransactions } from "./transactions.ts";
 import { benchmarkViewer } from "./viewer.ts";
 import { benchmarkWatchMode } from "./watch.ts";
 
-const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } = {
-  grading: benchmarkGrading,
-  watch: benchmarkWatchMode,
-  sandbox: benchmarkSandbox,
-  simulator: benchmarkSimulator,
-  explore: benchmarkModelChecker,
-  raft: benchmarkRaft,
-  ring: benchmarkRing,
-  viewer: benchmarkViewer,
-  book: benchmarkBook,
-  linearizability: benchmarkLinearizability,
-  transactions: benchmarkTransactions,
-};
+const groups: { readonly [name: string]: () => Iterable<BenchmarkResult> | AsyncIterable<BenchmarkResult> } =
+  {
+    grading: benchmarkGrading,
+    watch: benchmarkWatchMode,
+    sandbox: benchmarkSandbox,
+    simulator: benchmarkSimulator,
+    explore: benchmarkModelChecker,
+    raft: benchmarkRaft,
+    ring: benchmarkRing,
+    viewer: benchmarkViewer,
+    book: benchmarkBook,
+    linearizability: benchmarkLinearizability,
+    transactions: benchmarkTransactions,
+  };
 
 /** Runs the named groups, or all groups if `names` is empty, and prints each result as soon as it is available. */
 export async function runBenchmarks(names: readonly string[]): Promise<void> {

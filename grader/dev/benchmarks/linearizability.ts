@@ -38,7 +38,11 @@ class SlowStore implements Node<StoreRequest | StoreResponse, Timer> {
     this.staleReadRate = staleReadRate;
   }
 
-  onMessage(ctx: Context<StoreRequest | StoreResponse, Timer>, from: NodeId, request: StoreRequest | StoreResponse): void {
+  onMessage(
+    ctx: Context<StoreRequest | StoreResponse, Timer>,
+    from: NodeId,
+    request: StoreRequest | StoreResponse,
+  ): void {
     if (request.type !== "Request") return;
     ctx.setTimer({ action: "apply", to: from, request, output: null }, ctx.random.int(20));
   }
@@ -61,7 +65,11 @@ class SlowStore implements Node<StoreRequest | StoreResponse, Timer> {
 type InputGenerator = (random: Pick<Stream, "int" | "pick">, name: string, index: number) => Input;
 
 /** Simulates 50 clients that run 34 operations each against a `SlowStore`, and returns their history. */
-function simulateHistory(generateInput: InputGenerator, staleReadRate: number, seed: number): Operation<Input, Json>[] {
+function simulateHistory(
+  generateInput: InputGenerator,
+  staleReadRate: number,
+  seed: number,
+): Operation<Input, Json>[] {
   const history = new History<Input, Json>();
   const client = (process: NodeId) =>
     new SequentialClient<Input, Json, StoreRequest | StoreResponse>({
@@ -143,7 +151,8 @@ export function* benchmarkLinearizability(): Generator<BenchmarkResult> {
     const histories = [1, 2, 3, 4, 5].map((seed) => simulateHistory(generateInput, staleReadRate, seed));
     const count = (histories[0] as Operation<Input, Json>[]).length;
     const seconds = measureBestSeconds(3, () => {
-      for (const operations of histories) expectVerdict(linearizable(operations, appendableStore).ok, staleReadRate === 0);
+      for (const operations of histories)
+        expectVerdict(linearizable(operations, appendableStore).ok, staleReadRate === 0);
     });
     yield {
       name: "linearizability: mean time per history",
@@ -174,5 +183,6 @@ export function* benchmarkLinearizability(): Generator<BenchmarkResult> {
 }
 
 function expectVerdict(actual: boolean | "unknown", expected: boolean): void {
-  if (actual !== expected) throw new Error(`Wrong linearizability verdict: expected ${expected}, got ${actual}`);
+  if (actual !== expected)
+    throw new Error(`Wrong linearizability verdict: expected ${expected}, got ${actual}`);
 }

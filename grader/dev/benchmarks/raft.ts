@@ -34,7 +34,10 @@ const mitLabScenarios: readonly Scenario<Exercise>[] = [
   scenarios.snapshotInstallCrashLoss,
 ];
 
-function runScenarios(list: readonly Scenario<Exercise>[], runs: number): { events: number; virtualSeconds: number } {
+function runScenarios(
+  list: readonly Scenario<Exercise>[],
+  runs: number,
+): { events: number; virtualSeconds: number } {
   const totals = { events: 0, virtualSeconds: 0 };
   for (const scenario of list) {
     for (let seed = 1; seed <= runs; seed++) {
@@ -66,7 +69,13 @@ export function* benchmarkRaft(): Generator<BenchmarkResult> {
     input: "MIT 6.824 (2021), tests 2A to 2D",
   };
   yield { name: "raft: wall-clock time", input: labInput, value: labSeconds, unit: "s", reference: mit };
-  yield { name: "raft: simulated time", input: labInput, value: totals.virtualSeconds, unit: "s", reference: mit };
+  yield {
+    name: "raft: simulated time",
+    input: labInput,
+    value: totals.virtualSeconds,
+    unit: "s",
+    reference: mit,
+  };
 
   // Warm up the JIT compiler.
   runScenarios([scenarios.nemesisFive], 200);
@@ -75,7 +84,12 @@ export function* benchmarkRaft(): Generator<BenchmarkResult> {
   });
   const input = "five servers with random faults and tracing, 200 seeds";
   yield { name: "raft: event throughput", input, value: totals.events / seconds, unit: "events/s" };
-  yield { name: "raft: simulation speed", input, value: totals.virtualSeconds / seconds, unit: "simulated s/s" };
+  yield {
+    name: "raft: simulation speed",
+    input,
+    value: totals.virtualSeconds / seconds,
+    unit: "simulated s/s",
+  };
   const unchecked = { ...scenarios.nemesisFive, build: buildWithoutInvariants };
   const uncheckedSeconds = measureBestSeconds(3, () => {
     totals = runScenarios([unchecked], 200);

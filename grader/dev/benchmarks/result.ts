@@ -46,12 +46,21 @@ export class SideBySideResult {
   }
 
   /** Measures our implementation and then the baseline. The ratio is our value divided by the baseline's. */
-  static async measure<Implementation, Data>(spec: ComparisonSpec<Implementation, Data>): Promise<SideBySideResult> {
+  static async measure<Implementation, Data>(
+    spec: ComparisonSpec<Implementation, Data>,
+  ): Promise<SideBySideResult> {
     const { name, input, unit, data, ours, baseline, measure } = spec;
     const value = await measure(ours, data);
     const baselineValue = await measure(baseline.implementation, data);
     const ratio = value / baselineValue;
-    return new SideBySideResult({ name, input, value, unit, baseline: { name: baseline.name, value: baselineValue }, ratio });
+    return new SideBySideResult({
+      name,
+      input,
+      value,
+      unit,
+      baseline: { name: baseline.name, value: baselineValue },
+      ratio,
+    });
   }
 
   toJSON(): object {
@@ -64,7 +73,9 @@ export type BenchmarkResult = StandaloneResult | SideBySideResult;
 
 /** Formats a result as one line of JSON, with numbers rounded to four significant digits. */
 export function formatBenchmarkResult(result: BenchmarkResult): string {
-  return JSON.stringify(result, (_, value) => (typeof value === "number" ? Number(value.toPrecision(4)) : value));
+  return JSON.stringify(result, (_, value) =>
+    typeof value === "number" ? Number(value.toPrecision(4)) : value,
+  );
 }
 
 /** Calls `action` repeatedly and returns the shortest time in seconds, since other processes can only add to it. */

@@ -42,7 +42,12 @@ export async function* benchmarkRing(): AsyncGenerator<BenchmarkResult> {
     ours: (key: string) => ring.owner(key),
     baseline: { name: "hashring 3.2.0 with MD5", implementation: (key: string) => hashring.get(key) },
   };
-  yield SideBySideResult.measure({ ...setup, name: "ring: lookups", unit: "lookups/s", measure: measureLookupRate });
+  yield SideBySideResult.measure({
+    ...setup,
+    name: "ring: lookups",
+    unit: "lookups/s",
+    measure: measureLookupRate,
+  });
   yield SideBySideResult.measure({
     ...setup,
     name: "ring: load on the busiest node",

@@ -29,7 +29,9 @@ export function getSampleRun(name: SampleName): Promise<ViewerData> {
 /** Returns viewer data for the first seed on which the sample fails. With `isShrunk`, the run is shrunk first. */
 export async function buildSampleRun(name: SampleName, isShrunk = false): Promise<ViewerData> {
   const { slug, answer, scenario: scenarioName } = samples[name];
-  const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === scenarioName);
+  const scenario = Object.values(await loadScenarios(slug)).find(
+    (candidate) => candidate.name === scenarioName,
+  );
   if (!scenario) throw new Error(`Unknown scenario ${scenarioName}`);
   const implementation = await loadInProcess(buildVariantOverlay(projectRoot, slug, answer));
   for (let seed = 1; seed <= 300; seed++) {
@@ -48,7 +50,11 @@ function recordViewerData(
   test: string,
 ): ViewerData {
   const trace = new Trace({ states: true });
-  const result = run(scenario, implementation, { seed, recorder: trace, ...(injectedFaults && { injectedFaults }) });
+  const result = run(scenario, implementation, {
+    seed,
+    recorder: trace,
+    ...(injectedFaults && { injectedFaults }),
+  });
   const { failure, injectedFaults: faults = [] } = result;
   if (!failure) throw new Error("The failure didn't reproduce on replay.");
   const isLiveness = failure.kind === "eventually";
@@ -77,11 +83,18 @@ export function buildLongRun(eventCount: number): ViewerData {
   const trace = new Trace({ states: true });
   const scenario = { ...storeScenario, faultsMs: eventCount * 4 };
   const result = run(scenario, { Store: StoreNode }, { seed: 1, recorder: trace });
-  if (result.eventCount < eventCount) throw new Error(`Expected at least ${eventCount} events, got ${result.eventCount}.`);
+  if (result.eventCount < eventCount)
+    throw new Error(`Expected at least ${eventCount} events, got ${result.eventCount}.`);
   const { virtualMs: ms, eventCount: eventIndex } = result;
   const message = "The write k7 = 1 was acknowledged to c1, and then lost.";
   trace.add("violation", ms, "", trace.length - 1, undefined, undefined, message);
-  const failure = { kind: "invariant", invariant: "an acknowledged write is never lost", message, eventIndex, ms } as const;
+  const failure = {
+    kind: "invariant",
+    invariant: "an acknowledged write is never lost",
+    message,
+    eventIndex,
+    ms,
+  } as const;
   const failureTrace = { faults: [], lines: [], finalStates: [] };
   const data = buildViewerData({ trace, result, failure, failureTrace, replay: "00/bench:1" });
   return { part: "00.1 Store", test: "a long run", ...data };

@@ -47,7 +47,9 @@ async function measureGradingSeconds(options: WorkerPoolOptions, chapter: string
   const start = performance.now();
   const grader = await Grader.open({ pool: await WorkerPool.open(projectRoot, options) });
   try {
-    const failure = firstFailure(await grader.grade({ chapter, overlay: [solutionPath(projectRoot, chapter)] }));
+    const failure = firstFailure(
+      await grader.grade({ chapter, overlay: [solutionPath(projectRoot, chapter)] }),
+    );
     if (failure) throw new Error(`The solution failed "${failure.lostTest}": ${failure.message}`);
     return (performance.now() - start) / 1_000;
   } finally {

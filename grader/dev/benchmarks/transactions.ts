@@ -40,7 +40,9 @@ function generateListHistory(): TransactionOperation<ListStep>[] {
 }
 
 /** Adds a write skew to the middle of a history: two transactions that each miss the other's append. */
-function injectWriteSkew(history: readonly TransactionOperation<ListStep>[]): TransactionOperation<ListStep>[] {
+function injectWriteSkew(
+  history: readonly TransactionOperation<ListStep>[],
+): TransactionOperation<ListStep>[] {
   const skewed: ListStep[][] = [
     [
       { type: "read", key: "p", value: [] },
@@ -109,17 +111,20 @@ export function* benchmarkTransactions(): Generator<BenchmarkResult> {
   const invalid = injectWriteSkew(valid);
   const measureRate = (call: () => void) => count / measureBestSeconds(3, call);
   const assertVerdict = (isExpected: boolean) => {
-    if (!isExpected) throw new Error("The checker's verdict differs from the one that this history was built to get.");
+    if (!isExpected)
+      throw new Error("The checker's verdict differs from the one that this history was built to get.");
   };
   const unit = "transactions/s";
   yield {
-    name: "transactions: strict serializability", input: "100,000 list-append transactions, valid",
+    name: "transactions: strict serializability",
+    input: "100,000 list-append transactions, valid",
     value: measureRate(() => assertVerdict(listTransactions(valid, "strict-serializable").ok === true)),
     unit,
     reference: elle,
   };
   yield {
-    name: "transactions: strict serializability", input: "100,000 list-append transactions, with one write skew",
+    name: "transactions: strict serializability",
+    input: "100,000 list-append transactions, with one write skew",
     value: measureRate(() => {
       const verdict = listTransactions(invalid, "strict-serializable");
       assertVerdict(verdict.ok === false && verdict.witness.anomaly === "write skew (G2)");
@@ -129,9 +134,12 @@ export function* benchmarkTransactions(): Generator<BenchmarkResult> {
   };
   for (const isSkewed of [false, true]) {
     const history = generateRegisterHistory(isSkewed);
-    const seconds = measureBestSeconds(3, () => assertVerdict(registerTransactions(history, "serializable").ok === !isSkewed));
+    const seconds = measureBestSeconds(3, () =>
+      assertVerdict(registerTransactions(history, "serializable").ok === !isSkewed),
+    );
     yield {
-      name: "transactions: serializability with an unknown version order", input: `2,000 register transactions, ${isSkewed ? "with one write skew" : "valid"}`,
+      name: "transactions: serializability with an unknown version order",
+      input: `2,000 register transactions, ${isSkewed ? "with one write skew" : "valid"}`,
       value: 1000 * seconds,
       unit: "ms",
       budget: 1000,

@@ -39,7 +39,8 @@ export async function* benchmarkViewer(): AsyncGenerator<BenchmarkResult> {
   }
   const input = "a trace of 10,000 events";
   yield {
-    name: "viewer: time to generate the page", input,
+    name: "viewer: time to generate the page",
+    input,
     value: renderMs,
     unit: "ms",
     budget: maxRenderMs,
@@ -58,13 +59,15 @@ export async function* benchmarkViewer(): AsyncGenerator<BenchmarkResult> {
     const times = (await page.evaluate(stepScript)) as number[];
     const name = "viewer: time to step to the next event";
     yield {
-      name: `${name}, median`, input,
+      name: `${name}, median`,
+      input,
       value: times[50] as number,
       unit: "ms",
       budget: maxStepMs,
     };
     yield {
-      name: `${name}, worst of 100`, input,
+      name: `${name}, worst of 100`,
+      input,
       value: times[99] as number,
       unit: "ms",
       budget: maxStepMs,

@@ -12,7 +12,8 @@ const [slug, part, file] = ["11-paxos", "11.2", "acceptor.ts"];
 /** Measures the latency of `npm run grade -- --watch`. */
 export async function* benchmarkWatchMode(): AsyncGenerator<BenchmarkResult> {
   yield {
-    name: "watch: time from saving a file to the verdict, median of five", input: `the solution of ${part}`,
+    name: "watch: time from saving a file to the verdict, median of five",
+    input: `the solution of ${part}`,
     value: (await withTempFolder(measureSaveLatencies)).sort((a, b) => a - b)[2] as number,
     unit: "ms",
     budget: 300,
