@@ -2,16 +2,16 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { DiskFile } from "./file-disk.ts";
+import { FileDisk } from "./file-disk.ts";
 
-const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
-afterAll(() => rmSync(shelf, { recursive: true }));
+const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
+afterAll(() => rmSync(tempDir, { recursive: true }));
 
-const cells = (disk: DiskFile) => Object.fromEntries(disk.open().records);
+const readKeys = (disk: FileDisk) => Object.fromEntries(disk.open().records);
 
 test("what was synced is there in the next life, and what was not is gone", () => {
-  const disk = new DiskFile(join(shelf, "one"));
-  expect(cells(disk)).toEqual({});
+  const disk = new FileDisk(join(tempDir, "one"));
+  expect(readKeys(disk)).toEqual({});
   disk.write({ write: "set", records: { a: 1, b: { c: [2] } } });
   disk.write({ write: "append", entry: "first" });
   disk.sync();
@@ -19,28 +19,28 @@ test("what was synced is there in the next life, and what was not is gone", () =
   disk.sync();
   disk.write({ write: "set", records: { a: 9 } });
   disk.close();
-  expect(cells(disk)).toEqual({ a: 1, d: 3 });
+  expect(readKeys(disk)).toEqual({ a: 1, d: 3 });
   expect(disk.open().entries).toEqual(["first"]);
   expect(disk.syncCount).toBe(2);
 });
 
 test("half a line at the end was never safe, and the next write does not touch it", () => {
-  const path = join(shelf, "torn");
-  const disk = new DiskFile(path);
+  const path = join(tempDir, "torn");
+  const disk = new FileDisk(path);
   disk.open();
   disk.write({ write: "set", records: { a: "ä" } });
   disk.sync();
   disk.close();
   appendFileSync(path, '{"write":"set","records":{"a":');
-  expect(cells(disk)).toEqual({ a: "ä" });
+  expect(readKeys(disk)).toEqual({ a: "ä" });
   disk.write({ write: "set", records: { b: 2 } });
   disk.sync();
-  expect(cells(disk)).toEqual({ a: "ä", b: 2 });
+  expect(readKeys(disk)).toEqual({ a: "ä", b: 2 });
   expect(readFileSync(path, "utf8").split("\n").length).toBe(3);
 });
 
 test("what a node reads from the file is frozen, as in the simulator", () => {
-  const disk = new DiskFile(join(shelf, "frozen"));
+  const disk = new FileDisk(join(tempDir, "frozen"));
   disk.open();
   disk.write({ write: "set", records: { a: { b: 1 } } });
   disk.sync();
@@ -48,8 +48,8 @@ test("what a node reads from the file is frozen, as in the simulator", () => {
 });
 
 test("a file that is mostly out of date is replaced when it is opened, and says the same", () => {
-  const path = join(shelf, "long");
-  const disk = new DiskFile(path);
+  const path = join(tempDir, "long");
+  const disk = new FileDisk(path);
   disk.open();
   for (let i = 0; i < 3_000; i++) disk.write({ write: "set", records: { a: i } });
   for (let i = 0; i < 5; i++) disk.write({ write: "append", entry: i });

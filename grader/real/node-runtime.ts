@@ -11,30 +11,30 @@ import {
   RecordingContext,
   runHandler,
 } from "#lib/sim";
-import type { DiskFile } from "./file-disk.ts";
+import type { FileDisk } from "./file-disk.ts";
 
 type Actor = ReturnType<typeof createActor>;
 
 /** Hears what the learner's code is called for, before; and undefined when it has come back. */
-export type Doing = (what: string | undefined) => void;
+export type ActivityListener = (description: string | undefined) => void;
 
 type Event = Pick<PendingEvent, "kind"> & Partial<PendingEvent>;
 
-export interface MachineOptions {
+export interface NodeRuntimeOptions {
   readonly self: NodeId;
   /** The nodes to which it may send, besides itself and its application. */
   readonly peers: readonly NodeId[];
   /** Brings the node's files to life, with module variables of their own, and gives what makes the node. */
-  readonly newLife: () => Promise<() => AnyNode>;
-  readonly disk: DiskFile;
+  readonly loadNode: () => Promise<() => AnyNode>;
+  readonly disk: FileDisk;
   /** To another node, or to the application. */
   readonly send: (to: NodeId, message: unknown) => void;
   /** Whether all events that wait are handled together, so that one sync serves them all. */
-  readonly sharesSyncs?: boolean;
+  readonly groupCommit?: boolean;
   /** Asked before each effect: true is a crash at that moment. */
   readonly crashesBefore?: (effect: Effect) => boolean;
   readonly onCrash?: () => void;
-  readonly doing?: Doing;
+  readonly onActivity?: ActivityListener;
   /** The node threw, or misused the library; it is down from then on. */
   readonly onFault: (fault: HandlerFailure) => void;
 }
@@ -46,16 +46,16 @@ export interface MachineOptions {
 export class NodeRuntime {
   /** How many messages it has sent, to its application too. */
   sentCount = 0;
-  readonly #options: MachineOptions;
+  readonly #options: NodeRuntimeOptions;
   readonly #seed = Date.now();
   readonly #timers = new Map<string, NodeJS.Timeout>();
   #actor: Actor | undefined;
-  #lives = 0;
+  #incarnation = 0;
   /** Events that wait for the handlers before them, and for the effects of those. */
   #inbox: Event[] = [];
   #isBusy = false;
 
-  constructor(options: MachineOptions) {
+  constructor(options: NodeRuntimeOptions) {
     installTraps();
     this.#options = options;
   }
@@ -66,21 +66,21 @@ export class NodeRuntime {
 
   /** The first start, or the next after a crash: a new object, and what the file says. */
   async start(): Promise<void> {
-    const { self, peers, newLife, disk } = this.#options;
-    const make = await newLife();
-    this.#lives++;
-    const actor = createActor(self, 0, make);
-    actor.incarnation = this.#lives;
+    const { self, peers, loadNode, disk } = this.#options;
+    const createNode = await loadNode();
+    this.#incarnation++;
+    const actor = createActor(self, 0, createNode);
+    actor.incarnation = this.#incarnation;
     const known = new Set([...peers, self, app]);
-    const random = new Stream(this.#seed, "random", self, this.#lives);
+    const random = new Stream(this.#seed, "random", self, this.#incarnation);
     actor.ctx = new RecordingContext(self, random, disk.open(), (id) => known.has(id));
     this.#actor = actor;
-    this.#take({ kind: this.#lives === 1 ? "start" : "restart" });
+    this.#enqueue({ kind: this.#incarnation === 1 ? "start" : "restart" });
   }
 
   /** A message arrives; a machine that is down does not hear it. */
   receive(from: NodeId, message: unknown): void {
-    this.#take({ kind: "message", from, message });
+    this.#enqueue({ kind: "message", from, message });
   }
 
   /** The end of this life: the object, its timers, and the writes without a sync are gone. */
@@ -94,31 +94,31 @@ export class NodeRuntime {
     this.#options.onCrash?.();
   }
 
-  #take(event: Event): void {
+  #enqueue(event: Event): void {
     if (!this.#actor) return;
     this.#inbox.push(event);
-    if (!this.#isBusy) this.#begin();
+    if (!this.#isBusy) this.#drain();
   }
 
-  #begin(): void {
+  #drain(): void {
     this.#isBusy = true;
-    if (this.#options.sharesSyncs) {
+    if (this.#options.groupCommit) {
       // What has arrived by then shares the sync.
       setImmediate(() => {
-        this.#work(this.#inbox.splice(0));
+        this.#process(this.#inbox.splice(0));
         this.#isBusy = false;
-        if (this.#inbox.length > 0) this.#begin();
+        if (this.#inbox.length > 0) this.#drain();
       });
       return;
     }
     // A loop: a machine that sends itself messages without end is busy, and must not fill the stack.
-    while (this.#inbox.length > 0) this.#work(this.#inbox.splice(0, 1));
+    while (this.#inbox.length > 0) this.#process(this.#inbox.splice(0, 1));
     this.#isBusy = false;
   }
 
-  #work(events: readonly Event[]): void {
+  #process(events: readonly Event[]): void {
     const effects = events.flatMap((event) => this.#handle(event));
-    for (const effect of this.#options.sharesSyncs ? withOneSync(effects) : effects) {
+    for (const effect of this.#options.groupCommit ? coalesceSyncs(effects) : effects) {
       if (this.#actor && this.#options.crashesBefore?.(effect)) this.crash();
       if (this.#actor) this.#perform(effect);
     }
@@ -127,7 +127,7 @@ export class NodeRuntime {
   #handle(event: Event): readonly Effect[] {
     const actor = this.#actor;
     if (!actor) return [];
-    const { self, doing, onFault } = this.#options;
+    const { self, onActivity, onFault } = this.#options;
     const pending = {
       node: self,
       inApp: false,
@@ -136,9 +136,9 @@ export class NodeRuntime {
       timer: undefined,
       ...event,
     };
-    doing?.(calling(pending));
+    onActivity?.(describeCall(pending));
     const handled = runHandler(actor, pending, Date.now(), 0);
-    doing?.(undefined);
+    onActivity?.(undefined);
     if ("effects" in handled) return handled.effects;
     onFault(handled.failure);
     this.crash();
@@ -166,11 +166,11 @@ export class NodeRuntime {
 
   #setTimer(key: string, timer: unknown, delayMs: number): void {
     this.#cancelTimer(key);
-    const ring = () => {
+    const fire = () => {
       this.#timers.delete(key);
-      this.#take({ kind: "timer", timer });
+      this.#enqueue({ kind: "timer", timer });
     };
-    this.#timers.set(key, setTimeout(ring, Math.min(delayMs, 2 ** 31 - 1)));
+    this.#timers.set(key, setTimeout(fire, Math.min(delayMs, 2 ** 31 - 1)));
   }
 
   #cancelTimer(key: string): void {
@@ -183,7 +183,7 @@ export class NodeRuntime {
  * The same effects with a single sync, as databases do it (group commit): first all writes up to the last sync, then this sync, and then
  * the rest, so that no message leaves before what it may speak of is safe.
  */
-export function withOneSync(effects: readonly Effect[]): readonly Effect[] {
+export function coalesceSyncs(effects: readonly Effect[]): readonly Effect[] {
   const last = effects.findLastIndex(({ effect }) => effect === "sync");
   if (last < 0) return effects;
   const before = effects.slice(0, last);
@@ -196,8 +196,13 @@ export function withOneSync(effects: readonly Effect[]): readonly Effect[] {
 }
 
 /** "onMessage with Vote from p1" */
-function calling({ kind, from, message, timer }: Pick<PendingEvent, "kind"> & Partial<PendingEvent>): string {
-  const typeOf = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "something";
-  if (kind === "message") return `onMessage with ${typeOf(message)} from ${from}`;
-  return kind === "timer" ? `onTimer with ${typeOf(timer)}` : "onStart";
+function describeCall({
+  kind,
+  from,
+  message,
+  timer,
+}: Pick<PendingEvent, "kind"> & Partial<PendingEvent>): string {
+  const getType = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "something";
+  if (kind === "message") return `onMessage with ${getType(message)} from ${from}`;
+  return kind === "timer" ? `onTimer with ${getType(timer)}` : "onStart";
 }

@@ -5,12 +5,12 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { findTarget, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot, statePath } from "../../course/paths.ts";
 import { sessionStore } from "../../real/cluster/stores/session-store.ts";
-import { NoServer } from "../../real/postgres/binaries.ts";
-import { type Play, plays } from "../../real/suite/registry.ts";
-import { closingLines, printer, sceneLines } from "../../real/suite/report.ts";
-import type { SceneResult } from "../../real/suite/result.ts";
-import { removeLeftovers } from "../../real/suite/temp-folders.ts";
-import { Fork } from "../../real/suite/worker.ts";
+import { type LabDefinition, labs } from "../../real/lab/registry.ts";
+import { createPrinter, formatScenario, formatSummary } from "../../real/lab/report.ts";
+import type { ScenarioResult } from "../../real/lab/result.ts";
+import { LabWorker } from "../../real/lab/worker.ts";
+import { ServerUnavailableError } from "../../real/postgres/binaries.ts";
+import { removeLeftovers } from "../../real/temp-folders.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { wrap } from "../../report/wrap.ts";
 import { parseArguments } from "../args.ts";
@@ -33,29 +33,29 @@ export async function command(args: string[]): Promise<number> {
   try {
     return await onServers(play, layers, values.verbose === true);
   } catch (error) {
-    if (!(error instanceof NoServer)) throw error;
+    if (!(error instanceof ServerUnavailableError)) throw error;
     console.error(error.message);
     return 2;
   }
 }
 
-function playFor(asked: string | undefined): Play | "beside etcd" {
-  const numbers = [...plays, sessionStore].map(({ slug }) => slug.slice(0, 2));
+function playFor(asked: string | undefined): LabDefinition | "beside etcd" {
+  const numbers = [...labs, sessionStore].map(({ slug }) => slug.slice(0, 2));
   const usual = `chapters ${listed(numbers)} meet real servers: npm run lab ${numbers[0]}.`;
   if (asked === undefined) throw new UsageError(`Say which chapter; ${usual}`);
   const { slug } = findTarget(chaptersRoot, asked);
   if (slug === sessionStore.slug) return "beside etcd";
-  const play = plays.find((it) => it.slug === slug);
+  const play = labs.find((it) => it.slug === slug);
   if (!play) throw new UsageError(`It is not ${asked}; ${usual}`);
   return play;
 }
 
-async function onServers(play: Play, layers: Overlay, tellsAll: boolean): Promise<number> {
+async function onServers(play: LabDefinition, layers: Overlay, tellsAll: boolean): Promise<number> {
   const work = compile(play.slug, layers);
   await removeLeftovers();
-  const print = printer();
+  const print = createPrinter();
   const files = play.files.map((name) => displayPath(findFile(layers, name) ?? join(layers[0] ?? "", name)));
-  const results: SceneResult[] = [];
+  const results: ScenarioResult[] = [];
   const started: (() => void | Promise<void>)[] = [];
   const stopAll = async () => {
     for (const stop of started) await stop();
@@ -68,20 +68,23 @@ async function onServers(play: Play, layers: Overlay, tellsAll: boolean): Promis
   // Before there is anything to end, since Ctrl-C may come at any time.
   const release = onTerminationSignal(end);
   try {
-    const servers = play.chooseServers(process.env.WORKBOOK_POSTGRES);
+    const servers = play.createServers(process.env.WORKBOOK_POSTGRES);
     started.push(() => servers.close());
-    const fork = new Fork((line) => print([`      printed: ${line}`]));
+    const fork = new LabWorker((line) => print([`      printed: ${line}`]));
     started.unshift(() => fork.end());
     const told = await servers.open();
     print([play.title, "", ...wrap(`${told}.`, 2)]);
     print([...wrap(`${play.role} ${listed(files)}.`, 2), ""]);
-    const { folder, urlOf, killer } = servers;
+    const { folder, getUrl: urlOf, controller: killer } = servers;
     const urls = Object.fromEntries(play.servers.map((name) => [name, urlOf(name)]));
-    for await (const result of fork.play({ work, folder, urls, canKill: killer !== undefined }, servers)) {
+    for await (const result of fork.run(
+      { submission: work, folder, urls, canKill: killer !== undefined },
+      servers,
+    )) {
       results.push(result);
-      print(sceneLines(result, tellsAll));
+      print(formatScenario(result, tellsAll));
     }
-    print(closingLines(play, results, listed(files)));
+    print(formatSummary(play, results, listed(files)));
     writeReport(play, told, files, results);
   } finally {
     await end();
@@ -96,10 +99,10 @@ function listed(names: readonly string[]): string {
 
 /** What other programs read: nothing of it is in the report of `npm run grade`. */
 function writeReport(
-  { slug }: Play,
+  { slug }: LabDefinition,
   servers: string,
   files: readonly string[],
-  scenes: readonly SceneResult[],
+  scenes: readonly ScenarioResult[],
 ): void {
   const report = { schema: 1, chapter: slug, servers, files, scenes };
   writeFileAtomic(statePath(chaptersRoot, "lab-report.json"), `${JSON.stringify(report, null, 2)}\n`);

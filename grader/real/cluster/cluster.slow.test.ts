@@ -7,8 +7,8 @@ import pg from "pg";
 import { afterAll, expect, test } from "vitest";
 import { projectRoot } from "../../course/paths.ts";
 import { isAlive } from "../../runner/is-alive.ts";
-import { etcdVersion } from "./compare/etcd.ts";
-import { wholeMove } from "./operator.ts";
+import { detectEtcdVersion } from "./compare/etcd.ts";
+import { fullMigration } from "./operator.ts";
 
 const started: ChildProcessWithoutNullStreams[] = [];
 afterAll(() => {
@@ -16,7 +16,7 @@ afterAll(() => {
 });
 
 /** The command with three solutions as processes, and what it has printed. */
-class Terminal {
+class ClusterProcess {
   readonly child: ChildProcessWithoutNullStreams;
   output = "";
 
@@ -35,20 +35,20 @@ class Terminal {
     this.child.stdin.write(lines.map((line) => `${line}\n`).join(""));
   }
 
-  async until(pattern: RegExp): Promise<void> {
+  async waitForOutput(pattern: RegExp): Promise<void> {
     while (!pattern.test(this.output)) {
       if (this.child.exitCode !== null) throw new Error(`It has ended, and said: ${this.output}`);
       await pause(50);
     }
   }
 
-  async status(): Promise<number | null> {
+  async exitCode(): Promise<number | null> {
     if (this.child.exitCode === null && this.child.signalCode === null) await once(this.child, "exit");
     return this.child.exitCode;
   }
 }
 
-function childrenOf({ pid }: ChildProcessWithoutNullStreams): number[] {
+function listChildren({ pid }: ChildProcessWithoutNullStreams): number[] {
   const table = execFileSync("ps", ["-eo", "pid=,ppid="], { encoding: "utf8" }).trim().split("\n");
   return table
     .map((line) => line.trim().split(/\s+/).map(Number))
@@ -56,20 +56,20 @@ function childrenOf({ pid }: ChildProcessWithoutNullStreams): number[] {
 }
 
 test("the leader is killed, clients go on, and the checker agrees", async () => {
-  const terminal = new Terminal("12");
+  const terminal = new ClusterProcess("12");
   terminal.type("load 3", "wait 1", "kill leader");
-  await terminal.until(/write all keys again, .* after the loss of n\d/);
+  await terminal.waitForOutput(/write all keys again, .* after the loss of n\d/);
   terminal.type("kill all", "start all", "wait 1", "quit");
-  expect(await terminal.status(), terminal.output).toBe(0);
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
     /Right: [\d,]+ operations in cluster\.jsonl could have come from a linearizable store/,
   );
 });
 
 test("replicas without a leader serve through every door while one is paused", async () => {
-  const terminal = new Terminal("04");
-  terminal.type("pause n3", "load 3", "slow n1 5", "wait 1", "status", "go n3", "mend", "explode", "quit");
-  expect(await terminal.status(), terminal.output).toBe(0);
+  const terminal = new ClusterProcess("04");
+  terminal.type("pause n3", "load 3", "slow n1 5", "wait 1", "status", "go n3", "heal", "explode", "quit");
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
     /n3 .* paused\n3 clients, [1-9]\d* answers? in the last second\nUntil you write mend: slow n1 5\n/,
   );
@@ -78,21 +78,22 @@ test("replicas without a leader serve through every door while one is paused", a
 });
 
 test("the members of a cluster notice that one of them is gone, and that it is back", async () => {
-  const terminal = new Terminal("17");
+  const terminal = new ClusterProcess("17");
   terminal.type("kill n3");
   for (const id of ["n1", "n2"]) {
-    await terminal.until(new RegExp(`${id} takes n3 for dead, [\\d.]+ s after "kill n3"`));
+    await terminal.waitForOutput(new RegExp(`${id} takes n3 for dead, [\\d.]+ s after "kill n3"`));
   }
   terminal.type("start n3");
-  for (const id of ["n1", "n2"]) await terminal.until(new RegExp(`${id} hears all, .* after "start n3"`));
+  for (const id of ["n1", "n2"])
+    await terminal.waitForOutput(new RegExp(`${id} hears all, .* after "start n3"`));
   terminal.type("load 5", "quit");
-  expect(await terminal.status(), terminal.output).toBe(0);
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("These nodes have no clients");
 });
 
 test("a transfer survives the loss of a node between BEGIN and COMMIT, with every cent", async () => {
-  const terminal = new Terminal("14");
-  await terminal.until(/Write help/);
+  const terminal = new ClusterProcess("14");
+  await terminal.waitForOutput(/Write help/);
   const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
   const client = new pg.Client({ host: "127.0.0.1", port, user: "ann" });
   await client.connect();
@@ -104,7 +105,7 @@ test("a transfer survives the loss of a node between BEGIN and COMMIT, with ever
   expect((await client.query("SELECT SUM(balance) FROM accounts")).rows).toEqual([{ sum: "900" }]);
   const other = port % 10 === 3 ? "n1" : "n3";
   terminal.type(`kill ${other}`, "status");
-  await terminal.until(new RegExp(`${other} .* down`));
+  await terminal.waitForOutput(new RegExp(`${other} .* down`));
   await client.query("UPDATE accounts SET balance = balance + 100 WHERE id = 'B'");
   await client.query("COMMIT");
   const { rows } = await client.query("SELECT * FROM accounts");
@@ -114,30 +115,30 @@ test("a transfer survives the loss of a node between BEGIN and COMMIT, with ever
   ]);
   await client.end();
   terminal.type("load 2", "wait 1", "start all", "wait 1", "quit");
-  expect(await terminal.status(), terminal.output).toBe(0);
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("Each client that counted the money found all of it.");
 });
 
 test("the gateways move to the new store although one is killed, and then the old store can go", async () => {
-  const terminal = new Terminal("18");
-  await terminal.until(/Write help/);
+  const terminal = new ClusterProcess("18");
+  await terminal.waitForOutput(/Write help/);
   const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
   await fetch(url, { method: "PUT", body: "7" });
-  terminal.type("load 2", "kill n3", ...wholeMove, "start n3");
-  await terminal.until(/"close alone" is confirmed/);
+  terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
+  await terminal.waitForOutput(/"close alone" is confirmed/);
   terminal.type("kill n1");
-  await terminal.until(/write all keys again, .* after the loss of n1/);
+  await terminal.waitForOutput(/write all keys again, .* after the loss of n1/);
   expect((await (await fetch(url)).text()).trim()).toBe("7");
   terminal.type("quit");
-  expect(await terminal.status(), terminal.output).toBe(0);
+  expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("Right: ");
 });
 
-test.skipIf(etcdVersion() === undefined)(
+test.skipIf(detectEtcdVersion() === undefined)(
   "the same clients use etcd, whose nodes die in the same way",
   async () => {
-    const terminal = new Terminal("13", "--compare", "etcd");
-    expect(await terminal.status(), terminal.output).toBe(0);
+    const terminal = new ClusterProcess("13", "--compare", "etcd");
+    expect(await terminal.exitCode(), terminal.output).toBe(0);
     expect(terminal.output).toMatch(/all clients are +linearizable +linearizable/);
   },
 );
@@ -146,14 +147,14 @@ test.skipIf(etcdVersion() === undefined)(
 test.each(["SIGKILL", "SIGINT", "SIGTERM", "SIGHUP"] as const)(
   "%s leaves no process behind",
   async (signal) => {
-    const terminal = new Terminal("12");
-    await terminal.until(/Write help/);
+    const terminal = new ClusterProcess("12");
+    await terminal.waitForOutput(/Write help/);
     terminal.type("pause n1", "status");
-    await terminal.until(/n1 .* paused/);
-    const children = childrenOf(terminal.child);
+    await terminal.waitForOutput(/n1 .* paused/);
+    const children = listChildren(terminal.child);
     expect(children.length).toBeGreaterThanOrEqual(3);
     terminal.child.kill(signal);
-    await terminal.status();
+    await terminal.exitCode();
     while (children.some(isAlive)) await pause(50);
     // The next run removes what SIGKILL has left.
     if (signal === "SIGKILL") return;

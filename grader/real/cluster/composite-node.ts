@@ -12,96 +12,98 @@ import {
 } from "#lib/sim";
 
 /** From a part of one machine to a part of another one. */
-export interface ForPart {
-  readonly type: "ForPart";
-  readonly part: string;
+export interface ComponentMessage {
+  readonly type: "ComponentMessage";
+  readonly component: string;
   /** The name by which that part knows the sender, if it isn't the name of the sender's machine. */
   readonly sender?: NodeId;
   readonly message: unknown;
 }
 
 /** A timer of a part. */
-export interface PartTimer {
-  readonly part: string;
+export interface ComponentTimer {
+  readonly component: string;
   readonly timer: unknown;
 }
 
-export type MachineContext = Context<unknown, PartTimer>;
+export type CompositeContext = Context<unknown, ComponentTimer>;
 
-export interface PartOptions {
+export interface ComponentOptions {
   readonly name: string;
   readonly self: NodeId;
   /** The machines that have this part, too. */
   readonly peers: readonly NodeId[];
   readonly image: DiskImage;
   /** What the part sends to anyone but its peers, when its handler has returned. */
-  readonly hear: (ctx: MachineContext, message: unknown, to: NodeId) => void;
+  readonly onOutput: (ctx: CompositeContext, message: unknown, to: NodeId) => void;
 }
 
 /**
  * A node inside of another node. This is how a chapter's class, which knows nothing of it, becomes a part of a larger program: it has its
  * own peers, timers and disk, while one machine runs all parts, and crashes with all of them.
  */
-export class Part {
+export class NodeComponent {
   readonly name: string;
-  readonly #options: PartOptions;
+  readonly #options: ComponentOptions;
   readonly #node: AnyNode;
   readonly #disk: Disk;
-  #machine: MachineContext | undefined;
-  #said: { readonly to: NodeId; readonly message: unknown }[] = [];
+  #outer: CompositeContext | undefined;
+  #outbox: { readonly to: NodeId; readonly message: unknown }[] = [];
 
-  constructor(node: AnyNode, options: PartOptions) {
+  constructor(node: AnyNode, options: ComponentOptions) {
     this.#node = node;
     this.#options = options;
     const { name, self, image } = options;
     this.name = name;
     this.#disk = new DiskView(self, image, (change) => {
-      if (change === "sync") this.#machine?.disk.sync();
-      else this.#machine?.disk.log.append({ part: name, change });
+      if (change === "sync") this.#outer?.disk.sync();
+      else this.#outer?.disk.log.append({ component: name, change });
     });
   }
 
-  start(machine: MachineContext): void {
-    this.#run(machine, (ctx) => this.#node.onStart?.(ctx));
+  start(outer: CompositeContext): void {
+    this.#run(outer, (ctx) => this.#node.onStart?.(ctx));
   }
 
-  receive(machine: MachineContext, from: NodeId, message: unknown): void {
-    this.#run(machine, (ctx) => this.#node.onMessage(ctx, from, message));
+  receive(outer: CompositeContext, from: NodeId, message: unknown): void {
+    this.#run(outer, (ctx) => this.#node.onMessage(ctx, from, message));
   }
 
-  runOut(machine: MachineContext, timer: unknown): void {
-    this.#run(machine, (ctx) => this.#node.onTimer?.(ctx, timer));
+  fireTimer(outer: CompositeContext, timer: unknown): void {
+    this.#run(outer, (ctx) => this.#node.onTimer?.(ctx, timer));
   }
 
-  #run(machine: MachineContext, handler: (ctx: Context<unknown, unknown>) => void): void {
-    this.#machine = machine;
-    handler(this.#contextIn(machine));
-    const { hear } = this.#options;
+  #run(outer: CompositeContext, handler: (ctx: Context<unknown, unknown>) => void): void {
+    this.#outer = outer;
+    handler(this.#createContext(outer));
+    const { onOutput } = this.#options;
     // What is heard may call this part again, which then has more to say.
-    for (let next = this.#said.shift(); next; next = this.#said.shift()) hear(machine, next.message, next.to);
+    for (let next = this.#outbox.shift(); next; next = this.#outbox.shift())
+      onOutput(outer, next.message, next.to);
   }
 
-  #contextIn(machine: MachineContext): Context<unknown, unknown> {
+  #createContext(outer: CompositeContext): Context<unknown, unknown> {
     const { name, self, peers } = this.#options;
     return {
       self,
-      now: machine.now,
-      random: machine.random,
+      now: outer.now,
+      random: outer.random,
       disk: this.#disk,
-      clock: () => machine.clock(),
+      clock: () => outer.clock(),
       send: (to, message) => {
-        if (peers.includes(to)) machine.send(to, { type: "ForPart", part: name, message } satisfies ForPart);
-        else this.#said.push({ to, message });
+        if (peers.includes(to))
+          outer.send(to, { type: "ComponentMessage", component: name, message } satisfies ComponentMessage);
+        else this.#outbox.push({ to, message });
       },
-      setTimer: (timer, delayMs) => machine.setTimer({ part: name, timer }, delayMs),
-      cancelTimer: (timer) => machine.cancelTimer({ part: name, timer }),
-      log: (text) => machine.log(text),
+      setTimer: (timer, delayMs) => outer.setTimer({ component: name, timer }, delayMs),
+      cancelTimer: (timer) => outer.cancelTimer({ component: name, timer }),
+      log: (text) => outer.log(text),
     };
   }
 }
 
 /** An entry of the machine's log: a change, or all that a part has, which takes the place of the changes before. */
-type Saved = { readonly part: string } & (
+type DiskRecord = { readonly component: string } & (
   | { readonly change: DiskWrite }
   | {
       readonly cells: readonly (readonly [string, Json])[];
@@ -111,38 +113,42 @@ type Saved = { readonly part: string } & (
 );
 
 /** When a machine starts with more changes than that, it sums them up. */
-const mostChanges = 5_000;
+const compactionThreshold = 5_000;
 
 /**
  * What the parts of a machine have on their disks. All changes stand in the log of the machine's disk, in their order, so a crash loses the
  * last ones, whichever part they belong to.
  */
-export function imagesOn(disk: Disk): (part: string) => DiskImage {
+export function recoverImages(disk: Disk): (component: string) => DiskImage {
   const { log } = disk;
   const images = new Map<string, DiskImage>();
-  const imageOf = (part: string) => {
-    const image = images.get(part) ?? new DiskImage();
-    images.set(part, image);
+  const getImage = (component: string) => {
+    const image = images.get(component) ?? new DiskImage();
+    images.set(component, image);
     return image;
   };
   const end = log.end;
   for (let index = log.first; index < end; index++) {
-    const saved = log.get<Saved>(index)!;
-    if ("change" in saved) imageOf(saved.part).apply(saved.change);
-    else images.set(saved.part, imageFrom(saved));
+    const record = log.get<DiskRecord>(index)!;
+    if ("change" in record) getImage(record.component).apply(record.change);
+    else images.set(record.component, restoreImage(record));
   }
-  if (end - log.first > mostChanges) {
-    for (const [part, { records: cells, entries, first }] of images)
-      log.append({ part, cells: [...cells], entries, first });
+  if (end - log.first > compactionThreshold) {
+    for (const [component, { records: cells, entries, first }] of images)
+      log.append({ component, cells: [...cells], entries, first });
     // A crash before this leaves the changes, and the sums after them say the same.
     disk.sync();
     log.dropHead(end);
     disk.sync();
   }
-  return imageOf;
+  return getImage;
 }
 
-function imageFrom({ cells, entries, first }: Exclude<Saved, { readonly change: DiskWrite }>): DiskImage {
+function restoreImage({
+  cells,
+  entries,
+  first,
+}: Exclude<DiskRecord, { readonly change: DiskWrite }>): DiskImage {
   const image = new DiskImage();
   for (const [cell, value] of cells) image.records.set(cell, value);
   image.entries = [...entries];
@@ -151,17 +157,17 @@ function imageFrom({ cells, entries, first }: Exclude<Saved, { readonly change: 
 }
 
 /** What one life of a machine runs. */
-export interface Program {
-  readonly parts: readonly Part[];
+export interface CompositeProgram {
+  readonly components: readonly NodeComponent[];
   /** What the machine is to the others now. Its application hears of each change. */
-  readonly standing: Standing;
+  readonly status: NodeStatus;
   /** A message from the application. */
-  ask(ctx: MachineContext, message: unknown): void;
+  onRequest(ctx: CompositeContext, message: unknown): void;
 }
 
 /** Machine → its application: what it is to the others now. */
-export interface Standing {
-  readonly type: "Standing";
+export interface NodeStatus {
+  readonly type: "NodeStatus";
   /** "leads, term 4" */
   readonly text: string;
   /** The machine with the highest one is the leader; 0 for those that don't lead. */
@@ -171,33 +177,33 @@ export interface Standing {
 }
 
 /** The node that a machine runs: it gives each event to the part that the event is for. */
-export function nodeOf(
-  begin: (ctx: MachineContext, imageOf: (part: string) => DiskImage) => Program,
+export function createCompositeNode(
+  createProgram: (ctx: CompositeContext, getImage: (component: string) => DiskImage) => CompositeProgram,
 ): AnyNode {
-  let program: Program;
-  let told: Standing | undefined;
-  const partOf = (name: string) => program.parts.find((part) => part.name === name);
-  const tell = (ctx: MachineContext) => {
-    const { standing } = program;
-    if (standing.text === told?.text && standing.isReady === told.isReady) return;
-    told = standing;
-    ctx.send(app, standing);
+  let program: CompositeProgram;
+  let reported: NodeStatus | undefined;
+  const findComponent = (name: string) => program.components.find((component) => component.name === name);
+  const reportStatus = (ctx: CompositeContext) => {
+    const { status } = program;
+    if (status.text === reported?.text && status.isReady === reported.isReady) return;
+    reported = status;
+    ctx.send(app, status);
   };
-  const node: Node<unknown, PartTimer> = {
+  const node: Node<unknown, ComponentTimer> = {
     onStart(ctx) {
-      program = begin(ctx, imagesOn(ctx.disk));
-      for (const part of program.parts) part.start(ctx);
-      tell(ctx);
+      program = createProgram(ctx, recoverImages(ctx.disk));
+      for (const component of program.components) component.start(ctx);
+      reportStatus(ctx);
     },
     onMessage(ctx, from, message) {
-      const { part, sender = from, message: inner } = message as ForPart;
-      if (from === app) program.ask(ctx, message);
-      else partOf(part)?.receive(ctx, sender, inner);
-      tell(ctx);
+      const { component, sender = from, message: inner } = message as ComponentMessage;
+      if (from === app) program.onRequest(ctx, message);
+      else findComponent(component)?.receive(ctx, sender, inner);
+      reportStatus(ctx);
     },
-    onTimer(ctx, { part, timer }) {
-      partOf(part)?.runOut(ctx, timer);
-      tell(ctx);
+    onTimer(ctx, { component, timer }) {
+      findComponent(component)?.fireTimer(ctx, timer);
+      reportStatus(ctx);
     },
   };
   return node as AnyNode;

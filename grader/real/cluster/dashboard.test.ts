@@ -5,7 +5,7 @@ import { Stream } from "#lib/random";
 import { Dashboard } from "./dashboard.ts";
 
 /** As much of a terminal as readline and the view use. */
-class Terminal extends Writable {
+class FakeTerminal extends Writable {
   readonly isTTY = true;
   readonly columns = 20;
   readonly rows = 12;
@@ -15,28 +15,28 @@ class Terminal extends Writable {
   #column = 0;
   #saved: readonly [row: number, column: number] = [0, 0];
 
-  override _write(chunk: Buffer, _: string, done: () => void): void {
+  override _write(chunk: Buffer, _: string, resolve: () => void): void {
     const text = String(chunk).replaceAll("\x1b", "⎋");
-    for (const [all, count, letter] of text.matchAll(/⎋\[(\d*)([A-Z])|⎋[78]|[^⎋]/g)) {
-      if (letter !== undefined) this.#escape(letter, count === "" ? undefined : Number(count));
+    for (const [all, count, char] of text.matchAll(/⎋\[(\d*)([A-Z])|⎋[78]|[^⎋]/g)) {
+      if (char !== undefined) this.#escape(char, count === "" ? undefined : Number(count));
       else if (all === "⎋7") this.#saved = [this.#row, this.#column];
       else if (all === "⎋8") [this.#row, this.#column] = this.#saved;
       else if (all === "\r") this.#column = 0;
       else if (all === "\n") this.#down();
       else this.#put(all);
     }
-    done();
+    resolve();
   }
 
   /** What a person sees, without the spaces at the end of a line. */
-  get seen(): string[] {
+  get visibleLines(): string[] {
     return this.lines.map((line) => line.trimEnd());
   }
 
-  #put(letter: string): void {
+  #put(char: string): void {
     if (this.#column === this.columns) this.#down();
     const line = this.lines[this.#row]!.padEnd(this.#column);
-    this.lines[this.#row] = line.slice(0, this.#column) + letter + line.slice(this.#column + 1);
+    this.lines[this.#row] = line.slice(0, this.#column) + char + line.slice(this.#column + 1);
     this.#column++;
   }
 
@@ -45,67 +45,69 @@ class Terminal extends Writable {
     if (this.#row === this.lines.length) this.lines.push("");
   }
 
-  #escape(letter: string, count: number | undefined): void {
+  #escape(char: string, count: number | undefined): void {
     const top = Math.max(0, this.lines.length - this.rows);
     const line = this.lines[this.#row]!;
-    if (letter === "A") this.#row = Math.max(top, this.#row - (count ?? 1));
-    else if (letter === "B") this.#row = Math.min(this.lines.length - 1, this.#row + (count ?? 1));
-    else if (letter === "C") this.#column = Math.min(this.columns - 1, this.#column + (count ?? 1));
-    else if (letter === "D") this.#column = Math.max(0, this.#column - (count ?? 1));
-    else if (letter === "G") this.#column = (count ?? 1) - 1;
-    else if (letter === "K") this.lines[this.#row] = line.slice(0, this.#column);
-    else if (letter === "J") {
+    if (char === "A") this.#row = Math.max(top, this.#row - (count ?? 1));
+    else if (char === "B") this.#row = Math.min(this.lines.length - 1, this.#row + (count ?? 1));
+    else if (char === "C") this.#column = Math.min(this.columns - 1, this.#column + (count ?? 1));
+    else if (char === "D") this.#column = Math.max(0, this.#column - (count ?? 1));
+    else if (char === "G") this.#column = (count ?? 1) - 1;
+    else if (char === "K") this.lines[this.#row] = line.slice(0, this.#column);
+    else if (char === "J") {
       this.lines[this.#row] = line.slice(0, this.#column);
       for (let row = this.#row + 1; row < this.lines.length; row++) this.lines[row] = "";
-    } else throw new Error(`This terminal doesn't know ESC [ ${letter}.`);
+    } else throw new Error(`This terminal doesn't know ESC [ ${char}.`);
   }
 }
 
 /** A text in rows of 20 columns. */
-const rowsOf = (text: string) => text.match(/.{1,20}/g) ?? [""];
+const wrapRows = (text: string) => text.match(/.{1,20}/g) ?? [""];
 
 test("what a person writes stays whole while the state changes above", () => {
   const random = new Stream(1, "view");
   for (let round = 0; round < 5; round++) {
-    const [terminal, keys] = [new Terminal(), new PassThrough()];
+    const [terminal, keys] = [new FakeTerminal(), new PassThrough()];
     const lines = createInterface({ input: keys, output: terminal, terminal: true, prompt: "> " });
     let state = ["n1  leads", "n2  follows"];
-    const view = new Dashboard(lines, terminal, () => state);
-    const said = ["Write help."];
-    view.print("Write help.");
+    const dashboard = new Dashboard(lines, terminal, () => state);
+    const scrollback = ["Write help."];
+    dashboard.print("Write help.");
     let typed = "";
     for (let step = 0; step < 40; step++) {
       const kind = random.int(8);
       if (kind < 4) {
         const text = "abcdefghijklmnop".slice(0, 1 + random.int(16));
         if (typed.length + text.length > 50) continue;
-        for (const letter of text) keys.emit("data", letter);
+        for (const char of text) keys.emit("data", char);
         typed += text;
       } else if (kind === 4) {
         keys.emit("data", "\r");
-        said.push(...rowsOf(`> ${typed}`).map((row) => row.trimEnd()));
+        scrollback.push(...wrapRows(`> ${typed}`).map((row) => row.trimEnd()));
         typed = "";
       } else if (kind === 5) {
-        view.print(`news ${step}`);
-        said.push(`news ${step}`);
+        dashboard.print(`news ${step}`);
+        scrollback.push(`news ${step}`);
       } else {
         state = [
           "n1  down",
           `n2  leads, term ${step}`,
           ...(kind === 6 ? ["n3  is far too long for a line"] : []),
         ];
-        view.refresh();
+        dashboard.refresh();
       }
-      const now = [
-        ...said,
+      const expected = [
+        ...scrollback,
         "─".repeat(19),
         ...state.map((line) => line.slice(0, 19)),
-        ...rowsOf(`> ${typed}`).map((row) => row.trimEnd()),
+        ...wrapRows(`> ${typed}`).map((row) => row.trimEnd()),
       ];
-      expect(terminal.seen.join("\n").trimEnd(), `round ${round}, step ${step}`).toBe(now.join("\n"));
+      expect(terminal.visibleLines.join("\n").trimEnd(), `round ${round}, step ${step}`).toBe(
+        expected.join("\n"),
+      );
     }
-    view.close();
+    dashboard.close();
     lines.close();
-    expect(terminal.seen.join("\n").trimEnd()).toBe(said.join("\n"));
+    expect(terminal.visibleLines.join("\n").trimEnd()).toBe(scrollback.join("\n"));
   }
 });

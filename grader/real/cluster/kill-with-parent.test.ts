@@ -23,7 +23,7 @@ test.runIf(process.platform === "linux")(
     onTestFinished(() => void (isAlive(pid) && process.kill(pid, "SIGKILL")));
     npm.kill("SIGKILL");
     // The pipe closes only when both shells and the command are gone.
-    const [said] = await Promise.all([once(npm.stdout, "data"), once(npm, "close")]);
-    expect(String(said)).toBe("ended");
+    const [received] = await Promise.all([once(npm.stdout, "data"), once(npm, "close")]);
+    expect(String(received)).toBe("ended");
   },
 );

@@ -19,24 +19,24 @@ export function killWithParent(child: ChildProcess): void {
   child.once("exit", () => shell.kill("SIGKILL"));
 }
 
-const lookMs = 500;
+const pollMs = 500;
 
 /**
  * Ends this process when the program that started it is gone. npm puts a shell between the two. If npm gets SIGTERM, it passes the signal
  * on only to this shell. If npm gets SIGKILL, the shell lives on with another parent.
  */
-export function endWithParent(): void {
+export function exitWithParent(): void {
   const parent = process.ppid;
-  const starter = starterOfShell(parent);
+  const launcher = findShellParent(parent);
   setInterval(() => {
     // On Windows, a process keeps the number of a parent that has ended.
-    const isLeft = process.ppid !== parent || !isAlive(parent) || starterOfShell(parent) !== starter;
-    if (isLeft) process.kill(process.pid, "SIGTERM");
-  }, lookMs).unref();
+    const isOrphaned = process.ppid !== parent || !isAlive(parent) || findShellParent(parent) !== launcher;
+    if (isOrphaned) process.kill(process.pid, "SIGTERM");
+  }, pollMs).unref();
 }
 
 /** The parent of an `sh -c`, and undefined for any other process. Only Linux tells it, but on macOS the shell doesn't stay between. */
-function starterOfShell(pid: number): string | undefined {
+function findShellParent(pid: number): string | undefined {
   try {
     const [, flag] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
     if (flag !== "-c") return undefined;

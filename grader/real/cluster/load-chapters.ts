@@ -5,21 +5,21 @@ import { type CompiledSubmission, compile } from "../../compiler/compile-folder.
 import { findFile, isFolder, listOverlayFiles, type Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
-import type { Store } from "./stores/store.ts";
+import type { StoreDefinition } from "./stores/store.ts";
 
 /** What the processes of a store run. */
-export interface StoreWorks {
-  readonly works: readonly CompiledSubmission[];
+export interface StoreSubmissions {
+  readonly submissions: readonly CompiledSubmission[];
   readonly protocols: { readonly [slug: string]: string };
   /** The parts that are written: "12.1". */
-  readonly written: readonly string[];
+  readonly implemented: readonly string[];
   /** For each chapter that a given part stands in for, a sentence that tells the learner so. */
-  readonly given: readonly string[];
+  readonly fallbackNotices: readonly string[];
 }
 
-const mostParts = 9;
+const maxParts = 9;
 
-const standIns: { readonly [slug: string]: string } = {
+const fallbackDescriptions: { readonly [slug: string]: string } = {
   "05-partitioning": "a fixed list of machines stands in for your ring",
   "12-raft": "a given log stands in for your Raft",
 };
@@ -28,29 +28,33 @@ const standIns: { readonly [slug: string]: string } = {
  * The work that a store is made of: the learner's, or what `--against` names. If the learner has skipped one of the other chapters that the
  * store builds on, that chapter is left out, and the store uses a given part. Throws a Usage if the chapter itself isn't written.
  */
-export async function worksFor(root: string, { slug, needs }: Store, against?: string): Promise<StoreWorks> {
-  const works: CompiledSubmission[] = [];
+export async function loadStoreChapters(
+  root: string,
+  { slug, requires }: StoreDefinition,
+  against?: string,
+): Promise<StoreSubmissions> {
+  const submissions: CompiledSubmission[] = [];
   const protocols: { [slug: string]: string } = {};
-  const written: string[] = [];
-  const given: string[] = [];
-  for (const [needed, parts] of Object.entries(needs)) {
+  const implemented: string[] = [];
+  const fallbackNotices: string[] = [];
+  for (const [needed, parts] of Object.entries(requires)) {
     // A folder with the work of one chapter need not have that of the others.
     const hasOwn = needed === slug || against === "solutions" || isFolder(join(against ?? "", needed));
-    const layers = resolveOverlay(root, needed, hasOwn ? against : undefined);
-    const missing = parts.find((part) => !writtenIn(needed, layers).includes(part));
+    const overlay = resolveOverlay(root, needed, hasOwn ? against : undefined);
+    const missing = parts.find((part) => !listImplementedParts(needed, overlay).includes(part));
     if (missing !== undefined) {
-      if (needed === slug) throw notWritten(missing);
-      given.push(`You haven't written ${missing} yet, so ${standIns[needed]}.`);
+      if (needed === slug) throw notImplementedError(missing);
+      fallbackNotices.push(`You haven't written ${missing} yet, so ${fallbackDescriptions[needed]}.`);
       continue;
     }
-    works.push(compile(needed, layers));
-    written.push(...writtenIn(needed, layers));
+    submissions.push(compile(needed, overlay));
+    implemented.push(...listImplementedParts(needed, overlay));
     protocols[needed] = await bundleProtocol(root, needed);
   }
-  return { works, protocols, written, given };
+  return { submissions, protocols, implemented, fallbackNotices };
 }
 
-function notWritten(part: string): UsageError {
+function notImplementedError(part: string): UsageError {
   const chapter = part.slice(0, 2);
   return new UsageError(
     `To run chapter ${chapter} as processes, write ${part} first: see \`npm run grade ${chapter}\`.`,
@@ -58,11 +62,11 @@ function notWritten(part: string): UsageError {
 }
 
 /** The parts of a chapter that no `todo` is left of. */
-function writtenIn(slug: string, layers: Overlay): string[] {
-  const texts = listOverlayFiles(layers).map((file) => readFileSync(findFile(layers, file)!, "utf8"));
+function listImplementedParts(slug: string, overlay: Overlay): string[] {
+  const sources = listOverlayFiles(overlay).map((file) => readFileSync(findFile(overlay, file)!, "utf8"));
   const number = slug.slice(0, 2);
-  const parts = Array.from({ length: mostParts }, (_, i) => `${number}.${i + 1}`);
+  const parts = Array.from({ length: maxParts }, (_, i) => `${number}.${i + 1}`);
   // A handout may lack the chapter.
-  if (texts.length === 0) return [];
-  return parts.filter((part) => !texts.some((text) => text.includes(`todo("${part}")`)));
+  if (sources.length === 0) return [];
+  return parts.filter((part) => !sources.some((source) => source.includes(`todo("${part}")`)));
 }

@@ -21,29 +21,29 @@ afterAll(() => {
   for (const node of nodes.values()) node.kill("SIGKILL");
 });
 /** This node hears no other one, and no other one hears it. */
-let cutOff = "";
+let isolated = "";
 let sentCount = 0;
 
 function route(envelope: Envelope): void {
   const { src, dest, body } = envelope;
   if (dest.startsWith("c")) return waiting.get(Number(body.in_reply_to))?.(body);
-  if (src.startsWith("n") && [src, dest].includes(cutOff)) return;
+  if (src.startsWith("n") && [src, dest].includes(isolated)) return;
   nodes.get(dest)?.stdin?.write(`${JSON.stringify(envelope)}\n`);
 }
 
 /** Undefined if no answer came. */
-async function ask(
+async function call(
   src: string,
   dest: string,
   body: object,
-  patienceMs = 600_000,
+  timeoutMs = 600_000,
 ): Promise<Envelope["body"] | undefined> {
   const id = ++sentCount;
-  return await new Promise((done) => {
-    const timer = setTimeout(() => done(undefined), patienceMs);
+  return await new Promise((resolve) => {
+    const timer = setTimeout(() => resolve(undefined), timeoutMs);
     waiting.set(id, (reply) => {
       clearTimeout(timer);
-      done(reply);
+      resolve(reply);
     });
     route({ src, dest, body: { ...body, msg_id: id } as never });
   });
@@ -56,19 +56,23 @@ test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut o
     createInterface({ input: node.stdout! }).on("line", (line) => route(JSON.parse(line)));
     nodes.set(id, node);
   }
-  const begun = ids.map((id) => ask("c0", id, { type: "init", node_id: id, node_ids: ids }));
-  expect((await Promise.all(begun)).map((body) => body?.type)).toEqual(["init_ok", "init_ok", "init_ok"]);
+  const initialized = ids.map((id) => call("c0", id, { type: "init", node_id: id, node_ids: ids }));
+  expect((await Promise.all(initialized)).map((body) => body?.type)).toEqual([
+    "init_ok",
+    "init_ok",
+    "init_ok",
+  ]);
 
   const history = new History<KvInput, Json>();
   const counts = { read_ok: 0, write_ok: 0, cas_ok: 0 };
   const isOver = () => Object.values(counts).every((count) => count >= 15);
-  const use = async (name: string) => {
+  const runClient = async (name: string) => {
     for (let i = 0; !isOver(); i++) {
       // A write, a read and a swap of the same key, so that some swaps find what they expect.
       const [key, value] = [Math.floor(i / 3) % 2, Math.floor(i / 3) % 3];
-      const [input, body] = operationFor(i, key, value);
+      const [input, body] = createOperation(i, key, value);
       const operation = history.invoke(name, input, performance.now());
-      const reply = await ask(name, ids[Math.floor(i / 2) % ids.length]!, { key, ...body }, 5_000);
+      const reply = await call(name, ids[Math.floor(i / 2) % ids.length]!, { key, ...body }, 5_000);
       const [now, code] = [performance.now(), reply?.code];
       if (reply && reply.type in counts) counts[reply.type as keyof typeof counts]++;
       if (!reply || code === 13) history.complete(operation, "info", now);
@@ -78,15 +82,15 @@ test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut o
       else if (input.type === "cas") history.complete(operation, "ok", now, reply.type === "cas_ok");
       else history.complete(operation, "ok", now);
       // Another node each time, so that the leader is among them.
-      cutOff = i % 20 < 10 ? ids[Math.floor(i / 20) % ids.length]! : "";
+      isolated = i % 20 < 10 ? ids[Math.floor(i / 20) % ids.length]! : "";
     }
   };
-  await Promise.all(["c1", "c2"].map(use));
+  await Promise.all(["c1", "c2"].map(runClient));
   expect(linearizable(history.operations, kv)).toEqual({ ok: true });
   for (const node of nodes.values()) node.stdin?.end();
 });
 
-function operationFor(i: number, key: number, value: number): readonly [KvInput, object] {
+function createOperation(i: number, key: number, value: number): readonly [KvInput, object] {
   const name = String(key);
   const to = (value + 1) % 3;
   if (i % 3 === 0)

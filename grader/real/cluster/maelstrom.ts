@@ -3,8 +3,8 @@ import { createInterface } from "node:readline";
 import type { KvInput } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { setOutputListener } from "../../runner/worker/console.ts";
-import { type HostAnswer, NodeHost } from "./node-host.ts";
-import type { MaelstromOrder } from "./node-protocol.ts";
+import { type HostResponse, NodeHost } from "./node-host.ts";
+import type { MaelstromNodeConfig } from "./node-protocol.ts";
 
 /*
  * A node for Maelstrom, Jepsen's workbench: each message is a line of JSON on stdin or stdout, and Maelstrom is the network. The clients
@@ -25,75 +25,79 @@ interface Envelope {
 /** After `unknown`, Maelstrom takes it that the request may have been carried out, and after the others that it was not. */
 const codes = { refused: 11, unknown: 13, noKey: 20, failed: 22, notSupported: 10 };
 
-export async function speakMaelstrom(order: MaelstromOrder, onFault: (why: string) => void): Promise<void> {
+export async function serveMaelstrom(
+  config: MaelstromNodeConfig,
+  onFault: (reason: string) => void,
+): Promise<void> {
   // Maelstrom reads stdout, and keeps what is on stderr in the node's log.
   setOutputListener((line) => console.error(line));
   const lines = createInterface({ input: process.stdin });
   lines.on("close", () => process.exit());
-  let hear: (envelope: Envelope) => void = () => {};
-  const first = new Promise<Envelope>((done) => {
+  let onEnvelope: (envelope: Envelope) => void = () => {};
+  const first = new Promise<Envelope>((resolve) => {
     // Another node may be quicker than Maelstrom. Its message is lost, as if this node were still down.
-    hear = (envelope) => envelope.body.type === "init" && done(envelope);
+    onEnvelope = (envelope) => envelope.body.type === "init" && resolve(envelope);
   });
-  lines.on("line", (line) => hear(JSON.parse(line) as Envelope));
+  lines.on("line", (line) => onEnvelope(JSON.parse(line) as Envelope));
   const { src, body } = await first;
   const [self, members] = [String(body.node_id), body.node_ids as string[]];
-  const say = (dest: string, told: object) => {
-    process.stdout.write(`${JSON.stringify({ src: self, dest, body: told })}\n`);
+  const send = (dest: string, payload: object) => {
+    process.stdout.write(`${JSON.stringify({ src: self, dest, body: payload })}\n`);
   };
   const early: Envelope[] = [];
-  hear = (envelope) => void early.push(envelope);
+  onEnvelope = (envelope) => void early.push(envelope);
   const host = await NodeHost.start({
-    order,
+    config,
     self,
     members,
-    disk: join(order.folder, "disk"),
-    send: (to, message) => say(to, { type: "node", message }),
-    onStanding: () => {},
+    disk: join(config.folder, "disk"),
+    send: (to, message) => send(to, { type: "node", message }),
+    onStatus: () => {},
     onFault,
   });
-  hear = ({ src: from, body: told }) => {
-    if (told.type === "node") return host.machine.receive(from, told.message);
-    void answer(host, say, from, told);
+  onEnvelope = ({ src: from, body: payload }) => {
+    if (payload.type === "node") return host.runtime.receive(from, payload.message);
+    void handleRequest(host, send, from, payload);
   };
-  early.forEach(hear);
-  say(src, { type: "init_ok", in_reply_to: body.msg_id });
+  early.forEach(onEnvelope);
+  send(src, { type: "init_ok", in_reply_to: body.msg_id });
 }
 
 /** A node that doesn't lead hands a request on, once, and the leader answers the client. */
-async function answer(
+async function handleRequest(
   host: NodeHost,
-  say: (dest: string, told: object) => void,
+  send: (dest: string, payload: object) => void,
   from: string,
-  told: Body,
+  payload: Body,
 ): Promise<void> {
-  const isHandedOn = told.type === "forward";
-  const [client, asked] = isHandedOn ? [String(told.client), told.asked as Body] : [from, told];
-  const input = inputFor(asked);
-  if (!input) return say(client, { ...failure(codes.notSupported, asked.type), in_reply_to: asked.msg_id });
-  const found = await host.newClient()(input);
-  if ("leader" in found && found.leader !== null && !isHandedOn) {
-    return say(found.leader, { type: "forward", client, asked });
+  const isForwarded = payload.type === "forward";
+  const [client, request] = isForwarded ? [String(payload.client), payload.request as Body] : [from, payload];
+  const input = toKvInput(request);
+  if (!input)
+    return send(client, { ...failure(codes.notSupported, request.type), in_reply_to: request.msg_id });
+  const response = await host.createClient()(input);
+  if ("leader" in response && response.leader !== null && !isForwarded) {
+    return send(response.leader, { type: "forward", client, request });
   }
-  say(client, { ...replyTo(input, found), in_reply_to: asked.msg_id });
+  send(client, { ...toReply(input, response), in_reply_to: request.msg_id });
 }
 
-function inputFor({ type, key, value, from, to }: Body): KvInput | undefined {
+function toKvInput({ type, key, value, from, to }: Body): KvInput | undefined {
   const name = JSON.stringify(key);
   if (type === "read") return { type: "get", key: name };
   if (type === "write") return { type: "put", key: name, value: value as Json };
   return type === "cas" ? { type: "cas", key: name, from: from as Json, to: to as Json } : undefined;
 }
 
-function replyTo({ type }: KvInput, found: HostAnswer): object {
-  if ("unknown" in found) return failure(codes.unknown, found.unknown);
-  if ("leader" in found) return failure(codes.refused, "no leader is known");
+function toReply({ type }: KvInput, response: HostResponse): object {
+  if ("unknown" in response) return failure(codes.unknown, response.unknown);
+  if ("leader" in response) return failure(codes.refused, "no leader is known");
   if (type === "put") return { type: "write_ok" };
   if (type === "cas")
-    return found.output ? { type: "cas_ok" } : failure(codes.failed, "the key has another value");
-  return found.output === null
+    return response.output ? { type: "cas_ok" } : failure(codes.failed, "the key has another value");
+  return response.output === null
     ? failure(codes.noKey, "no such key")
-    : { type: "read_ok", value: found.output };
+    : { type: "read_ok", value: response.output };
 }
 
 const failure = (code: number, text: string) => ({ type: "error", code, text });

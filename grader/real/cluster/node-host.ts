@@ -4,116 +4,117 @@ import { explainError } from "../../runner/worker/explain-error.ts";
 import { libModules } from "../../runner/worker/lib-modules.ts";
 import { loadBundle } from "../../runner/worker/load-script.ts";
 import { instantiateSubmission, loadSubmission } from "../../runner/worker/module-loader.ts";
-import { DiskFile } from "../file-disk.ts";
+import { FileDisk } from "../file-disk.ts";
 import { NodeRuntime } from "../node-runtime.ts";
-import type { ClientRequest } from "./api/listener.ts";
-import type { Standing } from "./composite-node.ts";
-import type { StoreOrder } from "./node-protocol.ts";
-import type { Confirmation } from "./operator.ts";
-import { storeOf } from "./stores/registry.ts";
-import type { Reply, Works } from "./stores/store.ts";
+import type { ClientRequest } from "./api/store-client.ts";
+import type { NodeStatus } from "./composite-node.ts";
+import type { StoreProcessConfig } from "./node-protocol.ts";
+import type { GatewayConfirmation } from "./operator.ts";
+import { getStore } from "./stores/registry.ts";
+import type { ChapterModules, StoreReply } from "./stores/store.ts";
 
-export type HostAnswer =
+export type HostResponse =
   | { readonly output: Json }
   /** Nothing has happened. Ask this node, or any if it is null. */
   | { readonly leader: NodeId | null }
   | { readonly unknown: string };
 
-export interface HostOptions {
-  readonly order: StoreOrder;
+export interface NodeHostOptions {
+  readonly config: StoreProcessConfig;
   readonly self: NodeId;
   readonly members: readonly NodeId[];
   /** The file that is the node's disk. */
   readonly disk: string;
   /** To another node. */
   readonly send: (to: NodeId, message: unknown) => void;
-  readonly onStanding: (standing: Standing) => void;
+  readonly onStatus: (status: NodeStatus) => void;
   /** What a gateway of chapter 18 tells the operator. */
-  readonly onConfirmation?: (confirmation: Confirmation) => void;
+  readonly onConfirmation?: (confirmation: GatewayConfirmation) => void;
   /** The learner's code can't go on. */
-  readonly onFault: (why: string, isNotStarted: boolean) => void;
+  readonly onFault: (reason: string, isNotStarted: boolean) => void;
 }
 
-const patienceMs = { keys: 2_000, SQL: 20_000, nothing: 0 };
+const timeoutMs = { keys: 2_000, SQL: 20_000, none: 0 };
 
 /** A node of a store in this process, with its clients. How messages get to it and away from it is up to its owner. */
 export class NodeHost {
-  readonly machine: NodeRuntime;
-  readonly disk: DiskFile;
-  readonly #patienceMs: number;
-  readonly #waiting = new Map<string, (reply: Reply) => void>();
+  readonly runtime: NodeRuntime;
+  readonly disk: FileDisk;
+  readonly #timeoutMs: number;
+  readonly #waiting = new Map<string, (reply: StoreReply) => void>();
 
-  private constructor(works: Works, options: HostOptions) {
-    const { order, self, members, disk, send, onStanding, onConfirmation, onFault } = options;
-    const store = storeOf(order.slug);
-    const written = new Set(order.written);
-    const has = (part: string) => written.has(part);
-    this.disk = new DiskFile(disk);
-    this.#patienceMs = patienceMs[store.speaks];
-    this.machine = new NodeRuntime({
+  private constructor(modules: ChapterModules, options: NodeHostOptions) {
+    const { config, self, members, disk, send, onStatus, onConfirmation, onFault } = options;
+    const store = getStore(config.slug);
+    const implementedParts = new Set(config.implemented);
+    const isImplemented = (part: string) => implementedParts.has(part);
+    this.disk = new FileDisk(disk);
+    this.#timeoutMs = timeoutMs[store.language];
+    this.runtime = new NodeRuntime({
       self,
       peers: members,
-      newLife: async () => () => store.node({ works, self, members, electionMs: order.electionMs, has }),
+      loadNode: async () => () =>
+        store.createNode({ modules, self, members, electionMs: config.electionMs, isImplemented }),
       disk: this.disk,
-      sharesSyncs: true,
+      groupCommit: true,
       send: (to, message) => {
         if (to !== app) return send(to, message);
-        const heard = message as Reply | Standing | Confirmation;
-        if (heard.type === "Standing") onStanding(heard);
-        else if ("step" in heard) onConfirmation?.(heard);
-        else this.#waiting.get(heard.client)?.(heard);
+        const output = message as StoreReply | NodeStatus | GatewayConfirmation;
+        if (output.type === "NodeStatus") onStatus(output);
+        else if ("step" in output) onConfirmation?.(output);
+        else this.#waiting.get(output.client)?.(output);
       },
       onFault({ message, error }) {
         const thrown = error instanceof Error ? error : { name: "AssertionFailure", message };
-        const { message: sentence, where, status } = explainError(thrown);
-        if (status === "not-started") onFault(sentence, true);
-        else onFault(where === undefined ? message : `${sentence} (${where})`, false);
+        const { message: explanation, where, status } = explainError(thrown);
+        if (status === "not-started") onFault(explanation, true);
+        else onFault(where === undefined ? message : `${explanation} (${where})`, false);
       },
     });
   }
 
-  static async start(options: HostOptions): Promise<NodeHost> {
-    const host = new NodeHost(await worksFrom(options.order), options);
-    await host.machine.start();
+  static async start(options: NodeHostOptions): Promise<NodeHost> {
+    const host = new NodeHost(await instantiateChapters(options.config), options);
+    await host.runtime.start();
     return host;
   }
 
   /** One client. If it has given up on a request, it goes on under another name, because the answer may still come. */
-  newClient(): (wish: ClientRequest) => Promise<HostAnswer> {
-    const newName = () => randomBytes(6).toString("hex");
-    let [client, seq] = [newName(), 0];
+  createClient(): (request: ClientRequest) => Promise<HostResponse> {
+    const createClientId = () => randomBytes(6).toString("hex");
+    let [client, seq] = [createClientId(), 0];
     return (input) =>
-      new Promise((done) => {
-        const finish = (answer: HostAnswer) => {
+      new Promise((resolve) => {
+        const finish = (response: HostResponse) => {
           clearTimeout(timer);
           this.#waiting.delete(client);
-          if ("unknown" in answer) [client, seq] = [newName(), 0];
-          done(answer);
+          if ("unknown" in response) [client, seq] = [createClientId(), 0];
+          resolve(response);
         };
-        const giveUp = (why: string) =>
-          finish({ unknown: `${why}: it may have happened, or may happen still` });
+        const giveUp = (reason: string) =>
+          finish({ unknown: `${reason}: it may have happened, or may happen still` });
         const timer = setTimeout(
-          () => giveUp(`no answer within ${this.#patienceMs / 1_000} s`),
-          this.#patienceMs,
+          () => giveUp(`no answer within ${this.#timeoutMs / 1_000} s`),
+          this.#timeoutMs,
         );
         this.#waiting.set(client, (reply) => {
           if (reply.type === "Done") finish({ output: reply.output });
-          else if (reply.type === "NotHere") finish({ leader: reply.leader });
+          else if (reply.type === "Redirect") finish({ leader: reply.leader });
           else giveUp("too few nodes have answered");
         });
-        this.machine.receive(app, { type: "Ask", client, seq: ++seq, input });
+        this.runtime.receive(app, { type: "StoreRequest", client, seq: ++seq, input });
       });
   }
 }
 
 /** Brings the chapters to life, each with module variables of its own. */
-async function worksFrom({ works, protocols }: StoreOrder): Promise<Works> {
+async function instantiateChapters({ submissions, protocols }: StoreProcessConfig): Promise<ChapterModules> {
   const exports: { [slug: string]: unknown } = {};
-  for (const work of works) {
-    const protocol = loadBundle(protocols[work.slug]!, (name) => libModules[name]);
-    await loadSubmission(work, { ...libModules, [`#protocol/${work.slug}`]: protocol });
+  for (const submission of submissions) {
+    const protocol = loadBundle(protocols[submission.slug]!, (name) => libModules[name]);
+    await loadSubmission(submission, { ...libModules, [`#protocol/${submission.slug}`]: protocol });
     // A store can't import a protocol's functions, because a handout may lack the chapter.
-    exports[work.slug] = Object.assign({}, await instantiateSubmission(work.slug), protocol);
+    exports[submission.slug] = Object.assign({}, await instantiateSubmission(submission.slug), protocol);
   }
   return exports;
 }

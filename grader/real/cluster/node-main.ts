@@ -1,71 +1,80 @@
 import { join } from "node:path";
 import { app } from "#lib/sim";
 import { setOutputListener } from "../../runner/worker/console.ts";
-import { type AskStore, listen } from "./api/listener.ts";
-import { speakMaelstrom } from "./maelstrom.ts";
+import { listen } from "./api/listener.ts";
+import type { StoreClient } from "./api/store-client.ts";
+import { serveMaelstrom } from "./maelstrom.ts";
 import { NodeHost } from "./node-host.ts";
-import type { ClusterOrder, FromMember, NodeConfig, ToMember } from "./node-protocol.ts";
-import { Links } from "./peer-links.ts";
-import { storeOf } from "./stores/registry.ts";
+import type {
+  ClusterNodeConfig,
+  NodeProcessConfig,
+  NodeProcessMessage,
+  SupervisorMessage,
+} from "./node-protocol.ts";
+import { PeerLinks } from "./peer-links.ts";
+import { getStore } from "./stores/registry.ts";
 
 /*
  * What one process of a cluster runs: a node on real time, with a file for its disk, its links to the other processes, and a door for
  * clients. It knows nothing of what its keeper will do to it.
  */
 
-const countsMs = 500;
+const metricsIntervalMs = 500;
 
 // Ctrl-C goes to all processes of a terminal, and the keeper sees to the end of this one.
 for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
 process.on("disconnect", () => process.exit());
-process.once("message", (order: NodeConfig) => {
-  const start = "maelstrom" in order ? speakMaelstrom(order, end) : run(order);
-  start.catch((error) => end(error.stack ?? String(error)));
+process.once("message", (config: NodeProcessConfig) => {
+  const start = "maelstrom" in config ? serveMaelstrom(config, exitWithError) : run(config);
+  start.catch((error) => exitWithError(error.stack ?? String(error)));
 });
 
-function say(words: FromMember): void {
-  if (process.connected) process.send?.(words);
+function sendToSupervisor(message: NodeProcessMessage): void {
+  if (process.connected) process.send?.(message);
 }
 
 /** Says why, and ends when that is on its way. */
-function end(why: string, isNotStarted = false): void {
-  process.send?.({ says: "fault", why, isNotStarted } satisfies FromMember, () => process.exit(1));
+function exitWithError(reason: string, isNotStarted = false): void {
+  process.send?.({ type: "fault", reason, isNotStarted } satisfies NodeProcessMessage, () => process.exit(1));
 }
 
-async function run(order: ClusterOrder): Promise<void> {
-  const { self, ports, doors, folder } = order;
-  setOutputListener((line) => say({ says: "printed", line }));
-  const links = new Links(self, ports);
+async function run(config: ClusterNodeConfig): Promise<void> {
+  const { self, peerPorts: ports, clientPorts, folder } = config;
+  setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
+  const links = new PeerLinks(self, ports);
   const host = await NodeHost.start({
-    order,
+    config,
     self,
     members: Object.keys(ports),
     disk: join(folder, `${self}.disk`),
     send: (to, message) => links.send(to, message),
-    onStanding: (standing) => say({ says: "standing", standing }),
-    onConfirmation: (confirmation) => say({ says: "confirmed", confirmation }),
-    onFault: end,
+    onStatus: (status) => sendToSupervisor({ type: "status", status }),
+    onConfirmation: (confirmation) => sendToSupervisor({ type: "confirmed", confirmation }),
+    onFault: exitWithError,
   });
-  const { machine, disk } = host;
-  await links.open((from, message) => machine.receive(from, message));
-  const { speaks } = storeOf(order.slug);
-  const newClient = (): AskStore => {
-    const ask = host.newClient();
-    return async (wish) => {
-      const answer = await ask(wish);
-      if (!("leader" in answer)) return answer;
-      return { port: answer.leader === null ? null : (doors[answer.leader] ?? null) };
+  const { runtime, disk } = host;
+  await links.open((from, message) => runtime.receive(from, message));
+  const { language } = getStore(config.slug);
+  const createClient = (): StoreClient => {
+    const execute = host.createClient();
+    return async (request) => {
+      const response = await execute(request);
+      if (!("leader" in response)) return response;
+      return { port: response.leader === null ? null : (clientPorts[response.leader] ?? null) };
     };
   };
-  if (speaks !== "nothing") await listen(doors[self]!, speaks, newClient);
-  process.on("message", (told: ToMember) => {
-    if ("troubles" in told) links.trouble(told.troubles);
-    else machine.receive(app, told);
+  if (language !== "none") await listen(clientPorts[self]!, language, createClient);
+  process.on("message", (message: SupervisorMessage) => {
+    if ("linkFaults" in message) links.setFaults(message.linkFaults);
+    else runtime.receive(app, message);
   });
-  say({ says: "ready" });
+  sendToSupervisor({ type: "ready" });
   setInterval(() => {
     const { user, system } = process.cpuUsage();
-    const processorMs = Math.round((user + system) / 1_000);
-    say({ says: "counts", counts: { syncs: disk.syncCount, messages: machine.sentCount, processorMs } });
-  }, countsMs);
+    const cpuMs = Math.round((user + system) / 1_000);
+    sendToSupervisor({
+      type: "metrics",
+      metrics: { syncs: disk.syncCount, messages: runtime.sentCount, cpuMs },
+    });
+  }, metricsIntervalMs);
 }

@@ -6,68 +6,68 @@ import type { NodeId } from "#lib/sim";
 export const loopback = "127.0.0.1";
 
 /** The ports of all machines. */
-export interface Ports {
+export interface PortMap {
   readonly [id: NodeId]: number;
 }
 
 /** What is wrong on the way to another machine. */
 export interface LinkFault {
   readonly isCut?: boolean;
-  readonly lateMs?: number;
+  readonly delayMs?: number;
   /** The share of the messages that are lost, from 0 to 1. */
-  readonly lost?: number;
+  readonly lossRate?: number;
 }
 
 /** A machine that stands still must not fill the memory of the others. */
-const mostWaitingBytes = 4_000_000;
+const maxBufferedBytes = 4_000_000;
 const reconnectMs = 50;
 
 /**
  * The messages between machines: a line of JSON each, over a TCP connection for each direction. What can't be sent now is lost, as on any
  * network. Call `open` when the node is ready to hear.
  */
-export class Links {
+export class PeerLinks {
   readonly #self: NodeId;
-  readonly #ports: Ports;
+  readonly #ports: PortMap;
   readonly #sockets = new Map<NodeId, Socket>();
-  #troubles: { readonly [to: NodeId]: LinkFault } = {};
+  #linkFaults: { readonly [to: NodeId]: LinkFault } = {};
 
-  constructor(self: NodeId, ports: Ports) {
+  constructor(self: NodeId, ports: PortMap) {
     this.#self = self;
     this.#ports = ports;
   }
 
-  async open(hear: (from: NodeId, message: unknown) => void): Promise<void> {
+  async open(onMessage: (from: NodeId, message: unknown) => void): Promise<void> {
     const server = createServer((socket) => {
       socket.on("error", () => {});
       const lines = createInterface({ input: socket });
       lines.on("line", (line) => {
-        const [from, message] = lettersIn(line);
-        if (from !== undefined && from in this.#ports) hear(from, message);
+        const [from, message] = parseEnvelope(line);
+        if (from !== undefined && from in this.#ports) onMessage(from, message);
         else socket.destroy();
       });
     });
-    await new Promise<void>((done, failed) => {
-      server.once("error", failed).listen(this.#ports[this.#self], loopback, done);
+    await new Promise<void>((resolve, reject) => {
+      server.once("error", reject).listen(this.#ports[this.#self], loopback, resolve);
     });
     for (const to in this.#ports) if (to !== this.#self) this.#connect(to);
   }
 
-  trouble(troubles: { readonly [to: NodeId]: LinkFault }): void {
-    this.#troubles = troubles;
+  setFaults(linkFaults: { readonly [to: NodeId]: LinkFault }): void {
+    this.#linkFaults = linkFaults;
   }
 
   send(to: NodeId, message: unknown): void {
-    const { isCut, lateMs = 0, lost = 0 } = this.#troubles[to] ?? {};
-    if (isCut || Math.random() < lost) return;
+    const { isCut, delayMs = 0, lossRate = 0 } = this.#linkFaults[to] ?? {};
+    if (isCut || Math.random() < lossRate) return;
     const line = `${JSON.stringify([this.#self, message])}\n`;
-    if (lateMs > 0) setTimeout(() => this.#write(to, line), lateMs);
+    if (delayMs > 0) setTimeout(() => this.#write(to, line), delayMs);
     else this.#write(to, line);
   }
 
   #write(to: NodeId, line: string): void {
     const socket = this.#sockets.get(to);
-    if (socket?.readyState === "open" && socket.writableLength < mostWaitingBytes) socket.write(line);
+    if (socket?.readyState === "open" && socket.writableLength < maxBufferedBytes) socket.write(line);
   }
 
   #connect(to: NodeId): void {
@@ -79,10 +79,10 @@ export class Links {
 }
 
 /** Another program may have found the port. It gets no further. */
-function lettersIn(line: string): readonly [from?: NodeId, message?: unknown] {
+function parseEnvelope(line: string): readonly [from?: NodeId, message?: unknown] {
   try {
-    const letter: unknown = JSON.parse(line);
-    return Array.isArray(letter) ? (letter as [NodeId, unknown]) : [];
+    const envelope: unknown = JSON.parse(line);
+    return Array.isArray(envelope) ? (envelope as [NodeId, unknown]) : [];
   } catch {
     return [];
   }

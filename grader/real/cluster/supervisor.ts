@@ -4,32 +4,38 @@ import { createServer } from "node:net";
 import type { NodeId } from "#lib/sim";
 import { bundleProgram } from "../../build/bundle-cache.mjs";
 import { UsageError } from "../../course/chapters.ts";
-import { newFolder, removeFolder } from "../suite/temp-folders.ts";
-import type { Standing } from "./composite-node.ts";
+import { createTempFolder, removeFolder } from "../temp-folders.ts";
+import type { NodeStatus } from "./composite-node.ts";
 import { killWithParent } from "./kill-with-parent.ts";
-import type { ClusterOrder, Counts, FromMember, StoreOrder, ToMember } from "./node-protocol.ts";
-import type { Confirmation, Instruction } from "./operator.ts";
-import { type LinkFault, loopback, type Ports } from "./peer-links.ts";
+import type {
+  ClusterNodeConfig,
+  NodeMetrics,
+  NodeProcessMessage,
+  StoreProcessConfig,
+  SupervisorMessage,
+} from "./node-protocol.ts";
+import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
+import { type LinkFault, loopback, type PortMap } from "./peer-links.ts";
 
 /** How a process is. */
 export interface ProcessStatus {
   state: "down" | "starting" | "up" | "paused";
-  standing: Standing | undefined;
-  counts: Counts | undefined;
+  status: NodeStatus | undefined;
+  metrics: NodeMetrics | undefined;
 }
 
 export type SupervisorEvent =
   | {
-      readonly news: "standing" | "printed" | "broken" | "not started";
+      readonly type: "status" | "printed" | "crashed" | "not started";
       readonly id: NodeId;
       readonly text: string;
     }
-  | { readonly news: "confirmed"; readonly id: NodeId; readonly confirmation: Confirmation }
-  | { readonly news: "up"; readonly id: NodeId };
+  | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: GatewayConfirmation }
+  | { readonly type: "up"; readonly id: NodeId };
 
-export interface KeeperOptions extends Omit<StoreOrder, "folder"> {
+export interface SupervisorOptions extends Omit<StoreProcessConfig, "folder"> {
   readonly count: number;
-  readonly hear: (news: SupervisorEvent) => void;
+  readonly onEvent: (event: SupervisorEvent) => void;
 }
 
 const firstPort = 7_201;
@@ -37,77 +43,77 @@ const lastPort = 7_991;
 
 /** Keeps the processes of a cluster: it starts them, does to them what it is told, and leaves none behind. */
 export class Supervisor {
-  readonly seen = new Map<NodeId, ProcessStatus>();
-  doors: Ports = {};
-  readonly #options: KeeperOptions;
-  readonly #folder = newFolder();
+  readonly nodes = new Map<NodeId, ProcessStatus>();
+  clientPorts: PortMap = {};
+  readonly #options: SupervisorOptions;
+  readonly #folder = createTempFolder();
   readonly #processes = new Map<NodeId, ChildProcess>();
-  readonly #troubles = new Map<NodeId, Map<NodeId, LinkFault>>();
-  #ports: Ports = {};
+  readonly #linkFaults = new Map<NodeId, Map<NodeId, LinkFault>>();
+  #peerPorts: PortMap = {};
   #program = "";
 
-  constructor(options: KeeperOptions) {
+  constructor(options: SupervisorOptions) {
     this.#options = options;
     for (let i = 1; i <= options.count; i++) {
-      this.seen.set(`n${i}`, { state: "down", standing: undefined, counts: undefined });
+      this.nodes.set(`n${i}`, { state: "down", status: undefined, metrics: undefined });
     }
   }
 
   get ids(): NodeId[] {
-    return [...this.seen.keys()];
+    return [...this.nodes.keys()];
   }
 
   /** Of the nodes that say that they lead, the one to believe. */
   get leader(): NodeId | undefined {
-    const rankOf = (id: NodeId) => this.seen.get(id)?.standing?.rank ?? 0;
-    const best = this.ids.reduce((one, other) => (rankOf(other) > rankOf(one) ? other : one));
-    return rankOf(best) > 0 ? best : undefined;
+    const getRank = (id: NodeId) => this.nodes.get(id)?.status?.rank ?? 0;
+    const best = this.ids.reduce((one, other) => (getRank(other) > getRank(one) ? other : one));
+    return getRank(best) > 0 ? best : undefined;
   }
 
   async open(): Promise<void> {
     this.#program = await bundleProgram("cluster-node");
-    const free = await freePorts(this.ids.length);
-    this.doors = Object.fromEntries(this.ids.map((id, i) => [id, free + i]));
-    this.#ports = Object.fromEntries(this.ids.map((id, i) => [id, free + 1_000 + i]));
+    const basePort = await findFreePorts(this.ids.length);
+    this.clientPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + i]));
+    this.#peerPorts = Object.fromEntries(this.ids.map((id, i) => [id, basePort + 1_000 + i]));
     for (const id of this.ids) this.start(id);
   }
 
   start(id: NodeId): void {
-    const seen = this.seen.get(id)!;
-    if (seen.state !== "down") return;
-    const { count: _, hear, ...order } = this.#options;
+    const node = this.nodes.get(id)!;
+    if (node.state !== "down") return;
+    const { count: _, onEvent, ...config } = this.#options;
     const child = fork(this.#program, [], { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
     killWithParent(child);
     this.#processes.set(id, child);
-    Object.assign(seen, { state: "starting", standing: undefined, counts: undefined });
-    let lastWords = "";
+    Object.assign(node, { state: "starting", status: undefined, metrics: undefined });
+    let stderrTail = "";
     child.stderr?.on("data", (text) => {
-      lastWords = `${lastWords}${text}`.slice(-500);
+      stderrTail = `${stderrTail}${text}`.slice(-500);
     });
-    child.on("message", (words: FromMember) => this.#hear(id, words));
+    child.on("message", (message: NodeProcessMessage) => this.#onMessage(id, message));
     child.on("error", () => {});
     child.on("close", () => {
       if (this.#processes.get(id) !== child) return;
       this.#processes.delete(id);
-      if (seen.state === "down") return;
-      seen.state = "down";
-      hear({ news: "broken", id, text: lastWords.trim().split("\n")[0] || "its process has ended" });
+      if (node.state === "down") return;
+      node.state = "down";
+      onEvent({ type: "crashed", id, text: stderrTail.trim().split("\n")[0] || "its process has ended" });
     });
     child.send({
-      ...order,
+      ...config,
       self: id,
-      ports: this.#ports,
-      doors: this.doors,
+      peerPorts: this.#peerPorts,
+      clientPorts: this.clientPorts,
       folder: this.#folder,
-    } satisfies ClusterOrder);
-    this.#tellTroubles(id);
+    } satisfies ClusterNodeConfig);
+    this.#sendLinkFaults(id);
   }
 
   /** SIGKILL: the process can do nothing about it. */
   async kill(id: NodeId): Promise<void> {
     const child = this.#processes.get(id);
     this.#processes.delete(id);
-    Object.assign(this.seen.get(id)!, { state: "down", standing: undefined });
+    Object.assign(this.nodes.get(id)!, { state: "down", status: undefined });
     if (!child || child.exitCode !== null || child.signalCode !== null) return;
     child.kill("SIGKILL");
     await once(child, "exit");
@@ -118,28 +124,28 @@ export class Supervisor {
     this.#signal(id, "SIGSTOP", "up", "paused");
   }
 
-  go(id: NodeId): void {
+  resume(id: NodeId): void {
     this.#signal(id, "SIGCONT", "paused", "up");
   }
 
   /** From now on, this is wrong on the way from each of some nodes to each of others. */
-  trouble(from: readonly NodeId[], to: readonly NodeId[], trouble: LinkFault): void {
+  injectLinkFault(from: readonly NodeId[], to: readonly NodeId[], fault: LinkFault): void {
     for (const sender of from) {
-      const all = this.#troubles.get(sender) ?? new Map<NodeId, LinkFault>();
-      for (const receiver of to) all.set(receiver, { ...all.get(receiver), ...trouble });
-      this.#troubles.set(sender, all);
-      this.#tellTroubles(sender);
+      const faults = this.#linkFaults.get(sender) ?? new Map<NodeId, LinkFault>();
+      for (const receiver of to) faults.set(receiver, { ...faults.get(receiver), ...fault });
+      this.#linkFaults.set(sender, faults);
+      this.#sendLinkFaults(sender);
     }
   }
 
-  mend(): void {
-    this.#troubles.clear();
-    for (const id of this.ids) this.#tellTroubles(id);
+  heal(): void {
+    this.#linkFaults.clear();
+    for (const id of this.ids) this.#sendLinkFaults(id);
   }
 
   /** From the operator to a gateway, which hears it only while it is up. */
-  instruct(id: NodeId, instruction: Instruction): void {
-    if (this.seen.get(id)!.state === "up") this.#tell(id, instruction);
+  instruct(id: NodeId, instruction: OperatorInstruction): void {
+    if (this.nodes.get(id)!.state === "up") this.#send(id, instruction);
   }
 
   async close(): Promise<void> {
@@ -153,45 +159,45 @@ export class Supervisor {
     from: ProcessStatus["state"],
     to: ProcessStatus["state"],
   ): void {
-    const seen = this.seen.get(id)!;
-    if (seen.state === from && this.#processes.get(id)?.kill(signal)) seen.state = to;
+    const node = this.nodes.get(id)!;
+    if (node.state === from && this.#processes.get(id)?.kill(signal)) node.state = to;
   }
 
-  #tellTroubles(id: NodeId): void {
-    this.#tell(id, { troubles: Object.fromEntries(this.#troubles.get(id) ?? []) });
+  #sendLinkFaults(id: NodeId): void {
+    this.#send(id, { linkFaults: Object.fromEntries(this.#linkFaults.get(id) ?? []) });
   }
 
-  #tell(id: NodeId, told: ToMember): void {
+  #send(id: NodeId, message: SupervisorMessage): void {
     const child = this.#processes.get(id);
-    if (child?.connected) child.send(told);
+    if (child?.connected) child.send(message);
   }
 
-  #hear(id: NodeId, words: FromMember): void {
-    const seen = this.seen.get(id)!;
-    const { hear } = this.#options;
-    switch (words.says) {
+  #onMessage(id: NodeId, message: NodeProcessMessage): void {
+    const node = this.nodes.get(id)!;
+    const { onEvent } = this.#options;
+    switch (message.type) {
       case "ready":
-        if (seen.state === "starting") seen.state = "up";
-        return hear({ news: "up", id });
-      case "standing":
-        seen.standing = words.standing;
-        return hear({ news: "standing", id, text: words.standing.text });
+        if (node.state === "starting") node.state = "up";
+        return onEvent({ type: "up", id });
+      case "status":
+        node.status = message.status;
+        return onEvent({ type: "status", id, text: message.status.text });
       case "confirmed":
-        return hear({ news: "confirmed", id, confirmation: words.confirmation });
-      case "counts":
-        seen.counts = words.counts;
+        return onEvent({ type: "confirmed", id, confirmation: message.confirmation });
+      case "metrics":
+        node.metrics = message.metrics;
         return;
       case "printed":
-        return hear({ news: "printed", id, text: words.line });
+        return onEvent({ type: "printed", id, text: message.line });
       case "fault":
-        seen.state = "down";
-        return hear({ news: words.isNotStarted ? "not started" : "broken", id, text: words.why });
+        node.state = "down";
+        return onEvent({ type: message.isNotStarted ? "not started" : "crashed", id, text: message.reason });
     }
   }
 }
 
 /** The first of so many free ports in a row. The ports 1,000 higher are for the links. */
-export async function freePorts(count: number): Promise<number> {
+export async function findFreePorts(count: number): Promise<number> {
   for (let port = firstPort; port <= lastPort; port += 10) {
     const wanted = Array.from({ length: count }, (_, i) => [port + i, port + 1_000 + i]).flat();
     if ((await Promise.all(wanted.map(isFree))).every(Boolean)) return port;
@@ -201,8 +207,8 @@ export async function freePorts(count: number): Promise<number> {
 
 async function isFree(port: number): Promise<boolean> {
   const server = createServer();
-  return await new Promise((done) => {
-    server.once("error", () => done(false));
-    server.listen(port, loopback, () => server.close(() => done(true)));
+  return await new Promise((resolve) => {
+    server.once("error", () => resolve(false));
+    server.listen(port, loopback, () => server.close(() => resolve(true)));
   });
 }

@@ -6,31 +6,31 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import pg from "pg";
-import { removeFolder } from "../suite/temp-folders.ts";
-import { type Binaries, NoServer, type OsUser } from "./binaries.ts";
+import { removeFolder } from "../temp-folders.ts";
+import { type OsUser, type PostgresBinaries, ServerUnavailableError } from "./binaries.ts";
 
-const startMs = 60_000;
+const startupTimeoutMs = 60_000;
 
-export interface ServerOptions {
+export interface PostgresServerOptions {
   readonly name: string;
   /** Holds the data, the log, and the file with the password. */
   readonly folder: string;
   readonly password: string;
-  readonly binaries: Binaries;
-  readonly person: OsUser | undefined;
+  readonly binaries: PostgresBinaries;
+  readonly osUser: OsUser | undefined;
 }
 
 /** One PostgreSQL server of our own, on a loopback port. */
-export class Server {
+export class PostgresServer {
   readonly name: string;
-  readonly #options: ServerOptions;
+  readonly #options: PostgresServerOptions;
   readonly #data: string;
   readonly #log: string;
   #port = 0;
   #process: ChildProcess | undefined;
   #isClosed = false;
 
-  constructor(options: ServerOptions) {
+  constructor(options: PostgresServerOptions) {
     this.name = options.name;
     this.#options = options;
     this.#data = join(options.folder, options.name);
@@ -52,70 +52,70 @@ export class Server {
     const auth = ["-A", "scram-sha-256", `--pwfile=${join(this.#options.folder, "password")}`];
     const initdb = this.#spawn("initdb", [...args, ...auth]);
     this.#process = initdb;
-    const status = await ended(initdb);
-    if (status !== 0) throw this.#cannot("initdb failed");
+    const status = await waitForExit(initdb);
+    if (status !== 0) throw this.#startupError("initdb failed");
   }
 
   /** Takes the database of another server that does not run yet. */
-  async copy(other: Server): Promise<void> {
+  async copy(other: PostgresServer): Promise<void> {
     await this.#clear();
     await cp(other.#data, this.#data, { recursive: true });
     const files = await readdir(this.#data, { recursive: true });
-    await this.#handOver(this.#data, ...files.map(this.#path));
+    await this.#chown(this.#data, ...files.map(this.#path));
   }
 
   /** From its next start on, it copies the log of another server that runs. */
-  async follow({ port }: Server): Promise<void> {
+  async follow({ port }: PostgresServer): Promise<void> {
     const source = `host=127.0.0.1 port=${port} user=workbook password=${this.#options.password} application_name=${this.name}`;
     await appendFile(this.#path("postgresql.auto.conf"), `primary_conninfo = '${source}'\n`);
     await writeFile(this.#path("standby.signal"), "");
-    await this.#handOver(this.#path("standby.signal"));
+    await this.#chown(this.#path("standby.signal"));
   }
 
   /** When it takes connections: the first time, and after a kill, when it has recovered what its log says. */
   async start(): Promise<void> {
     const isFirst = this.#port === 0;
-    const deadline = performance.now() + startMs;
+    const deadline = performance.now() + startupTimeoutMs;
     while (performance.now() < deadline && !this.#isClosed) {
-      if (isFirst) this.#port = await freePort();
+      if (isFirst) this.#port = await findFreePort();
       const running = this.#spawn("postgres", this.#settings());
       this.#process = running;
       while (running.exitCode === null && running.signalCode === null && performance.now() < deadline) {
-        if (await answers(this.url)) return;
+        if (await acceptsQueries(this.url)) return;
         await pause(20);
       }
       // The port was taken meanwhile, or a process of the life before still holds the shared memory: it ends by itself.
       await pause(50);
-      if (!/could not bind|still in use|already exists/.test(this.#lastWords())) break;
+      if (!/could not bind|still in use|already exists/.test(this.#lastLogError())) break;
     }
-    throw this.#cannot(`${this.name} does not start`);
+    throw this.#startupError(`${this.name} does not start`);
   }
 
   /** SIGKILL: nothing is flushed, nothing is said. Its helpers end when they notice. */
   async kill(): Promise<void> {
-    await this.#end("SIGKILL");
+    await this.#stop("SIGKILL");
   }
 
   /** Ends it for good. The data are thrown away, so nothing is flushed either. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#end(process.platform === "win32" ? "SIGKILL" : "SIGQUIT");
+    await this.#stop(process.platform === "win32" ? "SIGKILL" : "SIGQUIT");
   }
 
   /** The command ends at once, and can wait for nothing. */
-  cut(): void {
+  killNow(): void {
     this.#isClosed = true;
     this.#process?.kill("SIGKILL");
   }
 
-  async #end(signal: "SIGKILL" | "SIGQUIT"): Promise<void> {
+  async #stop(signal: "SIGKILL" | "SIGQUIT"): Promise<void> {
     const running = this.#process;
     if (!running || running.exitCode !== null || running.signalCode !== null) return;
-    const isOver = once(running, "exit");
+    const exited = once(running, "exit");
     running.kill(signal);
-    const last = setTimeout(() => running.kill("SIGKILL"), 10_000);
-    await isOver;
-    clearTimeout(last);
+    const forceKill = setTimeout(() => running.kill("SIGKILL"), 10_000);
+    await exited;
+    clearTimeout(forceKill);
   }
 
   #settings(): string[] {
@@ -141,51 +141,51 @@ export class Server {
   readonly #path = (file: string): string => join(this.#data, file);
 
   async #clear(): Promise<void> {
-    await this.#end("SIGKILL");
+    await this.#stop("SIGKILL");
     await removeFolder(this.#data);
   }
 
   /** PostgreSQL wants its files to be its own. */
-  async #handOver(...paths: readonly string[]): Promise<void> {
-    const { person } = this.#options;
-    if (person) for (const path of paths) await chown(path, person.uid, person.gid);
+  async #chown(...paths: readonly string[]): Promise<void> {
+    const { osUser } = this.#options;
+    if (osUser) for (const path of paths) await chown(path, osUser.uid, osUser.gid);
   }
 
   #spawn(program: string, args: string[]): ChildProcess {
-    const { binaries, person, folder } = this.#options;
+    const { binaries, osUser, folder } = this.#options;
     const log = openSync(this.#log, "a");
     const child = spawn(join(binaries.folder, program), args, {
       cwd: folder,
       env: { ...process.env, ...binaries.env, LC_ALL: "C" },
       stdio: ["ignore", log, log],
-      ...(person ? { uid: person.uid, gid: person.gid } : {}),
+      ...(osUser ? { uid: osUser.uid, gid: osUser.gid } : {}),
     });
     // Without a listener an error would end the command; `ended` and `start` see that it does not run.
     child.on("error", () => {});
     return child;
   }
 
-  #lastWords(): string {
+  #lastLogError(): string {
     const lines = readFileSync(this.#log, "utf8").trim().split("\n");
     return lines.findLast((line) => /FATAL|PANIC|error|could not/i.test(line)) ?? lines.at(-1) ?? "";
   }
 
-  #cannot(what: string): NoServer {
-    const { binaries, person } = this.#options;
-    const who = person ? ` as ${person.name}` : "";
-    const why = this.#lastWords() || "it cannot be run; may that user read the folder?";
-    return new NoServer(`${what} (${binaries.folder}${who}): ${why}`);
+  #startupError(description: string): ServerUnavailableError {
+    const { binaries, osUser } = this.#options;
+    const userNote = osUser ? ` as ${osUser.name}` : "";
+    const reason = this.#lastLogError() || "it cannot be run; may that user read the folder?";
+    return new ServerUnavailableError(`${description} (${binaries.folder}${userNote}): ${reason}`);
   }
 }
 
-async function ended(child: ChildProcess): Promise<number | null> {
-  return await new Promise((done) => {
-    child.once("error", () => done(null));
-    child.once("exit", (status) => done(status));
+async function waitForExit(child: ChildProcess): Promise<number | null> {
+  return await new Promise((resolve) => {
+    child.once("error", () => resolve(null));
+    child.once("exit", (status) => resolve(status));
   });
 }
 
-async function answers(url: string): Promise<boolean> {
+async function acceptsQueries(url: string): Promise<boolean> {
   const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: 2000 });
   client.on("error", () => {});
   try {
@@ -199,7 +199,7 @@ async function answers(url: string): Promise<boolean> {
   }
 }
 
-async function freePort(): Promise<number> {
+async function findFreePort(): Promise<number> {
   const listener = createServer().listen(0, "127.0.0.1");
   await once(listener, "listening");
   const { port } = listener.address() as { port: number };

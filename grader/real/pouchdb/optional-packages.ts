@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../course/paths.ts";
-import { NoServer } from "../postgres/binaries.ts";
-import type { Servers } from "../postgres/servers.ts";
-import { newFolder, removeFolder } from "../suite/temp-folders.ts";
+import { ServerUnavailableError } from "../postgres/binaries.ts";
+import type { LabServers } from "../postgres/servers.ts";
+import { createTempFolder, removeFolder } from "../temp-folders.ts";
 
 const names = ["pouchdb-core", "pouchdb-adapter-memory", "pouchdb-adapter-http", "pouchdb-replication"];
 const version = "9.0.0";
@@ -47,15 +47,15 @@ export function whyNoPouch(): string | undefined {
 }
 
 /** The databases are in the memory of the fork that plays with them, so there is nothing to start. */
-export function choosePouch(): Servers {
+export function choosePouch(): LabServers {
   const why = whyNoPouch();
-  if (why !== undefined) throw new NoServer(why);
-  const folder = newFolder();
+  if (why !== undefined) throw new ServerUnavailableError(why);
+  const folder = createTempFolder();
   const about = readFileSync(join(projectRoot, "node_modules", "pouchdb-core", "package.json"), "utf8");
   return {
     folder,
     open: async () => `PouchDB ${JSON.parse(about).version}: Alice's desktop and her laptop`,
-    urlOf: () => "",
+    getUrl: () => "",
     close: () => removeFolder(folder),
   };
 }

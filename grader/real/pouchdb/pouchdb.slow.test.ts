@@ -10,27 +10,27 @@ import { projectRoot } from "../../course/paths.ts";
 import { parseMarkdown } from "../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
-import { bindWork } from "../postgres/two-phase-commit/load-coordinator.ts";
-import { sceneLines } from "../suite/report.ts";
-import type { SceneResult } from "../suite/result.ts";
+import { loadForLab } from "../lab/load-submission.ts";
+import { formatScenario } from "../lab/report.ts";
+import type { ScenarioResult } from "../lab/result.ts";
 import { whyNoPouch } from "./optional-packages.ts";
-import { playPouch, pouchScenes } from "./scenarios.ts";
+import { pouchScenarios, runPouchLab } from "./scenarios.ts";
 
 const chapter = "16-nosql-models";
 const missing = whyNoPouch();
 if (missing !== undefined) console.log(`Chapter 16 with PouchDB was skipped: ${missing}`);
 
-async function played(layers: Overlay, scenes = pouchScenes): Promise<SceneResult[]> {
-  await bindWork(compile(chapter, layers));
-  const work = (await instantiateSubmission(chapter)) as unknown as Exercise;
-  const results: SceneResult[] = [];
-  for await (const result of playPouch(work, undefined, scenes)) results.push(result);
+async function runLab(overlay: Overlay, scenarios = pouchScenarios): Promise<ScenarioResult[]> {
+  await loadForLab(compile(chapter, overlay));
+  const submission = (await instantiateSubmission(chapter)) as unknown as Exercise;
+  const results: ScenarioResult[] = [];
+  for await (const result of runPouchLab(submission, undefined, scenarios)) results.push(result);
   return results;
 }
 
 describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
   test("PouchDB chooses the winners of the solution, as the chapter shows", async () => {
-    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
+    const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = parseMarkdown(
@@ -38,7 +38,7 @@ describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
     );
     const plain = (line: string) => stripVTControlCharacters(line).trim();
     const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => sceneLines(result, false)).map(plain));
+    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
   });
 
   test.each([
@@ -47,10 +47,10 @@ describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
     ["ids-compared-as-texts", 2],
     ["a-long-line-wins-deleted", 2],
   ])("%s fails in scene %i", async (name, number) => {
-    const [result] = await played(
+    const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      pouchScenes.slice(number, number + 1),
+      pouchScenarios.slice(number, number + 1),
     );
-    expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining("(invariant") });
+    expect(result).toMatchObject({ status: "failed", message: expect.stringContaining("(invariant") });
   });
 });

@@ -2,9 +2,9 @@ import { createServer, type IncomingMessage, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Json } from "#lib/sim";
 import type { Exercise, Revision, RevisionId } from "#protocol/16-nosql-models";
-import type { Doing } from "../node-runtime.ts";
-import type { EventLog } from "../suite/event-log.ts";
-import { Broken } from "../suite/result.ts";
+import type { EventLog } from "../lab/event-log.ts";
+import { ScenarioFailure } from "../lab/result.ts";
+import type { ActivityListener } from "../node-runtime.ts";
 
 interface Reply {
   readonly status?: number;
@@ -14,7 +14,7 @@ interface Reply {
 type Body = { readonly [field: string]: unknown };
 
 /** A revision as CouchDB writes it: the fields of the document, and names that begin with "_". */
-interface Written extends Body {
+interface CouchRevision extends Body {
   readonly _id: string;
   readonly _deleted?: boolean;
   readonly _revisions: { readonly start: number; readonly ids: readonly string[] };
@@ -26,29 +26,29 @@ interface Written extends Body {
  */
 export class ReplicaEndpoint {
   /** What the learner's code has thrown. PouchDB only hears that the server has failed. */
-  fault: Broken | undefined;
-  readonly #work: Exercise;
-  readonly #story: EventLog;
-  readonly #doing: Doing;
+  fault: ScenarioFailure | undefined;
+  readonly #submission: Exercise;
+  readonly #events: EventLog;
+  readonly #onActivity: ActivityListener;
   readonly #leaves = new Map<string, readonly Revision[]>();
   /** The ids of the documents, in the order of their changes. */
   readonly #changed: string[] = [];
   readonly #checkpoints = new Map<string, Body>();
   readonly #server: Server;
 
-  constructor(work: Exercise, story: EventLog, doing: Doing) {
-    this.#work = work;
-    this.#story = story;
-    this.#doing = doing;
+  constructor(submission: Exercise, events: EventLog, onActivity: ActivityListener) {
+    this.#submission = submission;
+    this.#events = events;
+    this.#onActivity = onActivity;
     this.#server = createServer(async (request, response) => {
-      const { status = 200, value } = await this.#answer(request);
+      const { status = 200, value } = await this.#respond(request);
       response.writeHead(status, { "content-type": "application/json" });
       response.end(JSON.stringify(value));
     });
   }
 
   async open(): Promise<string> {
-    await new Promise<void>((done) => this.#server.listen(0, "127.0.0.1", done));
+    await new Promise<void>((resolve) => this.#server.listen(0, "127.0.0.1", resolve));
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}/documents`;
   }
 
@@ -62,21 +62,21 @@ export class ReplicaEndpoint {
   }
 
   /** Calls one of the learner's functions. */
-  decide<Result>(name: string, call: (work: Exercise) => Result): Result {
-    this.#doing(name);
+  callSubmission<Result>(name: string, call: (submission: Exercise) => Result): Result {
+    this.#onActivity(name);
     try {
-      return call(this.#work);
+      return call(this.#submission);
     } catch (error) {
-      this.fault ??= Broken.by(error as Error);
+      this.fault ??= ScenarioFailure.fromThrown(error as Error);
       throw this.fault;
     } finally {
-      this.#doing(undefined);
+      this.#onActivity(undefined);
     }
   }
 
-  async #answer(request: IncomingMessage): Promise<Reply> {
+  async #respond(request: IncomingMessage): Promise<Reply> {
     let text = "";
-    for await (const piece of request) text += piece;
+    for await (const chunk of request) text += chunk;
     const url = new URL(request.url ?? "/", "http://hub");
     const path = url.pathname.split("/").slice(2).map(decodeURIComponent).join("/");
     try {
@@ -86,12 +86,12 @@ export class ReplicaEndpoint {
     }
   }
 
-  #handle(path: string, words: URLSearchParams, body: never): Reply {
+  #handle(path: string, params: URLSearchParams, body: never): Reply {
     if (path === "") return { value: { db_name: "documents", update_seq: this.#changed.length } };
-    if (path === "_changes") return { value: this.#changesFrom(Number(words.get("since") ?? 0)) };
-    if (path === "_revs_diff") return { value: this.#missing(body) };
-    if (path === "_bulk_docs") return this.#take(body);
-    if (path === "_bulk_get") return { value: this.#give(body) };
+    if (path === "_changes") return { value: this.#changesSince(Number(params.get("since") ?? 0)) };
+    if (path === "_revs_diff") return { value: this.#revsDiff(body) };
+    if (path === "_bulk_docs") return this.#bulkDocs(body);
+    if (path === "_bulk_get") return { value: this.#bulkGet(body) };
     const checkpoint = this.#checkpoints.get(path);
     if (body !== undefined) {
       this.#checkpoints.set(path, { ...(body as Body), _rev: "0-1" });
@@ -100,7 +100,7 @@ export class ReplicaEndpoint {
     return checkpoint ? { value: checkpoint } : { status: 404, value: { error: "not_found" } };
   }
 
-  #changesFrom(since: number): unknown {
+  #changesSince(since: number): unknown {
     const results = this.#changed.flatMap((id, i) => {
       const isLast = this.#changed.lastIndexOf(id) === i;
       const changes = this.leaves(id).map(({ line }) => ({ rev: line[0] }));
@@ -109,21 +109,21 @@ export class ReplicaEndpoint {
     return { results, last_seq: this.#changed.length };
   }
 
-  #missing(asked: { readonly [id: string]: readonly RevisionId[] }): unknown {
-    const missing = Object.entries(asked).map(([id, revisions]) => {
+  #revsDiff(request: { readonly [id: string]: readonly RevisionId[] }): unknown {
+    const missing = Object.entries(request).map(([id, revisions]) => {
       const isKnown = (revision: RevisionId) => this.leaves(id).some(({ line }) => line.includes(revision));
       return [id, { missing: revisions.filter((revision) => !isKnown(revision)) }] as const;
     });
-    return Object.fromEntries(missing.filter(([, it]) => it.missing.length > 0));
+    return Object.fromEntries(missing.filter(([, diff]) => diff.missing.length > 0));
   }
 
-  #take({ docs }: { readonly docs: readonly Written[] }): Reply {
+  #bulkDocs({ docs }: { readonly docs: readonly CouchRevision[] }): Reply {
     for (const { _id: id, _rev, _revisions, _deleted, ...body } of docs) {
       const line = _revisions.ids.map((hash, i) => `${_revisions.start - i}-${hash}`);
       const revision: Revision = { line, isDeleted: _deleted === true, body: body as Json };
-      const leaves = this.decide("merge", ({ merge }) => merge(this.leaves(id), revision));
-      this.#story.add(
-        `${id}: ${line[0]} arrives, and the leaves are ${leaves.map((it) => it.line[0]).join(", ")}`,
+      const leaves = this.callSubmission("merge", ({ merge }) => merge(this.leaves(id), revision));
+      this.#events.add(
+        `${id}: ${line[0]} arrives, and the leaves are ${leaves.map((leaf) => leaf.line[0]).join(", ")}`,
       );
       this.#leaves.set(id, leaves);
       this.#changed.push(id);
@@ -131,11 +131,11 @@ export class ReplicaEndpoint {
     return { status: 201, value: [] };
   }
 
-  #give({ docs }: { readonly docs: readonly { readonly id: string; readonly rev: string }[] }): unknown {
+  #bulkGet({ docs }: { readonly docs: readonly { readonly id: string; readonly rev: string }[] }): unknown {
     const results = docs.map(({ id, rev }) => {
       const leaf = this.leaves(id).find(({ line }) => line[0] === rev);
       if (!leaf) return { id, docs: [{ error: { id, rev, error: "not_found", reason: "missing" } }] };
-      const ids = leaf.line.map((it) => it.slice(it.indexOf("-") + 1));
+      const ids = leaf.line.map((revisionId) => revisionId.slice(revisionId.indexOf("-") + 1));
       const ok = {
         ...(leaf.body as Body),
         _id: id,

@@ -1,8 +1,8 @@
 import { Stream } from "#lib/random";
 import type { Exercise } from "#protocol/16-nosql-models";
-import type { Doing } from "../node-runtime.ts";
-import { EventLog } from "../suite/event-log.ts";
-import { Broken, type SceneResult } from "../suite/result.ts";
+import { EventLog } from "../lab/event-log.ts";
+import { ScenarioFailure, type ScenarioResult } from "../lab/result.ts";
+import type { ActivityListener } from "../node-runtime.ts";
 import { loadPouch, type Pouch, type PouchDocument } from "./optional-packages.ts";
 import { ReplicaEndpoint } from "./replica-endpoint.ts";
 
@@ -10,82 +10,85 @@ import { ReplicaEndpoint } from "./replica-endpoint.ts";
 interface Devices {
   readonly desktop: Pouch;
   readonly laptop: Pouch;
-  readonly hub: ReplicaEndpoint;
+  readonly endpoint: ReplicaEndpoint;
   /** Both devices get everything. */
   sync(): Promise<void>;
 }
 
-interface Scene {
+interface LabScenario {
   /** What should be so. */
   readonly title: string;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(devices: Devices): Promise<string>;
+  run(devices: Devices): Promise<string>;
 }
 
-const cardText = ({ email, phone }: { readonly [field: string]: unknown }) => `${email}, ${phone}`;
+const formatCard = ({ email, phone }: { readonly [field: string]: unknown }) => `${email}, ${phone}`;
 
 /** The winner must be PouchDB's on both devices, and so must the conflicts. Gives PouchDB's. */
-async function expectSame({ desktop, laptop, hub }: Devices, id: string): Promise<PouchDocument | undefined> {
-  const best = hub.decide("winner", ({ winner }) => winner(hub.leaves(id)));
-  const others = hub.leaves(id).filter((it) => it !== best && !it.isDeleted);
-  const mine = best?.isDeleted === false ? [best.line[0], ...others.map(({ line }) => line[0]).sort()] : [];
+async function expectSameWinner(
+  { desktop, laptop, endpoint }: Devices,
+  id: string,
+): Promise<PouchDocument | undefined> {
+  const best = endpoint.callSubmission("winner", ({ winner }) => winner(endpoint.leaves(id)));
+  const others = endpoint.leaves(id).filter((leaf) => leaf !== best && !leaf.isDeleted);
+  const actual = best?.isDeleted === false ? [best.line[0], ...others.map(({ line }) => line[0]).sort()] : [];
   let found: PouchDocument | undefined;
   for (const [name, device] of Object.entries({ desktop, laptop })) {
     // PouchDB throws if the document is deleted.
     found = await device.get(id, { conflicts: true }).catch(() => undefined);
-    const theirs = found ? [found._rev, ...[...(found._conflicts ?? [])].sort()] : [];
-    if (mine.join() === theirs.join()) continue;
-    throw new Broken(
-      `Your winner of ${id} is ${mine[0] ?? "a deletion"}, with the conflicts ${mine.slice(1).join(", ") || "none"}. PouchDB on the ${name} has ${theirs[0] ?? "a deletion"}, with ${theirs.slice(1).join(", ") || "none"} (invariants 3 to 5).`,
+    const expected = found ? [found._rev, ...[...(found._conflicts ?? [])].sort()] : [];
+    if (actual.join() === expected.join()) continue;
+    throw new ScenarioFailure(
+      `Your winner of ${id} is ${actual[0] ?? "a deletion"}, with the conflicts ${actual.slice(1).join(", ") || "none"}. PouchDB on the ${name} has ${expected[0] ?? "a deletion"}, with ${expected.slice(1).join(", ") || "none"} (invariants 3 to 5).`,
     );
   }
   return found;
 }
 
 /** Bob's card is changed on both devices, and neither knows of the other's change. */
-async function changeOnBoth(devices: Devices): Promise<PouchDocument> {
+async function createConflict(devices: Devices): Promise<PouchDocument> {
   const { desktop, laptop, sync } = devices;
   await desktop.put({ _id: "bob", email: "bob@old", phone: "555" });
   await sync();
   await desktop.put({ ...(await desktop.get("bob")), email: "bob@new" });
   await laptop.put({ ...(await laptop.get("bob")), phone: "777" });
   await sync();
-  const found = await expectSame(devices, "bob");
+  const found = await expectSameWinner(devices, "bob");
   if (found?._conflicts?.length === 1) return found;
-  throw new Broken("Both devices have changed Bob's card, and there is no conflict (invariant 4).");
+  throw new ScenarioFailure("Both devices have changed Bob's card, and there is no conflict (invariant 4).");
 }
 
-const bothStay: Scene = {
+const conflictKept: LabScenario = {
   title: "what two devices have changed is there on both",
-  async play(devices) {
-    const shown = await changeOnBoth(devices);
+  async run(devices) {
+    const shown = await createConflict(devices);
     const [rev = ""] = shown._conflicts ?? [];
     const other = await devices.laptop.get("bob", { rev });
-    return `Your winner is PouchDB's: ${cardText(shown)}. Both devices still have ${cardText(other)}.`;
+    return `Your winner is PouchDB's: ${formatCard(shown)}. Both devices still have ${formatCard(other)}.`;
   },
 };
 
-const resolved: Scene = {
+const resolved: LabScenario = {
   title: "when Alice has put both changes together, one card is left",
-  async play(devices) {
+  async run(devices) {
     const { laptop, sync } = devices;
-    const shown = await changeOnBoth(devices);
+    const shown = await createConflict(devices);
     await laptop.put({ ...shown, email: "bob@new", phone: "777" });
     for (const rev of shown._conflicts ?? []) await laptop.remove("bob", rev);
     await sync();
-    const found = await expectSame(devices, "bob");
+    const found = await expectSameWinner(devices, "bob");
     if (!found || found._conflicts)
-      throw new Broken("Alice has resolved the conflict, and it's still there.");
-    return `Both devices show ${cardText(found)}, without a conflict.`;
+      throw new ScenarioFailure("Alice has resolved the conflict, and it's still there.");
+    return `Both devices show ${formatCard(found)}, without a conflict.`;
   },
 };
 
 const [documentCount, roundCount] = [8, 6];
 
 /** Edits and deletions at random, with a sync now and then. */
-const many: Scene = {
+const randomEdits: LabScenario = {
   title: "you and PouchDB choose the same winners",
-  async play(devices) {
+  async run(devices) {
     const { desktop, laptop, sync } = devices;
     const random = new Stream(3, "edits");
     let conflictCount = 0;
@@ -100,45 +103,45 @@ const many: Scene = {
           }
       await sync();
       for (let i = 0; i < documentCount; i++)
-        conflictCount += (await expectSame(devices, `document ${i}`))?._conflicts?.length ?? 0;
+        conflictCount += (await expectSameWinner(devices, `document ${i}`))?._conflicts?.length ?? 0;
     }
     return `After each of ${roundCount} syncs, ${documentCount} documents had the same winner and the same conflicts, ${conflictCount} in all.`;
   },
 };
 
-export const pouchScenes: readonly Scene[] = [bothStay, resolved, many];
+export const pouchScenarios: readonly LabScenario[] = [conflictKept, resolved, randomEdits];
 
 /** Plays the scenes one after another, each with new databases. What is not written yet is told once. */
-export async function* playPouch(
-  work: Exercise,
-  doing: Doing = () => {},
-  scenes = pouchScenes,
-): AsyncGenerator<SceneResult> {
-  const newPouch = await loadPouch();
-  for (const { title, play } of scenes) {
-    const story = new EventLog();
-    const hub = new ReplicaEndpoint(work, story, doing);
-    const url = await hub.open();
-    const [desktop, laptop] = [newPouch("desktop"), newPouch("laptop")];
+export async function* runPouchLab(
+  submission: Exercise,
+  onActivity: ActivityListener = () => {},
+  scenarios = pouchScenarios,
+): AsyncGenerator<ScenarioResult> {
+  const createDatabase = await loadPouch();
+  for (const { title, run } of scenarios) {
+    const events = new EventLog();
+    const endpoint = new ReplicaEndpoint(submission, events, onActivity);
+    const url = await endpoint.open();
+    const [desktop, laptop] = [createDatabase("desktop"), createDatabase("laptop")];
     const sync = async () => {
-      const failed = (error: unknown) => {
-        throw hub.fault ?? error;
+      const rethrow = (error: unknown) => {
+        throw endpoint.fault ?? error;
       };
       // One after another, because the server keeps no revision that was replaced while a device asks for it.
-      for (const device of [desktop, laptop]) await device.replicate.to(url).catch(failed);
-      for (const device of [desktop, laptop]) await device.replicate.from(url).catch(failed);
+      for (const device of [desktop, laptop]) await device.replicate.to(url).catch(rethrow);
+      for (const device of [desktop, laptop]) await device.replicate.from(url).catch(rethrow);
     };
-    const result = (status: SceneResult["status"], sentence: string): SceneResult => {
-      return { title, status, sentence, isLate: false, story: story.lines };
+    const result = (status: ScenarioResult["status"], message: string): ScenarioResult => {
+      return { title, status, message, timedOut: false, events: events.lines };
     };
     try {
-      yield result("passed", await play({ desktop, laptop, hub, sync }));
+      yield result("passed", await run({ desktop, laptop, endpoint, sync }));
     } catch (error) {
-      if (!(error instanceof Broken)) throw error;
+      if (!(error instanceof ScenarioFailure)) throw error;
       yield result(error.kind === "todo" ? "not-started" : "failed", error.message);
       if (error.kind === "todo") return;
     } finally {
-      hub.close();
+      endpoint.close();
       await Promise.all([desktop.destroy(), laptop.destroy()]);
     }
   }

@@ -3,21 +3,21 @@ import pg from "pg";
 import { afterAll, expect, test } from "vitest";
 import { type KvInput, kv } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { bankWorkload } from "../workload/postgres-client.ts";
+import { createBankWorkload } from "../workload/postgres-client.ts";
 import { RedisConnection } from "../workload/redis-client.ts";
 import { listen } from "./listener.ts";
 
 const values = new Map<string, Json>();
-const asked: unknown[] = [];
+const requests: unknown[] = [];
 
 /** A store in this process. It leads unless the key says that another node does. */
-async function doorOf(language: "keys" | "SQL", results: readonly Json[] = []): Promise<number> {
-  const server = await listen(0, language, () => async (wish) => {
-    asked.push(wish);
-    if (typeof wish === "string") return { output: results };
-    if (wish.key === "lost") return { port: null };
-    const { state, output = null } = kv.step(values.get(wish.key) ?? null, wish);
-    values.set(wish.key, state);
+async function startListener(language: "keys" | "SQL", results: readonly Json[] = []): Promise<number> {
+  const server = await listen(0, language, () => async (request) => {
+    requests.push(request);
+    if (typeof request === "string") return { output: results };
+    if (request.key === "lost") return { port: null };
+    const { state, output = null } = kv.step(values.get(request.key) ?? null, request);
+    values.set(request.key, state);
     return { output };
   });
   afterAll(() => server.close());
@@ -25,23 +25,23 @@ async function doorOf(language: "keys" | "SQL", results: readonly Json[] = []): 
 }
 
 test("redis-cli and curl find the same values at one port, in any alphabet", async () => {
-  const port = await doorOf("keys");
+  const port = await startListener("keys");
   const url = `http://127.0.0.1:${port}`;
   const redis = new RedisConnection([port]);
   const put: KvInput = { type: "put", key: "x y", value: "7" };
-  expect(await redis.ask(put)).toEqual({});
-  expect(await redis.ask({ type: "get", key: "x y" })).toEqual({ answer: "7" });
+  expect(await redis.request(put)).toEqual({});
+  expect(await redis.request({ type: "get", key: "x y" })).toEqual({ answer: "7" });
   expect(await (await fetch(`${url}/x%20y`)).text()).toBe("7\n");
   expect((await fetch(`${url}/é`, { method: "PUT", body: "ü" })).status).toBe(200);
   expect(values.get("é")).toBe("ü");
   expect((await fetch(`${url}/none`)).status).toBe(404);
   expect((await fetch(`${url}/lost`)).status).toBe(503);
-  expect(await redis.ask({ type: "get", key: "lost" })).toBe("refused");
+  expect(await redis.request({ type: "get", key: "lost" })).toBe("refused");
   redis.close();
 });
 
 test("web pages and tools for other databases are sent away with a sentence", async () => {
-  const keys = await doorOf("keys");
+  const keys = await startListener("keys");
   const fromPage = await fetch(`http://127.0.0.1:${keys}/x`, {
     method: "PUT",
     headers: { origin: "http://evil.example" },
@@ -49,7 +49,7 @@ test("web pages and tools for other databases are sent away with a sentence", as
   expect(fromPage.status).toBe(403);
   const client = new pg.Client({ host: "127.0.0.1", port: keys, user: "ann" });
   await expect(client.connect()).rejects.toThrow("this store has no SQL");
-  const sql = await doorOf("SQL");
+  const sql = await startListener("SQL");
   expect(await (await fetch(`http://127.0.0.1:${sql}/x`)).text()).toBe(
     "this database speaks SQL: connect with psql\n",
   );
@@ -57,20 +57,24 @@ test("web pages and tools for other databases are sent away with a sentence", as
 
 test("a driver for PostgreSQL runs a transaction, and gets rows and errors", async () => {
   const row = { id: "A", balance: 400, owner: null };
-  const client = new pg.Client({ host: "127.0.0.1", port: await doorOf("SQL", [1, [row]]), user: "ann" });
+  const client = new pg.Client({
+    host: "127.0.0.1",
+    port: await startListener("SQL", [1, [row]]),
+    user: "ann",
+  });
   await client.connect();
   const text = "BEGIN; UPDATE accounts SET balance = 400 WHERE id = 'A;B'; SELECT * FROM accounts; COMMIT;";
   const results = (await client.query(text)) as unknown as pg.QueryResult[];
   expect(results.map(({ command }) => command)).toEqual(["BEGIN", "UPDATE", "SELECT", "COMMIT"]);
   expect(results[2]?.rows).toEqual([{ id: "A", balance: "400", owner: null }]);
-  expect(asked.at(-1)).toBe("UPDATE accounts SET balance = 400 WHERE id = 'A;B';SELECT * FROM accounts");
+  expect(requests.at(-1)).toBe("UPDATE accounts SET balance = 400 WHERE id = 'A;B';SELECT * FROM accounts");
   await expect(client.query("DROP TABLE accounts")).rejects.toThrow(/CREATE TABLE, INSERT, UPDATE or SELECT/);
   await client.end();
 });
 
 test("a driver sends values apart from the statement", async () => {
   const row = { id: "O'Hara", balance: 400 };
-  const client = new pg.Client({ host: "127.0.0.1", port: await doorOf("SQL", [[row]]), user: "ann" });
+  const client = new pg.Client({ host: "127.0.0.1", port: await startListener("SQL", [[row]]), user: "ann" });
   await client.connect();
   const find = { name: "find", text: "SELECT * FROM accounts WHERE id = $1" };
   for (const id of ["O'Hara", "07"]) {
@@ -79,7 +83,7 @@ test("a driver sends values apart from the statement", async () => {
   const change =
     "UPDATE accounts SET balance = balance -$1, note = '$1', owner = $2, open = $3 WHERE id = $4";
   await client.query(change, [-5, null, true, 7]);
-  expect(asked.slice(-3)).toEqual([
+  expect(requests.slice(-3)).toEqual([
     "SELECT * FROM accounts WHERE id =  'O''Hara' ",
     "SELECT * FROM accounts WHERE id =  '07' ",
     "UPDATE accounts SET balance = balance - -5 , note = '$1', owner =  NULL , open =  'true'  WHERE id =  7 ",
@@ -95,6 +99,6 @@ test("a driver sends values apart from the statement", async () => {
 test("clients of a bank that can't be opened don't wait for it forever", async () => {
   const closed = await listen(0, "SQL", () => async () => ({ unknown: "no answer" }));
   const { port } = closed.address() as AddressInfo;
-  await new Promise((done) => closed.close(done));
-  await expect(bankWorkload([port], () => {}, 0)).rejects.toThrow("start more nodes first");
+  await new Promise((resolve) => closed.close(resolve));
+  await expect(createBankWorkload([port], () => {}, 0)).rejects.toThrow("start more nodes first");
 });

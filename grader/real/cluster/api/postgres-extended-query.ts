@@ -23,7 +23,7 @@ const placePattern = /'(?:[^']|'')*'|--[^\n]*|\$(\d+)/g;
  * The prepared statements of one client, which PostgreSQL calls the extended protocol. The client sends a statement and its values apart,
  * and here the values are put into the statement, because a gateway takes nothing but SQL.
  */
-export class Prepared {
+export class PreparedStatements {
   readonly #session: SqlSession;
   readonly #statements = new Map<string, Statement>();
   readonly #portals = new Map<string, Portal>();

@@ -6,13 +6,13 @@ import type { Json } from "#lib/sim";
 
 export const columnTypes = { text: 25, boolean: 16, numeric: 1700 } as const;
 
-export interface Column {
+export interface ResultColumn {
   readonly name: string;
   readonly type: keyof typeof columnTypes;
 }
 
 export type BackendMessage =
-  | { readonly says: "columns"; readonly columns: readonly Column[] }
+  | { readonly says: "columns"; readonly columns: readonly ResultColumn[] }
   | { readonly says: "rows"; readonly rows: readonly (readonly Json[])[] }
   /** A statement is done: "UPDATE 1". */
   | { readonly says: "complete"; readonly tag: string }
@@ -27,7 +27,7 @@ export type BackendMessage =
   | { readonly says: "parsed" | "bound" | "closed" | "no columns" | "empty" };
 
 /** Whether a session is idle, in a transaction, or in one that has failed. */
-export type SessionState = "I" | "T" | "E";
+export type TransactionStatus = "I" | "T" | "E";
 
 export const error = (code: string, message: string) => ({ says: "error", code, message }) as const;
 
@@ -62,7 +62,7 @@ export function bytesOf(word: BackendMessage): Buffer {
 }
 
 /** No table and no column of one, any length, no modifier, as text. */
-function columnBytes({ name, type }: Column): Buffer {
+function columnBytes({ name, type }: ResultColumn): Buffer {
   return Buffer.concat([
     text(name),
     int32(0),

@@ -1,16 +1,16 @@
 import type { Socket } from "node:net";
-import { type AskStore, type Language, notSql } from "./listener.ts";
-import { Prepared } from "./postgres-extended-query.ts";
+import { PreparedStatements } from "./postgres-extended-query.ts";
 import {
   type BackendMessage,
   bytesOf,
   error,
   int32,
   packet,
-  type SessionState,
+  type TransactionStatus,
   text,
 } from "./postgres-messages.ts";
 import { SqlSession } from "./sql-session.ts";
+import { keysOnlyMessage, type QueryLanguage, type StoreClient } from "./store-client.ts";
 
 /*
  * PostgreSQL's protocol, version 3.0, as much of it as psql and drivers need. See "Frontend/Backend Protocol" in PostgreSQL's manual.
@@ -19,9 +19,14 @@ import { SqlSession } from "./sql-session.ts";
 const codes = { ssl: 80_877_103, encryption: 80_877_104, cancel: 80_877_102, version3: 3 };
 
 /** `first` are the bytes with which the client has opened the connection. */
-export function servePostgres(socket: Socket, first: Buffer, language: Language, ask: AskStore): void {
+export function servePostgres(
+  socket: Socket,
+  first: Buffer,
+  language: QueryLanguage,
+  ask: StoreClient,
+): void {
   const session = new SqlSession(ask);
-  const prepared = new Prepared(session);
+  const prepared = new PreparedStatements(session);
   let bytes = Buffer.alloc(0);
   let isOpen = false;
   let isSkipping = false;
@@ -34,7 +39,7 @@ export function servePostgres(socket: Socket, first: Buffer, language: Language,
     if (code === codes.cancel || code >> 16 !== codes.version3) return void socket.destroy();
     isOpen = true;
     if (language === "keys") {
-      write(bytesOf(error("08004", notSql)));
+      write(bytesOf(error("08004", keysOnlyMessage)));
       return void socket.end();
     }
     const settings = { server_version: "15.0", client_encoding: "UTF8", standard_conforming_strings: "on" };
@@ -79,4 +84,4 @@ export function servePostgres(socket: Socket, first: Buffer, language: Language,
   hear(first);
 }
 
-const ready = (state: SessionState) => packet("Z", Buffer.from(state));
+const ready = (state: TransactionStatus) => packet("Z", Buffer.from(state));

@@ -1,82 +1,82 @@
 import type { Socket } from "node:net";
 import type { KvInput } from "#lib/check";
-import { type AskStore, type ClientResponse, type Language, notKeys } from "./listener.ts";
+import { type ClientResponse, type QueryLanguage, type StoreClient, sqlOnlyMessage } from "./store-client.ts";
 
 /** The Redis protocol, as much of it as redis-cli and redis-benchmark need. Answers leave in the order of the commands. */
 export class RedisSession {
   readonly #socket: Socket;
-  readonly #language: Language;
-  readonly #ask: AskStore;
-  #bytes = Buffer.alloc(0);
-  #turn: Promise<void> = Promise.resolve();
+  readonly #language: QueryLanguage;
+  readonly #execute: StoreClient;
+  #buffer = Buffer.alloc(0);
+  #queue: Promise<void> = Promise.resolve();
 
-  constructor(socket: Socket, language: Language, ask: AskStore) {
+  constructor(socket: Socket, language: QueryLanguage, execute: StoreClient) {
     this.#socket = socket;
     this.#language = language;
-    this.#ask = ask;
-    socket.on("data", (bytes) => this.hear(bytes));
+    this.#execute = execute;
+    socket.on("data", (bytes) => this.onData(bytes));
   }
 
-  hear(bytes: Buffer): void {
-    this.#bytes = Buffer.concat([this.#bytes, bytes]);
-    for (let found = commandIn(this.#bytes); found; found = commandIn(this.#bytes)) {
-      const { words, length } = found;
-      this.#bytes = this.#bytes.subarray(length);
-      this.#turn = this.#turn.then(async () => void this.#socket.write(await this.#answer(words)));
+  onData(bytes: Buffer): void {
+    this.#buffer = Buffer.concat([this.#buffer, bytes]);
+    for (let command = parseCommand(this.#buffer); command; command = parseCommand(this.#buffer)) {
+      const { args, length } = command;
+      this.#buffer = this.#buffer.subarray(length);
+      this.#queue = this.#queue.then(async () => void this.#socket.write(await this.#handle(args)));
     }
   }
 
-  async #answer([name = "", key = "", value = ""]: readonly string[]): Promise<string> {
+  async #handle([name = "", key = "", value = ""]: readonly string[]): Promise<string> {
     if (/^(CONFIG|COMMAND|CLIENT|HELLO)$/i.test(name)) return "*0\r\n";
     if (/^PING$/i.test(name)) return "+PONG\r\n";
-    if (this.#language === "SQL") return `-ERR ${notKeys}\r\n`;
-    const input = inputFor(name.toUpperCase(), key, value);
+    if (this.#language === "SQL") return `-ERR ${sqlOnlyMessage}\r\n`;
+    const input = toKvInput(name.toUpperCase(), key, value);
     if (!input) return `-ERR this store knows GET, SET and DEL, and not ${name.replace(/\s/g, " ")}\r\n`;
-    return replyFor(input, await this.#ask(input));
+    return encodeReply(input, await this.#execute(input));
   }
 }
 
-function inputFor(name: string, key: string, value: string): KvInput | undefined {
+function toKvInput(name: string, key: string, value: string): KvInput | undefined {
   if (name === "GET") return { type: "get", key };
   if (name === "SET") return { type: "put", key, value };
   return name === "DEL" ? { type: "delete", key } : undefined;
 }
 
-function replyFor(input: KvInput, answer: ClientResponse): string {
-  if ("unknown" in answer) return `-UNKNOWN ${answer.unknown}\r\n`;
+function encodeReply(input: KvInput, response: ClientResponse): string {
+  if ("unknown" in response) return `-UNKNOWN ${response.unknown}\r\n`;
   // As Redis Cluster says it, so `redis-cli -c` follows.
-  if ("port" in answer) {
-    return answer.port === null
+  if ("port" in response) {
+    return response.port === null
       ? "-CLUSTERDOWN no leader is known\r\n"
-      : `-MOVED 0 127.0.0.1:${answer.port}\r\n`;
+      : `-MOVED 0 127.0.0.1:${response.port}\r\n`;
   }
   if (input.type !== "get") return "+OK\r\n";
-  if (answer.output === null) return "$-1\r\n";
-  const text = String(answer.output);
+  if (response.output === null) return "$-1\r\n";
+  const text = String(response.output);
   return `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 }
 
 /** The first whole command, and how many bytes it has: "*2 $3 GET $1 x", or a line that a person has typed. */
-function commandIn(
+function parseCommand(
   bytes: Buffer,
-): { readonly words: readonly string[]; readonly length: number } | undefined {
-  let at = 0;
-  const line = () => {
-    const end = bytes.indexOf("\n", at);
+): { readonly args: readonly string[]; readonly length: number } | undefined {
+  let offset = 0;
+  const readLine = () => {
+    const end = bytes.indexOf("\n", offset);
     if (end < 0) return undefined;
-    const text = bytes.toString("utf8", at, end).trimEnd();
-    at = end + 1;
+    const text = bytes.toString("utf8", offset, end).trimEnd();
+    offset = end + 1;
     return text;
   };
-  const first = line();
+  const first = readLine();
   if (first === undefined) return undefined;
-  if (!first.startsWith("*")) return { words: first.split(" "), length: at };
-  const words: string[] = [];
+  if (!first.startsWith("*")) return { args: first.split(" "), length: offset };
+  const args: string[] = [];
   for (let count = Number(first.slice(1)); count > 0; count--) {
-    const length = Number(line()?.slice(1));
-    if (!(bytes.length >= at + length + 2)) return undefined;
-    words.push(bytes.toString("utf8", at, at + length));
-    at += length + 2;
+    const length = Number(readLine()?.slice(1));
+    if (!(bytes.length >= offset + length + 2)) return undefined;
+    args.push(bytes.toString("utf8", offset, offset + length));
+    offset += length + 2;
   }
-  return { words, length: at };
+  return { args, length: offset };
 }

@@ -1,8 +1,13 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Json, MisuseError } from "#lib/sim";
 import { parse, type Row, type Statement } from "#lib/sql";
-import type { AskStore } from "./listener.ts";
-import { type BackendMessage, type Column, error, type SessionState } from "./postgres-messages.ts";
+import {
+  type BackendMessage,
+  error,
+  type ResultColumn,
+  type TransactionStatus,
+} from "./postgres-messages.ts";
+import type { StoreClient } from "./store-client.ts";
 
 /** One statement of a client, as it was written. A list of rows to insert is several statements for the database. */
 interface Written {
@@ -28,11 +33,11 @@ export function statementsIn(sql: string): string[] {
  * BEGIN and COMMIT is kept until the COMMIT. Until then, the client is told what the transaction would find and change now.
  */
 export class SqlSession {
-  state: SessionState = "I";
-  readonly #ask: AskStore;
+  state: TransactionStatus = "I";
+  readonly #ask: StoreClient;
   #kept: Written[] = [];
 
-  constructor(ask: AskStore) {
+  constructor(ask: StoreClient) {
     this.#ask = ask;
   }
 
@@ -159,7 +164,7 @@ function wordsFor({ verb, parsed }: Written, results: readonly Json[]): BackendM
   return [{ says: "complete", tag: verb === "INSERT" ? `INSERT 0 ${count}` : `${verb} ${count}` }];
 }
 
-function columnsOf(rows: readonly Row[]): Column[] {
+function columnsOf(rows: readonly Row[]): ResultColumn[] {
   return [...new Set(rows.flatMap((row) => Object.keys(row)))].map((name) => {
     const value = rows.find((row) => row[name] != null)?.[name];
     const type = typeof value === "number" ? "numeric" : typeof value === "boolean" ? "boolean" : "text";

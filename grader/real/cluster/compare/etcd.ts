@@ -3,24 +3,24 @@ import { once } from "node:events";
 import { join } from "node:path";
 import type { KvInput } from "#lib/check";
 import { UsageError } from "../../../course/chapters.ts";
-import { newFolder, removeFolder } from "../../suite/temp-folders.ts";
+import { createTempFolder, removeFolder } from "../../temp-folders.ts";
 import { killWithParent } from "../kill-with-parent.ts";
 import { loopback } from "../peer-links.ts";
-import { freePorts } from "../supervisor.ts";
-import type { Connection } from "../workload/generator.ts";
-import { type Dialect, HttpConnection } from "../workload/http-client.ts";
+import { findFreePorts } from "../supervisor.ts";
+import type { StoreConnection } from "../workload/generator.ts";
+import { type HttpCodec, HttpConnection } from "../workload/http-client.ts";
 import type { StoreUnderTest } from "./failover-trial.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
 /** The JSON that etcd takes besides gRPC. */
-const dialect: Dialect = {
-  request(input) {
+const codec: HttpCodec = {
+  encode(input) {
     const path = input.type === "get" ? "range" : input.type === "delete" ? "deleterange" : "put";
     const value = input.type === "put" ? { value: base64(String(input.value)) } : {};
     return [`/v3/kv/${path}`, { method: "POST", body: JSON.stringify({ key: base64(input.key), ...value }) }];
   },
-  async outcome(input: KvInput, response) {
+  async decode(input: KvInput, response) {
     const { kvs = [], error } = (await response.json()) as { kvs?: { value: string }[]; error?: string };
     // A node that has lost its leader says so, and the request may still have been carried out.
     if (error !== undefined) return "unknown";
@@ -30,44 +30,44 @@ const dialect: Dialect = {
 };
 
 /** etcd's version, or undefined if it isn't on the PATH. */
-export function etcdVersion(): string | undefined {
+export function detectEtcdVersion(): string | undefined {
   return /etcd Version: (\S+)/.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 }
 
-export const howToGetEtcd = "On Debian and Ubuntu, apt-get install etcd-server brings it.";
+export const etcdInstallHint = "On Debian and Ubuntu, apt-get install etcd-server brings it.";
 
 /** A cluster of etcd, with the same number of nodes and the same election timeout. */
-export class Etcd implements StoreUnderTest {
+export class EtcdCluster implements StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   readonly #electionMs: number;
-  readonly #folder = newFolder();
+  readonly #folder = createTempFolder();
   readonly #processes = new Map<string, ChildProcess>();
-  #port = 0;
+  #basePort = 0;
 
   constructor(count: number, electionMs: number) {
-    const version = etcdVersion();
-    if (version === undefined) throw new UsageError(`There is no etcd on this machine. ${howToGetEtcd}`);
+    const version = detectEtcdVersion();
+    if (version === undefined) throw new UsageError(`There is no etcd on this machine. ${etcdInstallHint}`);
     this.title = `etcd ${version}`;
     this.ids = Array.from({ length: count }, (_, i) => `n${i + 1}`);
     this.#electionMs = electionMs;
   }
 
   async open(): Promise<void> {
-    this.#port = await freePorts(this.ids.length);
+    this.#basePort = await findFreePorts(this.ids.length);
     for (const id of this.ids) this.start(id);
   }
 
-  newLine(): Connection {
+  connect(): StoreConnection {
     return new HttpConnection(
-      dialect,
-      this.ids.map((id) => this.#portOf(id)),
+      codec,
+      this.ids.map((id) => this.#clientPort(id)),
     );
   }
 
   async leader(): Promise<string | undefined> {
-    const asked = this.ids.map(async (id) => {
-      const url = `http://${loopback}:${this.#portOf(id)}/v3/maintenance/status`;
+    const probes = this.ids.map(async (id) => {
+      const url = `http://${loopback}:${this.#clientPort(id)}/v3/maintenance/status`;
       const response = await fetch(url, { method: "POST", body: "{}", signal: AbortSignal.timeout(500) });
       const { leader, header } = (await response.json()) as {
         leader?: string;
@@ -76,20 +76,20 @@ export class Etcd implements StoreUnderTest {
       if (leader === undefined || leader !== header?.member_id) throw new Error("it follows");
       return id;
     });
-    return await Promise.any(asked).catch(() => undefined);
+    return await Promise.any(probes).catch(() => undefined);
   }
 
   start(id: string): void {
     const url = (port: number) => `http://${loopback}:${port}`;
-    const peerOf = (name: string) => url(this.#portOf(name) + 1_000);
+    const peerUrl = (name: string) => url(this.#clientPort(name) + 1_000);
     const options = {
       name: id,
       "data-dir": join(this.#folder, id),
-      "listen-peer-urls": peerOf(id),
-      "initial-advertise-peer-urls": peerOf(id),
-      "listen-client-urls": url(this.#portOf(id)),
-      "advertise-client-urls": url(this.#portOf(id)),
-      "initial-cluster": this.ids.map((name) => `${name}=${peerOf(name)}`).join(),
+      "listen-peer-urls": peerUrl(id),
+      "initial-advertise-peer-urls": peerUrl(id),
+      "listen-client-urls": url(this.#clientPort(id)),
+      "advertise-client-urls": url(this.#clientPort(id)),
+      "initial-cluster": this.ids.map((name) => `${name}=${peerUrl(name)}`).join(),
       "heartbeat-interval": String(this.#electionMs / 5),
       "election-timeout": String(this.#electionMs),
       "log-level": "error",
@@ -114,7 +114,7 @@ export class Etcd implements StoreUnderTest {
     await removeFolder(this.#folder);
   }
 
-  #portOf(id: string): number {
-    return this.#port + this.ids.indexOf(id);
+  #clientPort(id: string): number {
+    return this.#basePort + this.ids.indexOf(id);
   }
 }

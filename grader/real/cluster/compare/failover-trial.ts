@@ -1,15 +1,15 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type KvInput, kv, linearizable, type Verdict } from "#lib/check";
 import { History, type LogRow } from "#lib/history";
-import { type Connection, Load, type Row } from "../workload/generator.ts";
-import { keysWorkload } from "../workload/redis-client.ts";
+import { LoadGenerator, type OperationRecord, type StoreConnection } from "../workload/generator.ts";
+import { createKvWorkload } from "../workload/redis-client.ts";
 
 /** A store whose processes can be killed and started again. */
 export interface StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   open(): Promise<void>;
-  newLine(): Connection;
+  connect(): StoreConnection;
   /** The node that leads, if there is one now. */
   leader(): Promise<string | undefined>;
   kill(id: string): Promise<void>;
@@ -18,104 +18,111 @@ export interface StoreUnderTest {
 }
 
 /** What became of a store when its nodes were killed. */
-export interface Trial {
+export interface FailoverTrial {
   readonly title: string;
   readonly clientCount: number;
   /** Answers a second while nothing was wrong. */
   readonly perSecond: number;
   readonly killed: string;
   /** From the SIGKILL of the leader until another node led, and until a write was done that began after it. */
-  readonly leaderMs: number;
-  readonly writeMs: number;
+  readonly electionTimeMs: number;
+  readonly failoverMs: number;
   /** The same for a write, when all nodes were killed at once and started again. */
-  readonly allBackMs: number;
-  readonly answeredCount: number;
+  readonly fullRestartMs: number;
+  readonly completedCount: number;
   /** On the answers until the leader was killed, on those until all were killed, and on all. */
   readonly verdicts: readonly [Verdict, Verdict, Verdict];
-  readonly rows: readonly Row[];
+  readonly operations: readonly OperationRecord[];
 }
 
 const clientCount = 5;
-const quietMs = 3_000;
-const lookMs = 10;
+const steadyStateMs = 3_000;
+const pollMs = 10;
 /** What has not come by then never will. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Lets clients use a store, kills its leader and then all of its nodes, and judges all answers. */
-export async function tried(store: StoreUnderTest): Promise<Trial> {
+export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverTrial> {
   const { title, ids } = store;
   await store.open();
-  const load = new Load(keysWorkload(() => store.newLine()));
+  const load = new LoadGenerator(createKvWorkload(() => store.connect()));
   try {
-    await until(`${title} has a leader`, () => store.leader());
-    load.grow(clientCount);
-    await writtenSince(load, performance.now(), title);
-    const [before, beganMs] = [load.answeredCount, performance.now()];
-    await pause(quietMs);
-    const perSecond = ((load.answeredCount - before) * 1_000) / (performance.now() - beganMs);
+    await waitUntil(`${title} has a leader`, () => store.leader());
+    load.setClientCount(clientCount);
+    await waitForWrite(load, performance.now(), title);
+    const [before, startedMs] = [load.completedCount, performance.now()];
+    await pause(steadyStateMs);
+    const perSecond = ((load.completedCount - before) * 1_000) / (performance.now() - startedMs);
 
-    const killed = await until(`${title} has a leader`, () => store.leader());
+    const killed = await waitUntil(`${title} has a leader`, () => store.leader());
     const killedMs = performance.now();
     await store.kill(killed);
-    const written = writtenSince(load, killedMs, title);
-    await until(`${title} has another leader`, async () => {
+    const firstWrite = waitForWrite(load, killedMs, title);
+    await waitUntil(`${title} has another leader`, async () => {
       const leader = await store.leader();
       return leader === killed ? undefined : leader;
     });
-    const leaderMs = performance.now() - killedMs;
-    const writeMs = (await written) - killedMs;
+    const electionTimeMs = performance.now() - killedMs;
+    const failoverMs = (await firstWrite) - killedMs;
 
     await Promise.all(ids.map((id) => store.kill(id)));
     const allKilledMs = performance.now();
     for (const id of ids) store.start(id);
-    const allBackMs = (await writtenSince(load, allKilledMs, title)) - allKilledMs;
-    await pause(quietMs / 3);
-    await load.end();
-    const { answeredCount, rows } = load;
-    const verdicts = [judged(rows, killedMs), judged(rows, allKilledMs), judged(rows)] as const;
-    const times = { leaderMs, writeMs, allBackMs };
-    return { title, clientCount, perSecond, killed, ...times, answeredCount, verdicts, rows };
+    const fullRestartMs = (await waitForWrite(load, allKilledMs, title)) - allKilledMs;
+    await pause(steadyStateMs / 3);
+    await load.stop();
+    const { completedCount, operations } = load;
+    const verdicts = [
+      checkLinearizable(operations, killedMs),
+      checkLinearizable(operations, allKilledMs),
+      checkLinearizable(operations),
+    ] as const;
+    const times = { electionTimeMs, failoverMs, fullRestartMs };
+    return { title, clientCount, perSecond, killed, ...times, completedCount, verdicts, operations };
   } finally {
-    await Promise.all([load.end(), store.close()]);
+    await Promise.all([load.stop(), store.close()]);
   }
 }
 
 /** When the first write was done that began after this time. */
-async function writtenSince(load: Load, sinceMs: number, title: string): Promise<number> {
-  const isWrite = ({ input, from, to }: Row) =>
+async function waitForWrite(load: LoadGenerator, sinceMs: number, title: string): Promise<number> {
+  const isWrite = ({ input, from, to }: OperationRecord) =>
     from > sinceMs && to !== undefined && (input as KvInput).type !== "get";
-  const row = await until(`${title} carries out a write`, async () => load.rows.find(isWrite));
+  const row = await waitUntil(`${title} carries out a write`, async () => load.operations.find(isWrite));
   return row.to!;
 }
 
-async function until<T>(what: string, look: () => Promise<T | undefined>): Promise<T> {
-  const endMs = performance.now() + patienceMs;
+async function waitUntil<T>(description: string, probe: () => Promise<T | undefined>): Promise<T> {
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
-    const found = await look();
+    const found = await probe();
     if (found !== undefined) return found;
     if (performance.now() > endMs)
-      throw new Late(`After ${patienceMs / 1_000} s it hasn't come to this: ${what}.`);
-    await pause(lookMs);
+      throw new TrialTimeoutError(`After ${timeoutMs / 1_000} s it hasn't come to this: ${description}.`);
+    await pause(pollMs);
   }
 }
 
 /** Something that should have come never did. */
-export class Late extends Error {
-  override readonly name = "Late";
+export class TrialTimeoutError extends Error {
+  override readonly name = "TrialTimeoutError";
 }
 
 /** The verdict on what clients had seen at a time. What was open then may have happened, or not. */
-function judged(rows: readonly Row[], endMs = Number.POSITIVE_INFINITY): Verdict {
-  const log = rows
+function checkLinearizable(
+  operations: readonly OperationRecord[],
+  endMs = Number.POSITIVE_INFINITY,
+): Verdict {
+  const log = operations
     .filter(({ from }) => from < endMs)
     .map(({ client, input, from, to = null, answer }): LogRow<KvInput, never> => {
-      const isOpen = to === null || to > endMs;
+      const isPending = to === null || to > endMs;
       return [
         client,
         input as KvInput,
         from,
-        isOpen ? null : to,
-        ...(isOpen ? [] : [answer as never]),
+        isPending ? null : to,
+        ...(isPending ? [] : [answer as never]),
       ] as never;
     });
   return linearizable(History.of(log).operations, kv);

@@ -1,50 +1,51 @@
-import { type KeeperOptions, Supervisor } from "../supervisor.ts";
-import type { Connection } from "../workload/generator.ts";
-import { HttpConnection, ownDialect } from "../workload/http-client.ts";
+import { Supervisor, type SupervisorOptions } from "../supervisor.ts";
+import type { StoreConnection } from "../workload/generator.ts";
+import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
 import type { StoreUnderTest } from "./failover-trial.ts";
 
 /** The learner's store. */
 export class LearnerStore implements StoreUnderTest {
   readonly title: string;
   /** Why the learner's code can't go on, if it can't. */
-  broken: string | undefined;
-  readonly #keeper: Supervisor;
+  fatalError: string | undefined;
+  readonly #supervisor: Supervisor;
 
-  constructor(options: Omit<KeeperOptions, "hear">) {
+  constructor(options: Omit<SupervisorOptions, "onEvent">) {
     this.title = `chapter ${options.slug.slice(0, 2)}`;
-    this.#keeper = new Supervisor({
+    this.#supervisor = new Supervisor({
       ...options,
-      hear: (news) => {
-        if (news.news === "broken" || news.news === "not started") this.broken ??= `${news.id}: ${news.text}`;
+      onEvent: (event) => {
+        if (event.type === "crashed" || event.type === "not started")
+          this.fatalError ??= `${event.id}: ${event.text}`;
       },
     });
   }
 
   get ids(): readonly string[] {
-    return this.#keeper.ids;
+    return this.#supervisor.ids;
   }
 
   async open(): Promise<void> {
-    await this.#keeper.open();
+    await this.#supervisor.open();
   }
 
-  newLine(): Connection {
-    return new HttpConnection(ownDialect, Object.values(this.#keeper.doors));
+  connect(): StoreConnection {
+    return new HttpConnection(clusterCodec, Object.values(this.#supervisor.clientPorts));
   }
 
   async leader(): Promise<string | undefined> {
-    return this.#keeper.leader;
+    return this.#supervisor.leader;
   }
 
   start(id: string): void {
-    this.#keeper.start(id);
+    this.#supervisor.start(id);
   }
 
   async kill(id: string): Promise<void> {
-    await this.#keeper.kill(id);
+    await this.#supervisor.kill(id);
   }
 
   async close(): Promise<void> {
-    await this.#keeper.close();
+    await this.#supervisor.close();
   }
 }

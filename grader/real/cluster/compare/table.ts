@@ -1,16 +1,19 @@
-import type { Trial } from "./failover-trial.ts";
+import type { FailoverTrial } from "./failover-trial.ts";
 
 /** Trials side by side. */
-export function tableOf(trials: readonly Trial[]): string[] {
-  const rows: readonly (readonly [string, (trial: Trial) => string])[] = [
+export function formatComparison(trials: readonly FailoverTrial[]): string[] {
+  const rows: readonly (readonly [string, (trial: FailoverTrial) => string])[] = [
     ["", ({ title }) => title],
     [`answers a second, ${trials[0]?.clientCount} clients`, ({ perSecond }) => perSecond.toFixed(0)],
-    ["the leader is killed: another leads after", ({ leaderMs }) => seconds(leaderMs)],
-    ["and a client has written after", ({ writeMs }) => seconds(writeMs)],
-    ["all are killed: a client has written after", ({ allBackMs }) => seconds(allBackMs)],
-    ["the answers of all clients are", ({ verdicts }) => told[String(verdicts[2].ok)]!],
+    ["the leader is killed: another leads after", ({ electionTimeMs: leaderMs }) => formatSeconds(leaderMs)],
+    ["and a client has written after", ({ failoverMs: writeMs }) => formatSeconds(writeMs)],
+    [
+      "all are killed: a client has written after",
+      ({ fullRestartMs: allBackMs }) => formatSeconds(allBackMs),
+    ],
+    ["the answers of all clients are", ({ verdicts }) => verdictLabels[String(verdicts[2].ok)]!],
   ];
-  const cells = rows.map(([name, cellOf]) => [name, ...trials.map(cellOf)]);
+  const cells = rows.map(([name, formatCell]) => [name, ...trials.map(formatCell)]);
   const widths = cells[0]!.map((_, column) => Math.max(...cells.map((row) => row[column]!.length)));
   return cells.map((row) =>
     row
@@ -19,11 +22,11 @@ export function tableOf(trials: readonly Trial[]): string[] {
   );
 }
 
-export function seconds(ms: number): string {
+export function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(2)} s`;
 }
 
-const told: { readonly [ok: string]: string } = {
+const verdictLabels: { readonly [ok: string]: string } = {
   true: "linearizable",
   false: "wrong",
   unknown: "undecided",

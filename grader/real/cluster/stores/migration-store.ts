@@ -1,108 +1,121 @@
 import type { KvInput } from "#lib/check";
 import { type AnyNode, app, type DiskImage, type NodeId } from "#lib/sim";
 import type { Done, Exercise, Get, Put, Question } from "#protocol/18-from-one-node-to-many";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
-import type { Instruction } from "../operator.ts";
-import { type Log, raftParts } from "./raft-log.ts";
-import { Rows } from "./rows.ts";
-import { askCopies, ShardReplica } from "./shard-replica.ts";
-import type { Ask, Reply, Store, StorePlan } from "./store.ts";
+import {
+  type CompositeContext,
+  type CompositeProgram,
+  createCompositeNode,
+  NodeComponent,
+  type NodeStatus,
+} from "../composite-node.ts";
+import type { OperatorInstruction } from "../operator.ts";
+import { type ReplicatedLog, raftParts } from "./raft-log.ts";
+import { ShardReplica, sendToReplicas } from "./shard-replica.ts";
+import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import { VersionedRowStore } from "./versioned-row-store.ts";
 
-const requestsInLife = 1e9;
+const seqsPerIncarnation = 1e9;
 
 /** The first machine is the old store. Each of the others has a copy of the new store, and a gateway. */
-export function homesOf(store: "old" | "new", members: readonly NodeId[]): readonly NodeId[] {
+export function placeStore(store: "old" | "new", members: readonly NodeId[]): readonly NodeId[] {
   return store === "old" ? members.slice(0, 1) : members.slice(1);
 }
 
-function copyOf(name: "old" | "new", plan: StorePlan, ctx: MachineContext, image: DiskImage): Log {
-  const rows = new Rows();
-  const members = homesOf(name, plan.members);
-  return new ShardReplica(ctx, { name, plan, members, image }, (question: Question) => rows.answer(question));
+function createReplica(
+  name: "old" | "new",
+  config: StoreConfig,
+  ctx: CompositeContext,
+  image: DiskImage,
+): ReplicatedLog {
+  const rows = new VersionedRowStore();
+  const members = placeStore(name, config.members);
+  return new ShardReplica(ctx, { name, config, members, image }, (request: Question) => rows.handle(request));
 }
 
 /** It has no gateway, so that it can be switched off when the move is over. */
-class OldMachine implements Program {
-  readonly parts: readonly [Log];
+class OldStoreProgram implements CompositeProgram {
+  readonly components: readonly [ReplicatedLog];
   readonly #gateways: readonly NodeId[];
 
-  constructor(plan: StorePlan, ctx: MachineContext, imageOf: (part: string) => DiskImage) {
-    this.parts = [copyOf("old", plan, ctx, imageOf("old"))];
-    this.#gateways = homesOf("new", plan.members);
+  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+    this.components = [createReplica("old", config, ctx, getImage("old"))];
+    this.#gateways = placeStore("new", config.members);
   }
 
-  get standing(): Standing {
-    return { type: "Standing", text: "is the old store", rank: 0, isReady: this.parts[0].leads };
+  get status(): NodeStatus {
+    return { type: "NodeStatus", text: "is the old store", rank: 0, isReady: this.components[0].isLeader };
   }
 
-  ask(ctx: MachineContext, message: unknown): void {
-    const { client } = message as Ask;
-    ctx.send(app, { type: "NotHere", client, leader: ctx.random.pick(this.#gateways) } satisfies Reply);
+  onRequest(ctx: CompositeContext, message: unknown): void {
+    const { client } = message as StoreRequest;
+    ctx.send(app, { type: "Redirect", client, leader: ctx.random.pick(this.#gateways) } satisfies StoreReply);
   }
 }
 
 /** A gateway of chapter 18, and a copy of the new store. The machine's application speaks for the clients and for the operator. */
-class NewMachine implements Program {
-  readonly parts: readonly Part[];
-  readonly #copy: Log;
-  readonly #gateway: Part;
+class GatewayProgram implements CompositeProgram {
+  readonly components: readonly NodeComponent[];
+  readonly #replica: ReplicatedLog;
+  readonly #gateway: NodeComponent;
   /** The client of each open request. */
   readonly #clients = new Map<number, string>();
   #seq: number;
 
-  constructor(plan: StorePlan, ctx: MachineContext, imageOf: (part: string) => DiskImage) {
-    const { works, self, members, electionMs } = plan;
-    const { Gateway } = works["18-from-one-node-to-many"] as Exercise;
-    const config = { old: "old", new: "new", operator: "operator", retryMs: electionMs / 2 };
-    this.#copy = copyOf("new", plan, ctx, imageOf("new"));
-    this.#gateway = new Part(new Gateway(config) as AnyNode, {
+  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+    const { modules, self, members, electionMs } = config;
+    const { Gateway } = modules["18-from-one-node-to-many"] as Exercise;
+    const gatewayConfig = { old: "old", new: "new", operator: "operator", retryMs: electionMs / 2 };
+    this.#replica = createReplica("new", config, ctx, getImage("new"));
+    this.#gateway = new NodeComponent(new Gateway(gatewayConfig) as AnyNode, {
       name: "gateway",
       self,
       peers: [self],
-      image: imageOf("gateway"),
-      hear: (now, message, to) => {
-        if (to === "old" || to === "new") askCopies(now, to, homesOf(to, members), message);
-        else if (to === config.operator) now.send(app, message);
-        else this.#answer(now, message as Done);
+      image: getImage("gateway"),
+      onOutput: (gatewayCtx, message, to) => {
+        if (to === "old" || to === "new") sendToReplicas(gatewayCtx, to, placeStore(to, members), message);
+        else if (to === gatewayConfig.operator) gatewayCtx.send(app, message);
+        else this.#reply(gatewayCtx, message as Done);
       },
     });
-    this.parts = [this.#copy, this.#gateway];
+    this.components = [this.#replica, this.#gateway];
     // The chapter promises a gateway that no number comes twice, not even after a crash.
     this.#seq = ctx.disk.get<number>("unused") ?? 0;
-    ctx.disk.set("unused", this.#seq + requestsInLife);
+    ctx.disk.set("unused", this.#seq + seqsPerIncarnation);
     ctx.disk.sync();
   }
 
-  get standing(): Standing {
-    return this.#copy.standing;
+  get status(): NodeStatus {
+    return this.#replica.status;
   }
 
-  ask(ctx: MachineContext, message: unknown): void {
-    const asked = message as Ask | Instruction;
-    if (asked.type !== "Ask") return this.#gateway.receive(ctx, "operator", asked);
-    this.#clients.set(++this.#seq, asked.client);
-    this.#gateway.receive(ctx, app, requestFor(this.#seq, asked.input as KvInput));
+  onRequest(ctx: CompositeContext, message: unknown): void {
+    const request = message as StoreRequest | OperatorInstruction;
+    if (request.type !== "StoreRequest") return this.#gateway.receive(ctx, "operator", request);
+    this.#clients.set(++this.#seq, request.client);
+    this.#gateway.receive(ctx, app, toRequest(this.#seq, request.input as KvInput));
   }
 
-  #answer(ctx: MachineContext, { seq, value }: Done): void {
+  #reply(ctx: CompositeContext, { seq, value }: Done): void {
     const client = this.#clients.get(seq);
     this.#clients.delete(seq);
-    if (client !== undefined) ctx.send(app, { type: "Done", client, output: value } satisfies Reply);
+    if (client !== undefined) ctx.send(app, { type: "Done", client, output: value } satisfies StoreReply);
   }
 }
 
-function requestFor(seq: number, input: KvInput): Get | Put {
+function toRequest(seq: number, input: KvInput): Get | Put {
   if (input.type === "get") return { type: "Get", seq, key: input.key };
   return { type: "Put", seq, key: input.key, value: input.type === "put" ? String(input.value) : null };
 }
 
-export const move: Store = {
+export const migrationStore: StoreDefinition = {
   slug: "18-from-one-node-to-many",
-  speaks: "keys",
+  language: "keys",
   nodeCount: 4,
-  needs: { "18-from-one-node-to-many": ["18.3", "18.4", "18.5"], "12-raft": raftParts },
-  node(plan) {
-    const Machine = homesOf("old", plan.members).includes(plan.self) ? OldMachine : NewMachine;
-    return nodeOf((ctx, imageOf) => new Machine(plan, ctx, imageOf));
+  requires: { "18-from-one-node-to-many": ["18.3", "18.4", "18.5"], "12-raft": raftParts },
+  createNode(config) {
+    const ProgramClass = placeStore("old", config.members).includes(config.self)
+      ? OldStoreProgram
+      : GatewayProgram;
+    return createCompositeNode((ctx, getImage) => new ProgramClass(config, ctx, getImage));
   },
 };

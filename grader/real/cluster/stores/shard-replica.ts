@@ -1,56 +1,66 @@
 import { app, type Json, type NodeId } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
-import type { ForPart, MachineContext } from "../composite-node.ts";
-import { Log, type LogOptions } from "./raft-log.ts";
+import type { ComponentMessage, CompositeContext } from "../composite-node.ts";
+import { ReplicatedLog, type ReplicatedLogOptions } from "./raft-log.ts";
 
 /** Gateway → each copy of a group. */
-interface Asked {
-  readonly type: "Asked";
-  readonly question: unknown;
+interface ShardRequest {
+  readonly type: "ShardRequest";
+  readonly request: unknown;
 }
 
 /** An entry of a group's log: what a gateway asks, its machine, and which life of which machine has proposed it. */
-interface Entry<Question> {
-  readonly by: string;
+interface Entry<Request> {
+  readonly proposer: string;
   readonly from: NodeId;
-  readonly question: Question;
+  readonly request: Request;
 }
 
 /** Says what a question is answered with. All copies of a group are asked the same, in the same order. */
-export type Answering<Question> = (question: Question, index: number) => unknown;
+export type ApplyRequest<Request> = (request: Request, index: number) => unknown;
 
 /** One of a group of copies, which a gateway takes for a single node. Their log keeps the copies equal. */
-export class ShardReplica<Question> extends Log {
-  readonly #life: string;
+export class ShardReplica<Request> extends ReplicatedLog {
+  readonly #incarnation: string;
 
-  constructor(ctx: MachineContext, options: Omit<LogOptions, "hear">, answer: Answering<Question>) {
-    const life = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
-    const hear = (now: MachineContext, report: Report) => {
+  constructor(
+    ctx: CompositeContext,
+    options: Omit<ReplicatedLogOptions, "onReport">,
+    apply: ApplyRequest<Request>,
+  ) {
+    const incarnation = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
+    const onReport = (logCtx: CompositeContext, report: Report) => {
       if (report.type !== "Apply") return;
-      const { by, from, question } = report.command as unknown as Entry<Question>;
-      const message = answer(question, report.index);
-      const reply: ForPart = { type: "ForPart", part: "gateway", sender: options.name, message };
-      if (by === life) now.send(from, reply);
+      const { proposer, from, request } = report.command as unknown as Entry<Request>;
+      const message = apply(request, report.index);
+      const reply: ComponentMessage = {
+        type: "ComponentMessage",
+        component: "gateway",
+        sender: options.name,
+        message,
+      };
+      if (proposer === incarnation) logCtx.send(from, reply);
     };
-    super({ ...options, hear });
-    this.#life = life;
+    super({ ...options, onReport });
+    this.#incarnation = incarnation;
   }
 
-  override receive(ctx: MachineContext, from: NodeId, message: unknown): void {
-    const { type, question } = message as Asked;
-    if (type !== "Asked") return super.receive(ctx, from, message);
-    const entry: Entry<unknown> = { by: this.#life, from, question };
+  override receive(ctx: CompositeContext, from: NodeId, message: unknown): void {
+    const { type, request } = message as ShardRequest;
+    if (type !== "ShardRequest") return super.receive(ctx, from, message);
+    const entry: Entry<unknown> = { proposer: this.#incarnation, from, request };
     super.receive(ctx, app, { type: "Propose", command: entry as unknown as Json });
   }
 }
 
 /** A gateway asks all copies of a group, and only the leader's log takes an entry. */
-export function askCopies(
-  ctx: MachineContext,
+export function sendToReplicas(
+  ctx: CompositeContext,
   group: string,
-  homes: readonly NodeId[],
-  question: unknown,
+  replicas: readonly NodeId[],
+  request: unknown,
 ): void {
-  const message: Asked = { type: "Asked", question };
-  for (const home of homes) ctx.send(home, { type: "ForPart", part: group, message } satisfies ForPart);
+  const message: ShardRequest = { type: "ShardRequest", request };
+  for (const replica of replicas)
+    ctx.send(replica, { type: "ComponentMessage", component: group, message } satisfies ComponentMessage);
 }

@@ -10,11 +10,17 @@ import type {
   ReplyMessage,
   TimestampReply,
 } from "#protocol/14-distributed-sql";
-import { type MachineContext, nodeOf, Part, type Program, type Standing } from "../composite-node.ts";
+import {
+  type CompositeContext,
+  type CompositeProgram,
+  createCompositeNode,
+  NodeComponent,
+  type NodeStatus,
+} from "../composite-node.ts";
 import { raftParts } from "./raft-log.ts";
-import { type Answering, askCopies, ShardReplica } from "./shard-replica.ts";
-import type { Ask, Done, Store, StorePlan } from "./store.ts";
-import { Preview } from "./transaction-preview.ts";
+import { type ApplyRequest, ShardReplica, sendToReplicas } from "./shard-replica.ts";
+import type { StoreConfig, StoreDefinition, StoreRequest, StoreSuccess } from "./store.ts";
+import { TransactionPreview } from "./transaction-preview.ts";
 
 /** Where each shard begins, as in chapter 14. */
 const shards: GatewayConfig["shards"] = [
@@ -23,100 +29,102 @@ const shards: GatewayConfig["shards"] = [
   ["accounts/D", "s3"],
 ];
 const oracle = "time";
-const copyCount = 3;
-const pointsOnRing = 64;
+const replicationFactor = 3;
+const virtualNodes = 64;
 
-type Question = Command | GetTimestamp;
+type ShardCommand = Command | GetTimestamp;
 
 /**
  * For each shard and for the oracle, the machines that keep a copy. The ring of chapter 05 decides. If the learner has skipped that
  * chapter, the first shard lies on n1 to n3, the second on n2 to n4, and so on.
  */
-function homesIn({ works, members }: StorePlan): ReadonlyMap<string, readonly NodeId[]> {
-  const ring = (works["05-partitioning"] as Partitioning | undefined)?.createRing(pointsOnRing);
+function placeReplicas({ modules, members }: StoreConfig): ReadonlyMap<string, readonly NodeId[]> {
+  const ring = (modules["05-partitioning"] as Partitioning | undefined)?.createRing(virtualNodes);
   for (const id of members) ring?.add(id);
-  const inTurn = (i: number) => [...members.slice(i), ...members.slice(0, i)].slice(0, copyCount);
+  const roundRobin = (i: number) => [...members.slice(i), ...members.slice(0, i)].slice(0, replicationFactor);
   const names = [...shards.map(([, name]) => name), oracle];
-  return new Map(names.map((name, i) => [name, ring ? ring.preferred(name, copyCount) : inTurn(i)]));
+  return new Map(
+    names.map((name, i) => [name, ring ? ring.preferred(name, replicationFactor) : roundRobin(i)]),
+  );
 }
 
 /**
  * A whole database. Each machine has a gateway, which takes SQL, and copies of some of the shards. A timestamp is the index of an entry in
  * the oracle's log: it is given out once, and is larger than all before, whichever machine leads.
  */
-class Database implements Program {
-  readonly parts: readonly Part[];
-  readonly #copies: readonly ShardReplica<Question>[];
-  readonly #gateway: Part;
+class SqlProgram implements CompositeProgram {
+  readonly components: readonly NodeComponent[];
+  readonly #replicas: readonly ShardReplica<ShardCommand>[];
+  readonly #gateway: NodeComponent;
   readonly #exercise: Exercise;
   /** What only asks what a transaction would find, by the names of the requests. */
-  readonly #previews = new Map<string, Preview>();
+  readonly #previews = new Map<string, TransactionPreview>();
 
-  constructor(plan: StorePlan, ctx: MachineContext, imageOf: (part: string) => DiskImage) {
-    const { works, self, electionMs } = plan;
-    this.#exercise = works["14-distributed-sql"] as Exercise;
+  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+    const { modules, self, electionMs } = config;
+    this.#exercise = modules["14-distributed-sql"] as Exercise;
     const { Gateway, newShard } = this.#exercise;
-    const homes = homesIn(plan);
-    const here = [...homes].filter(([, members]) => members.includes(self));
-    this.#copies = here.map(([name, members]) => {
-      const answer = name === oracle ? timestamp : answeringBy(newShard());
-      return new ShardReplica(ctx, { name, plan, members, image: imageOf(name) }, answer);
+    const placement = placeReplicas(config);
+    const localGroups = [...placement].filter(([, members]) => members.includes(self));
+    this.#replicas = localGroups.map(([name, members]) => {
+      const apply = name === oracle ? issueTimestamp : applyTo(newShard());
+      return new ShardReplica(ctx, { name, config, members, image: getImage(name) }, apply);
     });
-    const config = { shards, oracle, retryMs: electionMs / 2, lockTtlMs: 3 * electionMs };
-    this.#gateway = new Part(new Gateway(config) as AnyNode, {
+    const gatewayConfig = { shards, oracle, retryMs: electionMs / 2, lockTtlMs: 3 * electionMs };
+    this.#gateway = new NodeComponent(new Gateway(gatewayConfig) as AnyNode, {
       name: "gateway",
       self,
       peers: [],
-      image: imageOf("gateway"),
-      hear: (now, message, to) => {
-        if (to === app) return now.send(app, this.#doneFor(message as Executed));
-        askCopies(now, to, homes.get(to) ?? [], message);
+      image: getImage("gateway"),
+      onOutput: (gatewayCtx, message, to) => {
+        if (to === app) return gatewayCtx.send(app, this.#toReply(message as Executed));
+        sendToReplicas(gatewayCtx, to, placement.get(to) ?? [], message);
       },
     });
-    this.parts = [...this.#copies, this.#gateway];
+    this.components = [...this.#replicas, this.#gateway];
   }
 
-  get standing(): Standing {
-    const led = this.#copies.filter(({ leads }) => leads).map(({ name }) => name);
-    const isReady = this.#copies.every(({ leader }) => leader !== null);
+  get status(): NodeStatus {
+    const led = this.#replicas.filter(({ isLeader }) => isLeader).map(({ name }) => name);
+    const isReady = this.#replicas.every(({ leader }) => leader !== null);
     const text = led.length > 0 ? `leads ${led.join(", ")}` : isReady ? "serves" : "knows no leader";
-    return { type: "Standing", text, rank: led.length, isReady };
+    return { type: "NodeStatus", text, rank: led.length, isReady };
   }
 
-  ask(ctx: MachineContext, message: unknown): void {
-    const { client, seq, input } = message as Ask;
+  onRequest(ctx: CompositeContext, message: unknown): void {
+    const { client, seq, input } = message as StoreRequest;
     const [requestId, sql] = [`${client}/${seq}`, String(input)];
-    const preview = Preview.isIn(sql) ? new Preview(sql) : undefined;
+    const preview = TransactionPreview.isIn(sql) ? new TransactionPreview(sql) : undefined;
     if (preview) this.#previews.set(requestId, preview);
     const execute: GatewayMessage = { type: "Execute", requestId, sql: preview?.sql ?? sql };
     this.#gateway.receive(ctx, app, execute);
   }
 
-  #doneFor({ requestId, results }: Executed): Done {
+  #toReply({ requestId, results }: Executed): StoreSuccess {
     const output = this.#previews.get(requestId)?.results(this.#exercise, results) ?? results;
     this.#previews.delete(requestId);
     return { type: "Done", client: requestId.slice(0, requestId.lastIndexOf("/")), output: output as Json };
   }
 }
 
-const timestamp: Answering<Question> = (question, index): TimestampReply => {
-  return { type: "TimestampReply", requestId: (question as GetTimestamp).requestId, ts: index };
+const issueTimestamp: ApplyRequest<ShardCommand> = (request, index): TimestampReply => {
+  return { type: "TimestampReply", requestId: (request as GetTimestamp).requestId, ts: index };
 };
 
-function answeringBy(shard: ReturnType<Exercise["newShard"]>): Answering<Question> {
-  return (question): ReplyMessage => {
-    const { startTs, key } = question as Command;
-    return { ...shard.apply(question as Command), startTs, key };
+function applyTo(shard: ReturnType<Exercise["newShard"]>): ApplyRequest<ShardCommand> {
+  return (request): ReplyMessage => {
+    const { startTs, key } = request as Command;
+    return { ...shard.apply(request as Command), startTs, key };
   };
 }
 
-export const database: Store = {
+export const sqlStore: StoreDefinition = {
   slug: "14-distributed-sql",
-  speaks: "SQL",
-  needs: {
+  language: "SQL",
+  requires: {
     "05-partitioning": ["05.2"],
     "12-raft": raftParts,
     "14-distributed-sql": ["14.1", "14.2", "14.3", "14.4", "14.5", "14.6"],
   },
-  node: (plan) => nodeOf((ctx, imageOf) => new Database(plan, ctx, imageOf)),
+  createNode: (config) => createCompositeNode((ctx, getImage) => new SqlProgram(config, ctx, getImage)),
 };

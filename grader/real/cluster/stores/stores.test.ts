@@ -3,70 +3,76 @@ import { run, type Scenario } from "#lib/nemesis";
 import { shardOf } from "#protocol/05-partitioning";
 import type { Exercise } from "#protocol/14-distributed-sql";
 import { loadInProcess, resolveWorkAttribute } from "../../../runner/load-in-process.ts";
-import { wholeMove } from "../operator.ts";
-import { move } from "./migration-store.ts";
-import { storeOf, stores } from "./registry.ts";
-import { bankScenario, keysScenario, moveScenario } from "./scenarios.ts";
-import type { Store, Works } from "./store.ts";
-import { Preview } from "./transaction-preview.ts";
+import { fullMigration } from "../operator.ts";
+import { migrationStore } from "./migration-store.ts";
+import { getStore, stores } from "./registry.ts";
+import { createBankScenario, createKvScenario, createMigrationScenario } from "./scenarios.ts";
+import type { ChapterModules, StoreDefinition } from "./store.ts";
+import { TransactionPreview } from "./transaction-preview.ts";
 
-const seedCount = inject("thorough") ? 400 : 25;
+const runs = inject("thorough") ? 400 : 25;
 
-async function worksOf({ needs }: Store): Promise<Works> {
-  const works = Object.keys(needs).map(
+async function loadModules({ requires }: StoreDefinition): Promise<ChapterModules> {
+  const modules = Object.keys(requires).map(
     async (slug) =>
       [slug, Object.assign({ shardOf }, await loadInProcess(resolveWorkAttribute(slug)))] as const,
   );
-  return Object.fromEntries(await Promise.all(works));
+  return Object.fromEntries(await Promise.all(modules));
 }
 
-function scenarioOf(store: Store): Scenario<Works> {
-  if (store === move) return moveScenario(wholeMove);
-  return store.speaks === "SQL" ? bankScenario(store) : keysScenario(store, () => true);
+function createScenario(store: StoreDefinition): Scenario<ChapterModules> {
+  if (store === migrationStore) return createMigrationScenario(fullMigration);
+  return store.language === "SQL" ? createBankScenario(store) : createKvScenario(store, () => true);
 }
 
-test.each(stores.filter((store) => store.speaks === "keys" && store !== move))(
+test.each(stores.filter((store) => store.language === "keys" && store !== migrationStore))(
   "the node that a process runs for $slug keeps what it has acknowledged, whatever goes wrong",
   async (store) => {
-    const works = await worksOf(store);
+    const modules = await loadModules(store);
     // What is only better to have must be possible to leave out. Without 04.7, reads may go back in time.
-    const scenarios = [() => true, (part: string) => part === "04.7"].map((has) => keysScenario(store, has));
+    const scenarios = [() => true, (part: string) => part === "04.7"].map((isImplemented) =>
+      createKvScenario(store, isImplemented),
+    );
     let completed = 0;
-    for (let seed = 1; seed <= seedCount; seed++) {
-      const result = run(scenarios[seed % 2]!, works, { seed });
+    for (let seed = 1; seed <= runs; seed++) {
+      const result = run(scenarios[seed % 2]!, modules, { seed });
       expect(result.failure, `seed ${seed}`).toBeUndefined();
       completed += result.completed;
     }
-    expect(completed).toBeGreaterThan(3 * seedCount);
+    expect(completed).toBeGreaterThan(3 * runs);
   },
 );
 
 test("the whole database loses no cent, whatever goes wrong", async () => {
-  const store = storeOf("14-distributed-sql");
-  const works = await worksOf(store);
-  const bankSeeds = inject("thorough") ? 200 : 4;
-  for (let seed = 1; seed <= bankSeeds; seed++) {
-    const { failure, completed } = run(bankScenario(store), works, { seed });
+  const store = getStore("14-distributed-sql");
+  const modules = await loadModules(store);
+  const bankRuns = inject("thorough") ? 200 : 4;
+  for (let seed = 1; seed <= bankRuns; seed++) {
+    const { failure, completed } = run(createBankScenario(store), modules, { seed });
     expect(failure, `seed ${seed}`).toBeUndefined();
     expect(completed).toBeGreaterThan(20);
   }
 });
 
 test("clients see one store while the gateways move, whatever goes wrong", async () => {
-  const works = await worksOf(move);
-  const andBack = ["enter bridge", "fill", "enter new", "enter bridge", "enter old"] as const;
+  const modules = await loadModules(migrationStore);
+  const withRollback = ["enter bridge", "fill", "enter new", "enter bridge", "enter old"] as const;
   for (let seed = 1; seed <= (inject("thorough") ? 40 : 4); seed++) {
-    const { failure, completed } = run(moveScenario(seed % 4 === 0 ? andBack : wholeMove), works, { seed });
+    const { failure, completed } = run(
+      createMigrationScenario(seed % 4 === 0 ? withRollback : fullMigration),
+      modules,
+      { seed },
+    );
     expect(failure, `seed ${seed}`).toBeUndefined();
     expect(completed).toBeGreaterThan(20);
   }
 });
 
-test.each(stores.filter(({ needs }) => Object.keys(needs).length > 1))(
+test.each(stores.filter(({ requires }) => Object.keys(requires).length > 1))(
   "the store of $slug is as right with given parts in place of the other chapters",
   async (store) => {
-    const works = { [store.slug]: await loadInProcess(resolveWorkAttribute(store.slug)) };
-    const results = [1, 2, 3].map((seed) => run(scenarioOf(store), works, { seed }));
+    const modules = { [store.slug]: await loadInProcess(resolveWorkAttribute(store.slug)) };
+    const results = [1, 2, 3].map((seed) => run(createScenario(store), modules, { seed }));
     expect(results.flatMap(({ failure }) => failure ?? [])).toEqual([]);
     expect(results.reduce((sum, { completed }) => sum + completed, 0)).toBeGreaterThan(3 * results.length);
   },
@@ -77,7 +83,9 @@ test("a transaction that ends with ROLLBACK is told what it would find and chang
   const insert = "INSERT INTO accounts (id, balance) VALUES ('A', 1), ('B', 2)";
   const raise = "UPDATE accounts SET balance = balance + 5 WHERE id = 'B'";
   const sum = "SELECT SUM(balance) FROM accounts";
-  const preview = new Preview(`${insert};${raise};CREATE TABLE t (id TEXT);SELECT * FROM t;${sum};ROLLBACK`);
+  const preview = new TransactionPreview(
+    `${insert};${raise};CREATE TABLE t (id TEXT);SELECT * FROM t;${sum};ROLLBACK`,
+  );
   expect(preview.sql).toBe("SELECT * FROM accounts;SELECT * FROM t");
   const found = [[{ id: "A", balance: 10 }], []];
   expect(preview.results(exercise, found)).toEqual([0, 1, 1, 1, [], 17]);
@@ -90,12 +98,12 @@ test.each([
   ["14-distributed-sql", "lock-removed-unasked"],
   ["18-from-one-node-to-many", "a-new-life-uses-old-ids"],
 ])("the store of %s is found wrong if it has a mistake: %s", async (slug, name) => {
-  const store = storeOf(slug);
-  const works = {
-    ...(await worksOf(store)),
+  const store = getStore(slug);
+  const modules = {
+    ...(await loadModules(store)),
     [slug]: await loadInProcess(resolveWorkAttribute(slug, `grader/suites/${slug}/wrong/${name}`)),
   };
-  const scenario = scenarioOf(store);
+  const scenario = createScenario(store);
   let seed = 1;
-  while (!run(scenario, works, { seed }).failure) expect(++seed).toBeLessThan(20);
+  while (!run(scenario, modules, { seed }).failure) expect(++seed).toBeLessThan(20);
 });

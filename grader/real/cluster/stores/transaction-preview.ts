@@ -6,7 +6,7 @@ import type { Exercise } from "#protocol/14-distributed-sql";
  * What a transaction would find and change now. A gateway carries out only whole transactions, so it reads the tables, and the chapter's
  * functions do the rest here.
  */
-export class Preview {
+export class TransactionPreview {
   readonly #statements: readonly Statement[];
   readonly #tables: readonly string[];
 

@@ -7,7 +7,7 @@ import { ViewstampedLog } from "./viewstamped-log.ts";
 const faultsMs = 1_500;
 
 /** Each member proposes all the time, and has little patience, so that views change while commands are under way. */
-function busyLog(count: number) {
+function createScenario(count: number) {
   return scenario<null>({
     name: "12/given",
     faults: faultKinds,
@@ -54,7 +54,7 @@ test.each([
   [2, 5],
   [3, 40],
   [5, 10],
-])("a given log of %i agrees on each command and goes on, whatever goes wrong", (count, seedCount) => {
-  for (let seed = 1; seed <= seedCount; seed++)
-    expect(run(busyLog(count), null, { seed }).failure, `seed ${seed}`).toBeUndefined();
+])("a given log of %i agrees on each command and goes on, whatever goes wrong", (count, runs) => {
+  for (let seed = 1; seed <= runs; seed++)
+    expect(run(createScenario(count), null, { seed }).failure, `seed ${seed}`).toBeUndefined();
 });

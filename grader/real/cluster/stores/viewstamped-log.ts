@@ -13,7 +13,7 @@ import type { Propose, Report } from "#protocol/12-raft";
 /** The end of a log as the primary of `logView` once had it: all but the first `skip` commands. */
 interface Tail {
   readonly logView: number;
-  readonly skip: number;
+  readonly offset: number;
   readonly commands: readonly Json[];
 }
 
@@ -21,75 +21,76 @@ interface Tail {
 type Change = Tail & { readonly commitCount: number };
 
 export type ViewMessage = { readonly view: number } & (
-  | { readonly type: "Gather"; readonly skip: number } // Primary → backup: show me your log.
-  | { readonly type: "Offer"; readonly tail: Tail } // Backup → primary: here it is.
-  | { readonly type: "Share"; readonly change: Change } // Primary → backup: this is our log.
-  | { readonly type: "Holds"; readonly count: number } // Backup → primary: so much is on my disk.
-  | { readonly type: "Lacks"; readonly skip: number } // Backup → primary: I have missed a Share.
+  | { readonly type: "GetLog"; readonly offset: number } // Primary → backup: show me your log.
+  | { readonly type: "LogTail"; readonly tail: Tail } // Backup → primary: here it is.
+  | { readonly type: "Prepare"; readonly change: Change } // Primary → backup: this is our log.
+  | { readonly type: "PrepareOk"; readonly count: number } // Backup → primary: so much is on my disk.
+  | { readonly type: "GetState"; readonly offset: number } // Backup → primary: I have missed a Share.
 );
 
 type Message = ViewMessage | Propose | Report;
-type Timer = "my turn" | "repeat" | "may ask";
+type Timer = "view change" | "heartbeat" | "state request";
 type LogContext = Context<Message, Timer>;
 
 export class ViewstampedLog implements Node<Message, Timer> {
   readonly #members: readonly NodeId[];
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   readonly #commands: Json[] = [];
-  #role: "backup" | "gathering" | "primary" = "backup";
+  #role: "backup" | "view change" | "primary" = "backup";
   /** The latest view that this member has joined, and the view that its log comes from. */
   #view = 0;
   #logView = 0;
   #commitCount = 0;
   /** In this member's own view: the members that have answered, and how much of its log each holds. */
-  readonly #held = new Map<NodeId, number>();
-  #mayAsk = true;
+  readonly #matchCounts = new Map<NodeId, number>();
+  #mayRequestState = true;
 
-  constructor(members: readonly NodeId[], patienceMs: number) {
+  constructor(members: readonly NodeId[], timeoutMs: number) {
     this.#members = members;
-    this.#patienceMs = patienceMs;
+    this.#timeoutMs = timeoutMs;
   }
 
   onStart(ctx: LogContext): void {
-    for (let at = 0; at < ctx.disk.log.end; at++) this.#play(ctx, ctx.disk.log.get<Change>(at)!);
+    for (let index = 0; index < ctx.disk.log.end; index++)
+      this.#applyChange(ctx, ctx.disk.log.get<Change>(index)!);
     this.#view = ctx.disk.get<number>("view") ?? 0;
-    this.#awaitTurn(ctx);
+    this.#resetViewChangeTimer(ctx);
   }
 
   onTimer(ctx: LogContext, timer: Timer): void {
-    if (timer === "may ask") this.#mayAsk = true;
-    else if (timer === "repeat") this.#repeat(ctx);
-    else this.#takeTurn(ctx);
+    if (timer === "state request") this.#mayRequestState = true;
+    else if (timer === "heartbeat") this.#heartbeat(ctx);
+    else this.#startViewChange(ctx);
   }
 
   onMessage(ctx: LogContext, sender: NodeId, message: Message): void {
-    if (message.type === "Propose") return this.#add(ctx, message);
+    if (message.type === "Propose") return this.#onPropose(ctx, message);
     if (!("view" in message) || message.view < this.#view) return;
     if (message.view > this.#view) this.#join(ctx, message.view);
     switch (message.type) {
-      case "Gather":
-        this.#awaitTurn(ctx);
-        return ctx.send(sender, { type: "Offer", view: this.#view, tail: this.#tail(message.skip) });
-      case "Offer":
-        return this.#gather(ctx, sender, message.tail);
-      case "Share":
-        this.#awaitTurn(ctx);
-        return this.#follow(ctx, sender, message.change);
-      case "Holds":
-        return this.#count(ctx, sender, message.count);
-      case "Lacks":
-        if (this.#role === "primary") ctx.send(sender, this.#share(message.skip));
+      case "GetLog":
+        this.#resetViewChangeTimer(ctx);
+        return ctx.send(sender, { type: "LogTail", view: this.#view, tail: this.#tail(message.offset) });
+      case "LogTail":
+        return this.#onLogTail(ctx, sender, message.tail);
+      case "Prepare":
+        this.#resetViewChangeTimer(ctx);
+        return this.#onPrepare(ctx, sender, message.change);
+      case "PrepareOk":
+        return this.#onPrepareOk(ctx, sender, message.count);
+      case "GetState":
+        if (this.#role === "primary") ctx.send(sender, this.#createPrepare(message.offset));
     }
   }
 
   /** The next member in the circle waits least. If it is down, too, the member after it goes on. */
-  #awaitTurn(ctx: LogContext): void {
-    const share = this.#turnsBefore(ctx.self) / this.#members.length;
-    ctx.setTimer("my turn", Math.round(this.#patienceMs * (1 + share)));
+  #resetViewChangeTimer(ctx: LogContext): void {
+    const fraction = this.#viewsBefore(ctx.self) / this.#members.length;
+    ctx.setTimer("view change", Math.round(this.#timeoutMs * (1 + fraction)));
   }
 
   /** How many views of other members come before this member's next one. View 1 is the first member's. */
-  #turnsBefore(member: NodeId): number {
+  #viewsBefore(member: NodeId): number {
     const { length } = this.#members;
     return (this.#members.indexOf(member) + length - (this.#view % length)) % length;
   }
@@ -100,68 +101,70 @@ export class ViewstampedLog implements Node<Message, Timer> {
     ctx.disk.sync();
   }
 
-  #takeTurn(ctx: LogContext): void {
-    this.#join(ctx, this.#view + this.#turnsBefore(ctx.self) + 1);
-    this.#role = "gathering";
-    this.#held.clear();
-    this.#repeat(ctx);
-    this.#gather(ctx, ctx.self, this.#tail(this.#commitCount));
+  #startViewChange(ctx: LogContext): void {
+    this.#join(ctx, this.#view + this.#viewsBefore(ctx.self) + 1);
+    this.#role = "view change";
+    this.#matchCounts.clear();
+    this.#heartbeat(ctx);
+    this.#onLogTail(ctx, ctx.self, this.#tail(this.#commitCount));
   }
 
-  #repeat(ctx: LogContext): void {
+  #heartbeat(ctx: LogContext): void {
     if (this.#role === "backup") return;
-    const gather = { type: "Gather", view: this.#view, skip: this.#commitCount } as const;
-    this.#tellBackups(ctx, this.#role === "gathering" ? gather : this.#share(this.#commands.length));
-    ctx.setTimer("repeat", this.#patienceMs / 5);
+    const getLog = { type: "GetLog", view: this.#view, offset: this.#commitCount } as const;
+    this.#broadcast(ctx, this.#role === "view change" ? getLog : this.#createPrepare(this.#commands.length));
+    ctx.setTimer("heartbeat", this.#timeoutMs / 5);
   }
 
-  #gather(ctx: LogContext, member: NodeId, tail: Tail): void {
-    if (this.#role !== "gathering") return;
+  #onLogTail(ctx: LogContext, member: NodeId, tail: Tail): void {
+    if (this.#role !== "view change") return;
     this.#merge(ctx, tail);
-    this.#held.set(member, 0);
-    if (!this.#mostHold(0)) return;
+    this.#matchCounts.set(member, 0);
+    if (!this.#majorityHas(0)) return;
     this.#role = "primary";
     ctx.send(app, { type: "BecameLeader", term: this.#view });
-    this.#publish(ctx, this.#commitCount, this.#commands.slice(this.#commitCount));
+    this.#replicate(ctx, this.#commitCount, this.#commands.slice(this.#commitCount));
   }
 
-  #add(ctx: LogContext, request: Propose): void {
-    if (this.#role === "primary") this.#publish(ctx, this.#commands.length, [request.command]);
+  #onPropose(ctx: LogContext, request: Propose): void {
+    if (this.#role === "primary") this.#replicate(ctx, this.#commands.length, [request.command]);
     else ctx.send(app, { type: "Refused", why: "not leader", request });
   }
 
-  #publish(ctx: LogContext, skip: number, commands: readonly Json[]): void {
-    this.#merge(ctx, { logView: this.#view, skip, commands });
-    this.#tellBackups(ctx, this.#share(skip));
-    this.#count(ctx, ctx.self, this.#commands.length);
+  #replicate(ctx: LogContext, offset: number, commands: readonly Json[]): void {
+    this.#merge(ctx, { logView: this.#view, offset, commands });
+    this.#broadcast(ctx, this.#createPrepare(offset));
+    this.#onPrepareOk(ctx, ctx.self, this.#commands.length);
   }
 
-  #count(ctx: LogContext, member: NodeId, count: number): void {
+  #onPrepareOk(ctx: LogContext, member: NodeId, count: number): void {
     if (this.#role !== "primary") return;
-    this.#held.set(member, Math.max(count, this.#held.get(member) ?? 0));
-    for (let next = this.#commitCount + 1; this.#mostHold(next); next++) this.#commit(ctx, next);
+    this.#matchCounts.set(member, Math.max(count, this.#matchCounts.get(member) ?? 0));
+    for (let next = this.#commitCount + 1; this.#majorityHas(next); next++) this.#commit(ctx, next);
   }
 
-  #mostHold(count: number): boolean {
-    return [...this.#held.values()].filter((held) => held >= count).length > this.#members.length / 2;
+  #majorityHas(count: number): boolean {
+    return (
+      [...this.#matchCounts.values()].filter((matched) => matched >= count).length > this.#members.length / 2
+    );
   }
 
-  #follow(ctx: LogContext, primary: NodeId, change: Change): void {
-    const skip = this.#sharedWith(change.logView);
-    if (change.skip <= skip) {
+  #onPrepare(ctx: LogContext, primary: NodeId, change: Change): void {
+    const offset = this.#commonPrefix(change.logView);
+    if (change.offset <= offset) {
       this.#merge(ctx, change);
-      ctx.send(primary, { type: "Holds", view: this.#view, count: this.#commands.length });
+      ctx.send(primary, { type: "PrepareOk", view: this.#view, count: this.#commands.length });
       this.#commit(ctx, change.commitCount);
-    } else if (this.#mayAsk) {
+    } else if (this.#mayRequestState) {
       // The answer may be long, so a backup doesn't ask again for each Share that comes before it.
-      this.#mayAsk = false;
-      ctx.setTimer("may ask", this.#patienceMs / 2);
-      ctx.send(primary, { type: "Lacks", view: this.#view, skip });
+      this.#mayRequestState = false;
+      ctx.setTimer("state request", this.#timeoutMs / 2);
+      ctx.send(primary, { type: "GetState", view: this.#view, offset });
     }
   }
 
   /** How much of this log is sure to be in the log of a view: a later view may have dropped the rest. */
-  #sharedWith(logView: number): number {
+  #commonPrefix(logView: number): number {
     return logView === this.#logView ? this.#commands.length : this.#commitCount;
   }
 
@@ -169,18 +172,18 @@ export class ViewstampedLog implements Node<Message, Timer> {
   #merge(ctx: LogContext, tail: Tail): void {
     const { logView } = tail;
     if (logView < this.#logView) return;
-    const skip = this.#sharedWith(logView);
-    const commands = tail.commands.slice(skip - tail.skip);
+    const offset = this.#commonPrefix(logView);
+    const commands = tail.commands.slice(offset - tail.offset);
     if (logView === this.#logView && commands.length === 0) return;
-    const change: Change = { logView, skip, commands, commitCount: this.#commitCount };
+    const change: Change = { logView, offset, commands, commitCount: this.#commitCount };
     ctx.disk.log.append(change);
     ctx.disk.sync();
-    this.#play(ctx, change);
+    this.#applyChange(ctx, change);
   }
 
-  #play(ctx: LogContext, { logView, skip, commands, commitCount }: Change): void {
+  #applyChange(ctx: LogContext, { logView, offset, commands, commitCount }: Change): void {
     this.#logView = logView;
-    this.#commands.length = skip;
+    this.#commands.length = offset;
     for (const command of commands) this.#commands.push(command);
     this.#commit(ctx, commitCount);
   }
@@ -190,16 +193,16 @@ export class ViewstampedLog implements Node<Message, Timer> {
       ctx.send(app, { type: "Apply", index: ++this.#commitCount, command });
   }
 
-  #tail(skip: number): Tail {
-    return { logView: this.#logView, skip, commands: this.#commands.slice(skip) };
+  #tail(offset: number): Tail {
+    return { logView: this.#logView, offset, commands: this.#commands.slice(offset) };
   }
 
-  #share(skip: number): ViewMessage {
-    const change = { ...this.#tail(skip), commitCount: this.#commitCount };
-    return { type: "Share", view: this.#view, change };
+  #createPrepare(offset: number): ViewMessage {
+    const change = { ...this.#tail(offset), commitCount: this.#commitCount };
+    return { type: "Prepare", view: this.#view, change };
   }
 
-  #tellBackups(ctx: LogContext, message: ViewMessage): void {
+  #broadcast(ctx: LogContext, message: ViewMessage): void {
     for (const member of this.#members) if (member !== ctx.self) ctx.send(member, message);
   }
 }

@@ -2,7 +2,7 @@ import type { KvInput } from "#lib/check";
 import type { Random } from "#lib/random";
 
 /** The orders of a shop. An order is written once and hardly ever read, so only a copy of all rows is sure to bring it to a new store. */
-export class Shop {
+export class OrderGenerator {
   #orderCount = 0;
 
   /** Now and then, a client asks this instead of what it usually asks. `ref` is a value that no other operation writes. */

@@ -6,37 +6,37 @@ import { UsageError } from "../../../course/chapters.ts";
 import { loopback } from "../peer-links.ts";
 import {
   accounts,
-  answeredSteps,
-  missingMoney,
+  type BankTransaction,
+  bankSetupSql,
+  checkTotalBalance,
   nextTransaction,
-  openBank,
-  type Steps,
   toSql,
+  withReadValues,
 } from "./bank.ts";
-import type { Connection, Outcome, Workload } from "./generator.ts";
+import type { ClientWorkload, RequestOutcome, StoreConnection } from "./generator.ts";
 
 /** Longer than the database itself is patient. */
-const patienceMs = 25_000;
-const againMs = 200;
+const timeoutMs = 25_000;
+const retryDelayMs = 200;
 
 /** A client with PostgreSQL's own driver, which turns to another node when its node is gone. */
-class PostgresLine implements Connection {
+class PostgresConnection implements StoreConnection {
   readonly #ports: readonly number[];
-  readonly #onMissing: (why: string) => void;
+  readonly #onViolation: (reason: string) => void;
   #client: pg.Client | undefined;
 
-  constructor(ports: readonly number[], onMissing: (why: string) => void) {
+  constructor(ports: readonly number[], onViolation: (reason: string) => void) {
     this.#ports = ports;
-    this.#onMissing = onMissing;
+    this.#onViolation = onViolation;
   }
 
-  async ask(input: unknown): Promise<Outcome> {
-    const steps = input as Steps;
+  async request(input: unknown): Promise<RequestOutcome> {
+    const steps = input as BankTransaction;
     const rows = await this.query(toSql(steps));
     if (typeof rows === "string") return rows;
-    const missing = missingMoney(steps, rows);
-    if (missing !== undefined) this.#onMissing(missing);
-    return { answer: answeredSteps(steps, rows) };
+    const violation = checkTotalBalance(steps, rows);
+    if (violation !== undefined) this.#onViolation(violation);
+    return { answer: withReadValues(steps, rows) };
   }
 
   /** The rows of all statements. */
@@ -68,7 +68,7 @@ class PostgresLine implements Connection {
       port,
       user: "workbook",
       connectionTimeoutMillis: 2_500,
-      query_timeout: patienceMs,
+      query_timeout: timeoutMs,
     });
     client.on("error", () => {});
     try {
@@ -85,28 +85,29 @@ class PostgresLine implements Connection {
  * Transfers between accounts, and clients that count the money. `onMissing` hears if some is missing. Throws a Usage if the database can't
  * open the accounts within `openingMs`.
  */
-export async function bankWorkload(
+export async function createBankWorkload(
   ports: readonly number[],
-  onMissing: (why: string) => void,
-  openingMs = 20_000,
-): Promise<Workload> {
-  const line = new PostgresLine(ports, onMissing);
-  const endMs = performance.now() + openingMs;
+  onViolation: (reason: string) => void,
+  setupTimeoutMs = 20_000,
+): Promise<ClientWorkload> {
+  const connection = new PostgresConnection(ports, onViolation);
+  const endMs = performance.now() + setupTimeoutMs;
   // A table or an account that is there already stays as it is.
-  for (const sql of openBank) {
-    while (typeof (await line.query(sql)) === "string") {
+  for (const sql of bankSetupSql) {
+    while (typeof (await connection.query(sql)) === "string") {
       if (performance.now() >= endMs) {
         throw new UsageError("The database doesn't answer, so no client can begin: start more nodes first.");
       }
-      await pause(againMs);
+      await pause(retryDelayMs);
     }
   }
-  line.close();
+  connection.close();
   const random = new Stream(Date.now(), "bank");
   return {
-    newLine: () => new PostgresLine(ports, onMissing),
+    connect: () => new PostgresConnection(ports, onViolation),
     next: (ref) => nextTransaction(ref, random),
     keys: accounts,
-    writtenBy: (input) => (input as Steps).filter(({ type }) => type === "write").map(({ key }) => key),
+    getWrittenKeys: (input) =>
+      (input as BankTransaction).filter(({ type }) => type === "write").map(({ key }) => key),
   };
 }

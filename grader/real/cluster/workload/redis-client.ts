@@ -1,46 +1,46 @@
 import { connect, type Socket } from "node:net";
 import type { KvInput } from "#lib/check";
 import { loopback } from "../peer-links.ts";
-import type { Connection, Outcome, Workload } from "./generator.ts";
+import type { ClientWorkload, RequestOutcome, StoreConnection } from "./generator.ts";
 
-const patienceMs = 2_500;
+const timeoutMs = 2_500;
 
 type Reply = { readonly answer: string | null } | { readonly error: string } | undefined;
 
 /** A client that speaks the Redis protocol, and looks for the node that serves it. It knows the doors of all nodes. */
-export class RedisConnection implements Connection {
+export class RedisConnection implements StoreConnection {
   readonly #ports: readonly number[];
   #port: number;
   /** By their ports. With shards, a client changes doors all the time, so it keeps its connections. */
   readonly #sockets = new Map<number, Socket>();
-  #text = "";
+  #buffer = "";
   #settle: (reply: Reply) => void = () => {};
 
   constructor(ports: readonly number[]) {
     this.#ports = ports;
-    this.#port = this.#any();
+    this.#port = this.#randomPort();
   }
 
-  async ask(asked: unknown): Promise<Outcome> {
-    const input = asked as KvInput;
+  async request(operation: unknown): Promise<RequestOutcome> {
+    const input = operation as KvInput;
     for (let hops = 0; hops < this.#ports.length; hops++) {
       const isOpen = await this.#open();
-      if (!isOpen) return this.#turn("refused");
-      const reply = await this.#send(wordsFor(input));
-      if (!reply) return this.#turn("unknown");
+      if (!isOpen) return this.#switchNode("refused");
+      const reply = await this.#send(toCommand(input));
+      if (!reply) return this.#switchNode("unknown");
       if ("answer" in reply) return input.type === "get" ? { answer: reply.answer } : {};
       const [, port] = /^MOVED .*:(\d+)$/.exec(reply.error) ?? [];
       if (port === undefined)
-        return this.#turn(reply.error.startsWith("CLUSTERDOWN") ? "refused" : "unknown");
+        return this.#switchNode(reply.error.startsWith("CLUSTERDOWN") ? "refused" : "unknown");
       this.#port = Number(port);
     }
-    return this.#turn("refused");
+    return this.#switchNode("refused");
   }
 
   close(): void {
     for (const socket of this.#sockets.values()) socket.destroy();
     this.#sockets.clear();
-    this.#text = "";
+    this.#buffer = "";
   }
 
   get #socket(): Socket | undefined {
@@ -48,13 +48,13 @@ export class RedisConnection implements Connection {
   }
 
   /** Tries another node next time. */
-  #turn(outcome: "refused" | "unknown"): Outcome {
+  #switchNode(outcome: "refused" | "unknown"): RequestOutcome {
     this.close();
-    this.#port = this.#any();
+    this.#port = this.#randomPort();
     return outcome;
   }
 
-  #any(): number {
+  #randomPort(): number {
     return this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
   }
 
@@ -62,10 +62,10 @@ export class RedisConnection implements Connection {
   async #open(): Promise<boolean> {
     if (this.#socket?.readyState === "open") return true;
     const socket = connect({ port: this.#port, host: loopback, noDelay: true });
-    const isOpen = await new Promise<boolean>((done) => {
-      socket.once("connect", () => done(true));
-      socket.once("error", () => done(false));
-      socket.setTimeout(patienceMs, () => done(false));
+    const isOpen = await new Promise<boolean>((resolve) => {
+      socket.once("connect", () => resolve(true));
+      socket.once("error", () => resolve(false));
+      socket.setTimeout(timeoutMs, () => resolve(false));
     });
     socket.setTimeout(0);
     socket.on("error", () => {});
@@ -73,33 +73,34 @@ export class RedisConnection implements Connection {
     if (!isOpen) return false;
     this.#sockets.set(this.#port, socket);
     socket.on("close", () => this.#socket === socket && this.#settle(undefined));
-    socket.on("data", (bytes) => this.#hear(bytes.toString("latin1")));
+    socket.on("data", (bytes) => this.#onData(bytes.toString("latin1")));
     return true;
   }
 
-  async #send(words: readonly string[]): Promise<Reply> {
-    const command = words.map((word) => `$${Buffer.byteLength(word)}\r\n${word}\r\n`).join("");
-    return await new Promise((done) => {
-      const timer = setTimeout(() => done(undefined), patienceMs);
+  async #send(args: readonly string[]): Promise<Reply> {
+    const command = args.map((arg) => `$${Buffer.byteLength(arg)}\r\n${arg}\r\n`).join("");
+    return await new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(undefined), timeoutMs);
       this.#settle = (reply) => {
         clearTimeout(timer);
-        done(reply);
+        resolve(reply);
       };
       if (this.#socket?.readyState !== "open") return this.#settle(undefined);
-      this.#socket.write(`*${words.length}\r\n${command}`);
+      this.#socket.write(`*${args.length}\r\n${command}`);
     });
   }
 
-  #hear(text: string): void {
-    this.#text += text;
-    const [all, sign, line, value] = /^(?:([+:-])(.*)\r\n|\$-1\r\n|\$\d+\r\n(.*)\r\n)/.exec(this.#text) ?? [];
+  #onData(text: string): void {
+    this.#buffer += text;
+    const [all, sign, line, value] =
+      /^(?:([+:-])(.*)\r\n|\$-1\r\n|\$\d+\r\n(.*)\r\n)/.exec(this.#buffer) ?? [];
     if (all === undefined) return;
-    this.#text = this.#text.slice(all.length);
+    this.#buffer = this.#buffer.slice(all.length);
     this.#settle(sign === "-" ? { error: line ?? "" } : { answer: value ?? null });
   }
 }
 
-function wordsFor(input: KvInput): readonly string[] {
+function toCommand(input: KvInput): readonly string[] {
   if (input.type === "put") return ["SET", input.key, String(input.value)];
   return [input.type === "get" ? "GET" : "DEL", input.key];
 }
@@ -108,14 +109,14 @@ function wordsFor(input: KvInput): readonly string[] {
 const keys = ["load:1", "load:2", "load:3", "load:4"];
 
 /** Reads and writes of a few keys, so that clients meet each other. */
-export function keysWorkload(newLine: () => Connection): Workload {
+export function createKvWorkload(openConnection: () => StoreConnection): ClientWorkload {
   return {
-    newLine,
+    connect: openConnection,
     next(ref): KvInput {
       const key = keys[Math.floor(Math.random() * keys.length)]!;
       return Math.random() < 0.5 ? { type: "get", key } : { type: "put", key, value: ref };
     },
     keys,
-    writtenBy: (input) => ((input as KvInput).type === "get" ? [] : [(input as KvInput).key]),
+    getWrittenKeys: (input) => ((input as KvInput).type === "get" ? [] : [(input as KvInput).key]),
   };
 }

@@ -4,7 +4,7 @@ import type { Change, Entry } from "#protocol/15-htap";
 
 const slot = "columns";
 
-interface Line {
+interface SlotRow {
   readonly lsn: string;
   readonly data: string;
 }
@@ -24,8 +24,8 @@ export class ChangeStream {
   }
 
   /** Begins with an empty log; after a crash of the server, with the one before it. */
-  static async open(client: pg.Client, before?: ChangeStream): Promise<ChangeStream> {
-    if (before) return new ChangeStream(client, before.#positions);
+  static async open(client: pg.Client, previous?: ChangeStream): Promise<ChangeStream> {
+    if (previous) return new ChangeStream(client, previous.#positions);
     await client.query("select pg_drop_replication_slot(slot_name) from pg_replication_slots");
     await client.query("select pg_create_logical_replication_slot($1, 'test_decoding')", [slot]);
     return new ChangeStream(client, new Map());
@@ -33,7 +33,7 @@ export class ChangeStream {
 
   /** All transactions that the slot still has. */
   async entries(): Promise<Entry[]> {
-    const { rows } = await this.#client.query<Line>(
+    const { rows } = await this.#client.query<SlotRow>(
       "select lsn::text, data from pg_logical_slot_peek_changes($1, null, null, 'include-xids', '0', 'skip-empty-xacts', '1')",
       [slot],
     );
@@ -41,8 +41,8 @@ export class ChangeStream {
     let changes: Change[] = [];
     for (const { lsn, data } of rows) {
       if (data === "BEGIN") changes = [];
-      else if (data === "COMMIT") entries.push({ position: this.#positionOf(lsn), changes });
-      else changes.push(changeOf(data));
+      else if (data === "COMMIT") entries.push({ position: this.#assignPosition(lsn), changes });
+      else changes.push(parseChange(data));
     }
     return entries;
   }
@@ -63,7 +63,7 @@ export class ChangeStream {
     );
   }
 
-  #positionOf(lsn: string): number {
+  #assignPosition(lsn: string): number {
     const position = this.#positions.get(lsn) ?? this.#positions.size + 1;
     this.#positions.set(lsn, position);
     return position;
@@ -71,11 +71,11 @@ export class ChangeStream {
 }
 
 /** `table public.accounts: UPDATE: id[text]:'ann' city[text]:'Z''rich' balance[integer]:5` */
-export function changeOf(line: string): Change {
-  const [, deed, cells = ""] = /^table \S+: (\w+): (.*)$/s.exec(line) ?? [];
+export function parseChange(line: string): Change {
+  const [, operation, cells = ""] = /^table \S+: (\w+): (.*)$/s.exec(line) ?? [];
   const row: { [column: string]: Cell } = {};
   for (const [, column = "", text, other] of cells.matchAll(/(\w+)\[\w+\]:(?:'((?:[^']|'')*)'|(\S+))/g)) {
     row[column] = text !== undefined ? text.replaceAll("''", "'") : other === "null" ? null : Number(other);
   }
-  return { id: String(row.id), row: deed === "DELETE" ? null : (row satisfies Row) };
+  return { id: String(row.id), row: operation === "DELETE" ? null : (row satisfies Row) };
 }

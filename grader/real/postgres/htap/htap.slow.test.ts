@@ -10,42 +10,42 @@ import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
-import { sceneLines } from "../../suite/report.ts";
-import type { SceneResult } from "../../suite/result.ts";
-import { whyNoServer } from "../binaries.ts";
-import { chooseRowStore, type Servers } from "../servers.ts";
-import { bindWork } from "../two-phase-commit/load-coordinator.ts";
-import { changeOf } from "./change-stream.ts";
-import { columnScenes, playColumns } from "./scenarios.ts";
+import { loadForLab } from "../../lab/load-submission.ts";
+import { formatScenario } from "../../lab/report.ts";
+import type { ScenarioResult } from "../../lab/result.ts";
+import { explainMissingPostgres } from "../binaries.ts";
+import { createRowStoreServer, type LabServers } from "../servers.ts";
+import { parseChange } from "./change-stream.ts";
+import { htapScenarios, runHtapLab } from "./scenarios.ts";
 
 const chapter = "15-htap";
-const missing = whyNoServer();
+const missing = explainMissingPostgres();
 if (missing !== undefined) console.log(`Chapter 15 on a real database was skipped: ${missing}`);
 
 test("a line of the change stream becomes a change", () => {
   const line = "table public.accounts: UPDATE: id[text]:'Z''rich' city[text]:null balance[integer]:-5";
-  expect(changeOf(line)).toEqual({ id: "Z'rich", row: { id: "Z'rich", city: null, balance: -5 } });
-  expect(changeOf("table public.accounts: DELETE: id[text]:''")).toEqual({ id: "", row: null });
+  expect(parseChange(line)).toEqual({ id: "Z'rich", row: { id: "Z'rich", city: null, balance: -5 } });
+  expect(parseChange("table public.accounts: DELETE: id[text]:''")).toEqual({ id: "", row: null });
 });
 
 describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
-  let servers: Servers;
+  let servers: LabServers;
   beforeAll(async () => {
-    servers = chooseRowStore(undefined);
+    servers = createRowStoreServer(undefined);
     await servers.open();
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Overlay, scenes = columnScenes): Promise<SceneResult[]> {
-    await bindWork(compile(chapter, layers));
-    const work = (await instantiateSubmission(chapter)) as unknown as Exercise;
-    const results: SceneResult[] = [];
-    for await (const result of playColumns(servers, work, undefined, scenes)) results.push(result);
+  async function runLab(overlay: Overlay, scenarios = htapScenarios): Promise<ScenarioResult[]> {
+    await loadForLab(compile(chapter, overlay));
+    const submission = (await instantiateSubmission(chapter)) as unknown as Exercise;
+    const results: ScenarioResult[] = [];
+    for await (const result of runHtapLab(servers, submission, undefined, scenarios)) results.push(result);
     return results;
   }
 
   test("PostgreSQL and the columns that follow it give the same answers, as the chapter shows", async () => {
-    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
+    const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = parseMarkdown(
@@ -53,18 +53,18 @@ describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
     );
     const plain = (line: string) => stripVTControlCharacters(line).trim();
     const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => sceneLines(result, false)).map(plain));
+    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
   });
 
   test.each([
     ["never-asks", 0, "PostgreSQL is at position"],
     ["confirms-without-a-sync", 1, "r1 hasn't answered"],
     ["takes-entries-again", 2, "PostgreSQL is at position"],
-  ])("%s fails in scene %i", async (name, number, sentence) => {
-    const [result] = await played(
+  ])("%s fails in scene %i", async (name, number, message) => {
+    const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      columnScenes.slice(number, number + 1),
+      htapScenarios.slice(number, number + 1),
     );
-    expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });
+    expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });
 });

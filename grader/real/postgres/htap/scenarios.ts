@@ -1,15 +1,15 @@
 import type { Query } from "#lib/query";
 import type { Exercise } from "#protocol/15-htap";
-import type { Doing } from "../../node-runtime.ts";
-import { Broken, type SceneResult } from "../../suite/result.ts";
-import type { Servers } from "../servers.ts";
-import { CoordinatorHost } from "../two-phase-commit/coordinator-host.ts";
+import { ScenarioFailure, type ScenarioResult } from "../../lab/result.ts";
+import type { ActivityListener } from "../../node-runtime.ts";
+import type { LabServers } from "../servers.ts";
+import { HtapHarness } from "./harness.ts";
 
-interface Scene {
+interface LabScenario {
   /** What should be so. */
   readonly title: string;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(office: CoordinatorHost, servers: Servers): Promise<string>;
+  run(harness: HtapHarness, servers: LabServers): Promise<string>;
 }
 
 const from = "accounts";
@@ -31,71 +31,71 @@ const queries: readonly Query[] = [
 ];
 
 /** Transfers, and after every few of them a question. */
-async function work(office: CoordinatorHost, rounds: number, before?: () => void): Promise<void> {
+async function runWorkload(harness: HtapHarness, rounds: number, beforeRound?: () => void): Promise<void> {
   for (let round = 0; round < rounds; round++) {
-    before?.();
-    for (let i = 0; i < 5; i++) await office.transfer();
-    await office.query(queries[round % queries.length]!, round % 5 === 4 ? "rows" : "columns");
+    beforeRound?.();
+    for (let i = 0; i < 5; i++) await harness.transfer();
+    await harness.query(queries[round % queries.length]!, round % 5 === 4 ? "rows" : "columns");
   }
 }
 
-export const columnScenes: readonly Scene[] = [
+export const htapScenarios: readonly LabScenario[] = [
   {
     title: "right after a commit, the columns answer like PostgreSQL",
-    async play(office) {
-      await work(office, 40);
+    async run(harness) {
+      await runWorkload(harness, 40);
       return "PostgreSQL was given 200 transactions. After every five of them came a question, and each of the 40 answers was PostgreSQL's own.";
     },
   },
   {
     title: "a column store that crashes loses nothing",
-    async play(office) {
+    async run(harness) {
       let effectCount = 0;
-      await work(office, 40, () => {
+      await runWorkload(harness, 40, () => {
         effectCount = (effectCount % 17) + 1;
-        office.effectsLeft = effectCount;
+        harness.effectsUntilCrash = effectCount;
       });
-      if (office.crashCount < 10) throw new Error(`col has crashed only ${office.crashCount} times.`);
+      if (harness.crashCount < 10) throw new Error(`col has crashed only ${harness.crashCount} times.`);
       return "In another 200 transactions, col crashed again and again, at any moment. PostgreSQL had already forgotten what col had confirmed, and all 40 answers were right.";
     },
   },
   {
     title: "a change that comes again is made once",
-    async play(office, servers) {
-      await work(office, 5);
-      await servers.killer?.kill("db");
-      office.story.add("db ✗ is killed");
-      await servers.killer?.start("db");
-      await office.connect();
-      office.story.add(`db has recovered, and sends ${office.repeatedCount} entries again`);
-      if (office.repeatedCount === 0) throw new Error("PostgreSQL has sent no entry again.");
-      await work(office, 5);
+    async run(harness, servers) {
+      await runWorkload(harness, 5);
+      await servers.controller?.kill("db");
+      harness.events.add("db ✗ is killed");
+      await servers.controller?.start("db");
+      await harness.connect();
+      harness.events.add(`db has recovered, and sends ${harness.redeliveredCount} entries again`);
+      if (harness.redeliveredCount === 0) throw new Error("PostgreSQL has sent no entry again.");
+      await runWorkload(harness, 5);
       return "PostgreSQL was killed. After its restart, it sent entries again that col had confirmed before, and the next answers were still right.";
     },
   },
 ];
 
 /** Plays the scenes one after another. What is not written yet is told once. */
-export async function* playColumns(
-  servers: Servers,
+export async function* runHtapLab(
+  servers: LabServers,
   exercise: Exercise,
-  doing: Doing = () => {},
-  scenes = columnScenes,
-): AsyncGenerator<SceneResult> {
-  for (const { title, play } of scenes) {
-    const office = new CoordinatorHost({ servers, work: exercise, doing });
-    const result = (status: SceneResult["status"], sentence: string, isLate = false): SceneResult => {
-      return { title, status, sentence, isLate, story: office.story.lines };
+  onActivity: ActivityListener = () => {},
+  scenarios = htapScenarios,
+): AsyncGenerator<ScenarioResult> {
+  for (const { title, run } of scenarios) {
+    const harness = new HtapHarness({ servers, submission: exercise, onActivity });
+    const result = (status: ScenarioResult["status"], message: string, timedOut = false): ScenarioResult => {
+      return { title, status, message, timedOut, events: harness.events.lines };
     };
     try {
-      await office.open();
-      yield result("passed", await play(office, servers));
+      await harness.open();
+      yield result("passed", await run(harness, servers));
     } catch (error) {
-      if (!(error instanceof Broken)) throw error;
-      yield result(error.kind === "todo" ? "not-started" : "failed", error.message, error.kind === "late");
+      if (!(error instanceof ScenarioFailure)) throw error;
+      yield result(error.kind === "todo" ? "not-started" : "failed", error.message, error.kind === "timeout");
       if (error.kind === "todo") return;
     } finally {
-      await office.close();
+      await harness.close();
     }
   }
 }

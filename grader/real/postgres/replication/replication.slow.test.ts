@@ -10,38 +10,38 @@ import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
-import { sceneLines } from "../../suite/report.ts";
-import type { SceneResult } from "../../suite/result.ts";
-import { whyNoServer } from "../binaries.ts";
-import { chooseReplicas, type Servers } from "../servers.ts";
-import { bindWork } from "../two-phase-commit/load-coordinator.ts";
-import { playReplicas, replicaScenes } from "./scenarios.ts";
+import { loadForLab } from "../../lab/load-submission.ts";
+import { formatScenario } from "../../lab/report.ts";
+import type { ScenarioResult } from "../../lab/result.ts";
+import { explainMissingPostgres } from "../binaries.ts";
+import { createReplicaServers, type LabServers } from "../servers.ts";
+import { replicationScenarios, runReplicationLab } from "./scenarios.ts";
 
 const chapter = "03-leader-follower";
-const missing = whyNoServer();
+const missing = explainMissingPostgres();
 if (missing !== undefined) console.log(`Chapter 03 on real servers was skipped: ${missing}`);
 
 describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
-  let servers: Servers;
+  let servers: LabServers;
   beforeAll(async () => {
-    servers = chooseReplicas(undefined);
+    servers = createReplicaServers(undefined);
     await servers.open();
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Overlay, scenes = replicaScenes): Promise<SceneResult[]> {
-    await servers.killer?.renew();
-    await bindWork(compile(chapter, layers));
-    const decisions = (await instantiateSubmission(chapter)) as unknown as Exercise;
-    const results: SceneResult[] = [];
-    for await (const result of playReplicas(servers, decisions, undefined, scenes)) results.push(result);
+  async function runLab(overlay: Overlay, scenarios = replicationScenarios): Promise<ScenarioResult[]> {
+    await servers.controller?.recreate();
+    await loadForLab(compile(chapter, overlay));
+    const policy = (await instantiateSubmission(chapter)) as unknown as Exercise;
+    const results: ScenarioResult[] = [];
+    for await (const result of runReplicationLab(servers, policy, undefined, scenarios)) results.push(result);
     return results;
   }
 
   test("orders are lost without a synchronous follower, and none with one, as the chapter shows", async () => {
-    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
+    const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
-    expect(results.map(({ sentence }) => sentence)).toEqual([
+    expect(results.map(({ message }) => message)).toEqual([
       expect.stringMatching(/acknowledged 300 orders.* 200 orders are lost/),
       expect.stringMatching(/acknowledged 300 orders.* no order is lost/),
       expect.stringMatching(/has all 100 acknowledged orders/),
@@ -56,17 +56,17 @@ describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
         .replace(/\bn[23] leads/, "a follower leads")
         .trim();
     const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => sceneLines(result, false)).map(plain));
+    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
   });
 
   test.each([
     ["shortest-log-wins", 1, "200 of 300 acknowledged orders are lost: your furthest chose n2"],
     ["absent-ones-not-needed", 2, "Your isSafe says that n1 may acknowledge the order"],
-  ])("%s fails in scene %i", async (name, number, sentence) => {
-    const [result] = await played(
+  ])("%s fails in scene %i", async (name, number, message) => {
+    const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      replicaScenes.slice(number, number + 1),
+      replicationScenarios.slice(number, number + 1),
     );
-    expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });
+    expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });
 });

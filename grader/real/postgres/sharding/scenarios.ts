@@ -3,25 +3,25 @@ import { type Random, Stream } from "#lib/random";
 import { canonical } from "#lib/sim";
 import { formatValue, pluralize } from "#lib/trace";
 import type * as protocol from "#protocol/06-cross-shard-queries";
-import type { Doing } from "../../node-runtime.ts";
-import { Broken, type SceneResult } from "../../suite/result.ts";
-import { type Servers, shardNames } from "../servers.ts";
+import { ScenarioFailure, type ScenarioResult } from "../../lab/result.ts";
+import type { ActivityListener } from "../../node-runtime.ts";
+import { type LabServers, shardNames } from "../servers.ts";
 import { ShardingHarness } from "./harness.ts";
 
-interface Scene {
+interface LabScenario {
   /** What should be so. */
   readonly title: string;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(shop: ShardingHarness, work: protocol.Exercise, servers: Servers): Promise<string>;
+  run(harness: ShardingHarness, submission: protocol.Exercise, servers: LabServers): Promise<string>;
 }
 
 const countAll: Query = { from: "orders", columns: [], aggregates: [{ take: "count", of: null, as: "n" }] };
 const queryCount = 100;
 
 /** What the office wants to know. */
-function anyQuery(random: Random): Query {
+function generateQuery(random: Random): Query {
   const amount = { of: "amount", as: "result" } as const;
-  const best = [{ column: "result", descending: true }];
+  const descending = [{ column: "result", descending: true }];
   const from = "orders";
   const query = random.pick<Omit<Query, "from">>([
     {
@@ -35,13 +35,13 @@ function anyQuery(random: Random): Query {
     {
       columns: ["item"],
       aggregates: [{ take: "sum", ...amount }],
-      orderBy: [...best, { column: "item" }],
+      orderBy: [...descending, { column: "item" }],
       limit: 3,
     },
     {
       columns: ["customer"],
       aggregates: [{ take: "max", ...amount }],
-      orderBy: [...best, { column: "customer" }],
+      orderBy: [...descending, { column: "customer" }],
       limit: 3,
     },
     { columns: [], aggregates: [{ take: "count distinct", of: "item", as: "items" }] },
@@ -56,49 +56,51 @@ function anyQuery(random: Random): Query {
   return { from, where, ...query };
 }
 
-async function expectWhole(shop: ShardingHarness, query: Query): Promise<Row[]> {
-  const [answer, expected] = [await shop.query(query), await shop.whole(query)];
+async function expectReferenceResult(harness: ShardingHarness, query: Query): Promise<Row[]> {
+  const [answer, expected] = [await harness.query(query), await harness.queryReference(query)];
   if (answer.type === "Failed") {
-    throw new Broken(
+    throw new ScenarioFailure(
       `${toSql(query)} has failed, because ${answer.missing.join(", ")} didn't reply in time.`,
-      "late",
+      "timeout",
     );
   }
   if (canonical(answer.rows) === canonical(expected)) return expected;
-  throw new Broken(
+  throw new ScenarioFailure(
     `${toSql(query)} was answered ${formatValue(answer.rows, 200)}, but one table with all the orders gives ${formatValue(expected, 200)} (invariant 2).`,
   );
 }
 
-const likeOne: Scene = {
+const matchesSingleDatabase: LabScenario = {
   title: "four databases answer like one",
-  async play(shop) {
+  async run(harness) {
     const random = new Stream(2, "queries");
-    for (let i = 0; i < queryCount; i++) await expectWhole(shop, anyQuery(random));
-    return `${queryCount} queries had the answers of a single table with all 4,000 orders. For each of them, the databases sent ${Math.round(shop.sentCount / queryCount)} rows on average.`;
+    for (let i = 0; i < queryCount; i++) await expectReferenceResult(harness, generateQuery(random));
+    return `${queryCount} queries had the answers of a single table with all 4,000 orders. For each of them, the databases sent ${Math.round(harness.sentCount / queryCount)} rows on average.`;
   },
 };
 
-const oneDown: Scene = {
+const shardDown: LabScenario = {
   title: "if a database is down, its orders aren't left out silently",
-  async play(shop, _work, servers) {
-    await servers.killer?.kill("s2");
-    shop.story.add("s2 ✗ is killed");
-    const here = await withoutS2(shop).finally(() => servers.killer?.start("s2"));
-    await shop.connect("s2");
-    shop.story.add("s2 has recovered");
-    const [all] = await expectWhole(shop, countAll);
-    return `While s2 was down, COUNT(*) failed, and the ${here} orders of customer c4 could be counted on ${shop.placeOf("c4")}. When s2 was back, there were ${pluralize(Number(all?.n), "order")} again.`;
+  async run(harness, _work, servers) {
+    await servers.controller?.kill("s2");
+    harness.events.add("s2 ✗ is killed");
+    const orderCount = await queryWithoutS2(harness).finally(() => servers.controller?.start("s2"));
+    await harness.connect("s2");
+    harness.events.add("s2 has recovered");
+    const [all] = await expectReferenceResult(harness, countAll);
+    return `While s2 was down, COUNT(*) failed, and the ${orderCount} orders of customer c4 could be counted on ${harness.locate("c4")}. When s2 was back, there were ${pluralize(Number(all?.n), "order")} again.`;
   },
 };
 
 /** The number of orders of one customer, who is on another server. */
-async function withoutS2(shop: ShardingHarness): Promise<unknown> {
-  const told = await shop.query(countAll);
-  if (told.type === "Answer" || told.missing.join() !== "s2") {
-    throw new Broken(`s2 is down, and the router has answered ${formatValue(told, 200)} (invariant 2).`);
+async function queryWithoutS2(harness: ShardingHarness): Promise<unknown> {
+  const response = await harness.query(countAll);
+  if (response.type === "Answer" || response.missing.join() !== "s2") {
+    throw new ScenarioFailure(
+      `s2 is down, and the router has answered ${formatValue(response, 200)} (invariant 2).`,
+    );
   }
-  const [row] = await expectWhole(shop, {
+  const [row] = await expectReferenceResult(harness, {
     ...countAll,
     where: [{ column: "customer", is: "=", to: "c4" }],
   });
@@ -108,36 +110,38 @@ async function withoutS2(shop: ShardingHarness): Promise<unknown> {
 const left: protocol.Side = { shardKey: "customer", joinOn: "item", rowCount: 4_000 };
 const right: protocol.Side = { shardKey: "label", joinOn: "label", rowCount: 40 };
 
-const join: Scene = {
+const join: LabScenario = {
   title: "a join finds what a single database finds",
-  async play(shop, work) {
-    const plan = shop.decide("planJoin", () => work.planJoin(left, right, shardNames.length));
-    const here = new Map<string, { readonly orders: Row[]; readonly items: Row[] }>();
-    for (const shard of shardNames) here.set(shard, { orders: [], items: [] });
+  async run(harness, submission) {
+    const config = harness.callSubmission("planJoin", () =>
+      submission.planJoin(left, right, shardNames.length),
+    );
+    const rowsByShard = new Map<string, { readonly orders: Row[]; readonly items: Row[] }>();
+    for (const shard of shardNames) rowsByShard.set(shard, { orders: [], items: [] });
     let movedCount = 0;
     for (const from of shardNames) {
       for (const [table, { joinOn }, move] of [
-        ["orders", left, plan.left],
-        ["items", right, plan.right],
+        ["orders", left, config.left],
+        ["items", right, config.right],
       ] as const) {
-        for (const row of await shop.ask(from, `select * from ${table}`)) {
-          const home = move === "stay" ? from : shop.placeOf(row[joinOn]);
-          for (const to of move === "to all" ? shardNames : [home]) {
-            here.get(to)?.[table].push(row);
+        for (const row of await harness.sql(from, `select * from ${table}`)) {
+          const owner = move === "stay" ? from : harness.locate(row[joinOn]);
+          for (const to of move === "to all" ? shardNames : [owner]) {
+            rowsByShard.get(to)?.[table].push(row);
             if (to !== from) movedCount++;
           }
         }
       }
     }
-    const joined = [...here.values()].flatMap(({ orders, items }) =>
-      shop.decide("joinRows", () => work.joinRows(orders, items, ["item", "label"])),
+    const joined = [...rowsByShard.values()].flatMap(({ orders, items }) =>
+      harness.callSubmission("joinRows", () => submission.joinRows(orders, items, ["item", "label"])),
     );
     const price = joined.reduce((sum, row) => sum + Number(row.amount) * Number(row.price), 0);
     const statement =
       "select count(*) as n, sum(amount * price) as price from whole.orders join whole.items on item = label";
-    const [expected] = await shop.ask("s0", statement);
+    const [expected] = await harness.sql("s0", statement);
     if (joined.length !== expected?.n || price !== expected.price) {
-      throw new Broken(
+      throw new ScenarioFailure(
         `The shards have joined ${joined.length} pairs, worth ${price}. PostgreSQL finds ${expected?.n}, worth ${expected?.price} (invariant 9).`,
       );
     }
@@ -145,30 +149,30 @@ const join: Scene = {
   },
 };
 
-export const shardScenes: readonly Scene[] = [likeOne, oneDown, join];
+export const shardingScenarios: readonly LabScenario[] = [matchesSingleDatabase, shardDown, join];
 
 /** Plays the scenes one after another. What is not written yet is told once. */
-export async function* playShards(
-  servers: Servers,
-  work: protocol.Exercise,
-  given: typeof protocol,
-  doing: Doing = () => {},
-  scenes = shardScenes,
-): AsyncGenerator<SceneResult> {
-  for (const { title, play } of scenes) {
-    const shop = new ShardingHarness({ servers, work, given, doing });
-    const result = (status: SceneResult["status"], sentence: string, isLate = false): SceneResult => {
-      return { title, status, sentence, isLate, story: shop.story.lines };
+export async function* runShardingLab(
+  servers: LabServers,
+  submission: protocol.Exercise,
+  helpers: typeof protocol,
+  onActivity: ActivityListener = () => {},
+  scenarios = shardingScenarios,
+): AsyncGenerator<ScenarioResult> {
+  for (const { title, run } of scenarios) {
+    const harness = new ShardingHarness({ servers, submission, helpers, onActivity });
+    const result = (status: ScenarioResult["status"], message: string, timedOut = false): ScenarioResult => {
+      return { title, status, message, timedOut, events: harness.events.lines };
     };
     try {
-      await shop.open();
-      yield result("passed", await play(shop, work, servers));
+      await harness.open();
+      yield result("passed", await run(harness, submission, servers));
     } catch (error) {
-      if (!(error instanceof Broken)) throw error;
-      yield result(error.kind === "todo" ? "not-started" : "failed", error.message, error.kind === "late");
+      if (!(error instanceof ScenarioFailure)) throw error;
+      yield result(error.kind === "todo" ? "not-started" : "failed", error.message, error.kind === "timeout");
       if (error.kind === "todo") return;
     } finally {
-      await shop.close();
+      await harness.close();
     }
   }
 }

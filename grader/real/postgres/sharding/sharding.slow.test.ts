@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import * as given from "#protocol/06-cross-shard-queries";
+import * as helpers from "#protocol/06-cross-shard-queries";
 import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
@@ -10,35 +10,36 @@ import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
-import { sceneLines } from "../../suite/report.ts";
-import type { SceneResult } from "../../suite/result.ts";
-import { whyNoServer } from "../binaries.ts";
-import { chooseShards, type Servers } from "../servers.ts";
-import { bindWork } from "../two-phase-commit/load-coordinator.ts";
-import { playShards, shardScenes } from "./scenarios.ts";
+import { loadForLab } from "../../lab/load-submission.ts";
+import { formatScenario } from "../../lab/report.ts";
+import type { ScenarioResult } from "../../lab/result.ts";
+import { explainMissingPostgres } from "../binaries.ts";
+import { createShardServers, type LabServers } from "../servers.ts";
+import { runShardingLab, shardingScenarios } from "./scenarios.ts";
 
 const chapter = "06-cross-shard-queries";
-const missing = whyNoServer();
+const missing = explainMissingPostgres();
 if (missing !== undefined) console.log(`Chapter 06 on real databases was skipped: ${missing}`);
 
 describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
-  let servers: Servers;
+  let servers: LabServers;
   beforeAll(async () => {
-    servers = chooseShards(undefined);
+    servers = createShardServers(undefined);
     await servers.open();
   });
   afterAll(async () => await servers.close());
 
-  async function played(layers: Overlay, scenes = shardScenes): Promise<SceneResult[]> {
-    await bindWork(compile(chapter, layers));
-    const work = (await instantiateSubmission(chapter)) as unknown as given.Exercise;
-    const results: SceneResult[] = [];
-    for await (const result of playShards(servers, work, given, undefined, scenes)) results.push(result);
+  async function runLab(overlay: Overlay, scenarios = shardingScenarios): Promise<ScenarioResult[]> {
+    await loadForLab(compile(chapter, overlay));
+    const submission = (await instantiateSubmission(chapter)) as unknown as helpers.Exercise;
+    const results: ScenarioResult[] = [];
+    for await (const result of runShardingLab(servers, submission, helpers, undefined, scenarios))
+      results.push(result);
     return results;
   }
 
   test("PostgreSQL answers as lib/query says, and four databases as one, as the chapter shows", async () => {
-    const results = await played(resolveOverlay(projectRoot, chapter, "solutions"));
+    const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = parseMarkdown(
@@ -46,18 +47,18 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
     );
     const plain = (line: string) => stripVTControlCharacters(line).trim();
     const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
-    expect(shown).toEqual(results.flatMap((result) => sceneLines(result, false)).map(plain));
+    expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
   });
 
   test.each([
     ["limit-under-groups", 0, "but one table with all the orders gives"],
     ["half-an-answer", 1, "s2 is down, and the router has answered"],
     ["both-tables-to-all", 2, "PostgreSQL finds 4000"],
-  ])("%s fails in scene %i", async (name, number, sentence) => {
-    const [result] = await played(
+  ])("%s fails in scene %i", async (name, number, message) => {
+    const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      shardScenes.slice(number, number + 1),
+      shardingScenarios.slice(number, number + 1),
     );
-    expect(result).toMatchObject({ status: "failed", sentence: expect.stringContaining(sentence) });
+    expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });
 });

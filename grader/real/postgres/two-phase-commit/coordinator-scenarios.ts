@@ -1,122 +1,135 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { app, type Effect } from "#lib/sim";
 import type { CoordinatorMessage, Told } from "#protocol/10-two-phase-commit";
-import { Broken } from "../../suite/result.ts";
-import { serverNames } from "../servers.ts";
-import { placeOf } from "./harness.ts";
-import { after, before, expectBalances, isPrepared, type RealScenario, sum, transfer } from "./scenario.ts";
+import { ScenarioFailure } from "../../lab/result.ts";
+import { participantNames } from "../servers.ts";
+import { locateAccount } from "./harness.ts";
+import {
+  expectBalances,
+  finalBalances,
+  initialBalances,
+  sum,
+  type TwoPhaseScenario,
+  transfer,
+  waitUntilPrepared,
+} from "./scenario.ts";
 
-export const decisionDurable: RealScenario = {
+export const decisionDurable: TwoPhaseScenario = {
   title: "a decision is on the disk before any server hears of it",
-  async play(rig) {
-    rig.crashesBefore = saysCommit;
-    rig.submit("r1", transfer);
-    await rig.until("c is about to say commit, to a participant or to its application", () => !rig.c.isUp);
-    await isPrepared(rig, serverNames);
-    const [firstId] = await rig.banks.p1.prepared();
-    await rig.startCoordinator();
-    await rig.settled();
-    const { ann, cat } = await rig.balances();
-    if (ann === before.ann && cat === before.cat) {
-      throw new Broken(
+  async run(harness) {
+    harness.crashesBefore = announcesCommit;
+    harness.submit("r1", transfer);
+    await harness.waitUntil(
+      "c is about to say commit, to a participant or to its application",
+      () => !harness.coordinator.isUp,
+    );
+    await waitUntilPrepared(harness, participantNames);
+    const [firstId] = await harness.banks.p1.prepared();
+    await harness.startCoordinator();
+    await harness.waitUntilSettled();
+    const { ann, cat } = await harness.balances();
+    if (ann === initialBalances.ann && cat === initialBalances.cat) {
+      throw new ScenarioFailure(
         "c had every vote and was about to say commit when it was killed. Then it started again, and both servers rolled back: the decision was not on its disk (invariant 5).",
       );
     }
-    await expectBalances(rig, after);
-    rig.submit("r2", { from: "bob", to: "dan", amount: 1 });
-    const { id, outcome } = await rig.outcomeOf("r2");
+    await expectBalances(harness, finalBalances);
+    harness.submit("r2", { from: "bob", to: "dan", amount: 1 });
+    const { id, outcome } = await harness.waitForOutcome("r2");
     if (outcome === "abort") {
-      const why =
+      const lockError =
         id === firstId ? `: its id is ${id}, as that of the one before the crash (invariant 9)` : "";
-      throw new Broken(`After its restart c was asked for one more transfer, and it was aborted${why}.`);
+      throw new ScenarioFailure(
+        `After its restart c was asked for one more transfer, and it was aborted${lockError}.`,
+      );
     }
     return "c was killed before its first word; its next life found the commit in the file, and both servers got it.";
   },
 };
 
-export const halfAnnounced: RealScenario = {
+export const crashBetweenCommits: TwoPhaseScenario = {
   title: "a coordinator that is killed between two Commits sends the other one later",
-  async play(rig) {
-    let told: string | undefined;
-    rig.crashesBefore = (effect) => {
-      const to = receiverOfCommit(effect);
+  async run(harness) {
+    let firstRecipient: string | undefined;
+    harness.crashesBefore = (effect) => {
+      const to = getCommitRecipient(effect);
       if (to === undefined) return false;
-      if (told !== undefined) return true;
-      told = to;
+      if (firstRecipient !== undefined) return true;
+      firstRecipient = to;
       return false;
     };
-    rig.submit("r1", transfer);
-    await rig.until("c has sent Commit to one participant", () => told !== undefined);
-    await rig.until("c is about to send Commit to the other one", () => !rig.c.isUp);
-    const account = told === "p1" ? transfer.from : transfer.to;
-    await rig.until(`${told} has committed`, async () => {
-      const balances = await rig.balances();
-      return balances[account] === (account === "ann" ? after.ann : after.cat);
+    harness.submit("r1", transfer);
+    await harness.waitUntil("c has sent Commit to one participant", () => firstRecipient !== undefined);
+    await harness.waitUntil("c is about to send Commit to the other one", () => !harness.coordinator.isUp);
+    const account = firstRecipient === "p1" ? transfer.from : transfer.to;
+    await harness.waitUntil(`${firstRecipient} has committed`, async () => {
+      const balances = await harness.balances();
+      return balances[account] === (account === "ann" ? finalBalances.ann : finalBalances.cat);
     });
-    const meanwhile = sum(await rig.balances());
-    await rig.startCoordinator();
-    await rig.settled();
-    await expectBalances(rig, after);
-    return `only ${told} had heard of it, and a client that read all accounts found ${meanwhile}; c came back with the same outcome for both.`;
+    const interimTotal = sum(await harness.balances());
+    await harness.startCoordinator();
+    await harness.waitUntilSettled();
+    await expectBalances(harness, finalBalances);
+    return `only ${firstRecipient} had heard of it, and a client that read all accounts found ${interimTotal}; c came back with the same outcome for both.`;
   },
 };
 
-export const blocked: RealScenario = {
+export const blocked: TwoPhaseScenario = {
   title: "while the coordinator is down before a decision, the servers wait and lock",
-  async play(rig) {
-    const asked = new Set<string>();
-    rig.before = async (from, to, { type }) => {
-      if (type === "Inquire") asked.add(from);
-      if (type === "Vote" && to === "c") rig.c.crash();
+  async run(harness) {
+    const inquirers = new Set<string>();
+    harness.intercept = async (from, to, { type }) => {
+      if (type === "Inquire") inquirers.add(from);
+      if (type === "Vote" && to === "c") harness.coordinator.crash();
       return false;
     };
-    rig.submit("r1", transfer);
-    await isPrepared(rig, serverNames);
-    await rig.until("c is killed by the first vote", () => !rig.c.isUp);
-    const why = await rig.banks.p1.whyLocked(transfer.from);
-    if (why === undefined || (await rig.banks.p2.whyLocked(transfer.to)) === undefined) {
-      throw new Broken("Both servers have voted yes, and an account is not locked.");
+    harness.submit("r1", transfer);
+    await waitUntilPrepared(harness, participantNames);
+    await harness.waitUntil("c is killed by the first vote", () => !harness.coordinator.isUp);
+    const lockError = await harness.banks.p1.probeLock(transfer.from);
+    if (lockError === undefined || (await harness.banks.p2.probeLock(transfer.to)) === undefined) {
+      throw new ScenarioFailure("Both servers have voted yes, and an account is not locked.");
     }
-    await rig.until("both participants ask c, in vain", () => asked.size === 2);
-    rig.before = async () => false;
-    await rig.startCoordinator();
-    await rig.settled();
-    await expectBalances(rig, before);
+    await harness.waitUntil("both participants ask c, in vain", () => inquirers.size === 2);
+    harness.intercept = async () => false;
+    await harness.startCoordinator();
+    await harness.waitUntilSettled();
+    await expectBalances(harness, initialBalances);
     for (const account of [transfer.from, transfer.to]) {
-      const still = await rig.banks[placeOf(account)].whyLocked(account);
-      if (still) throw new Broken(`It is aborted, and ${account} is still locked: ${still}.`);
+      const still = await harness.banks[locateAccount(account)].probeLock(account);
+      if (still) throw new ScenarioFailure(`It is aborted, and ${account} is still locked: ${still}.`);
     }
-    return `another client's update of ann ended with “${why}”; when c was back it answered Abort, and both were free.`;
+    return `another client's update of ann ended with “${lockError}”; when c was back it answered Abort, and both were free.`;
   },
 };
 
-export const askedEarly: RealScenario = {
+export const earlyInquiry: TwoPhaseScenario = {
   title: "a participant that asks before there is a decision is not told abort, and then commit",
-  async play(rig) {
-    let hasAsked = false;
-    rig.before = async (from, _to, { type }) => {
-      if (from === "p1" && type === "Inquire") hasAsked = true;
+  async run(harness) {
+    let hasInquired = false;
+    harness.intercept = async (from, _to, { type }) => {
+      if (from === "p1" && type === "Inquire") hasInquired = true;
       if (from === "p2" && type === "Vote") {
-        await rig.until("p1 asks while p2's vote is on its way", () => hasAsked);
+        await harness.waitUntil("p1 asks while p2's vote is on its way", () => hasInquired);
         // The question is delivered right after it was seen here, and so before this vote.
         await turn();
       }
       return false;
     };
-    rig.submit("r1", transfer);
-    const { outcome } = await rig.outcomeOf("r1");
-    await rig.settled();
-    await expectBalances(rig, outcome === "commit" ? after : before);
+    harness.submit("r1", transfer);
+    const { outcome } = await harness.waitForOutcome("r1");
+    await harness.waitUntilSettled();
+    await expectBalances(harness, outcome === "commit" ? finalBalances : initialBalances);
     return `p1 asked while p2's vote was on its way, and both servers ended with the same outcome, ${outcome}.`;
   },
 };
 
-function receiverOfCommit(effect: Effect): string | undefined {
+function getCommitRecipient(effect: Effect): string | undefined {
   if (effect.effect !== "send") return undefined;
   return (effect.message as CoordinatorMessage).type === "Commit" ? effect.to : undefined;
 }
 
-function saysCommit(effect: Effect): boolean {
-  if (receiverOfCommit(effect) !== undefined) return true;
+function announcesCommit(effect: Effect): boolean {
+  if (getCommitRecipient(effect) !== undefined) return true;
   return effect.effect === "send" && effect.to === app && (effect.message as Told).outcome === "commit";
 }

@@ -9,32 +9,32 @@ import type {
   TransactionId,
   Work,
 } from "#protocol/10-two-phase-commit";
-import type { ServerName } from "../servers.ts";
-import { gidOf, isRefusal, openPool, preparedIds } from "./bank.ts";
+import type { ParticipantName } from "../servers.ts";
+import { isStatementError, listPreparedIds, openPool, toGid } from "./bank.ts";
 
-export interface ParticipantOptions {
-  readonly self: ServerName;
+export interface PostgresParticipantOptions {
+  readonly self: ParticipantName;
   readonly coordinator: NodeId;
   readonly url: string;
   /** How long to be in doubt before asking, and before asking again. */
   readonly retryMs: number;
   readonly send: (message: ParticipantMessage) => void;
   /** Hears what PostgreSQL was told, and what it said. */
-  readonly tell: (line: string) => void;
+  readonly log: (line: string) => void;
 }
 
 /**
  * A participant that is a PostgreSQL server: Prepare becomes PREPARE TRANSACTION, Commit COMMIT PREPARED, Abort ROLLBACK PREPARED. All
  * that must survive a crash is kept by PostgreSQL. What concerns one transaction is done in the order in which it came.
  */
-export class Participant {
-  readonly #options: ParticipantOptions;
+export class PostgresParticipant {
+  readonly #options: PostgresParticipantOptions;
   readonly #queues = new Map<TransactionId, Promise<void>>();
   /** Of each transaction in doubt, the timer of the next question, and the vote's result if this life has given it. */
   readonly #inDoubt = new Map<TransactionId, { timer: NodeJS.Timeout; result: Result | undefined }>();
   #pool: pg.Pool | undefined;
 
-  constructor(options: ParticipantOptions) {
+  constructor(options: PostgresParticipantOptions) {
     this.#options = options;
   }
 
@@ -46,7 +46,7 @@ export class Participant {
   async start(): Promise<void> {
     const { self, url } = this.#options;
     const pool = openPool(url, 10);
-    for (const id of await preparedIds(pool, self)) this.#doubt(id, undefined, 0);
+    for (const id of await listPreparedIds(pool, self)) this.#markInDoubt(id, undefined, 0);
     this.#pool = pool;
   }
 
@@ -62,13 +62,13 @@ export class Participant {
   }
 
   receive(message: ParticipantMessage): void {
-    const before = this.#queues.get(message.id) ?? Promise.resolve();
-    const after = before
+    const previous = this.#queues.get(message.id) ?? Promise.resolve();
+    const current = previous
       .then(() => this.#handle(message))
-      .catch((error: Error) => this.#options.tell(`loses its server: ${error.message}`));
-    this.#queues.set(message.id, after);
-    void after.then(() => {
-      if (this.#queues.get(message.id) === after) this.#queues.delete(message.id);
+      .catch((error: Error) => this.#options.log(`loses its server: ${error.message}`));
+    this.#queues.set(message.id, current);
+    void current.then(() => {
+      if (this.#queues.get(message.id) === current) this.#queues.delete(message.id);
     });
   }
 
@@ -86,32 +86,32 @@ export class Participant {
   }
 
   async #prepare(pool: pg.Pool, { id, work }: Prepare<Work>): Promise<void> {
-    const before = this.#inDoubt.get(id);
+    const previous = this.#inDoubt.get(id);
     // A copy of it: the same vote, if we know what it found; otherwise silence, which may end in an abort and breaks no promise.
-    if (before) return before.result && this.#vote(id, before.result);
+    if (previous) return previous.result && this.#vote(id, previous.result);
     const session = await pool.connect();
-    let isBroken = false;
+    let isDisconnected = false;
     try {
       await session.query("begin");
       await session.query("insert into transactions (id) values ($1)", [id]);
       const result: Seen[] = [];
-      for (const action of work) result.push(await this.#act(session, action));
-      await this.#tellAndRun(session, `prepare transaction ${this.#gid(id)}`);
-      this.#doubt(id, result, this.#options.retryMs);
+      for (const action of work) result.push(await this.#applyAction(session, action));
+      await this.#logAndRun(session, `prepare transaction ${this.#gid(id)}`);
+      this.#markInDoubt(id, result, this.#options.retryMs);
       this.#vote(id, result);
     } catch (error) {
-      isBroken = !isRefusal(error);
-      if (isBroken) throw error;
-      this.#options.tell(`refuses: ${(error as Error).message}`);
+      isDisconnected = !isStatementError(error);
+      if (isDisconnected) throw error;
+      this.#options.log(`refuses: ${(error as Error).message}`);
       await session.query("rollback");
       this.#vote(id, null);
     } finally {
-      session.release(isBroken);
+      session.release(isDisconnected);
     }
   }
 
   /** NOWAIT: two coordinators' work could wait for each other on two servers, and neither server would see the circle. */
-  async #act(session: pg.PoolClient, action: Action): Promise<Seen> {
+  async #applyAction(session: pg.PoolClient, action: Action): Promise<Seen> {
     const { rows } = await session.query<Seen>(
       "select name as account, balance, ref from accounts where name = $1 for update nowait",
       [action.account],
@@ -141,10 +141,10 @@ export class Participant {
   /** Whether the transaction is prepared no more. That it was not prepared at all is as good: the message has come again. */
   async #finish(pool: pg.Pool, statement: string, id: TransactionId): Promise<boolean> {
     try {
-      await this.#tellAndRun(pool, statement);
+      await this.#logAndRun(pool, statement);
     } catch (error) {
-      if (!isRefusal(error)) throw error;
-      this.#options.tell(`is told: ${error.message}`);
+      if (!isStatementError(error)) throw error;
+      this.#options.log(`is told: ${error.message}`);
       if (error.code !== "42704") return false;
     }
     clearTimeout(this.#inDoubt.get(id)?.timer);
@@ -152,17 +152,17 @@ export class Participant {
     return true;
   }
 
-  async #tellAndRun(sessions: pg.Pool | pg.PoolClient, statement: string): Promise<void> {
-    this.#options.tell(`runs ${statement}`);
+  async #logAndRun(sessions: pg.Pool | pg.PoolClient, statement: string): Promise<void> {
+    this.#options.log(`runs ${statement}`);
     await sessions.query(statement);
   }
 
-  #doubt(id: TransactionId, result: Result | undefined, afterMs: number): void {
-    const ask = () => {
+  #markInDoubt(id: TransactionId, result: Result | undefined, afterMs: number): void {
+    const inquire = () => {
       this.#send({ type: "Inquire", id });
-      this.#doubt(id, result, this.#options.retryMs);
+      this.#markInDoubt(id, result, this.#options.retryMs);
     };
-    this.#inDoubt.set(id, { timer: setTimeout(ask, afterMs), result });
+    this.#inDoubt.set(id, { timer: setTimeout(inquire, afterMs), result });
   }
 
   #vote(id: TransactionId, result: Result | null): void {
@@ -175,6 +175,6 @@ export class Participant {
   }
 
   #gid(id: TransactionId): string {
-    return pg.escapeLiteral(gidOf(this.#options.self, id));
+    return pg.escapeLiteral(toGid(this.#options.self, id));
   }
 }

@@ -1,9 +1,9 @@
-import { Broken } from "../../suite/result.ts";
-import { serverNames } from "../servers.ts";
-import { accounts, opening } from "./bank.ts";
-import { placeOf, type Transfer, type TwoPhaseHarness } from "./harness.ts";
+import { ScenarioFailure } from "../../lab/result.ts";
+import { participantNames } from "../servers.ts";
+import { accounts, openingBalance } from "./bank.ts";
+import { type BankTransfer, locateAccount, type TwoPhaseHarness } from "./harness.ts";
 
-export interface RealScenario {
+export interface TwoPhaseScenario {
   /** What should be so. */
   readonly title: string;
   /** Whether a server is killed in it. Servers that the grader hasn't started are never killed. */
@@ -11,37 +11,43 @@ export interface RealScenario {
   /** How long the coordinator waits for votes; long unless told. */
   readonly voteMs?: number;
   /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
-  play(rig: TwoPhaseHarness): Promise<string>;
+  run(harness: TwoPhaseHarness): Promise<string>;
 }
 
-export const transfer: Transfer = { from: "ann", to: "cat", amount: 60 };
-export const before = { ann: opening, cat: opening };
-export const after = { ann: opening - transfer.amount, cat: opening + transfer.amount };
+export const transfer: BankTransfer = { from: "ann", to: "cat", amount: 60 };
+export const initialBalances = { ann: openingBalance, cat: openingBalance };
+export const finalBalances = { ann: openingBalance - transfer.amount, cat: openingBalance + transfer.amount };
 
-export async function isPrepared(
-  rig: TwoPhaseHarness,
-  names: readonly (typeof serverNames)[number][],
+export async function waitUntilPrepared(
+  harness: TwoPhaseHarness,
+  names: readonly (typeof participantNames)[number][],
 ): Promise<void> {
   for (const name of names) {
-    await rig.until(`${name} has prepared`, async () => (await rig.banks[name].prepared()).length > 0);
+    await harness.waitUntil(
+      `${name} has prepared`,
+      async () => (await harness.banks[name].prepared()).length > 0,
+    );
   }
 }
 
 export async function expectBalances(
-  rig: TwoPhaseHarness,
+  harness: TwoPhaseHarness,
   expected: { [account: string]: number },
 ): Promise<void> {
-  rig.assertNoFault();
-  const found = await rig.balances();
+  harness.assertNoFault();
+  const found = await harness.balances();
   const wrong = Object.keys(expected).filter((account) => found[account] !== expected[account]);
   if (wrong.length === 0) return;
-  const told = wrong.map(
+  const mismatches = wrong.map(
     (account) =>
-      `${account} on ${placeOf(account)} has ${found[account]} and should have ${expected[account]}`,
+      `${account} on ${locateAccount(account)} has ${found[account]} and should have ${expected[account]}`,
   );
-  const all = serverNames.flatMap((name) => accounts[name]).length * opening;
-  const half = sum(found) === all ? "" : ": one server committed what the other rolled back (invariant 2)";
-  throw new Broken(`${told.join("; ")}. All accounts had ${all} together, and have ${sum(found)}${half}.`);
+  const expectedTotal = participantNames.flatMap((name) => accounts[name]).length * openingBalance;
+  const diagnosis =
+    sum(found) === expectedTotal ? "" : ": one server committed what the other rolled back (invariant 2)";
+  throw new ScenarioFailure(
+    `${mismatches.join("; ")}. All accounts had ${expectedTotal} together, and have ${sum(found)}${diagnosis}.`,
+  );
 }
 
 export function sum(balances: { [account: string]: number }): number {

@@ -12,19 +12,19 @@ import { readPristineStubs } from "../../../course/chapters.ts";
 import { projectRoot } from "../../../course/paths.ts";
 import { parseMarkdown } from "../../../docgen/markdown.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
-import { sceneLines } from "../../suite/report.ts";
-import type { SceneResult } from "../../suite/result.ts";
-import { play, playAll } from "../../suite/run.ts";
-import { removeLeftovers } from "../../suite/temp-folders.ts";
-import { whyNoServer } from "../binaries.ts";
-import { chooseServers, type Servers, serverNames } from "../servers.ts";
+import { createCoordinatorLoader } from "../../lab/load-submission.ts";
+import { formatScenario } from "../../lab/report.ts";
+import type { ScenarioResult } from "../../lab/result.ts";
+import { removeLeftovers } from "../../temp-folders.ts";
+import { explainMissingPostgres } from "../binaries.ts";
+import { createParticipantServers, type LabServers, participantNames } from "../servers.ts";
 import { TwoPhaseHarness } from "./harness.ts";
-import { coordinatorOf } from "./load-coordinator.ts";
-import type { RealScenario } from "./scenario.ts";
-import { scenes } from "./scenarios.ts";
+import { runScenario, runTwoPhaseLab } from "./run.ts";
+import type { TwoPhaseScenario } from "./scenario.ts";
+import { twoPhaseScenarios } from "./scenarios.ts";
 
 const chapter = "10-two-phase-commit";
-const missing = whyNoServer();
+const missing = explainMissingPostgres();
 
 if (missing !== undefined) {
   if (!process.env.CI) console.log(`skipped: ${missing}`);
@@ -33,10 +33,10 @@ if (missing !== undefined) {
   });
 }
 
-const compiled = (layers: Overlay) => compile(chapter, layers);
+const compileChapter = (overlay: Overlay) => compile(chapter, overlay);
 
 /** The command in a process of its own. */
-class Session {
+class LabProcess {
   readonly child: ChildProcess;
   output = "";
 
@@ -64,23 +64,23 @@ class Session {
 }
 
 /** How many processes have this folder in their command. */
-function serversIn(folder: string): number {
+function countServers(folder: string): number {
   const all = spawnSync("ps", ["-eo", "args="], { encoding: "utf8" }).stdout.split("\n");
   return all.filter((line) => line.includes("postgres") && line.includes(folder)).length;
 }
 
 describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
-  let servers: Servers;
+  let servers: LabServers;
   beforeAll(async () => {
-    servers = chooseServers(undefined);
+    servers = createParticipantServers(undefined);
     await servers.open();
   });
   afterAll(async () => await servers.close());
 
-  async function playedBy(layers: Overlay, on = servers): Promise<SceneResult[]> {
-    const results: SceneResult[] = [];
-    const newCoordinator = await coordinatorOf(await compiled(layers));
-    for await (const result of playAll(on, newCoordinator)) results.push(result);
+  async function runLab(overlay: Overlay, labServers = servers): Promise<ScenarioResult[]> {
+    const results: ScenarioResult[] = [];
+    const loadCoordinator = await createCoordinatorLoader(await compileChapter(overlay));
+    for await (const result of runTwoPhaseLab(labServers, loadCoordinator)) results.push(result);
     return results;
   }
 
@@ -88,9 +88,9 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ["the solution", resolveOverlay(projectRoot, chapter, "solutions")],
     ["a log with forced and unforced entries", buildVariantOverlay(projectRoot, chapter, "begin-logged")],
     ["one table", buildVariantOverlay(projectRoot, chapter, "one-table-and-batches")],
-  ])("all scenes end as they should: %s", async (_name, layers) => {
-    const failed = (await playedBy(layers)).filter(({ status }) => status !== "passed");
-    expect(failed).toEqual([]);
+  ])("all scenes end as they should: %s", async (_name, overlay) => {
+    const reject = (await runLab(overlay)).filter(({ status }) => status !== "passed");
+    expect(reject).toEqual([]);
   });
 
   test.each([
@@ -104,16 +104,16 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ["abort-answered-while-open", "asks before", "ann on p1 has 100 and should have 40"],
     ["missing-vote-is-yes", "is no yes", "It has voted nothing, and the application is told commit"],
     ["forgets-at-first-ack", "a server that is killed", "cat on p2 has 100 and should have 160"],
-  ])("%s fails in: %s", async (name, title, sentence) => {
-    const scene = scenes.find((candidate) => candidate.title.includes(title));
-    const newCoordinator = await coordinatorOf(
-      await compiled(buildVariantOverlay(projectRoot, chapter, name)),
+  ])("%s fails in: %s", async (name, title, message) => {
+    const scenario = twoPhaseScenarios.find((candidate) => candidate.title.includes(title));
+    const loadCoordinator = await createCoordinatorLoader(
+      await compileChapter(buildVariantOverlay(projectRoot, chapter, name)),
     );
-    const rig = new TwoPhaseHarness({ servers, newCoordinator, voteMs: scene?.voteMs });
-    const { status, sentence: said, story } = await play(scene as RealScenario, rig);
-    expect(said).toContain(sentence);
+    const harness = new TwoPhaseHarness({ servers, loadCoordinator, voteMs: scenario?.voteMs });
+    const { status, message: actual, events } = await runScenario(scenario as TwoPhaseScenario, harness);
+    expect(actual).toContain(message);
     expect(status).toBe("failed");
-    expect(story.join("\n")).toMatch(/✗|does not exist/);
+    expect(events.join("\n")).toMatch(/✗|does not exist/);
   });
 
   test("the chapter shows what the command prints", async () => {
@@ -124,11 +124,11 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     const shown = fences.flatMap((fence) => fence.text.split("\n")).map((line) => line.trim());
     const wrong = buildVariantOverlay(projectRoot, chapter, "announced-before-logged");
     const results = [
-      ...(await playedBy(resolveOverlay(projectRoot, chapter, "solutions"))),
-      ...(await playedBy(wrong)),
+      ...(await runLab(resolveOverlay(projectRoot, chapter, "solutions"))),
+      ...(await runLab(wrong)),
     ];
     const printed = results
-      .flatMap((result) => sceneLines(result, true))
+      .flatMap((result) => formatScenario(result, true))
       .map((line) =>
         stripVTControlCharacters(line)
           .replace(/ +\(\d+ times\)$/, "")
@@ -143,48 +143,48 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     mkdirSync(stubs);
     for (const [file, text] of Object.entries(readPristineStubs(projectRoot, chapter)))
       writeFileSync(join(stubs, file), text);
-    const results = await playedBy([stubs]);
-    expect(results.map(({ status, sentence }) => [status, sentence])).toEqual([
+    const results = await runLab([stubs]);
+    expect(results.map(({ status, message }) => [status, message])).toEqual([
       ["not-started", expect.stringContaining("10.3")],
     ]);
   });
 
   test("servers that somebody else runs are used, not killed, and left as they were", async () => {
-    const others = chooseServers(serverNames.map((name) => servers.urlOf(name)).join(" "));
+    const others = createParticipantServers(participantNames.map((name) => servers.getUrl(name)).join(" "));
     expect(await others.open()).toMatch(/WORKBOOK_POSTGRES names$/);
-    const results = await playedBy(resolveOverlay(projectRoot, chapter, "solutions"), others);
+    const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"), others);
     const byStatus = (status: string) => results.filter((result) => result.status === status).length;
-    expect([byStatus("passed"), byStatus("skipped")]).toEqual([scenes.length - 3, 3]);
+    expect([byStatus("passed"), byStatus("skipped")]).toEqual([twoPhaseScenarios.length - 3, 3]);
     const folder = others.folder;
     await others.close();
     expect(existsSync(folder)).toBe(false);
   });
 
   test("Ctrl-C stops the servers and removes their files", async () => {
-    const session = new Session(chapter, "--against", "solutions");
+    const session = new LabProcess(chapter, "--against", "solutions");
     const folder = await session.folder();
-    expect(serversIn(folder)).toBeGreaterThan(0);
+    expect(countServers(folder)).toBeGreaterThan(0);
     session.child.kill("SIGINT");
     expect(await session.end()).toBe(130);
-    expect([serversIn(folder), existsSync(folder)]).toEqual([0, false]);
+    expect([countServers(folder), existsSync(folder)]).toEqual([0, false]);
   });
 
   test("a reader who has read enough ends the servers too", async () => {
-    const session = new Session(chapter, "--against", "solutions");
+    const session = new LabProcess(chapter, "--against", "solutions");
     const folder = await session.folder();
     session.child.stdout?.destroy();
     expect(await session.end()).toBe(141);
-    await expect.poll(() => serversIn(folder), { timeout: 10_000 }).toBe(0);
+    await expect.poll(() => countServers(folder), { timeout: 10_000 }).toBe(0);
     expect(existsSync(folder)).toBe(false);
   });
 
   test("what a killed run leaves, the next one removes", async () => {
-    const session = new Session(chapter, "--against", "solutions");
+    const session = new LabProcess(chapter, "--against", "solutions");
     const folder = await session.folder();
     session.child.kill("SIGKILL");
     await session.end();
-    expect(serversIn(folder)).toBeGreaterThan(0);
+    expect(countServers(folder)).toBeGreaterThan(0);
     await removeLeftovers();
-    expect([serversIn(folder), existsSync(folder)]).toEqual([0, false]);
+    expect([countServers(folder), existsSync(folder)]).toEqual([0, false]);
   });
 });

@@ -1,34 +1,34 @@
 import { explainError, type SerializedError } from "../../runner/worker/explain-error.ts";
 
 /** How a scene ended. */
-export interface SceneResult {
+export interface ScenarioResult {
   readonly title: string;
   readonly status: "passed" | "failed" | "not-started" | "skipped";
-  readonly sentence: string;
+  readonly message: string;
   /** Whether something that should have come never did. */
-  readonly isLate: boolean;
+  readonly timedOut: boolean;
   /** What happened, a line each. */
-  readonly story: readonly string[];
+  readonly events: readonly string[];
   /** How often a node of the learner's forced its file to the disk, if there is one. */
   readonly syncCount?: number;
 }
 
 /** A scene did not end as it should; the message says what was found instead. */
-export class Broken extends Error {
-  override readonly name = "AssertionFailure";
+export class ScenarioFailure extends Error {
+  override readonly name = "ScenarioFailure";
   /** `todo`: a part is not written yet. `late`: something never came. */
-  readonly kind: "wrong" | "todo" | "late";
+  readonly kind: "wrong" | "todo" | "timeout";
 
-  constructor(message: string, kind: Broken["kind"] = "wrong") {
+  constructor(message: string, kind: ScenarioFailure["kind"] = "wrong") {
     super(message);
     this.kind = kind;
   }
 
   /** What the learner's code has thrown. */
-  static by(thrown: SerializedError): Broken {
-    const { message: sentence, where, status } = explainError(thrown);
-    return new Broken(
-      where === undefined ? sentence : `${sentence} (${where})`,
+  static fromThrown(thrown: SerializedError): ScenarioFailure {
+    const { message, where, status } = explainError(thrown);
+    return new ScenarioFailure(
+      where === undefined ? message : `${message} (${where})`,
       status === "not-started" ? "todo" : "wrong",
     );
   }

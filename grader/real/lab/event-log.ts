@@ -30,20 +30,20 @@ export class EventLog {
 
   /** Who says the same again and again should not drown the rest. */
   #merge(line: Line): void {
-    const at = this.#lines.indexOf(line);
-    const same = this.#lines.slice(Math.max(0, at - 2), at).find(({ text }) => text === line.text);
-    if (!same || at < 0) return;
-    this.#lines.splice(at, 1);
+    const index = this.#lines.indexOf(line);
+    const same = this.#lines.slice(Math.max(0, index - 2), index).find(({ text }) => text === line.text);
+    if (!same || index < 0) return;
+    this.#lines.splice(index, 1);
     same.count += line.count;
   }
 
   /** When something happens; or soon, for what happens inside a server makes no sound. */
-  async next(): Promise<void> {
-    const soon = new AbortController();
-    const happened = new Promise<void>((done) => {
-      this.#wake = done;
+  async waitForEvent(): Promise<void> {
+    const timeout = new AbortController();
+    const happened = new Promise<void>((resolve) => {
+      this.#wake = resolve;
     });
-    await Promise.race([happened, pause(25, undefined, { signal: soon.signal }).catch(() => {})]);
-    soon.abort();
+    await Promise.race([happened, pause(25, undefined, { signal: timeout.signal }).catch(() => {})]);
+    timeout.abort();
   }
 }

@@ -3,12 +3,12 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { isAlive } from "../../runner/is-alive.ts";
+import { isAlive } from "../runner/is-alive.ts";
 
 const prefix = "workbook-real-";
 
 /** A folder of this process's own. Its name tells a later run whose it was. */
-export function newFolder(): string {
+export function createTempFolder(): string {
   return mkdtempSync(join(tmpdir(), `${prefix}${process.pid}-`));
 }
 
@@ -24,7 +24,7 @@ export async function removeFolder(folder: string): Promise<void> {
 }
 
 /** As far as it goes; the next run removes the rest. */
-export function removeNow(folder: string): void {
+export function removeFolderSync(folder: string): void {
   try {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   } catch {
@@ -39,7 +39,7 @@ export async function removeLeftovers(): Promise<void> {
     if (pid === undefined || isAlive(Number(pid))) continue;
     const folder = join(tmpdir(), name);
     try {
-      for (const data of readdirSync(folder)) await endServerOf(join(folder, data));
+      for (const dataFolder of readdirSync(folder)) await stopOrphanedServer(join(folder, dataFolder));
       rmSync(folder, { recursive: true, force: true });
     } catch {
       // It belongs to another user, who has to remove it.
@@ -47,13 +47,13 @@ export async function removeLeftovers(): Promise<void> {
   }
 }
 
-async function endServerOf(data: string): Promise<void> {
-  const file = join(data, "postmaster.pid");
+async function stopOrphanedServer(dataFolder: string): Promise<void> {
+  const file = join(dataFolder, "postmaster.pid");
   if (!existsSync(file)) return;
   const pid = Number(readFileSync(file, "utf8").split("\n")[0]);
   // The number may belong to another process by now.
   const command = spawnSync("ps", ["-o", "args=", "-p", String(pid)], { encoding: "utf8" }).stdout ?? "";
-  if (!command.includes(data)) return;
+  if (!command.includes(dataFolder)) return;
   process.kill(pid, "SIGQUIT");
   for (let waited = 0; isAlive(pid) && waited < 100; waited++) await pause(50);
 }

@@ -1,0 +1,136 @@
+import type { Exercise } from "#protocol/03-leader-follower";
+import type * as queries from "#protocol/06-cross-shard-queries";
+import type * as htap from "#protocol/15-htap";
+import type * as documents from "#protocol/16-nosql-models";
+import type { CompiledSubmission } from "../../compiler/compile-folder.ts";
+import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
+import type { ActivityListener } from "../node-runtime.ts";
+import { htapScenarios, runHtapLab } from "../postgres/htap/scenarios.ts";
+import { replicationScenarios, runReplicationLab } from "../postgres/replication/scenarios.ts";
+import {
+  createParticipantServers,
+  createReplicaServers,
+  createRowStoreServer,
+  createShardServers,
+  type LabServers,
+  participantNames,
+  replicaNames,
+  rowStoreNames,
+  shardNames,
+} from "../postgres/servers.ts";
+import { runShardingLab, shardingScenarios } from "../postgres/sharding/scenarios.ts";
+import { runTwoPhaseLab } from "../postgres/two-phase-commit/run.ts";
+import { twoPhaseScenarios } from "../postgres/two-phase-commit/scenarios.ts";
+import { choosePouch } from "../pouchdb/optional-packages.ts";
+import { pouchScenarios, runPouchLab } from "../pouchdb/scenarios.ts";
+import { createCoordinatorLoader, loadForLab } from "./load-submission.ts";
+import type { ScenarioResult } from "./result.ts";
+
+/** What `npm run real` plays of a chapter. */
+export interface LabDefinition {
+  readonly slug: string;
+  readonly title: string;
+  /** The learner's files that the scenes use, and what they are to them. */
+  readonly files: readonly string[];
+  readonly role: string;
+  readonly servers: readonly string[];
+  readonly scenarios: readonly { readonly title: string }[];
+  /** `named` is what WORKBOOK_POSTGRES says. */
+  createServers(setting: string | undefined): LabServers;
+  /** `work` is the learner's, and `doing` hears what it is called for. */
+  run(
+    servers: LabServers,
+    submission: CompiledSubmission,
+    onActivity: ActivityListener,
+  ): AsyncGenerator<ScenarioResult>;
+}
+
+export const labs: readonly LabDefinition[] = [
+  {
+    slug: "03-leader-follower",
+    title: "03 Leader and followers on real servers",
+    files: ["waiting.ts", "fork.ts"],
+    role: "What is safe, and who leads next, is decided by",
+    servers: replicaNames,
+    scenarios: replicationScenarios,
+    createServers: createReplicaServers,
+    async *run(servers, submission, onActivity) {
+      await loadForLab(submission, onActivity);
+      yield* runReplicationLab(
+        servers,
+        (await instantiateSubmission(submission.slug)) as unknown as Exercise,
+        onActivity,
+      );
+    },
+  },
+  {
+    slug: "06-cross-shard-queries",
+    title: "06 Cross-shard queries on four real databases",
+    files: ["route.ts", "rows.ts", "router.ts", "groups.ts", "join.ts"],
+    role: "What each database is asked, and what becomes of its rows, is decided by",
+    servers: shardNames,
+    scenarios: shardingScenarios,
+    createServers: createShardServers,
+    async *run(servers, submission, onActivity) {
+      await loadForLab(submission, onActivity);
+      const helpers = (await import(`#protocol/${submission.slug}`)) as typeof queries;
+      yield* runShardingLab(
+        servers,
+        (await instantiateSubmission(submission.slug)) as unknown as queries.Exercise,
+        helpers,
+        onActivity,
+      );
+    },
+  },
+  {
+    slug: "10-two-phase-commit",
+    title: "10 Two-phase commit on a real database",
+    files: ["coordinator.ts"],
+    role: "The coordinator is",
+    servers: participantNames,
+    scenarios: twoPhaseScenarios,
+    createServers: createParticipantServers,
+    async *run(servers, submission, onActivity) {
+      yield* runTwoPhaseLab(servers, await createCoordinatorLoader(submission, onActivity), onActivity);
+    },
+  },
+  {
+    slug: "15-htap",
+    title: "15 Columns that follow a real database",
+    files: ["columns.ts", "scan.ts", "store.ts", "chunks.ts", "reader.ts"],
+    role: "What becomes of the changes of PostgreSQL, and when an answer is fresh, is decided by",
+    servers: rowStoreNames,
+    scenarios: htapScenarios,
+    createServers: createRowStoreServer,
+    async *run(servers, submission, onActivity) {
+      await loadForLab(submission, onActivity);
+      yield* runHtapLab(
+        servers,
+        (await instantiateSubmission(submission.slug)) as unknown as htap.Exercise,
+        onActivity,
+      );
+    },
+  },
+  {
+    slug: "16-nosql-models",
+    title: "16 NoSQL models with a real document database",
+    files: ["revisions.ts"],
+    role: "Which revisions stay, and which one wins, is decided by",
+    servers: [],
+    scenarios: pouchScenarios,
+    createServers: choosePouch,
+    async *run(_servers, submission, onActivity) {
+      await loadForLab(submission, onActivity);
+      yield* runPouchLab(
+        (await instantiateSubmission(submission.slug)) as unknown as documents.Exercise,
+        onActivity,
+      );
+    },
+  },
+];
+
+export function getLab(slug: string): LabDefinition {
+  const lab = labs.find((lab) => lab.slug === slug);
+  if (!lab) throw new Error(`Nothing is played on real servers for ${slug}.`);
+  return lab;
+}

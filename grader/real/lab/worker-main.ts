@@ -1,0 +1,71 @@
+import { setOutputListener } from "../../runner/worker/console.ts";
+import { startHeartbeat } from "../../runner/worker/heartbeat.ts";
+import type { LabServers, ServerController } from "../postgres/servers.ts";
+import { getLab } from "./registry.ts";
+import type { LabParentMessage, LabTask, LabWorkerMessage, ServerControlRequest } from "./worker-protocol.ts";
+
+/*
+ * Runs in a fork: plays the scenes with the learner's code, and says what comes of it. The servers belong to the process that started
+ * this one, which ends the fork when the learner's code does not come back.
+ */
+
+const heartbeatMs = 200;
+const pendingRequests = new Map<number, (reason: string | undefined) => void>();
+
+// Ctrl-C goes to all processes of a terminal, and the other one sees to the end of this one.
+for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
+process.on("disconnect", () => process.exit());
+process.on("message", (message: LabParentMessage) => {
+  if ("task" in message) void perform(message.task);
+  else pendingRequests.get(message.completedId)?.(message.reason);
+});
+
+function sendToParent(message: LabWorkerMessage): void {
+  if (process.connected) process.send?.(message);
+}
+
+async function perform(task: LabTask): Promise<void> {
+  startHeartbeat(task.folder);
+  setInterval(() => sendToParent({ type: "heartbeat" }), heartbeatMs);
+  setOutputListener((line) => sendToParent({ type: "printed", line }));
+  try {
+    const onActivity = (activity: string | undefined) => sendToParent({ type: "activity", activity });
+    for await (const result of getLab(task.submission.slug).run(
+      createServerProxy(task),
+      task.submission,
+      onActivity,
+    )) {
+      sendToParent({ type: "result", result });
+    }
+    sendToParent({ type: "done" });
+  } catch (error) {
+    sendToParent({ type: "fault", reason: (error as Error).stack ?? String(error) });
+  }
+}
+
+/** The servers as this process has them: it may use them, and ask for their death. */
+function createServerProxy({ folder, urls, canKill }: LabTask): LabServers {
+  const controller: ServerController = {
+    kill: (server) => requestControl("kill", server),
+    start: (server) => requestControl("start", server),
+    recreate: () => requestControl("recreate", ""),
+  };
+  return {
+    folder,
+    open: async () => "",
+    getUrl: (name) => urls[name] ?? "",
+    ...(canKill ? { controller } : {}),
+    close: async () => {},
+  };
+}
+
+async function requestControl(
+  action: ServerControlRequest["action"],
+  server: ServerControlRequest["server"],
+): Promise<void> {
+  const id = pendingRequests.size + 1;
+  await new Promise<void>((resolve, reject) => {
+    pendingRequests.set(id, (reason) => (reason === undefined ? resolve() : reject(new Error(reason))));
+    sendToParent({ type: "control", id, action, server });
+  });
+}

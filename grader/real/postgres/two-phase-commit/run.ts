@@ -1,0 +1,50 @@
+import type { CoordinatorLoader } from "../../lab/load-submission.ts";
+import { ScenarioFailure, type ScenarioResult } from "../../lab/result.ts";
+import type { ActivityListener } from "../../node-runtime.ts";
+import type { LabServers } from "../servers.ts";
+import { TwoPhaseHarness } from "./harness.ts";
+import type { TwoPhaseScenario } from "./scenario.ts";
+import { twoPhaseScenarios } from "./scenarios.ts";
+
+/** Plays the scenes one after another. What is not written yet is told once. */
+export async function* runTwoPhaseLab(
+  servers: LabServers,
+  loadCoordinator: CoordinatorLoader,
+  onActivity?: ActivityListener,
+): AsyncGenerator<ScenarioResult> {
+  let useLongTimeout = true;
+  for (const scenario of twoPhaseScenarios) {
+    const { voteMs } = scenario;
+    const result = await runScenario(
+      scenario,
+      new TwoPhaseHarness({ servers, loadCoordinator, onActivity, useLongTimeout, voteMs }),
+    );
+    yield result;
+    if (result.status === "not-started") return;
+    if (result.timedOut) useLongTimeout = false;
+  }
+}
+
+/** One scene, from empty tables to empty tables. */
+export async function runScenario(
+  scenario: TwoPhaseScenario,
+  harness: TwoPhaseHarness,
+): Promise<ScenarioResult> {
+  const { title, killsServer } = scenario;
+  const result = (status: ScenarioResult["status"], message: string, timedOut = false): ScenarioResult => {
+    const { events, disk } = harness;
+    return { title, status, message, timedOut, events: events.lines, syncCount: disk.syncCount };
+  };
+  if (killsServer && !harness.servers.controller) {
+    return result("skipped", "these servers are yours, and are not killed.");
+  }
+  try {
+    await harness.open();
+    return result("passed", await scenario.run(harness));
+  } catch (error) {
+    if (!(error instanceof ScenarioFailure)) throw error;
+    return result(error.kind === "todo" ? "not-started" : "failed", error.message, error.kind === "timeout");
+  } finally {
+    await harness.close();
+  }
+}
