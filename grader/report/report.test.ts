@@ -41,7 +41,7 @@ const broken: TestOutcome = {
   invariant: "sums are right (invariant 1)",
   faults: ["the 1st message from n1 to c1 is lost"],
   trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
-  finalStates: ["n1 knew: sum = 5"],
+  finalStates: ["n1 final state: sum = 5"],
   where: "exercises/90-counter/add.ts:7",
   replay: "90/add:41",
   viewer: ".workbook/traces/90.1-0001.html",
@@ -114,7 +114,7 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
         1   c1 → n1   Add 2 2
         2   n1 → c1   5
 
-        n1 knew: sum = 5
+        n1 final state: sum = 5
 
       where    exercises/90-counter/add.ts:7
       viewer   .workbook/traces/90.1-0001.html

@@ -10,115 +10,118 @@ import type { InternTable } from "./intern-table.ts";
 import type { NodeState } from "./node-state.ts";
 import type { PathFacts } from "./path-facts.ts";
 
-/** What effects leave behind. */
-export interface EffectResult {
-  readonly deeds: readonly NodeAction[];
+/** A node's disk, timers and inbox after a handler's effects, and the actions that those effects amount to. */
+export interface AppliedEffects {
+  readonly actions: readonly NodeAction[];
   readonly disk: DurableDisk;
   readonly timers: readonly number[];
   readonly inbox: readonly number[];
 }
 
-/** What a crash leaves behind. */
+/** One possible result of a crash. `survivors` is a bit mask of the unsynced writes that reached the disk. */
 export interface CrashResult {
   readonly survivors: number;
-  readonly deeds: readonly NodeAction[];
+  readonly actions: readonly NodeAction[];
   readonly disk: DurableDisk;
 }
 
-const mostUnsynced = 8;
+const maxUnsyncedWrites = 8;
 
-/** Makes effects and crashes happen to local states, which stay as they are. */
-export class Consequences {
-  readonly #catalogue: InternTable;
-  readonly #happened: PathFacts;
-  readonly #claims: readonly SafetyProperty[];
-  readonly #anySurvives: boolean;
+/** Computes the results of effects and crashes, without modifying the node states that it starts from. */
+export class EffectApplier {
+  readonly #interned: InternTable;
+  readonly #facts: PathFacts;
+  readonly #invariants: readonly SafetyProperty[];
+  readonly #triesAllSurvivors: boolean;
 
   constructor(
-    catalogue: InternTable,
-    happened: PathFacts,
-    claims: readonly SafetyProperty[],
-    anySurvives: boolean,
+    interned: InternTable,
+    facts: PathFacts,
+    invariants: readonly SafetyProperty[],
+    triesAllSurvivors: boolean,
   ) {
-    this.#catalogue = catalogue;
-    this.#happened = happened;
-    this.#claims = claims;
-    this.#anySurvives = anySurvives;
+    this.#interned = interned;
+    this.#facts = facts;
+    this.#invariants = invariants;
+    this.#triesAllSurvivors = triesAllSurvivors;
   }
 
-  of(local: NodeState, event: number, effects: readonly Effect[]): EffectResult {
-    const { id } = local.machine;
-    const disk = diskOf(local);
-    // Until a sync nothing that is safe changes, and equal disks can be one.
+  /** Applies the effects that a node's handler produced for `event`. */
+  apply(nodeState: NodeState, event: number, effects: readonly Effect[]): AppliedEffects {
+    const { id } = nodeState.spec;
+    const disk = toDisk(nodeState);
+    // Only a sync changes the durable image, so states can share it until then.
     if (effects.some(({ effect }) => effect === "sync")) disk.durable = disk.durable.copy();
-    const timers = new Set(local.timers);
+    const timers = new Set(nodeState.timers);
     timers.delete(event);
-    const inbox = local.inbox.slice(event === local.inbox[0] ? 1 : 0);
+    const inbox = nodeState.inbox.slice(event === nodeState.inbox[0] ? 1 : 0);
     for (const effect of effects) {
-      if (effect.effect === "setTimer") timers.add(this.#timer(effect.timer));
-      else if (effect.effect === "cancelTimer") timers.delete(this.#timer(effect.timer));
+      if (effect.effect === "setTimer") timers.add(this.#internTimer(effect.timer));
+      else if (effect.effect === "cancelTimer") timers.delete(this.#internTimer(effect.timer));
       else if (effect.effect === "send" && effect.to === id) {
-        inbox.push(this.#catalogue.number({ kind: "request", from: id, message: effect.message }));
+        inbox.push(this.#interned.intern({ kind: "request", from: id, message: effect.message }));
       }
     }
-    const thing = this.#catalogue.things[event];
-    const isAsked = thing?.kind === "request" && thing.from === app;
-    const asked: NodeAction[] = isAsked ? [{ kind: "request", node: id, message: thing.message }] : [];
-    const deeds = [...asked, ...applyEffects(id, disk, effects)];
-    return { deeds, disk, timers: [...timers].sort((a, b) => a - b), inbox };
+    const item = this.#interned.items[event];
+    const isFromApp = item?.kind === "request" && item.from === app;
+    const requestActions: NodeAction[] = isFromApp
+      ? [{ kind: "request", node: id, message: item.message }]
+      : [];
+    const actions = [...requestActions, ...applyEffects(id, disk, effects)];
+    return { actions, disk, timers: [...timers].sort((a, b) => a - b), inbox };
   }
 
-  /** All that a crash can leave, after these deeds. */
-  ofCrash(id: NodeId, { disk, deeds }: Pick<EffectResult, "disk" | "deeds">): CrashResult[] {
+  /** Returns one result for each subset of the unsynced writes that may survive a crash. */
+  applyCrash(id: NodeId, { disk, actions }: Pick<AppliedEffects, "disk" | "actions">): CrashResult[] {
     const { unsynced } = disk;
-    if (this.#anySurvives && unsynced.length > mostUnsynced) {
+    if (this.#triesAllSurvivors && unsynced.length > maxUnsyncedWrites) {
       throw new MisuseError(
-        `${id} has ${unsynced.length} unsynced writes at a crash, too many to try all choices of them: sync more often, or explore with survivors "none"`,
+        `${id} has ${unsynced.length} unsynced writes at a crash, too many to try every subset. Sync more often, or set survivors to "none"`,
       );
     }
-    const choiceCount = this.#anySurvives ? 2 ** unsynced.length : 1;
+    const choiceCount = this.#triesAllSurvivors ? 2 ** unsynced.length : 1;
     return Array.from({ length: choiceCount }, (_, survivors) => {
-      const left = new DurableDisk();
-      left.durable = survivors === 0 ? disk.durable : disk.durable.copy();
-      left.unsynced = [...unsynced];
+      const diskAfter = new DurableDisk();
+      diskAfter.durable = survivors === 0 ? disk.durable : disk.durable.copy();
+      diskAfter.unsynced = [...unsynced];
       const kept = unsynced.filter((_, i) => survivors & (1 << i));
-      const saved = toDurableActions(id, left.durable, kept);
-      left.crash(survivors);
-      return { survivors, deeds: [...deeds, ...saved], disk: left };
+      const persisted = toDurableActions(id, diskAfter.durable, kept);
+      diskAfter.crash(survivors);
+      return { survivors, actions: [...actions, ...persisted], disk: diskAfter };
     });
   }
 
-  /** What deeds leave in the world, in order, as an addition: messages and facts. */
-  addition(deeds: readonly NodeAction[]): number {
-    return this.#happened.addition(this.#thingsOf(deeds));
+  /** Returns the ID of the delta (see `PathFacts`) that holds the messages and facts that these actions produce. */
+  delta(actions: readonly NodeAction[]): number {
+    return this.#facts.delta(this.#internActions(actions));
   }
 
-  #timer(timer: unknown): number {
-    return this.#catalogue.number({ kind: "timer", timer });
+  #internTimer(timer: unknown): number {
+    return this.#interned.intern({ kind: "timer", timer });
   }
 
-  #thingsOf(deeds: readonly NodeAction[]): number[] {
-    return deeds.flatMap((deed) => {
-      const things: number[] = [];
-      const { node } = deed;
-      if (deed.kind === "notify" || (deed.kind === "send" && deed.to !== node)) {
-        const to = deed.kind === "notify" ? app : deed.to;
-        things.push(this.#catalogue.number({ kind: "message", from: node, to, message: deed.message }));
+  #internActions(actions: readonly NodeAction[]): number[] {
+    return actions.flatMap((action) => {
+      const items: number[] = [];
+      const { node } = action;
+      if (action.kind === "notify" || (action.kind === "send" && action.to !== node)) {
+        const to = action.kind === "notify" ? app : action.to;
+        items.push(this.#interned.intern({ kind: "message", from: node, to, message: action.message }));
       }
-      this.#claims.forEach((claim, i) => {
-        for (const fact of collectFacts(claim, deed)) {
-          things.push(this.#catalogue.number({ kind: "fact", claim: i, fact }));
+      this.#invariants.forEach((invariant, i) => {
+        for (const fact of collectFacts(invariant, action)) {
+          items.push(this.#interned.intern({ kind: "fact", invariantIndex: i, fact }));
         }
       });
-      return things;
+      return items;
     });
   }
 }
 
-/** The disk of a local state, with a list of unsynced writes of its own. */
-export function diskOf({ safe, unsynced }: Pick<NodeState, "safe" | "unsynced">): DurableDisk {
+/** Creates a disk that shares a node state's durable image but has its own list of unsynced writes. */
+export function toDisk({ durable, unsynced }: Pick<NodeState, "durable" | "unsynced">): DurableDisk {
   const disk = new DurableDisk();
-  disk.durable = safe;
+  disk.durable = durable;
   disk.unsynced = [...unsynced];
   return disk;
 }

@@ -6,15 +6,15 @@ import { app, type Context, type Node, type NodeId, privateFields } from "#lib/s
 type Message = { type: "Add"; by: number } | { type: "Sum"; sum: number };
 type Ctx = Context<Message, string>;
 
-const asks = { n1: [1, 2, 4].map((by) => ({ type: "Add", by })) };
+const requests = { n1: [1, 2, 4].map((by) => ({ type: "Add", by })) };
 
-/** Explores objects of a class, of which the first is asked to add. */
-function all(
+/** Checks a system with one node of each given class, in which n1 receives the Add requests. */
+function exploreClasses(
   nodes: { [id: NodeId]: new () => Node<Message, string> },
   options: Partial<ExploreOptions> = {},
 ) {
-  const make = Object.entries(nodes).map(([id, Class]) => [id, () => new Class()]);
-  return explore({ nodes: Object.fromEntries(make), requests: asks, ...options });
+  const create = Object.entries(nodes).map(([id, Class]) => [id, () => new Class()]);
+  return explore({ nodes: Object.fromEntries(create), requests, ...options });
 }
 
 class Adder implements Node<Message, string> {
@@ -26,15 +26,15 @@ class Adder implements Node<Message, string> {
   }
 }
 
-const neverTold = (sum: number) =>
-  never<Message>(`nobody is told ${sum}`, (deed) =>
-    deed.kind === "notify" && deed.message.type === "Sum" && deed.message.sum === sum
-      ? `${deed.node} was told ${sum}.`
+const neverReports = (sum: number) =>
+  never<Message>(`no node reports ${sum}`, (action) =>
+    action.kind === "notify" && action.message.type === "Sum" && action.message.sum === sum
+      ? `${action.node} reported ${sum}.`
       : undefined,
   );
 
-/** A counter that nobody can see. */
-class Secretive implements Node<Message, string> {
+/** A counter whose state the model checker can't see. */
+class PrivateCounter implements Node<Message, string> {
   #sum = 0;
   onMessage(ctx: Ctx, _from: NodeId, message: Message): void {
     if (message.type !== "Add") return;
@@ -43,15 +43,17 @@ class Secretive implements Node<Message, string> {
   }
 }
 
-test("private state is found, merged by history, and no failure", () => {
-  const found = all({ n1: Secretive });
-  expect(found).toMatchObject({ stopped: "complete", merging: "by history" });
-  expect(found.hiddenState).toContain("Secretive keeps state where it cannot be compared");
-  expect(all({ n1: Secretive }, { invariants: [neverTold(7)] }).violation?.steps.length).toBe(3);
+test("detects private state and falls back to merging by history", () => {
+  const result = exploreClasses({ n1: PrivateCounter });
+  expect(result).toMatchObject({ stopped: "complete", merging: "by history" });
+  expect(result.hiddenState).toContain("PrivateCounter has state that the model checker can't see");
+  expect(
+    exploreClasses({ n1: PrivateCounter }, { invariants: [neverReports(7)] }).violation?.steps.length,
+  ).toBe(3);
 });
 
-test("private state that any message may change ends at the budget", () => {
-  class Chatty extends Secretive {
+test("stops at maxStates when histories are unbounded", () => {
+  class TickingCounter extends PrivateCounter {
     onStart(ctx: Ctx): void {
       ctx.setTimer("tick", 1);
     }
@@ -59,44 +61,44 @@ test("private state that any message may change ends at the budget", () => {
       ctx.setTimer("tick", 1);
     }
   }
-  const found = all({ n1: Chatty, n2: Chatty }, { maxStates: 3000 });
-  expect(found).toMatchObject({ stopped: "state budget", merging: "by history" });
+  const result = exploreClasses({ n1: TickingCounter, n2: TickingCounter }, { maxStates: 3000 });
+  expect(result).toMatchObject({ stopped: "state budget", merging: "by history" });
 });
 
 test("a class that holds functions is merged by history", () => {
-  class Holder extends Adder {
+  class ClosureHolder extends Adder {
     hook = () => this.sum;
   }
-  const found = all({ n1: Holder });
-  expect(found).toMatchObject({ stopped: "complete", merging: "by history" });
-  expect(found.hiddenState).toContain("an object of Holder holds what cannot be compared");
+  const result = exploreClasses({ n1: ClosureHolder });
+  expect(result).toMatchObject({ stopped: "complete", merging: "by history" });
+  expect(result.hiddenState).toContain("an object of ClosureHolder holds a value that can't be compared");
 });
 
-let outside = 0;
-test("state outside of the objects is said to be there, and nothing else is", () => {
+let moduleCounter = 0;
+test("stops without a verdict when state lives in a module variable", () => {
   class Leaky extends Adder {
     override onMessage(ctx: Ctx): void {
-      ctx.send(app, { type: "Sum", sum: outside++ });
+      ctx.send(app, { type: "Sum", sum: moduleCounter++ });
     }
   }
-  const found = all({ n1: Leaky });
-  expect(found.stopped).toBe("hidden state");
-  expect(found.summary).toContain("Leaky did not do the same twice");
+  const result = exploreClasses({ n1: Leaky });
+  expect(result.stopped).toBe("hidden state");
+  expect(result.summary).toContain("Leaky behaved differently after the same events");
 });
 
 test("a class whose fields show everything is merged by state", () => {
-  class Careful extends Adder {
+  class Deduplicator extends Adder {
     readonly seen = new Set<number>();
     override onMessage(ctx: Ctx, from: NodeId, message: Message): void {
       if (message.type === "Add" && !this.seen.has(message.by)) super.onMessage(ctx, from, message);
       if (message.type === "Add") this.seen.add(message.by);
     }
   }
-  expect(all({ n1: Careful })).toMatchObject({ stopped: "complete", merging: "by state" });
+  expect(exploreClasses({ n1: Deduplicator })).toMatchObject({ stopped: "complete", merging: "by state" });
 });
 
-test("so is one that shows its private fields, as those do that the grader loads", () => {
-  class Open implements Node<Message, string> {
+test("a class that exposes its private fields, as the grader arranges, is merged by state", () => {
+  class InspectableCounter implements Node<Message, string> {
     #sum = 0;
     [privateFields]() {
       return { "#sum": this.#sum };
@@ -106,6 +108,11 @@ test("so is one that shows its private fields, as those do that the grader loads
       if (this.#sum >= 3) ctx.send(app, { type: "Sum", sum: this.#sum });
     }
   }
-  expect(all({ n1: Open })).toMatchObject({ stopped: "complete", merging: "by state" });
-  expect(all({ n1: Open }, { invariants: [neverTold(7)] }).violation?.steps.length).toBe(3);
+  expect(exploreClasses({ n1: InspectableCounter })).toMatchObject({
+    stopped: "complete",
+    merging: "by state",
+  });
+  expect(
+    exploreClasses({ n1: InspectableCounter }, { invariants: [neverReports(7)] }).violation?.steps.length,
+  ).toBe(3);
 });

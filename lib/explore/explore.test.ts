@@ -6,24 +6,24 @@ import { app, type Context, MisuseError, type Node, type NodeId } from "#lib/sim
 
 type Message = { type: "Add"; by: number } | { type: "Sum"; sum: number } | { type: "Tick" };
 type Ctx = Context<Message, string>;
-type Given = Omit<ExploreOptions, "nodes">;
+type TestOptions = Omit<ExploreOptions, "nodes">;
 
-/** Explores one node `n1` whose handlers these are. */
-function alone(node: Partial<Node<Message, string>>, options: Given = {}) {
-  const make = () => ({ onMessage: () => {}, ...node });
-  return explore({ nodes: { n1: make }, ...options });
+/** Checks a single node, n1, that has the given handlers. */
+function exploreHandlers(node: Partial<Node<Message, string>>, options: TestOptions = {}) {
+  const create = () => ({ onMessage: () => {}, ...node });
+  return explore({ nodes: { n1: create }, ...options });
 }
 
-/** Explores objects of a class. */
-function all(nodes: { [id: NodeId]: new () => Node<Message, string> }, options: Given = {}) {
-  const make = Object.entries(nodes).map(([id, Class]) => [id, () => new Class()]);
-  return explore({ nodes: Object.fromEntries(make), ...options });
+/** Checks a system with one node of each given class. */
+function exploreClasses(nodes: { [id: NodeId]: new () => Node<Message, string> }, options: TestOptions = {}) {
+  const create = Object.entries(nodes).map(([id, Class]) => [id, () => new Class()]);
+  return explore({ nodes: Object.fromEntries(create), ...options });
 }
 
-const neverTold = (sum: number): SafetyProperty =>
-  never<Message>(`nobody is told ${sum}`, (deed) =>
-    deed.kind === "notify" && deed.message.type === "Sum" && deed.message.sum === sum
-      ? `${deed.node} was told ${sum}.`
+const neverReports = (sum: number): SafetyProperty =>
+  never<Message>(`no node reports ${sum}`, (action) =>
+    action.kind === "notify" && action.message.type === "Sum" && action.message.sum === sum
+      ? `${action.node} reported ${sum}.`
       : undefined,
   );
 
@@ -36,45 +36,52 @@ class Adder implements Node<Message, string> {
   }
 }
 
-const asks = { n1: [1, 2, 4].map((by) => ({ type: "Add", by })) };
+const requests = { n1: [1, 2, 4].map((by) => ({ type: "Add", by })) };
 
-test("each ask is made once or never, in any order", () => {
-  const found = all({ n1: Adder }, { requests: asks });
-  // Sets of asks that were made, and all orders of telling about them: 1 + 3 + 6 + 6, and the state before the start.
-  expect(found).toMatchObject({ stopped: "complete", states: 17, depth: 3, merging: "by state" });
-  expect(all({ n1: Adder }, { requests: asks, invariants: [neverTold(7)] }).violation?.steps.length).toBe(3);
-  expect(all({ n1: Adder }, { requests: asks, invariants: [neverTold(8)] }).stopped).toBe("complete");
+test("sends each request at most once, in any order", () => {
+  const result = exploreClasses({ n1: Adder }, { requests });
+  // There is one state per ordered subset of the requests (1 + 3 + 6 + 6), plus the state before n1 starts.
+  expect(result).toMatchObject({ stopped: "complete", states: 17, depth: 3, merging: "by state" });
+  expect(
+    exploreClasses({ n1: Adder }, { requests, invariants: [neverReports(7)] }).violation?.steps.length,
+  ).toBe(3);
+  expect(exploreClasses({ n1: Adder }, { requests, invariants: [neverReports(8)] }).stopped).toBe("complete");
 });
 
-class Asker implements Node<Message, string> {
+class Sender implements Node<Message, string> {
   onStart(ctx: Ctx): void {
     ctx.send("n1", { type: "Add", by: 1 });
   }
   onMessage(): void {}
 }
 
-test("a message of the network comes never, once, or again and again", () => {
-  const found = all({ n1: Adder, c1: Asker }, { invariants: [neverTold(3)] });
-  expect(found.violation).toMatchObject({
-    text: "n1 was told 3.",
+test("delivers a network message any number of times", () => {
+  const result = exploreClasses({ n1: Adder, c1: Sender }, { invariants: [neverReports(3)] });
+  expect(result.violation).toMatchObject({
+    text: "n1 reported 3.",
     kind: "invariant",
-    claim: "nobody is told 3",
+    claim: "no node reports 3",
   });
-  expect(found.violation?.steps.map(({ kind, from }) => `${kind} ${from}`)).toEqual(
+  expect(result.violation?.steps.map(({ kind, from }) => `${kind} ${from}`)).toEqual(
     Array(3).fill("message c1"),
   );
 });
 
-test("what a node sends to itself comes once, and dies with it", () => {
-  class Thinker extends Adder {
+test("delivers a node's message to itself once, and drops it in a crash", () => {
+  class SelfSender extends Adder {
     onStart(ctx: Ctx): void {
       ctx.send("n1", { type: "Add", by: 1 });
       ctx.send("n1", { type: "Add", by: 2 });
     }
   }
-  expect(all({ n1: Thinker }, { invariants: [neverTold(2), neverTold(4)] }).stopped).toBe("complete");
-  expect(all({ n1: Thinker }, { invariants: [neverTold(3)] }).stopped).toBe("violation");
-  const crashing = all({ n1: Thinker }, { invariants: [neverTold(4)], budgets: [{ crashes: 2 }] });
+  expect(exploreClasses({ n1: SelfSender }, { invariants: [neverReports(2), neverReports(4)] }).stopped).toBe(
+    "complete",
+  );
+  expect(exploreClasses({ n1: SelfSender }, { invariants: [neverReports(3)] }).stopped).toBe("violation");
+  const crashing = exploreClasses(
+    { n1: SelfSender },
+    { invariants: [neverReports(4)], budgets: [{ crashes: 2 }] },
+  );
   expect(crashing.stopped).toBe("complete");
 });
 
@@ -90,11 +97,11 @@ class Ticker implements Node<Message, string> {
   }
 }
 
-test("budgets bound what happens in all, on a node, and of a kind", () => {
+test("applies budgets globally, per node and per timer kind", () => {
   const states = (budgets: ExploreOptions["budgets"]) => {
-    const found = all({ n1: Ticker, n2: Ticker }, { budgets: budgets ?? [] });
-    expect(found.stopped).toBe("complete");
-    return found.states - 2;
+    const result = exploreClasses({ n1: Ticker, n2: Ticker }, { budgets: budgets ?? [] });
+    expect(result.stopped).toBe("complete");
+    return result.states - 2;
   };
   expect(states([{ timers: 3 }])).toBe(10);
   expect(states([{ timers: 3 }, { timers: 1, node: "n1" }])).toBe(7);
@@ -104,20 +111,20 @@ test("budgets bound what happens in all, on a node, and of a kind", () => {
       { timers: 2, kind: "tick", node: "n2" },
     ]),
   ).toBe(6);
-  const why = all(
+  const summary = exploreClasses(
     { n1: Ticker },
     { budgets: [{ crashes: 1 }, { timers: 2, kind: "tick", node: "n1" }] },
   ).summary;
-  expect(why).toBe(
-    "Every state was visited that can be reached with 1 crash, 2 timers of kind tick on n1, and messages lost, late, repeated and overtaken in every way.",
+  expect(summary).toBe(
+    "Visited every state reachable with 1 crash, 2 timers of kind tick on n1, and any loss, delay, duplication or reordering of messages.",
   );
 });
 
-test("a counter without end stops at the budget of states", () => {
-  const found = all({ n1: Ticker, c1: Asker }, { maxStates: 2000 });
-  expect(found).toMatchObject({ stopped: "state budget", states: 2000, merging: "by state" });
-  expect(found.summary).toContain("2000 states were visited");
-  expect(found.summary).toContain("n1 alone was in");
+test("stops at maxStates when the state space is unbounded", () => {
+  const result = exploreClasses({ n1: Ticker, c1: Sender }, { maxStates: 2000 });
+  expect(result).toMatchObject({ stopped: "state budget", states: 2000, merging: "by state" });
+  expect(result.summary).toContain("Visited 2000 states");
+  expect(result.summary).toContain("n1 alone had");
 });
 
 class Writer implements Node<Message, string> {
@@ -133,20 +140,20 @@ class Writer implements Node<Message, string> {
   }
 }
 
-test("a crash falls between two effects, and loses what is not synced, or any part of it", () => {
-  const given: Given = { requests: { n1: [{ type: "Tick" }] }, budgets: [{ crashes: 1 }] };
-  const early: SafetyProperty = never<Message>("nothing", (deed) =>
-    deed.kind === "notify" && deed.message.type === "Tick" ? "told" : undefined,
+test("crashes between effects, losing all or any subset of the unsynced writes", () => {
+  const options: TestOptions = { requests: { n1: [{ type: "Tick" }] }, budgets: [{ crashes: 1 }] };
+  const early: SafetyProperty = never<Message>("nothing", (action) =>
+    action.kind === "notify" && action.message.type === "Tick" ? "told" : undefined,
   );
-  expect(all({ n1: Writer }, { ...given, invariants: [early] }).violation?.steps.length).toBe(1);
-  // b without a: only if any of the writes may survive.
+  expect(exploreClasses({ n1: Writer }, { ...options, invariants: [early] }).violation?.steps.length).toBe(1);
+  // The disk can hold b without a only if an arbitrary subset of the unsynced writes may survive.
   const torn = {
     name: "b is there only with a",
     check: (view: Parameters<NonNullable<ExploreOptions["stateInvariants"]>[number]["check"]>[0]) =>
       view.disk("n1").records.has("b") && !view.disk("n1").records.has("a") ? "b without a" : undefined,
   };
-  expect(all({ n1: Writer }, { ...given, stateInvariants: [torn] }).stopped).toBe("complete");
-  const any = all({ n1: Writer }, { ...given, stateInvariants: [torn], survivors: "any" });
+  expect(exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn] }).stopped).toBe("complete");
+  const any = exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn], survivors: "any" });
   expect(any.violation).toMatchObject({ text: "b without a", claim: "b is there only with a" });
   expect(any.violation?.steps).toEqual([
     { kind: "request", node: "n1", from: app, message: { type: "Tick" }, crashAfter: 2, survivors: 2 },
@@ -160,7 +167,7 @@ test("clients do not crash", () => {
     name: `${id} is up`,
     check: (view: { isUp(id: NodeId): boolean }) => (view.isUp(id) ? undefined : `${id} is down`),
   });
-  // Behind the second step every node has started.
+  // An empty prefix starts the search after all nodes have started, so "down" can only mean "crashed".
   const from = { choose: () => undefined };
   const budgets = [{ crashes: 1 }, { timers: 1 }];
   expect(
@@ -169,26 +176,26 @@ test("clients do not crash", () => {
   expect(explore({ nodes, clients, prefix: from, budgets, stateInvariants: [isDown("c1")] }).stopped).toBe(
     "complete",
   );
-  expect(() => explore({ nodes, clients: nodes })).toThrow('"n1" is a node and a client');
+  expect(() => explore({ nodes, clients: nodes })).toThrow('"n1" is both a node and a client');
 });
 
-test("a misuse in a handler is a violation, with the path to it", () => {
+test("reports misuse in a handler as a violation, with its path", () => {
   const onMessage = (ctx: Ctx) => ctx.send("n9", { type: "Tick" });
-  const { violation } = alone({ onMessage }, { requests: asks });
+  const { violation } = exploreHandlers({ onMessage }, { requests });
   expect(violation).toMatchObject({
     kind: "misuse",
     text: 'n1 sent a message to "n9": there is no such node',
   });
   expect(violation?.steps.length).toBe(1);
-  const clock = alone({ onMessage: () => void Date.now() }, { requests: asks });
+  const clock = exploreHandlers({ onMessage: () => void Date.now() }, { requests });
   expect(clock.violation?.message).toContain("n1 called Date.now");
 });
 
-test("so is an exception", () => {
+test("reports an exception in a handler as a violation", () => {
   const onMessage = () => {
     throw new RangeError("what now?");
   };
-  const { violation } = alone({ onMessage }, { requests: asks });
+  const { violation } = exploreHandlers({ onMessage }, { requests });
   expect(violation).toMatchObject({
     kind: "exception",
     text: "onMessage of Add from app on n1 threw RangeError: what now?",
@@ -196,64 +203,67 @@ test("so is an exception", () => {
   expect(violation?.error).toBeInstanceOf(RangeError);
 });
 
-test("a todo comes through as it was thrown", () => {
-  expect(() => alone({ onMessage: () => todo("12.1") }, { requests: asks })).toThrow(NotImplemented);
+test("rethrows NotImplemented", () => {
+  expect(() => exploreHandlers({ onMessage: () => todo("12.1") }, { requests })).toThrow(NotImplemented);
 });
 
-test("a search begins where the steps of a prefix end", () => {
-  const nodes = { n1: Adder, c1: Asker };
+test("starts the search where the prefix ends", () => {
+  const nodes = { n1: Adder, c1: Sender };
   const two = (possible: readonly PathStep[], taken: number) =>
     taken < 2 ? possible.find(({ kind }) => kind === "message") : undefined;
-  const found = all(nodes, { prefix: { choose: two }, invariants: [neverTold(4)] });
-  expect(found.violation?.steps.length).toBe(4);
-  expect(found.depth).toBe(2);
-  const forgetful = all(nodes, { prefix: { choose: two, dropMessages: true }, invariants: [neverTold(3)] });
-  expect(forgetful).toMatchObject({ stopped: "complete", states: 1 });
-  expect(() => all(nodes, { prefix: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(
+  const result = exploreClasses(nodes, { prefix: { choose: two }, invariants: [neverReports(4)] });
+  expect(result.violation?.steps.length).toBe(4);
+  expect(result.depth).toBe(2);
+  const stateless = exploreClasses(nodes, {
+    prefix: { choose: two, dropMessages: true },
+    invariants: [neverReports(3)],
+  });
+  expect(stateless).toMatchObject({ stopped: "complete", states: 1 });
+  expect(() => exploreClasses(nodes, { prefix: { choose: () => ({ kind: "crash", node: "n1" }) } })).toThrow(
     MisuseError,
   );
 });
 
-test("facts are a part of the state: a claim may look back", () => {
-  const claim = precedence<Message>("1 comes before 2", (deed) => {
-    if (deed.kind !== "request" || deed.message.type !== "Add") return undefined;
-    const { by } = deed.message;
+test("keeps facts in the state, so invariants can refer to the past", () => {
+  const invariant = precedence<Message>("1 comes before 2", (action) => {
+    if (action.kind !== "request" || action.message.type !== "Add") return undefined;
+    const { by } = action.message;
     return { key: `${by} came`, text: `${by} came`, ...(by === 2 && { after: ["1 came"] }) };
   });
-  const forgetful = { onMessage: () => {} };
-  const { violation } = alone(forgetful, { requests: asks, invariants: [claim] });
+  const stateless = { onMessage: () => {} };
+  const { violation } = exploreHandlers(stateless, { requests, invariants: [invariant] });
   expect(violation?.message).toBe("2 came, but it was not yet true that 1 came.");
-  const last = agreement<Message>("one number", (deed) =>
-    deed.kind === "request" && deed.message.type === "Add"
-      ? { key: "number", value: deed.message.by, text: `${deed.message.by} came` }
+  const last = agreement<Message>("one number", (action) =>
+    action.kind === "request" && action.message.type === "Add"
+      ? { key: "number", value: action.message.by, text: `${action.message.by} came` }
       : undefined,
   );
-  expect(alone(forgetful, { requests: asks, invariants: [last] }).violation?.steps.length).toBe(2);
+  expect(exploreHandlers(stateless, { requests, invariants: [last] }).violation?.steps.length).toBe(2);
 });
 
-test("what cannot be explored is refused in a sentence", () => {
+test("rejects invalid options with an explanation", () => {
   const nodes = { n1: Adder, n2: Adder };
-  expect(() => all(nodes, { requests: { n3: [1] } })).toThrow(
-    'There is no node "n3" to explore: there are n1, n2',
+  expect(() => exploreClasses(nodes, { requests: { n3: [1] } })).toThrow(
+    'Unknown node "n3" in the model checker\'s options. The nodes are n1, n2',
   );
-  expect(() => all(nodes, { budgets: [{ crashes: -1 }] })).toThrow(
-    "A budget is a whole number, 0 or more, and -1 is not",
+  expect(() => exploreClasses(nodes, { budgets: [{ crashes: -1 }] })).toThrow(
+    "A budget must be a non-negative integer, got -1",
   );
-  expect(() => all(nodes, { requests: asks, symmetry: { nodes: ["n1", "n2"] } })).toThrow(
-    "n1 is not like the others",
+  expect(() => exploreClasses(nodes, { requests, symmetry: { nodes: ["n1", "n2"] } })).toThrow(
+    "n1 can't be in symmetry.nodes",
   );
   const many = { n1: Array.from({ length: 32 }, (_, by) => ({ type: "Add", by })) };
-  expect(() => all(nodes, { requests: many })).toThrow("too many combinations");
+  expect(() => exploreClasses(nodes, { requests: many })).toThrow("too many combinations");
 });
 
-test("what a node sends to itself is told from its sending on", () => {
-  class Thinker extends Adder {
+test("links a node's message to itself to its send in the trace", () => {
+  class SelfSender extends Adder {
     onStart(ctx: Ctx): void {
       ctx.send("n1", { type: "Add", by: 1 });
       ctx.send("n1", { type: "Add", by: 2 });
     }
   }
-  const { violation } = all({ n1: Thinker }, { invariants: [neverTold(3)] });
+  const { violation } = exploreClasses({ n1: SelfSender }, { invariants: [neverReports(3)] });
   const rows: string[] = [];
   const add = (kind: string, ms: number, actor: string, cause: number, peer?: string) =>
     rows.push(`${kind} ${ms} ${actor} ${cause} ${peer}`) - 1;
@@ -272,8 +282,11 @@ test("what a node sends to itself is told from its sending on", () => {
   ]);
 });
 
-test("progress is told on the way", () => {
+test("reports progress during a long search", () => {
   const seen: number[] = [];
-  all({ n1: Ticker, n2: Ticker }, { maxStates: 25_000, onProgress: ({ states }) => seen.push(states) });
+  exploreClasses(
+    { n1: Ticker, n2: Ticker },
+    { maxStates: 25_000, onProgress: ({ states }) => seen.push(states) },
+  );
   expect(seen.length).toBeGreaterThan(0);
 });

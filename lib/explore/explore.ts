@@ -1,113 +1,121 @@
 import { app, installTraps, MisuseError, type NodeId } from "#lib/sim";
-import { Consequences } from "./apply-effects.ts";
-import { Budgets } from "./budgets.ts";
-import { audit } from "./determinism-audit.ts";
-import { HiddenState } from "./hidden-state.ts";
+import { EffectApplier } from "./apply-effects.ts";
+import { BudgetCounter } from "./budgets.ts";
+import { auditDeterminism } from "./determinism-audit.ts";
+import { HiddenStateError } from "./hidden-state.ts";
 import { InternTable } from "./intern-table.ts";
-import type { Machine } from "./node-instance.ts";
+import type { NodeSpec } from "./node-instance.ts";
 import { NodeStateTable } from "./node-states.ts";
 import type { ExploreOptions } from "./options.ts";
 import { PathFacts } from "./path-facts.ts";
 import { takePrefix } from "./prefix.ts";
-import { conclusion, type ExplorationResult, unrepeatable } from "./result.ts";
-import { Search } from "./search.ts";
-import { Space } from "./state-space.ts";
-import { Renaming } from "./symmetry.ts";
+import { buildNondeterministicResult, buildResult, type ExplorationResult } from "./result.ts";
+import { BreadthFirstSearch } from "./search.ts";
+import { StateSpace } from "./state-space.ts";
+import { SymmetryReducer } from "./symmetry.ts";
 
 /**
- * Visits every state that nodes can reach on a network that loses, repeats, delays and reorders, with crashes within the budgets,
- * and looks for one in which a claim does not hold. Breadth first: the path that it gives has the fewest steps.
+ * Searches breadth-first for a reachable state that violates an invariant, and returns a shortest path to it.
  *
- * Delays of timers are ignored, clocks stand still, and `ctx.random` begins anew at each event: a protocol that is safe only by its
- * times cannot be explored, and what a node leaves to chance, other than a delay, is tried in one way only.
+ * Timer delays are ignored, clocks don't advance, and `ctx.random` restarts at every event. So a protocol whose safety
+ * depends on timing can't be checked, and only one outcome of each random choice is explored. A handler that throws or
+ * misuses its context counts as a violation.
  *
- * A handler that throws or misuses the library is a violation; a `todo` that is reached is thrown.
+ * @throws MisuseError if the options are invalid, for example if they name an unknown node.
+ * @throws NotImplemented if a handler reaches a `todo`.
+ * @example
+ * const { stopped, violation } = explore({ nodes, invariants, budgets: [{ crashes: 1 }, { timers: 3 }] });
  */
 export function explore(options: ExploreOptions): ExplorationResult {
   installTraps();
   const hidden = new Map<string, string>();
+  // Whenever a class turns out to have hidden state, start over and distinguish its states by event history.
   for (;;) {
-    const space = spaceOf(options, new Set(hidden.keys()));
+    const space = createStateSpace(options, new Set(hidden.keys()));
     try {
-      return attempt(options, space, [...hidden.values()]);
+      return runSearch(options, space, [...hidden.values()]);
     } catch (error) {
-      if (!(error instanceof HiddenState)) throw error;
-      if (hidden.has(error.className)) return unrepeatable(space, error);
+      if (!(error instanceof HiddenStateError)) throw error;
+      if (hidden.has(error.className)) return buildNondeterministicResult(space, error);
       hidden.set(error.className, error.message);
     }
   }
 }
 
-function spaceOf(options: ExploreOptions, byHistory: ReadonlySet<string>): Space {
-  const { nodes, clients = {}, requests: asks = {}, budgets = [], invariants: claims = [] } = options;
+function createStateSpace(options: ExploreOptions, byHistory: ReadonlySet<string>): StateSpace {
+  const { nodes, clients = {}, requests = {}, budgets = [], invariants = [] } = options;
   const ids = [...Object.keys(nodes), ...Object.keys(clients)];
-  checkNames(options, ids);
+  validateIds(options, ids);
   const known = new Set(ids);
-  const askCount = Object.values(asks).reduce((sum, { length }) => sum + length, 0);
-  const purse = new Budgets(budgets, askCount);
-  const machines = ids.map((id, number): Machine => {
-    const make = nodes[id] ?? clients[id];
+  const requestCount = Object.values(requests).reduce((sum, { length }) => sum + length, 0);
+  const budgetCounter = new BudgetCounter(budgets, requestCount);
+  const specs = ids.map((id, number): NodeSpec => {
+    const create = nodes[id] ?? clients[id];
     const isNode = id in nodes;
     return {
       id,
       number,
-      make: make as Machine["make"],
-      canCrash: isNode && (options.prefix !== undefined || purse.crash(id) !== undefined),
+      create: create as NodeSpec["create"],
+      canCrash: isNode && (options.prefix !== undefined || budgetCounter.getCrashCosts(id) !== undefined),
       knows: (to) => known.has(to) || (to === app && isNode),
     };
   });
-  const catalogue = new InternTable(ids);
-  const happened = new PathFacts(catalogue, claims);
-  const consequences = new Consequences(catalogue, happened, claims, options.survivors === "any");
-  const locals = new NodeStateTable(catalogue, consequences, byHistory);
-  const askedOf = ids.map((id) =>
-    (asks[id] ?? []).map((message) => catalogue.number({ kind: "request", from: app, message })),
+  const interned = new InternTable(ids);
+  const facts = new PathFacts(interned, invariants);
+  const applier = new EffectApplier(interned, facts, invariants, options.survivors === "any");
+  const nodeStates = new NodeStateTable(interned, applier, byHistory);
+  const requestIds = ids.map((id) =>
+    (requests[id] ?? []).map((message) => interned.intern({ kind: "request", from: app, message })),
   );
-  return new Space(machines, catalogue, happened, locals, purse, askedOf);
+  return new StateSpace(specs, interned, facts, nodeStates, budgetCounter, requestIds);
 }
 
-function checkNames(
-  { clients, requests: asks = {}, budgets = [], symmetry, nodes }: ExploreOptions,
+function validateIds(
+  { clients, requests = {}, budgets = [], symmetry, nodes }: ExploreOptions,
   ids: readonly NodeId[],
 ): void {
   const named = [
-    ...Object.keys(asks),
+    ...Object.keys(requests),
     ...budgets.flatMap(({ node }) => node ?? []),
     ...(symmetry?.nodes ?? []),
   ];
-  const stranger = named.find((id) => !ids.includes(id));
-  if (stranger !== undefined)
-    throw new MisuseError(`There is no node "${stranger}" to explore: there are ${ids.join(", ")}`);
-  const twice = Object.keys(clients ?? {}).find((id) => id in nodes);
-  if (twice !== undefined)
-    throw new MisuseError(`"${twice}" is a node and a client: give the client an id of its own`);
-  const special = symmetry?.nodes.find((id) => id in asks || budgets.some(({ node }) => node === id));
-  if (special === undefined) return;
+  const unknownId = named.find((id) => !ids.includes(id));
+  if (unknownId !== undefined)
+    throw new MisuseError(
+      `Unknown node "${unknownId}" in the model checker's options. The nodes are ${ids.join(", ")}`,
+    );
+  const duplicateId = Object.keys(clients ?? {}).find((id) => id in nodes);
+  if (duplicateId !== undefined)
+    throw new MisuseError(`"${duplicateId}" is both a node and a client. Give the client its own ID`);
+  const asymmetricId = symmetry?.nodes.find(
+    (id) => id in requests || budgets.some(({ node }) => node === id),
+  );
+  if (asymmetricId === undefined) return;
   throw new MisuseError(
-    `${special} is not like the others in symmetry.alike: it has a budget or asks of its own`,
+    `${asymmetricId} can't be in symmetry.nodes, because it has its own budget or requests`,
   );
 }
 
-function attempt(options: ExploreOptions, space: Space, hidden: readonly string[]): ExplorationResult {
+function runSearch(options: ExploreOptions, space: StateSpace, hidden: readonly string[]): ExplorationResult {
   const origin = space.origin;
   const prefix = takePrefix(space, origin, options.prefix);
-  const search = new Search({
+  const search = new BreadthFirstSearch({
     space,
     root: prefix.row,
-    holds: options.stateInvariants ?? [],
-    most: options.maxStates ?? 200_000,
-    symmetry: options.symmetry && new Renaming(space, options.symmetry),
+    stateInvariants: options.stateInvariants ?? [],
+    maxStates: options.maxStates ?? 200_000,
+    symmetry: options.symmetry && new SymmetryReducer(space, options.symmetry),
     onProgress: options.onProgress,
   });
   const ending = search.run();
-  if (ending.ended !== "refused") audit(space, origin);
+  if (ending.ended !== "violation") auditDeterminism(space, origin);
   return {
     states: search.stateCount,
     transitions: space.stepCount,
-    handlerRuns: space.locals.handlerRuns,
+    handlerRuns: space.nodeStates.handlerRuns,
     depth: search.depth,
     merging: hidden.length > 0 ? "by history" : "by state",
     ...(hidden.length > 0 && { hiddenState: hidden.join("; ") }),
-    ...conclusion({ options, space, origin, prefix, ending, states: search.stateCount }),
+    ...buildResult({ options, space, origin, prefix, ending, states: search.stateCount }),
   };
 }

@@ -1,12 +1,12 @@
 /**
- * Thrown when states of a class were told apart by what can be seen of them, and that is not enough. The search begins again,
- * with the states of that class told apart by what has happened to them.
+ * Signals that a class's visible fields don't determine its behavior. `explore` catches it and restarts the search,
+ * distinguishing that class's states by their event history instead.
  */
-export class HiddenState extends Error {
-  override readonly name = "HiddenState";
+export class HiddenStateError extends Error {
+  override readonly name = "HiddenStateError";
   readonly className: string;
-  constructor(className: string, why: string) {
-    super(why);
+  constructor(className: string, message: string) {
+    super(message);
     this.className = className;
   }
 }

@@ -1,15 +1,22 @@
 /**
- * The explorer: it does not try its luck, as the nemesis does, but visits every state that nodes can reach within budgets, on a network
- * that loses, repeats and delays what it likes, and with crashes between any two effects. What it finds is the shortest way to
- * a wrong state; when it finds nothing and is complete, there is nothing within the budgets.
+ * An explicit-state model checker for the same node classes that the simulator runs.
  *
- * It runs the classes that the simulator runs, and no others: a state is what their fields and their disks hold.
+ * Fuzzing samples runs at random. {@link explore} instead visits every state that is reachable within budgets for
+ * crashes and timers, on a network that may lose, duplicate and reorder any message, with crashes between any two
+ * effects of a handler. The search is breadth-first, so a counterexample is as short as possible.
+ *
+ * A global state is a short row of integers: one interned state per node (its fields, disk and timers), the set of
+ * messages and facts so far, and the budget spent. A handler runs once per pair of node state and event, and its result
+ * is cached. Node objects are never cloned; one is rebuilt by replaying the events that led to its state. Afterward,
+ * an audit samples merged states to detect state that the checker couldn't see, such as a variable in a closure.
+ *
+ * Only safety is checked. Time isn't modeled, and there are no liveness properties and no partial-order reduction.
  *
  * ```ts example
  * import { never } from "#lib/check";
  * import { explore } from "#lib/explore";
  * import { app, type Context, type Node, type NodeId } from "#lib/sim";
- * import { tell, Trace } from "#lib/trace";
+ * import { formatTrace, Trace } from "#lib/trace";
  *
  * type Message = { type: "Deposit"; amount: number } | { type: "Balance"; amount: number };
  * class Account implements Node<Message> {
@@ -26,20 +33,24 @@
  *   }
  *   onMessage(): void {}
  * }
- * const honest = never<Message>("a deposit counts once", (deed) =>
- *   deed.kind === "notify" && deed.message.amount > 5 ? `${deed.node} has ${deed.message.amount}.` : undefined,
+ * const countsOnce = never<Message>("a deposit counts once", (action) =>
+ *   action.kind === "notify" && action.message.amount > 5
+ *     ? `${action.node} has ${action.message.amount}.`
+ *     : undefined,
  * );
  * const nodes = { n1: () => new Account(), c1: () => new Customer() };
- * const { violation } = explore({ nodes, claims: [honest] });
+ * const { violation } = explore({ nodes, invariants: [countsOnce] });
  * const trace = new Trace();
  * violation?.record(trace);
- * for (const line of tell(trace)) console.log(line);
+ * for (const line of formatTrace(trace)) console.log(line);
  * // →   1     10 ms  c1 → n1        Deposit amount = 5
  * // →   2     10 ms  n1 → n1's app  Balance amount = 5
  * // →   3     20 ms  c1 → n1        Deposit amount = 5 (duplicate)
  * // →   4     20 ms  n1 → n1's app  Balance amount = 10
  * // →   5     20 ms                 ✗ n1 has 10.
  * ```
+ *
+ * @module
  */
 
 export { explore } from "./explore.ts";

@@ -1,61 +1,62 @@
 import type { Fact } from "#lib/check";
 import { app, canonical, type NodeId } from "#lib/sim";
 
-/** Something that can happen to a node, or that has happened and stays so. */
+/** An event that can happen to a node, or a message or fact that a path has produced. */
 export type InternedItem =
   | { readonly kind: "start" }
   | { readonly kind: "crash" }
-  /** On the network; to `app`: told. */
+  /** A message on the network or, if `to` is `app`, a notification to the sender's application. */
   | { readonly kind: "message"; readonly from: NodeId; readonly to: NodeId; readonly message: unknown }
-  /** Inside the machine: from its application, or from the node to itself. */
+  /** A local message, from the node's application or from the node to itself. */
   | { readonly kind: "request"; readonly from: NodeId; readonly message: unknown }
   | { readonly kind: "timer"; readonly timer: unknown }
-  | { readonly kind: "fact"; readonly claim: number; readonly fact: Fact };
+  | { readonly kind: "fact"; readonly invariantIndex: number; readonly fact: Fact };
 
-/** The number of `start` in every catalogue. */
+/** The ID of the start event in every table. */
 export const start = 0;
-/** The number of `crash` in every catalogue. */
+/** The ID of the crash event in every table. */
 export const crash = 1;
 
-/** A number for each thing, so that a search handles numbers only. */
+/** Assigns a small integer ID to each distinct item, so that the search only has to compare and hash integers. */
 export class InternTable {
-  readonly things: InternedItem[] = [];
-  /** By a thing's number: the number of the node that it can be delivered to, or −1. */
+  readonly items: InternedItem[] = [];
+  /** For each item ID, the index of the node that the item can be delivered to, or -1. */
   readonly receivers: number[] = [];
-  readonly #numbers = new Map<string, number>();
+  readonly #ids = new Map<string, number>();
   readonly #nodes: ReadonlyMap<NodeId, number>;
 
   constructor(ids: readonly NodeId[]) {
     this.#nodes = new Map(ids.map((id, number) => [id, number]));
-    this.number({ kind: "start" });
-    this.number({ kind: "crash" });
+    this.intern({ kind: "start" });
+    this.intern({ kind: "crash" });
   }
 
-  number(thing: InternedItem): number {
-    const key = keyOf(thing);
-    let number = this.#numbers.get(key);
+  /** Returns the item's ID, assigning the next free one if the item is new. */
+  intern(item: InternedItem): number {
+    const key = getItemKey(item);
+    let number = this.#ids.get(key);
     if (number === undefined) {
-      number = this.things.push(thing) - 1;
-      this.#numbers.set(key, number);
-      const to = thing.kind === "message" && thing.to !== app ? this.#nodes.get(thing.to) : undefined;
+      number = this.items.push(item) - 1;
+      this.#ids.set(key, number);
+      const to = item.kind === "message" && item.to !== app ? this.#nodes.get(item.to) : undefined;
       this.receivers.push(to ?? -1);
     }
     return number;
   }
 }
 
-function keyOf(thing: InternedItem): string {
-  switch (thing.kind) {
+function getItemKey(item: InternedItem): string {
+  switch (item.kind) {
     case "message":
-      return `message ${thing.from} ${thing.to} ${canonical(thing.message)}`;
+      return `message ${item.from} ${item.to} ${canonical(item.message)}`;
     case "request":
-      return `ask ${thing.from} ${canonical(thing.message)}`;
+      return `ask ${item.from} ${canonical(item.message)}`;
     case "timer":
-      return `timer ${canonical(thing.timer)}`;
+      return `timer ${canonical(item.timer)}`;
     case "fact":
-      // How it is told is no part of a fact.
-      return `fact ${thing.claim} ${canonical({ ...thing.fact, text: "" })}`;
+      // Facts that differ only in their description are the same fact.
+      return `fact ${item.invariantIndex} ${canonical({ ...item.fact, text: "" })}`;
     default:
-      return thing.kind;
+      return item.kind;
   }
 }

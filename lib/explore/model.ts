@@ -1,28 +1,45 @@
-/** A model: states, and what may follow each. States are values that are not changed. */
+/** An abstract state machine in the style of a TLA+ specification. States must be treated as immutable. */
 export interface StateModel<State> {
+  /** The initial states. */
   readonly initial: readonly State[];
+  /** Returns every state that can follow `state` in one step. */
   next(state: State): Iterable<State>;
-  /** Equal for equal states. */
+  /** Returns a key that is equal for two states exactly when the states are equal. */
   key(state: State): string | number;
-  /** Why a state must not be, as a sentence; undefined if it may be. */
+  /** Returns a message that describes the violation, or undefined if the invariant holds in this state. */
   invariant?(state: State): string | undefined;
-  /** How many states are visited at most; a million unless told. */
+  /**
+   * The maximum number of states to visit.
+   *
+   * @default 1_000_000
+   */
   readonly maxStates?: number;
 }
 
+/** The result of {@link exploreModel}. */
 export interface StateModelResult<State> {
+  /** The number of distinct states visited. */
   readonly states: number;
+  /** The number of steps taken, including those that led to a known state. */
   readonly transitions: number;
-  /** How many steps away the farthest state is. */
+  /** The distance in steps from an initial state to the farthest state visited. */
   readonly depth: number;
+  /** The reason that the search ended: it visited every state, reached `maxStates`, or found a violation. */
   readonly stopped: "complete" | "state budget" | "violation";
-  /** The shortest path to a state that must not be. */
+  /** The violation, if any, with a shortest path from an initial state to the violating state. */
   readonly violation?: { readonly message: string; readonly path: readonly State[] };
 }
 
-/** Visits every state of a model, breadth first: for protocols that are written down as rules, without nodes and messages. */
+/**
+ * Checks an abstract model by breadth-first search. Use it for a protocol that is written as transition rules, and
+ * {@link explore} for one that is implemented as nodes.
+ *
+ * @example
+ * const counter = { initial: [0], next: (n: number) => [(n + 1) % 3], key: (n: number) => n };
+ * exploreModel(counter); // { states: 3, transitions: 3, depth: 2, stopped: "complete" }
+ */
 export function exploreModel<State>(model: StateModel<State>): StateModelResult<State> {
-  const most = model.maxStates ?? 1_000_000;
+  const maxStates = model.maxStates ?? 1_000_000;
   const states: State[] = [];
   const parents: number[] = [];
   const depths: number[] = [];
@@ -41,11 +58,11 @@ export function exploreModel<State>(model: StateModel<State>): StateModelResult<
     states.push(state);
     parents.push(parent);
     depths.push(parent < 0 ? 0 : (depths[parent] as number) + 1);
-    const text = model.invariant?.(state);
-    if (text === undefined) return states.length >= most ? result("state budget") : undefined;
+    const message = model.invariant?.(state);
+    if (message === undefined) return states.length >= maxStates ? result("state budget") : undefined;
     const path: State[] = [];
     for (let at = states.length - 1; at >= 0; at = parents[at] as number) path.unshift(states[at] as State);
-    return { ...result("violation"), violation: { message: text, path } };
+    return { ...result("violation"), violation: { message, path } };
   };
   for (const state of model.initial) {
     const end = visit(state, -1);

@@ -12,39 +12,41 @@ import {
   runHandler,
 } from "#lib/sim";
 
-/** A node of the configuration. */
-export interface Machine {
+/** The static description of one node or client in the system being checked. */
+export interface NodeSpec {
   readonly id: NodeId;
+  /** The node's index in a state row. */
   readonly number: number;
-  readonly make: () => AnyNode;
+  readonly create: () => AnyNode;
   readonly canCrash: boolean;
+  /** Reports whether the node may send messages to `id`. */
   knows(id: NodeId): boolean;
 }
 
 /**
- * One life of a node: the object, and what it sees of the world. Its clock stands still, and its random numbers begin anew at each
- * event, so that neither tells a state from an equal one that was reached on another path.
+ * One incarnation of a node: the object and its context. The clock is frozen and the random stream restarts at every
+ * event, so that the node's behavior depends only on its state and not on the path that led there.
  */
 export class NodeInstance {
   readonly #actor;
   readonly #random: EventRandom;
 
-  /** `safe` is the disk as the node finds it. */
-  constructor(machine: Machine, safe: DiskImage) {
-    const { id, number, make } = machine;
+  /** Creates an incarnation that hasn't started yet, with a copy of `durable` as its disk. */
+  constructor(spec: NodeSpec, durable: DiskImage) {
+    const { id, number, create } = spec;
     this.#random = new EventRandom(1, id);
-    this.#actor = createActor(id, number, make);
+    this.#actor = createActor(id, number, create);
     this.#actor.isUp = true;
     this.#actor.incarnation = 1;
-    this.#actor.ctx = new RecordingContext(id, this.#random, safe.copy(), (to) => machine.knows(to));
+    this.#actor.ctx = new RecordingContext(id, this.#random, durable.copy(), (to) => spec.knows(to));
   }
 
   handle(event: PendingEvent): HandlerResult {
-    this.#random.begin();
+    this.#random.reset();
     return runHandler(this.#actor, event, 0, 0);
   }
 
-  /** The object itself, once it has started. */
+  /** The node object. It exists only after the start event has been handled. */
   get node(): object {
     return this.#actor.node as object;
   }
@@ -58,14 +60,15 @@ export class NodeInstance {
   }
 }
 
+/** A random stream that can be rewound to its beginning. */
 class EventRandom extends Stream {
-  #drawn = 0;
+  #drawCount = 0;
 
-  begin(): void {
-    this.#drawn = 0;
+  reset(): void {
+    this.#drawCount = 0;
   }
 
   override next(): number {
-    return this.at(this.#drawn++);
+    return this.at(this.#drawCount++);
   }
 }

@@ -1,50 +1,55 @@
 import type { DiskImage, DiskWrite, HandlerFailure } from "#lib/sim";
-import type { Machine } from "./node-instance.ts";
+import type { NodeSpec } from "./node-instance.ts";
 
-/** All that there is of one node at one moment. */
+/** The complete state of one node at one moment. */
 export interface NodeState {
+  /** The state's ID in its `NodeStateTable`. */
   readonly number: number;
-  readonly machine: Machine;
+  readonly spec: NodeSpec;
   readonly isUp: boolean;
-  /** False before its first start. */
-  readonly hasLived: boolean;
-  readonly safe: DiskImage;
+  /** Whether the node has ever started. */
+  readonly hasStarted: boolean;
+  readonly durable: DiskImage;
   readonly unsynced: readonly DiskWrite[];
-  /** The timers that are set, as numbers of the catalogue. */
+  /** The IDs of the pending timers, in ascending order. */
   readonly timers: readonly number[];
-  /** What it sent to itself and has not got yet, the first one first. */
+  /** The IDs of the messages that the node has sent to itself but not yet received, oldest first. */
   readonly inbox: readonly number[];
-  /** Its memory and its disk, as a text. */
+  /** The node's memory and disk, serialized for comparison. */
   readonly key: string;
-  /** How it was first reached. */
-  readonly origin: Origin | undefined;
+  /** The step by which the search first reached this state. Undefined for the initial state. */
+  readonly origin: StateOrigin | undefined;
 }
 
-export interface Origin extends Pick<Outcome, "crashAfter" | "survivors"> {
-  readonly local: NodeState;
+/** The previous node state and the event that led from it to a new one. */
+export interface StateOrigin extends Pick<StepOutcome, "crashAfter" | "survivors"> {
+  readonly nodeState: NodeState;
   readonly event: number;
 }
 
-/** What an event makes of a local state, if the node lives through it or crashes on the way. */
-export interface Outcome {
-  readonly local: number;
-  /** What the node sent, and the facts that it established: an addition. */
-  readonly addition: number;
-  /** How many effects happened before it crashed; −1: it did not. */
+/** One possible result of an event: the handler either completes, or the node crashes partway through it. */
+export interface StepOutcome {
+  /** The ID of the resulting node state. */
+  readonly nodeState: number;
+  /** The ID of the delta that holds the messages sent and the facts established (see `PathFacts`). */
+  readonly delta: number;
+  /** The number of effects performed before the crash, or -1 if the node didn't crash. */
   readonly crashAfter: number;
-  /** Which unsynced writes the crash left, as bits. */
+  /** A bit mask of the unsynced writes that survived the crash. */
   readonly survivors: number;
 }
 
-export interface Transition {
-  /** First the one without a crash. */
-  readonly outcomes: readonly Outcome[];
-  readonly fault: HandlerFailure | undefined;
+/** All the possible results of one event in one node state. */
+export interface NodeTransition {
+  /** The outcomes. If the event has a handler, the outcome without a crash comes first. */
+  readonly outcomes: readonly StepOutcome[];
+  /** Set if the handler threw or misused its context, in which case there are no outcomes. */
+  readonly failure: HandlerFailure | undefined;
 }
 
-/** Two ways to one local state, for the audit: its own, and this one. */
-export interface Merge {
-  readonly local: NodeState;
+/** A record, kept for the determinism audit, that `event` in state `from` led to the already known `nodeState`. */
+export interface StateMerge {
+  readonly nodeState: NodeState;
   readonly from: NodeState;
   readonly event: number;
 }

@@ -1,44 +1,46 @@
 import type { NodeAction } from "#lib/check";
 import { NotImplemented } from "#lib/exercise";
 import { DurableDisk, type Effect, type PendingEvent } from "#lib/sim";
-import { type Consequences, diskOf, type EffectResult } from "./apply-effects.ts";
-import { HiddenState } from "./hidden-state.ts";
+import { type AppliedEffects, type EffectApplier, toDisk } from "./apply-effects.ts";
+import { HiddenStateError } from "./hidden-state.ts";
 import { crash, type InternedItem, type InternTable, start } from "./intern-table.ts";
-import { type Machine, NodeInstance } from "./node-instance.ts";
-import type { Merge, NodeState, Origin, Outcome, Transition } from "./node-state.ts";
+import { NodeInstance, type NodeSpec } from "./node-instance.ts";
+import type { NodeState, NodeTransition, StateMerge, StateOrigin, StepOutcome } from "./node-state.ts";
 import { PairTable } from "./tables.ts";
 
-/** How many living objects are kept for the next event of their state: the others are rebuilt from their history. */
-const mostLives = 4096;
-const mostMerges = 4096;
+/** The maximum number of live node objects kept for reuse. Any other object is rebuilt by replaying its history. */
+const maxCachedInstances = 4096;
+const maxSampledMerges = 4096;
 
 /**
- * The states of single nodes, each known by its number. A handler runs once for each local state and event; after that it is a
- * table look-up. Nothing is cloned: an object in some state is made by giving a new one the events that led there.
+ * Interns the states of individual nodes and caches the transitions between them, so that a handler runs only once per
+ * pair of state and event. Objects are never cloned. To get one in a given state, the table replays the events that led
+ * there on a fresh object.
  */
 export class NodeStateTable {
   readonly all: NodeState[] = [];
-  readonly merges: Merge[] = [];
-  /** How often a handler ran for a new pair of state and event, and how often to rebuild a state. */
+  readonly merges: StateMerge[] = [];
+  /** The number of handler calls for a new pair of state and event. */
   handlerRuns = 0;
+  /** The number of handler calls spent on rebuilding objects. */
   replayRuns = 0;
-  /** The class of each node, once it has started. */
+  /** The class name of each node that has started, by node index. */
   readonly classNames: string[] = [];
-  readonly #catalogue: InternTable;
-  readonly #consequences: Consequences;
-  /** The classes whose states are told apart by history. */
+  readonly #interned: InternTable;
+  readonly #applier: EffectApplier;
+  /** The names of the classes whose states are distinguished by event history instead of by fields. */
   readonly #byHistory: ReadonlySet<string>;
-  readonly #numbers = new Map<string, number>();
-  readonly #places = new PairTable();
-  readonly #transitions: Transition[] = [];
-  /** By node, and by event. */
+  readonly #ids = new Map<string, number>();
+  readonly #transitionIndexes = new PairTable();
+  readonly #transitions: NodeTransition[] = [];
+  /** A cache of event objects, by node index and event ID. */
   readonly #pending: PendingEvent[][] = [];
-  readonly #lives = new Map<NodeState, NodeInstance>();
+  readonly #instances = new Map<NodeState, NodeInstance>();
   #mergeCount = 0;
 
-  constructor(catalogue: InternTable, consequences: Consequences, byHistory: ReadonlySet<string>) {
-    this.#catalogue = catalogue;
-    this.#consequences = consequences;
+  constructor(interned: InternTable, applier: EffectApplier, byHistory: ReadonlySet<string>) {
+    this.#interned = interned;
+    this.#applier = applier;
     this.#byHistory = byHistory;
   }
 
@@ -46,209 +48,221 @@ export class NodeStateTable {
     return this.#byHistory.size > 0;
   }
 
-  /** A node before its first start. */
-  unborn(machine: Machine): number {
-    const { durable: safe } = new DurableDisk();
-    const empty = { machine, isUp: false, hasLived: false, safe, unsynced: [], timers: [], inbox: [] };
-    return this.all.push({ ...empty, number: this.all.length, key: "unborn", origin: undefined }) - 1;
+  /** Adds the state of a node before its first start, and returns its ID. */
+  addInitialState(spec: NodeSpec): number {
+    const { durable } = new DurableDisk();
+    const empty = { spec, isUp: false, hasStarted: false, durable, unsynced: [], timers: [], inbox: [] };
+    return this.all.push({ ...empty, number: this.all.length, key: "initial", origin: undefined }) - 1;
   }
 
-  /** What an event makes of a local state. */
-  transition(number: number, event: number): Transition {
-    const place = this.#places.get(number, event);
-    if (place !== -1) return this.#transitions[place] as Transition;
-    const local = this.all[number] as NodeState;
+  /** Returns the outcomes of an event in the node state with the given ID, running the handler on the first call. */
+  transition(number: number, event: number): NodeTransition {
+    const index = this.#transitionIndexes.get(number, event);
+    if (index !== -1) return this.#transitions[index] as NodeTransition;
+    const nodeState = this.all[number] as NodeState;
     const found =
       event === crash
-        ? { outcomes: this.#cutShort(local, crash, []), fault: undefined }
-        : this.#handled(local, event);
-    this.#places.set(number, event, this.#transitions.push(found) - 1);
+        ? { outcomes: this.#crashAfter(nodeState, crash, []), failure: undefined }
+        : this.#runHandler(nodeState, event);
+    this.#transitionIndexes.set(number, event, this.#transitions.push(found) - 1);
     return found;
   }
 
-  /** An object in this state, for this caller alone. */
-  #revive(local: NodeState): NodeInstance {
-    const kept = this.#lives.get(local);
-    if (kept) {
-      this.#lives.delete(local);
-      return kept;
+  /** Returns an object in the given state that the caller may mutate, from the cache if possible. */
+  #takeInstance(nodeState: NodeState): NodeInstance {
+    const cached = this.#instances.get(nodeState);
+    if (cached) {
+      this.#instances.delete(nodeState);
+      return cached;
     }
-    return this.replay(local);
+    return this.replay(nodeState);
   }
 
-  /** A new object in this state. */
-  replay(local: NodeState): NodeInstance {
-    const { origin } = local as { origin: Origin };
-    return this.replayAnd(origin.local, origin.event);
+  /** Builds a fresh object in the given state. */
+  replay(nodeState: NodeState): NodeInstance {
+    const { origin } = nodeState as { origin: StateOrigin };
+    return this.replayThen(origin.nodeState, origin.event);
   }
 
-  /** A new object in this state, to which then this event happened. */
-  replayAnd(local: NodeState, last: number): NodeInstance {
+  /** Builds a fresh object in the given state, then delivers the event `last` to it. */
+  replayThen(nodeState: NodeState, last: number): NodeInstance {
     const events = [last];
-    let first = local;
+    let first = nodeState;
     while (events.at(-1) !== start) {
-      const { origin } = first as { origin: Origin };
+      const { origin } = first as { origin: StateOrigin };
       events.push(origin.event);
-      first = origin.local;
+      first = origin.nodeState;
     }
-    const life = this.born(first);
-    for (const event of events.reverse()) life.handle(this.pending(first, event));
+    const instance = this.createInstance(first);
+    for (const event of events.reverse()) instance.handle(this.pending(first, event));
     this.replayRuns += events.length;
-    return life;
+    return instance;
   }
 
-  /** An object before its start, on the disk of a node that is down. */
-  born({ machine, safe }: NodeState): NodeInstance {
-    return new NodeInstance(machine, safe);
+  /** Creates an object that hasn't started yet, using the disk of a node that is down. */
+  createInstance({ spec, durable }: NodeState): NodeInstance {
+    return new NodeInstance(spec, durable);
   }
 
-  /** The deeds in these effects, if they lead to this outcome. */
-  deedsOf(
-    local: NodeState,
+  /** Returns the actions that these effects amount to, or undefined if they don't produce the outcome's delta. */
+  matchActions(
+    nodeState: NodeState,
     event: number,
     effects: readonly Effect[],
-    outcome: Outcome,
+    outcome: StepOutcome,
   ): readonly NodeAction[] | undefined {
-    const { crashAfter, survivors, addition } = outcome;
-    const done = this.#done(local, event, crashAfter < 0 ? effects : effects.slice(0, crashAfter));
-    const { deeds } =
-      crashAfter < 0 ? done : (this.#consequences.ofCrash(local.machine.id, done)[survivors] ?? done);
-    return this.#consequences.addition(deeds) === addition ? deeds : undefined;
+    const { crashAfter, survivors, delta } = outcome;
+    const applied = this.#applyEffects(
+      nodeState,
+      event,
+      crashAfter < 0 ? effects : effects.slice(0, crashAfter),
+    );
+    const { actions } =
+      crashAfter < 0 ? applied : (this.#applier.applyCrash(nodeState.spec.id, applied)[survivors] ?? applied);
+    return this.#applier.delta(actions) === delta ? actions : undefined;
   }
 
-  /** What effects leave; a crash has none. */
-  #done(local: NodeState, event: number, effects: readonly Effect[]): EffectResult {
-    if (event !== crash) return this.#consequences.of(local, event, effects);
-    return { deeds: [], disk: diskOf(local), timers: [], inbox: [] };
+  /** Applies a handler's effects. A crash event has no handler, so it leaves the disk as it is. */
+  #applyEffects(nodeState: NodeState, event: number, effects: readonly Effect[]): AppliedEffects {
+    if (event !== crash) return this.#applier.apply(nodeState, event, effects);
+    return { actions: [], disk: toDisk(nodeState), timers: [], inbox: [] };
   }
 
-  /** The event as its handler sees it. */
-  pending({ machine, hasLived }: NodeState, event: number): PendingEvent {
-    const node = machine.id;
-    if (event === start) return { ...nothing, kind: hasLived ? "restart" : "start", node };
-    const known = this.#pending[machine.number] ?? [];
-    this.#pending[machine.number] = known;
-    const thing = this.#catalogue.things[event];
+  /** Converts an event ID to the event object that is passed to the node. */
+  pending({ spec, hasStarted }: NodeState, event: number): PendingEvent {
+    const node = spec.id;
+    if (event === start) return { ...emptyEvent, kind: hasStarted ? "restart" : "start", node };
+    const known = this.#pending[spec.number] ?? [];
+    this.#pending[spec.number] = known;
+    const item = this.#interned.items[event];
     known[event] ??=
-      thing?.kind === "timer"
-        ? { ...nothing, kind: "timer", node, timer: thing.timer }
+      item?.kind === "timer"
+        ? { ...emptyEvent, kind: "timer", node, timer: item.timer }
         : {
-            ...nothing,
-            ...(thing as Extract<InternedItem, { kind: "message" | "request" }>),
+            ...emptyEvent,
+            ...(item as Extract<InternedItem, { kind: "message" | "request" }>),
             kind: "message",
             node,
           };
     return known[event];
   }
 
-  #handled(local: NodeState, event: number): Transition {
+  #runHandler(nodeState: NodeState, event: number): NodeTransition {
     const isStart = event === start;
-    if (!isStart && this.#isRepeated(local, event)) return nowhere;
-    const life = isStart ? this.born(local) : this.#revive(local);
+    if (!isStart && this.#isRepeated(nodeState, event)) return noTransition;
+    const instance = isStart ? this.createInstance(nodeState) : this.#takeInstance(nodeState);
     this.handlerRuns++;
-    const handled = life.handle(this.pending(local, event));
+    const handled = instance.handle(this.pending(nodeState, event));
     if ("failure" in handled) {
       if (handled.failure.error instanceof NotImplemented) throw handled.failure.error;
-      return { outcomes: [], fault: handled.failure };
+      return { outcomes: [], failure: handled.failure };
     }
-    if (isStart) this.classNames[local.machine.number] = life.className;
+    if (isStart) this.classNames[nodeState.spec.number] = instance.className;
     const { effects } = handled;
-    const lived = this.#after(local, event, effects, life);
-    const outcomes = [lived];
-    if (local.machine.canCrash) {
+    const completed = this.#completeHandler(nodeState, event, effects, instance);
+    const outcomes = [completed];
+    if (nodeState.spec.canCrash) {
       for (let count = 1; count < effects.length; count++) {
-        for (const outcome of this.#cutShort(local, event, effects.slice(0, count))) {
-          if (!outcomes.some((other) => isSame(other, outcome))) outcomes.push(outcome);
+        for (const outcome of this.#crashAfter(nodeState, event, effects.slice(0, count))) {
+          if (!outcomes.some((other) => isSameOutcome(other, outcome))) outcomes.push(outcome);
         }
       }
     }
-    return { outcomes, fault: undefined };
+    return { outcomes, failure: undefined };
   }
 
-  /** In a class that is merged by history, a message that comes again would make a new state each time. */
-  #isRepeated(local: NodeState, event: number): boolean {
-    if (!this.#isByHistory(local.machine) || this.#catalogue.things[event]?.kind !== "message") return false;
-    for (let at = local; at.origin && at.isUp; at = at.origin.local)
+  /**
+   * Reports whether to skip a duplicate delivery. When states are distinguished by history, every duplicate would
+   * create a new state, and the search would never end.
+   */
+  #isRepeated(nodeState: NodeState, event: number): boolean {
+    if (!this.#isByHistory(nodeState.spec) || this.#interned.items[event]?.kind !== "message") return false;
+    for (let at = nodeState; at.origin && at.isUp; at = at.origin.nodeState)
       if (at.origin.event === event) return true;
     return false;
   }
 
-  #isByHistory({ number }: Machine): boolean {
+  #isByHistory({ number }: NodeSpec): boolean {
     return this.#byHistory.has(this.classNames[number] as string);
   }
 
-  #after(local: NodeState, event: number, effects: readonly Effect[], life: NodeInstance): Outcome {
-    const { deeds, disk, timers, inbox } = this.#consequences.of(local, event, effects);
-    const { durable: safe, unsynced } = disk;
-    const { machine } = local;
-    const origin = { local, event, crashAfter: -1, survivors: 0 };
-    const next = { machine, isUp: true, hasLived: true, safe, unsynced, timers, inbox, origin };
-    const number = this.#intern(next, life);
+  #completeHandler(
+    nodeState: NodeState,
+    event: number,
+    effects: readonly Effect[],
+    instance: NodeInstance,
+  ): StepOutcome {
+    const { actions, disk, timers, inbox } = this.#applier.apply(nodeState, event, effects);
+    const { durable, unsynced } = disk;
+    const { spec } = nodeState;
+    const origin = { nodeState, event, crashAfter: -1, survivors: 0 };
+    const next = { spec, isUp: true, hasStarted: true, durable, unsynced, timers, inbox, origin };
+    const number = this.#intern(next, instance);
     const after = this.all[number] as NodeState;
-    if (!this.#lives.has(after)) this.#keep(after, life);
-    return { local: number, addition: this.#consequences.addition(deeds), crashAfter: -1, survivors: 0 };
+    if (!this.#instances.has(after)) this.#cacheInstance(after, instance);
+    return { nodeState: number, delta: this.#applier.delta(actions), crashAfter: -1, survivors: 0 };
   }
 
-  /** A crash when the first effects have happened, in all ways in which the disk may come out of it. */
-  #cutShort(local: NodeState, event: number, effects: readonly Effect[]): Outcome[] {
-    const { machine } = local;
+  /** Returns the outcomes of a crash right after `effects`, one for each set of surviving writes. */
+  #crashAfter(nodeState: NodeState, event: number, effects: readonly Effect[]): StepOutcome[] {
+    const { spec } = nodeState;
     const crashAfter = effects.length;
-    const wrecks = this.#consequences.ofCrash(machine.id, this.#done(local, event, effects));
-    return wrecks.map(({ survivors, deeds, disk: { durable: safe } }) => {
-      const down = { machine, isUp: false, hasLived: true, safe, unsynced: [], timers: [], inbox: [] };
-      const number = this.#intern({ ...down, origin: { local, event, crashAfter, survivors } });
-      return { local: number, addition: this.#consequences.addition(deeds), crashAfter, survivors };
+    const crashes = this.#applier.applyCrash(spec.id, this.#applyEffects(nodeState, event, effects));
+    return crashes.map(({ survivors, actions, disk: { durable } }) => {
+      const down = { spec, isUp: false, hasStarted: true, durable, unsynced: [], timers: [], inbox: [] };
+      const number = this.#intern({ ...down, origin: { nodeState, event, crashAfter, survivors } });
+      return { nodeState: number, delta: this.#applier.delta(actions), crashAfter, survivors };
     });
   }
 
-  #intern(local: Nameless, life?: NodeInstance): number {
-    const key = `${this.#memory(local, life)} ${diskKey(local)}`;
-    const place = `${local.machine.number} ${local.timers} ${local.inbox} ${key}`;
-    const known = this.#numbers.get(place);
+  #intern(nodeState: UninternedState, instance?: NodeInstance): number {
+    const key = `${this.#getMemoryKey(nodeState, instance)} ${getDiskKey(nodeState)}`;
+    const fullKey = `${nodeState.spec.number} ${nodeState.timers} ${nodeState.inbox} ${key}`;
+    const known = this.#ids.get(fullKey);
     if (known === undefined) {
-      const number = this.all.push({ ...local, key, number: this.all.length }) - 1;
-      this.#numbers.set(place, number);
+      const number = this.all.push({ ...nodeState, key, number: this.all.length }) - 1;
+      this.#ids.set(fullKey, number);
       return number;
     }
-    if (life && local.origin) this.#sample(this.all[known] as NodeState, local.origin);
+    if (instance && nodeState.origin) this.#sampleMerge(this.all[known] as NodeState, nodeState.origin);
     return known;
   }
 
-  #memory({ machine, origin }: Nameless, life: NodeInstance | undefined): string {
-    if (!life) return "down";
-    if (this.#isByHistory(machine)) return `after ${origin?.event} in ${origin?.local.number}`;
-    const { fields, isOpaque } = life.snapshot;
+  #getMemoryKey({ spec, origin }: UninternedState, instance: NodeInstance | undefined): string {
+    if (!instance) return "down";
+    if (this.#isByHistory(spec)) return `after ${origin?.event} in ${origin?.nodeState.number}`;
+    const { fields, isOpaque } = instance.snapshot;
     if (!isOpaque) return JSON.stringify(fields);
-    const why = `an object of ${life.className} holds what cannot be compared, such as a function`;
-    throw new HiddenState(life.className, why);
+    const message = `an object of ${instance.className} holds a value that can't be compared, such as a function`;
+    throw new HiddenStateError(instance.className, message);
   }
 
-  /** Some of the merges: all of the first ones, one in 16 of the later ones. */
-  #sample(local: NodeState, { local: from, event }: Origin): void {
+  /** Samples merges for the determinism audit: the first 256, then one in 16. */
+  #sampleMerge(nodeState: NodeState, { nodeState: from, event }: StateOrigin): void {
     const nth = this.#mergeCount++;
-    if ((nth < 256 || nth % 16 === 0) && this.merges.length < mostMerges)
-      this.merges.push({ local, from, event });
+    if ((nth < 256 || nth % 16 === 0) && this.merges.length < maxSampledMerges)
+      this.merges.push({ nodeState, from, event });
   }
 
-  #keep(local: NodeState, life: NodeInstance): void {
-    this.#lives.set(local, life);
-    if (this.#lives.size <= mostLives) return;
-    const [oldest] = this.#lives.keys();
-    this.#lives.delete(oldest as NodeState);
+  #cacheInstance(nodeState: NodeState, instance: NodeInstance): void {
+    this.#instances.set(nodeState, instance);
+    if (this.#instances.size <= maxCachedInstances) return;
+    const [oldest] = this.#instances.keys();
+    this.#instances.delete(oldest as NodeState);
   }
 }
 
-const nothing = { inApp: false, from: undefined, message: undefined, timer: undefined };
+const emptyEvent = { inApp: false, from: undefined, message: undefined, timer: undefined };
 
-type Nameless = Omit<NodeState, "number" | "key">;
+type UninternedState = Omit<NodeState, "number" | "key">;
 
-const nowhere: Transition = { outcomes: [], fault: undefined };
+const noTransition: NodeTransition = { outcomes: [], failure: undefined };
 
-/** The order of cells counts, as that of fields does: a node can see it. */
-function diskKey({ safe, unsynced }: Nameless): string {
-  return JSON.stringify([[...safe.records], safe.first, safe.entries, unsynced]);
+/** Serializes a disk without sorting its keys, because a node can observe their order. */
+function getDiskKey({ durable, unsynced }: UninternedState): string {
+  return JSON.stringify([[...durable.records], durable.first, durable.entries, unsynced]);
 }
 
-function isSame(a: Outcome, b: Outcome): boolean {
-  return a.local === b.local && a.addition === b.addition;
+function isSameOutcome(a: StepOutcome, b: StepOutcome): boolean {
+  return a.nodeState === b.nodeState && a.delta === b.delta;
 }

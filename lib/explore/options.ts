@@ -1,100 +1,138 @@
 import type { SafetyProperty } from "#lib/check";
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 
-/** What is explored, with what going wrong, and what must hold. */
+/** The system to check, the faults to allow, and the invariants that must hold. */
 export interface ExploreOptions {
-  /** Makes each node, for each of its lives: the classes that the simulator runs. */
+  /** A factory for each node, by ID. It is called again whenever the node restarts. */
   readonly nodes: { readonly [id: NodeId]: () => AnyNode };
-  /** Programs at ids of their own that never crash: clients. */
+  /** A factory for each client, by ID. Clients behave like nodes but never crash. */
   readonly clients?: { readonly [id: NodeId]: () => AnyNode };
-  /** What a node's application asks of it: each once or never, at any time, in any order. */
+  /**
+   * The requests that each node's application may send to it. Each is sent at most once, at any time and in any order.
+   */
   readonly requests?: { readonly [id: NodeId]: readonly unknown[] };
-  /** How often something may happen on one path. Nothing crashes unless a budget says so; timers run out as often as they are set. */
+  /** Limits on the crashes and timer firings along one path. By default nothing crashes, and timers are unlimited. */
   readonly budgets?: readonly EventBudget[];
-  /** What a crash leaves of writes that are not synced: nothing, or any of them, which makes a state for each choice. */
+  /**
+   * The unsynced writes that survive a crash. With "any", every subset is explored, for up to 8 writes.
+   *
+   * @default "none"
+   */
   readonly survivors?: "none" | "any";
+  /** Invariants over the actions that nodes take, built with `lib/check`. */
   readonly invariants?: readonly SafetyProperty[];
+  /** Invariants over the global state. */
   readonly stateInvariants?: readonly StateInvariant[];
-  /** How many states are visited at most; 200,000 unless told. */
+  /**
+   * The maximum number of states to visit.
+   *
+   * @default 200_000
+   */
   readonly maxStates?: number;
-  /** Explores from where some steps lead to. */
+  /** Scripted steps to take first, so that the search starts from a state that is too deep to reach otherwise. */
   readonly prefix?: SearchPrefix;
-  /** Nodes that may change places. */
+  /** Enables symmetry reduction for interchangeable nodes. */
   readonly symmetry?: SymmetryOptions;
-  /** Called now and then on a long search. */
+  /** Called after every 10,000 states that the search has expanded. */
   onProgress?(progress: SearchProgress): void;
 }
 
 /**
- * How many crashes, or how many timers that run out, there may be on one path: in all, or on one node, or of one kind (the timer
- * itself, or its `type`). All budgets that speak of an event must have something left.
+ * A limit on the number of crashes or timer firings along one path.
+ *
+ * `node` restricts the budget to one node. `kind` restricts it to timers that equal that string or have it as their
+ * `type`. An event can happen only if none of the budgets that apply to it is exhausted.
+ *
+ * @example
+ * const budgets = [{ crashes: 1 }, { timers: 2, kind: "election", node: "n1" }];
  */
 export type EventBudget =
   | { readonly crashes: number; readonly node?: NodeId }
   | { readonly timers: number; readonly node?: NodeId; readonly kind?: string };
 
-/** A claim about every state. It is asked at each new one, so it costs more than a claim over deeds. */
+/** An invariant over the global state. It runs on every new state, so it is slower than an invariant over actions. */
 export interface StateInvariant {
+  /** The condition that must hold, in words, such as "at most one node is the leader". */
   readonly name: string;
-  /** Why this state must not be, as a sentence; undefined if it may be. */
+  /** Returns a message that describes the violation, or undefined if the invariant holds in this state. */
   check(view: GlobalStateView): string | undefined;
 }
 
-/** A state, as a claim sees it. */
+/** A read-only view of one global state, passed to a {@link StateInvariant}. */
 export interface GlobalStateView {
+  /** The IDs of all nodes and clients. */
   readonly ids: readonly NodeId[];
+  /** Reports whether the node is running. It is false before the first start and after a crash. */
   isUp(id: NodeId): boolean;
-  /** What is safe on the disk. */
+  /** Returns the durable contents of the node's disk, without unsynced writes. */
   disk(id: NodeId): DiskImage;
-  /** What the node has ever told its application, each message once. */
+  /** Returns the distinct messages that the node has sent to its application so far. */
   sentToApp(id: NodeId): readonly unknown[];
-  /** Every message that was ever sent from one node to another. */
+  /** Returns the distinct messages sent between nodes so far, whether or not they were delivered. */
   sent(): readonly { readonly from: NodeId; readonly to: NodeId; readonly message: unknown }[];
 }
 
-/** One event of a path. */
+/** One event on a path through the state space. */
 export interface PathStep {
-  /** `ask`: a message from its own application. */
+  /** The kind of event. A `request` is a local message, either from the node's application or from the node itself. */
   readonly kind: "start" | "message" | "request" | "timer" | "crash";
+  /** The node on which the event happens. */
   readonly node: NodeId;
+  /** The sender of a `message` or `request`. */
   readonly from?: NodeId;
+  /** The payload of a `message` or `request`. */
   readonly message?: unknown;
+  /** The timer that fires in a `timer` step. */
   readonly timer?: unknown;
-  /** The node crashes when so many effects of its handler have happened. */
+  /** If set, the node crashes after this many of its handler's effects. */
   readonly crashAfter?: number;
-  /** Which unsynced writes the crash leaves: bit i is the i-th of them. */
+  /** A bit mask of the unsynced writes that survive the crash. Bit i stands for the i-th write. */
   readonly survivors?: number;
 }
 
-/** Steps that are taken before the search begins; budgets count from there. */
+/** A script of steps to take before the search begins. These steps don't count against the budgets. */
 export interface SearchPrefix {
-  /** One of the steps that are possible now, or undefined: here the search begins. All nodes have started; no budget counts. */
-  choose(possible: readonly PathStep[], taken: number): PathStep | undefined;
-  /** Messages that were sent before are lost. */
+  /**
+   * Returns the next step, which must be an element of `possible`, or undefined to begin the search. It is first called
+   * once all nodes have started. `stepCount` is the number of steps chosen so far.
+   */
+  choose(possible: readonly PathStep[], stepCount: number): PathStep | undefined;
+  /**
+   * Whether to drop the messages sent during the prefix, so that the search can't deliver them.
+   *
+   * @default false
+   */
   readonly dropMessages?: boolean;
 }
 
 /**
- * Nodes whose names do not matter to the class: states that differ only in who is who are visited once (Ip and Dill, "Better
- * verification through symmetry", 1996). Sound only if the class treats ids alike: it compares them for being equal, and
- * nothing else. One that breaks ties by the smaller id does not.
+ * Options for symmetry reduction, which visits only one of the states that differ by a permutation of node IDs (Ip and
+ * Dill, "Better Verification Through Symmetry", 1996).
+ *
+ * This is sound only if the implementation does nothing with IDs but compare them for equality. For example, it is
+ * unsound if ties are broken in favor of the smaller ID.
  */
 export interface SymmetryOptions {
+  /** The interchangeable nodes. None of them may have its own budget or requests. */
   readonly nodes: readonly NodeId[];
-  /** Renames the ids in a text; unless told, each id that stands in it as a whole word. */
+  /** Applies a permutation of IDs to a string. By default, every ID that occurs as a whole word is replaced. */
   rename?(text: string, names: ReadonlyMap<NodeId, NodeId>): string;
 }
 
+/** The progress of a running search. */
 export interface SearchProgress {
+  /** The number of distinct states found so far. */
   readonly states: number;
-  /** How many steps the path to the newest state has. */
+  /** The length of the path to the newest state, in steps. */
   readonly depth: number;
-  /** How many states wait for their turn. */
+  /** The number of states that have been found but not yet expanded. */
   readonly frontier: number;
 }
 
-/** An exploration of a piece of work that has a name, so that it can be made again from a line: "10/crashes". */
+/** A model-checking configuration with a name, so that a replay string can refer to it. */
 export interface NamedExploration<Exercise> {
+  /** The chapter number and a label, such as "10/crashes". */
   readonly name: string;
+  /** Returns the options for checking the given implementation. */
   options(impl: Exercise): ExploreOptions;
 }

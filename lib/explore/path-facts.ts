@@ -1,57 +1,60 @@
 import type { Fact, SafetyProperty } from "#lib/check";
 import type { InternedItem, InternTable } from "./intern-table.ts";
-import { grown, PairTable, RowTable } from "./tables.ts";
+import { grow, PairTable, RowTable } from "./tables.ts";
 
 /**
- * What has happened on a path and stays so, as sets of numbers of the catalogue: every message that was ever sent, and every fact
- * that was established. The network is a set: a message may be delivered at any time, again, or never, so that losing,
- * repeating and overtaking need no events of their own.
+ * Interns the sets of items that a path accumulates: every message sent and every fact established.
  *
- * Sets and additions to them have numbers too, and what comes of a set and an addition is looked up after the first time.
+ * The network is modeled as a set that only grows. Any message in it can be delivered at any time, repeatedly or never,
+ * so loss, duplication and reordering need no events of their own.
+ *
+ * A delta is the list of items that one step adds. Sets and deltas both have integer IDs, and their unions are cached.
  */
 export class PathFacts {
-  readonly #catalogue: InternTable;
-  readonly #claims: readonly SafetyProperty[];
+  readonly #interned: InternTable;
+  readonly #invariants: readonly SafetyProperty[];
   readonly #sets = new RowTable();
-  readonly #additions: (readonly number[])[] = [];
-  readonly #additionNumbers = new Map<string, number>();
-  readonly #sums = new PairTable();
-  /** The set that is being put together. */
+  readonly #deltas: (readonly number[])[] = [];
+  readonly #deltaIds = new Map<string, number>();
+  readonly #unions = new PairTable();
+  /** A scratch buffer for the set under construction. */
   #sorted = new Int32Array(64);
 
-  constructor(catalogue: InternTable, claims: readonly SafetyProperty[]) {
-    this.#catalogue = catalogue;
-    this.#claims = claims;
-    this.addition([]);
+  constructor(interned: InternTable, invariants: readonly SafetyProperty[]) {
+    this.#interned = interned;
+    this.#invariants = invariants;
+    this.delta([]);
     this.#sets.add(this.#sorted, 0);
   }
 
-  /** The number of an addition: things in the order in which they come. Nothing is 0. */
-  addition(things: readonly number[]): number {
-    const key = things.join();
-    let number = this.#additionNumbers.get(key);
+  /** Returns the ID of the delta with these items in this order. The empty delta has ID 0. */
+  delta(items: readonly number[]): number {
+    const key = items.join();
+    let number = this.#deltaIds.get(key);
     if (number === undefined) {
-      number = this.#additions.push(things) - 1;
-      this.#additionNumbers.set(key, number);
+      number = this.#deltas.push(items) - 1;
+      this.#deltaIds.set(key, number);
     }
     return number;
   }
 
-  /** The set that a set becomes; −2 if a claim refuses that. The empty set is 0. */
-  add(set: number, addition: number): number {
-    if (addition === 0) return set;
-    const known = this.#sums.get(set, addition);
+  /**
+   * Returns the ID of the union of a set and a delta, or -2 if a new fact violates an invariant. The empty set is 0.
+   */
+  add(set: number, delta: number): number {
+    if (delta === 0) return set;
+    const known = this.#unions.get(set, delta);
     if (known !== -1) return known;
-    const sum = this.#sum(set, addition);
-    this.#sums.set(set, addition, sum);
-    return sum;
+    const union = this.#computeUnion(set, delta);
+    this.#unions.set(set, delta, union);
+    return union;
   }
 
   get cells(): Int32Array {
     return this.#sets.cells;
   }
 
-  /** Where the things of a set begin in `cells`. */
+  /** Returns the offset in `cells` at which a set's items begin. */
   start(set: number): number {
     return this.#sets.start(set);
   }
@@ -60,46 +63,48 @@ export class PathFacts {
     return this.#sets.end(set);
   }
 
-  thingsOf(set: number): number[] {
+  listItems(set: number): number[] {
     return [...this.cells.subarray(this.start(set), this.end(set))];
   }
 
-  /** The set of some things, without asking the claims. */
-  setOf(things: Iterable<number>): number {
-    const sorted = Int32Array.from(new Set(things)).sort();
+  /** Returns the ID of the set of these items, without checking invariants. */
+  internSet(items: Iterable<number>): number {
+    const sorted = Int32Array.from(new Set(items)).sort();
     return this.#sets.add(sorted, sorted.length);
   }
 
-  #sum(set: number, addition: number): number {
-    const things = this.#additions[addition] as readonly number[];
+  #computeUnion(set: number, delta: number): number {
+    const items = this.#deltas[delta] as readonly number[];
     let size = this.end(set) - this.start(set);
-    while (size + things.length > this.#sorted.length) this.#sorted = grown(this.#sorted);
+    while (size + items.length > this.#sorted.length) this.#sorted = grow(this.#sorted);
     const sorted = this.#sorted;
     sorted.set(this.cells.subarray(this.start(set), this.end(set)));
-    for (const number of things) {
+    for (const number of items) {
       let at = size;
       while (at > 0 && (sorted[at - 1] as number) > number) at--;
       if (at > 0 && sorted[at - 1] === number) continue;
-      if (this.#isRefused(number, size)) return -2;
+      if (this.#violatesInvariant(number, size)) return -2;
       sorted.copyWithin(at + 1, at, size++);
       sorted[at] = number;
     }
     return this.#sets.add(sorted, size);
   }
 
-  /** Whether a claim objects to a thing after those in `sorted`. */
-  #isRefused(number: number, size: number): boolean {
-    const thing = this.#catalogue.things[number] as InternedItem;
-    if (thing.kind !== "fact") return false;
+  /**
+   * Reports whether an item is a fact that violates its invariant, given the first `size` items of the scratch buffer.
+   */
+  #violatesInvariant(number: number, size: number): boolean {
+    const item = this.#interned.items[number] as InternedItem;
+    if (item.kind !== "fact") return false;
     const known = (key: Fact["key"]): Fact[] => {
-      const facts: Fact[] = [];
+      const matches: Fact[] = [];
       for (let i = 0; i < size; i++) {
-        const other = this.#catalogue.things[this.#sorted[i] as number] as InternedItem;
-        if (other.kind === "fact" && other.claim === thing.claim && other.fact.key === key)
-          facts.push(other.fact);
+        const other = this.#interned.items[this.#sorted[i] as number] as InternedItem;
+        if (other.kind === "fact" && other.invariantIndex === item.invariantIndex && other.fact.key === key)
+          matches.push(other.fact);
       }
-      return facts;
+      return matches;
     };
-    return (this.#claims[thing.claim] as SafetyProperty).check(thing.fact, known) !== undefined;
+    return (this.#invariants[item.invariantIndex] as SafetyProperty).check(item.fact, known) !== undefined;
   }
 }

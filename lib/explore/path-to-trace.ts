@@ -1,58 +1,58 @@
 import { app, canonical, DurableDisk, type Effect, type NodeId, type Recorder, timerKey } from "#lib/sim";
-import { type Machine, NodeInstance } from "./node-instance.ts";
+import { NodeInstance, type NodeSpec } from "./node-instance.ts";
 import type { PathStep } from "./options.ts";
 
-/** How far steps are apart in what is recorded: a path has an order, and no times. */
+/** A path has an order but no times, so the trace spaces its steps this far apart. */
 const msPerStep = 10;
 
-/** A node on its way along the path, with the rows of the trace that led to what it has. */
-interface Traveller {
-  readonly machine: Machine;
+/** The state of one node while a path is being replayed. */
+interface ReplayedNode {
+  readonly spec: NodeSpec;
   readonly disk: DurableDisk;
-  life: NodeInstance | undefined;
-  hasLived: boolean;
-  /** The rows in which each timer was set. */
+  instance: NodeInstance | undefined;
+  hasStarted: boolean;
+  /** The trace row in which each pending timer was set. */
   readonly timers: Map<string, number>;
-  /** The rows in which it sent itself what it has not got yet. */
+  /** The trace rows of the messages that the node has sent to itself but not yet received. */
   inbox: number[];
 }
 
-/** Takes the steps again with new objects, and tells a recorder, as a run of the simulator would. */
+/** Replays a counterexample on fresh objects and records it in the same form as a simulated run. */
 export class PathRecorder {
   readonly #recorder: Recorder;
-  readonly #travellers = new Map<NodeId, Traveller>();
-  /** The row in which each message was first sent. */
+  readonly #nodes = new Map<NodeId, ReplayedNode>();
+  /** The trace row in which each message was first sent. */
   readonly #sent = new Map<string, number>();
   #ms = 0;
   #row = -1;
 
-  constructor(machines: readonly Machine[], recorder: Recorder) {
+  constructor(specs: readonly NodeSpec[], recorder: Recorder) {
     this.#recorder = recorder;
-    for (const machine of machines) {
+    for (const spec of specs) {
       const [disk, timers] = [new DurableDisk(), new Map<string, number>()];
-      const traveller = { machine, disk, life: undefined, hasLived: false, timers, inbox: [] };
-      this.#travellers.set(machine.id, traveller);
+      const replayed = { spec, disk, instance: undefined, hasStarted: false, timers, inbox: [] };
+      this.#nodes.set(spec.id, replayed);
     }
   }
 
-  tell(steps: readonly PathStep[], violation: string): void {
+  record(steps: readonly PathStep[], violation: string): void {
     for (const step of steps) {
-      // Time begins when all have started.
-      if (step.kind !== "start" || this.#travellers.get(step.node)?.hasLived) this.#ms += msPerStep;
-      this.#take(step, this.#travellers.get(step.node) as Traveller);
+      // All nodes first start at 0 ms.
+      if (step.kind !== "start" || this.#nodes.get(step.node)?.hasStarted) this.#ms += msPerStep;
+      this.#takeStep(step, this.#nodes.get(step.node) as ReplayedNode);
     }
     this.#add("violation", "", this.#row, undefined, undefined, violation);
   }
 
-  #take(step: PathStep, traveller: Traveller): void {
+  #takeStep(step: PathStep, replayed: ReplayedNode): void {
     const { kind, node, crashAfter } = step;
-    this.#row = this.#open(step, traveller);
+    this.#row = this.#recordEvent(step, replayed);
     if (kind === "crash") {
-      this.#crash(traveller, step.survivors ?? 0, "");
+      this.#crash(replayed, step.survivors ?? 0, "");
       return;
     }
-    traveller.life ??= new NodeInstance(traveller.machine, traveller.disk.durable);
-    const handled = traveller.life.handle({
+    replayed.instance ??= new NodeInstance(replayed.spec, replayed.disk.durable);
+    const handled = replayed.instance.handle({
       kind: kind === "timer" ? "timer" : kind === "start" ? "start" : "message",
       node,
       inApp: false,
@@ -62,35 +62,35 @@ export class PathRecorder {
     });
     if ("failure" in handled) return;
     const { effects } = handled;
-    for (const effect of effects.slice(0, crashAfter)) this.#perform(traveller, effect);
-    this.#tellState(traveller);
+    for (const effect of effects.slice(0, crashAfter)) this.#perform(replayed, effect);
+    this.#recordState(replayed);
     if (crashAfter === undefined) return;
-    const where = `after ${crashAfter} of the ${effects.length} effects of its handler`;
-    this.#crash(traveller, step.survivors ?? 0, where);
+    const note = `after ${crashAfter} of the ${effects.length} effects of its handler`;
+    this.#crash(replayed, step.survivors ?? 0, note);
   }
 
-  /** The row of the event itself. */
-  #open({ kind, node, from, message, timer }: PathStep, traveller: Traveller): number {
+  /** Records the event itself, without its effects, and returns its row. */
+  #recordEvent({ kind, node, from, message, timer }: PathStep, replayed: ReplayedNode): number {
     switch (kind) {
       case "start": {
-        const row = this.#add(traveller.hasLived ? "restart" : "start", node, -1);
-        traveller.hasLived = true;
+        const row = this.#add(replayed.hasStarted ? "restart" : "start", node, -1);
+        replayed.hasStarted = true;
         return row;
       }
       case "message": {
-        const cause = this.#sent.get(keyOf(from as NodeId, node, message)) ?? -1;
+        const cause = this.#sent.get(getMessageKey(from as NodeId, node, message)) ?? -1;
         return this.#add("message", node, cause, from, message);
       }
       case "request": {
-        const isAsked = from === app;
-        const peer = isAsked ? `${node}'s app` : node;
-        const sent = isAsked ? this.#add("send", peer, -1, node, message) : (traveller.inbox.shift() ?? -1);
+        const isFromApp = from === app;
+        const peer = isFromApp ? `${node}'s app` : node;
+        const sent = isFromApp ? this.#add("send", peer, -1, node, message) : (replayed.inbox.shift() ?? -1);
         return this.#add("message", node, sent, peer, message);
       }
       case "timer": {
         const key = timerKey(timer);
-        const cause = traveller.timers.get(key) ?? -1;
-        traveller.timers.delete(key);
+        const cause = replayed.timers.get(key) ?? -1;
+        replayed.timers.delete(key);
         return this.#add("timer", node, cause, undefined, timer);
       }
       default:
@@ -98,7 +98,7 @@ export class PathRecorder {
     }
   }
 
-  #perform({ machine: { id }, disk, timers, inbox }: Traveller, effect: Effect): void {
+  #perform({ spec: { id }, disk, timers, inbox }: ReplayedNode, effect: Effect): void {
     const row = this.#row;
     switch (effect.effect) {
       case "send": {
@@ -129,24 +129,24 @@ export class PathRecorder {
   #send(from: NodeId, to: NodeId, message: unknown): number {
     const peer = to === app ? `${from}'s app` : to;
     const sent = this.#add("send", from, this.#row, peer, message);
-    const key = keyOf(from, to, message);
+    const key = getMessageKey(from, to, message);
     if (!this.#sent.has(key)) this.#sent.set(key, sent);
     if (to === app) this.#add("message", peer, sent, from, message);
     return sent;
   }
 
-  #crash(traveller: Traveller, survivors: number, where: string): void {
-    const { disk, timers, machine } = traveller;
+  #crash(replayed: ReplayedNode, survivors: number, note: string): void {
+    const { disk, timers, spec } = replayed;
     disk.crash(survivors);
-    traveller.life = undefined;
+    replayed.instance = undefined;
     timers.clear();
-    traveller.inbox = [];
-    this.#row = this.#add("crash", machine.id, this.#row, undefined, undefined, where);
-    this.#tellState(traveller);
+    replayed.inbox = [];
+    this.#row = this.#add("crash", spec.id, this.#row, undefined, undefined, note);
+    this.#recordState(replayed);
   }
 
-  #tellState({ machine, life, disk }: Traveller): void {
-    this.#recorder.state?.(this.#row, machine.id, life?.node, disk.durable);
+  #recordState({ spec, instance, disk }: ReplayedNode): void {
+    this.#recorder.state?.(this.#row, spec.id, instance?.node, disk.durable);
   }
 
   #add(
@@ -161,6 +161,6 @@ export class PathRecorder {
   }
 }
 
-function keyOf(from: NodeId, to: NodeId, message: unknown): string {
+function getMessageKey(from: NodeId, to: NodeId, message: unknown): string {
   return `${from} ${to} ${canonical(message)}`;
 }

@@ -1,47 +1,51 @@
 import { MisuseError } from "#lib/sim";
 import type { SearchPrefix } from "./options.ts";
-import type { Move } from "./search.ts";
-import { type Space, stepOf } from "./state-space.ts";
+import type { SearchMove } from "./search.ts";
+import { type StateSpace, toPathStep } from "./state-space.ts";
 
-/** Where some steps led to. */
-export interface Prefixed {
+/** The state that a prefix ends in, and the moves that led there. */
+export interface PrefixResult {
   readonly row: Int32Array;
-  readonly path: readonly Move[];
+  readonly path: readonly SearchMove[];
 }
 
-/** Takes the steps that are chosen. All nodes start first; steps that are wrong by themselves are not offered. */
-export function takePrefix(space: Space, origin: Int32Array, prefix: SearchPrefix | undefined): Prefixed {
-  const path: Move[] = [];
+/** Starts all nodes, then takes the steps that the prefix chooses. Steps that cause a violation aren't offered. */
+export function takePrefix(
+  space: StateSpace,
+  origin: Int32Array,
+  prefix: SearchPrefix | undefined,
+): PrefixResult {
+  const path: SearchMove[] = [];
   if (!prefix) return { row: origin, path };
   let row = origin;
-  space.isOnBudget = false;
+  space.enforcesBudgets = false;
   for (let taken = 0; ; ) {
-    const { moves, rows } = movesFrom(space, row);
-    let nth = 0;
-    if (hasAllStarted(space, row)) {
-      const steps = moves.map(({ node, event, outcome }) => stepOf(space, node, event, outcome));
+    const { moves, rows } = listMoves(space, row);
+    let index = 0;
+    if (haveAllStarted(space, row)) {
+      const steps = moves.map(({ node, event, outcome }) => toPathStep(space, node, event, outcome));
       const chosen = prefix.choose(steps, taken++);
       if (chosen === undefined) break;
-      nth = steps.indexOf(chosen);
-      if (nth < 0)
+      index = steps.indexOf(chosen);
+      if (index < 0)
         throw new MisuseError(
-          `from.choose gave ${JSON.stringify(chosen)}: give back one of the steps that it was given`,
+          `prefix.choose returned ${JSON.stringify(chosen)}. It must return one of the steps that it was passed`,
         );
     }
-    path.push(moves[nth] as Move);
-    row = rows[nth] as Int32Array;
+    path.push(moves[index] as SearchMove);
+    row = rows[index] as Int32Array;
   }
-  space.isOnBudget = true;
+  space.enforcesBudgets = true;
   space.stepCount = 0;
-  return { row: space.refreshed(row, prefix.dropMessages ?? false), path };
+  return { row: space.resetBudgets(row, prefix.dropMessages ?? false), path };
 }
 
-function hasAllStarted({ machines, locals }: Space, row: Int32Array): boolean {
-  return machines.every((_, node) => locals.all[row[node] as number]?.hasLived);
+function haveAllStarted({ specs, nodeStates }: StateSpace, row: Int32Array): boolean {
+  return specs.every((_, node) => nodeStates.all[row[node] as number]?.hasStarted);
 }
 
-function movesFrom(space: Space, from: Int32Array): { moves: Move[]; rows: Int32Array[] } {
-  const moves: Move[] = [];
+function listMoves(space: StateSpace, from: Int32Array): { moves: SearchMove[]; rows: Int32Array[] } {
+  const moves: SearchMove[] = [];
   const rows: Int32Array[] = [];
   space.expand(from, 0, {
     step(node, event, outcome, row) {
@@ -49,7 +53,7 @@ function movesFrom(space: Space, from: Int32Array): { moves: Move[]; rows: Int32
       rows.push(row.slice());
       return false;
     },
-    refused: () => false,
+    violation: () => false,
   });
   return { moves, rows };
 }

@@ -1,11 +1,14 @@
-const explored = /^(\d\d\/[A-Za-z0-9-]+):explored$/;
+const replayPattern = /^(\d\d\/[A-Za-z0-9-]+):explored$/;
 
-/** The line from which an exploration is made again: "10/crashes:explored". It needs no seed, for it leaves nothing to chance. */
+/**
+ * Returns the replay string for a named exploration, such as "10/crashes:explored". Model checking is deterministic, so
+ * the string has no seed.
+ */
 export function formatExplorationReplay(name: string): string {
   return `${name}:explored`;
 }
 
-/** The exploration that a line names; undefined if it is the line of a run. */
-export function parseExplorationReplay(line: string): string | undefined {
-  return explored.exec(line.trim())?.[1];
+/** Returns the name of the exploration in a replay string, or undefined for any other string. */
+export function parseExplorationReplay(replay: string): string | undefined {
+  return replayPattern.exec(replay.trim())?.[1];
 }

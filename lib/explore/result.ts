@@ -1,116 +1,138 @@
 import { PropertyMonitor } from "#lib/check";
 import type { Failure, HandlerFailure, Recorder } from "#lib/sim";
-import { inWords } from "./budgets.ts";
-import { retrace } from "./determinism-audit.ts";
-import type { HiddenState } from "./hidden-state.ts";
+import { formatBudgets } from "./budgets.ts";
+import { replayPath } from "./determinism-audit.ts";
+import type { HiddenStateError } from "./hidden-state.ts";
 import type { ExploreOptions, PathStep } from "./options.ts";
 import { PathRecorder } from "./path-to-trace.ts";
-import type { Prefixed } from "./prefix.ts";
-import type { Ending, Move } from "./search.ts";
-import { type Space, stepOf } from "./state-space.ts";
-import { brokenIn, type Refusal } from "./view.ts";
+import type { PrefixResult } from "./prefix.ts";
+import type { SearchEnding, SearchMove } from "./search.ts";
+import { type StateSpace, toPathStep } from "./state-space.ts";
+import { checkStateInvariants, type InvariantViolation } from "./view.ts";
 
-/** A shortest path to something that must not be. */
+/** A shortest path to a violation. */
 export interface Counterexample {
-  /** `invariant`: a claim was broken. `exception`, `misuse`: a handler threw, or used the library as it is not meant. */
+  /**
+   * The kind of failure: `invariant` for a violated invariant, `exception` if a handler threw, or `misuse` if a handler
+   * used the library incorrectly.
+   */
   readonly kind: Failure["kind"];
+  /** The name of the violated invariant. */
   readonly invariant: string;
-  /** What happened instead, as a sentence. */
+  /** A sentence that describes the violation, with real values. */
   readonly message: string;
-  /** What was thrown, if something was. */
+  /** The value that the handler threw, if it threw. */
   readonly error?: unknown;
-  /** The events that led there, without the first starts. What was sent and is not delivered in them was lost, or is late. */
+  /**
+   * The steps from the initial state, without each node's first start. A message that is never delivered in them was
+   * lost or is still in flight.
+   */
   readonly steps: readonly PathStep[];
-  /** Tells a recorder of the path, as a run of the simulator would: `record(trace)`, then `tell(trace)`. */
+  /** Replays the path into a recorder, such as a `Trace` from `lib/trace`, as if it were a simulated run. */
   record(recorder: Recorder): void;
 }
 
-/** What a search found. */
+/** The result of {@link explore}. */
 export interface ExplorationResult {
+  /** The counterexample, if the search found one. */
   readonly violation?: Counterexample;
-  /** How many different states were visited. */
+  /** The number of distinct states visited. */
   readonly states: number;
-  /** How many steps were taken between them. */
+  /** The number of steps taken, including those that led to a known state. */
   readonly transitions: number;
-  /** How many handlers ran: one for each state of a node and event that can meet it. */
+  /** The number of handler calls, one for each distinct pair of node state and event. */
   readonly handlerRuns: number;
-  /** How many steps away the farthest state is. */
+  /** The distance in steps to the farthest state visited. */
   readonly depth: number;
   /**
-   * `complete`: every state within the budgets was visited. `state budget`: there are more. `hidden state`: the nodes do not do the
-   * same again, so that nothing can be said.
+   * The reason that the search ended.
+   *
+   * - `complete`: it visited every state within the budgets and found no violation.
+   * - `state budget`: it reached `maxStates`, or a work limit derived from it, so some states are unchecked.
+   * - `violation`: it found a counterexample.
+   * - `hidden state`: the nodes are nondeterministic, so the search proves nothing.
    */
   readonly stopped: "complete" | "state budget" | "violation" | "hidden state";
-  /** The same as a sentence, with the budgets. */
+  /** A sentence that explains why the search ended and which budgets applied. */
   readonly summary: string;
-  /** `by history`: some class has state that cannot be seen, so that two of its objects are equal only if the same happened to them. */
+  /**
+   * The way in which equal states were recognized. It is `by history` if some class has state that the checker can't
+   * see. Two objects of that class then count as equal only if they received the same events.
+   */
   readonly merging: "by state" | "by history";
-  /** Which class that is, and how it showed. */
+  /** The classes that have hidden state, and the evidence for it. Set only when `merging` is `by history`. */
   readonly hiddenState?: string;
 }
 
-/** What is known when a search has ended. */
-interface Ended {
+/** The inputs and the final state of a search. */
+interface FinishedSearch {
   readonly options: ExploreOptions;
-  readonly space: Space;
+  readonly space: StateSpace;
   readonly origin: Int32Array;
-  readonly prefix: Prefixed;
-  readonly ending: Ending;
+  readonly prefix: PrefixResult;
+  readonly ending: SearchEnding;
   readonly states: number;
 }
 
-/** Why the search ended, in words, and what it found. */
-export function conclusion(ended: Ended): Pick<ExplorationResult, "stopped" | "summary" | "violation"> {
-  const { options, space, ending, states } = ended;
-  const within = inWords(options.budgets ?? []);
+/** Explains why the search ended, and builds the counterexample if there is one. */
+export function buildResult(
+  search: FinishedSearch,
+): Pick<ExplorationResult, "stopped" | "summary" | "violation"> {
+  const { options, space, ending, states } = search;
+  const budgetText = formatBudgets(options.budgets ?? []);
   switch (ending.ended) {
     case "complete": {
-      const once = space.locals.mergesByHistory ? ", but none twice by an object with hidden state" : "";
-      const how = `with ${within}, and messages lost, late, repeated and overtaken in every way${once}`;
-      return { stopped: "complete", summary: `Every state was visited that can be reached ${how}.` };
+      const once = space.nodeStates.mergesByHistory
+        ? " (except for duplicates to nodes with hidden state)"
+        : "";
+      const how = `with ${budgetText}, and any loss, delay, duplication or reordering of messages${once}`;
+      return { stopped: "complete", summary: `Visited every state reachable ${how}.` };
     }
-    case "refused": {
-      const violation = counterexample(ended, ending.path);
-      return { stopped: "violation", summary: `This does not hold: ${violation.invariant}.`, violation };
+    case "violation": {
+      const violation = buildCounterexample(search, ending.path);
+      return { stopped: "violation", summary: `Invariant violated: ${violation.invariant}.`, violation };
     }
     default: {
       const limit = {
-        states: "and there are more",
-        steps: "and most steps from them led to no new one",
-        replays: "and to rebuild what single nodes remember took too many handlers",
+        states: "and more remain",
+        steps: "and stopped because most steps led to known states",
+        replays: "and stopped because rebuilding node states took too many handler calls",
       }[ending.ended];
-      const why = `${states} states were visited with ${within}, ${limit}. ${busiestNode(space)}`;
-      return { stopped: "state budget", summary: why };
+      const summary = `Visited ${states} states with ${budgetText}, ${limit}. ${describeBusiestNode(space)}`;
+      return { stopped: "state budget", summary };
     }
   }
 }
 
-/** The end of a search through nodes that never do the same again. */
-export function unrepeatable(space: Space, { className, message }: HiddenState): ExplorationResult {
-  const why = `${className} did not do the same twice after the same events: does it keep state outside of its objects, in a module variable or a static field?`;
-  const { stepCount: transitions, locals } = space;
-  const counts = { states: 0, transitions, handlerRuns: locals.handlerRuns, depth: 0 };
-  return { ...counts, stopped: "hidden state", summary: why, merging: "by history", hiddenState: message };
+/** Returns the result for a class that behaves differently even after identical event histories. */
+export function buildNondeterministicResult(
+  space: StateSpace,
+  { className, message }: HiddenStateError,
+): ExplorationResult {
+  const summary = `${className} behaved differently after the same events. Does it keep state in a module variable or a static field?`;
+  const { stepCount: transitions, nodeStates } = space;
+  const counts = { states: 0, transitions, handlerRuns: nodeStates.handlerRuns, depth: 0 };
+  return { ...counts, stopped: "hidden state", summary, merging: "by history", hiddenState: message };
 }
 
-function counterexample(ended: Ended, found: readonly Move[]): Counterexample {
-  const { space, prefix } = ended;
+function buildCounterexample(search: FinishedSearch, found: readonly SearchMove[]): Counterexample {
+  const { space, prefix } = search;
   const path = [...prefix.path, ...found];
-  const refusal = refusalAt(ended, path);
-  const steps = path.map(({ node, event, outcome }) => stepOf(space, node, event, outcome));
-  const text = "text" in refusal ? refusal.text : refusal.message;
+  const cause = findViolation(search, path);
+  const steps = path.map(({ node, event, outcome }) => toPathStep(space, node, event, outcome));
+  const { message } = cause;
   return {
-    kind: "kind" in refusal ? refusal.kind : "invariant",
-    invariant: refusal.invariant,
-    message: text,
-    ...("error" in refusal && { error: refusal.error }),
-    steps: withoutFirstStarts(steps),
-    record: (recorder) => new PathRecorder(space.machines, recorder).tell(steps, text),
+    kind: "kind" in cause ? cause.kind : "invariant",
+    invariant: cause.invariant,
+    message,
+    ...("error" in cause && { error: cause.error }),
+    steps: dropInitialStarts(steps),
+    record: (recorder) => new PathRecorder(space.specs, recorder).record(steps, message),
   };
 }
 
-/** A first start needs no words, unless the node crashes in it. */
-function withoutFirstStarts(steps: readonly PathStep[]): PathStep[] {
+/** Drops each node's first start from the steps, unless the node crashes during it. */
+function dropInitialStarts(steps: readonly PathStep[]): PathStep[] {
   const started = new Set<string>();
   return steps.filter(({ kind, node, crashAfter }) => {
     if (kind !== "start" || started.has(node)) return true;
@@ -120,33 +142,36 @@ function withoutFirstStarts(steps: readonly PathStep[]): PathStep[] {
 }
 
 /**
- * What is wrong at the end of a path. The search knows equal facts of different nodes as one, so the sentence is made here, from what
- * happened on this path.
+ * Finds the violation at the end of a path. The search merges equal facts from different nodes, so the path is replayed
+ * to get a message that names the right ones.
  */
-function refusalAt({ options, space, origin }: Ended, path: readonly Move[]): Refusal | HandlerFailure {
-  const deeds = retrace(space, origin, path);
-  for (const claim of options.invariants ?? []) {
-    const judge = new PropertyMonitor(claim);
-    for (const deed of deeds) {
-      const text = judge.observe(deed);
-      if (text !== undefined) return { invariant: claim.name, text };
+function findViolation(
+  { options, space, origin }: FinishedSearch,
+  path: readonly SearchMove[],
+): InvariantViolation | HandlerFailure {
+  const actions = replayPath(space, origin, path);
+  for (const invariant of options.invariants ?? []) {
+    const monitor = new PropertyMonitor(invariant);
+    for (const action of actions) {
+      const message = monitor.observe(action);
+      if (message !== undefined) return { invariant: invariant.name, message };
     }
   }
-  const { locals, happened, width } = space;
+  const { nodeStates, facts, width } = space;
   const row = Int32Array.from(origin);
   for (const { node, event, outcome } of path) {
-    if (!outcome) return locals.transition(row[node] as number, event).fault as HandlerFailure;
-    row[node] = outcome.local;
-    row[width - 2] = happened.add(row[width - 2] as number, outcome.addition);
+    if (!outcome) return nodeStates.transition(row[node] as number, event).failure as HandlerFailure;
+    row[node] = outcome.nodeState;
+    row[width - 2] = facts.add(row[width - 2] as number, outcome.delta);
   }
-  return brokenIn(space, row, options.stateInvariants ?? []) as Refusal;
+  return checkStateInvariants(space, row, options.stateInvariants ?? []) as InvariantViolation;
 }
 
-/** A counter that never stops shows here. */
-function busiestNode({ machines, locals }: Space): string {
-  const counts = machines.map(
-    ({ number }) => locals.all.filter(({ machine }) => machine.number === number).length,
+/** Names the node with the most distinct states, which usually points to an unbounded counter. */
+function describeBusiestNode({ specs, nodeStates }: StateSpace): string {
+  const counts = specs.map(
+    ({ number }) => nodeStates.all.filter(({ spec }) => spec.number === number).length,
   );
-  const most = Math.max(...counts);
-  return `${machines[counts.indexOf(most)]?.id} alone was in ${most} different ones.`;
+  const max = Math.max(...counts);
+  return `${specs[counts.indexOf(max)]?.id} alone had ${max} distinct states.`;
 }

@@ -1,86 +1,86 @@
-import type { Outcome } from "./node-state.ts";
+import type { StepOutcome } from "./node-state.ts";
 import type { SearchProgress, StateInvariant } from "./options.ts";
-import type { Space, Visitor } from "./state-space.ts";
-import type { Renaming } from "./symmetry.ts";
-import { grown, RowTable } from "./tables.ts";
-import { brokenIn } from "./view.ts";
+import type { StateSpace, StepVisitor } from "./state-space.ts";
+import type { SymmetryReducer } from "./symmetry.ts";
+import { grow, RowTable } from "./tables.ts";
+import { checkStateInvariants } from "./view.ts";
 
-/** A step by numbers. */
-export interface Move {
+/** A step in terms of IDs. `outcome` is undefined if the handler failed. */
+export interface SearchMove {
   readonly node: number;
   readonly event: number;
-  readonly outcome: Outcome | undefined;
+  readonly outcome: StepOutcome | undefined;
 }
 
-/** How a search ended. */
-export type Ending =
+/** The way in which a search ended. `states`, `steps` and `replays` name the limit that it reached. */
+export type SearchEnding =
   | { readonly ended: "complete" | "states" | "steps" | "replays" }
-  | { readonly ended: "refused"; readonly path: readonly Move[] };
+  | { readonly ended: "violation"; readonly path: readonly SearchMove[] };
 
-export interface SearchOptions {
-  readonly space: Space;
+/** The inputs of a search. `root` is the state row to start from. */
+export interface BreadthFirstOptions {
+  readonly space: StateSpace;
   readonly root: Int32Array;
-  readonly holds: readonly StateInvariant[];
-  /** How many states are visited at most. */
-  readonly most: number;
-  readonly symmetry: Renaming | undefined;
+  readonly stateInvariants: readonly StateInvariant[];
+  readonly maxStates: number;
+  readonly symmetry: SymmetryReducer | undefined;
   readonly onProgress: ((progress: SearchProgress) => void) | undefined;
 }
 
-interface Refused {
-  readonly place: number;
-  /** The step from that place that was wrong; undefined: the place itself is. */
-  readonly move: Move | undefined;
+interface ViolationSite {
+  readonly index: number;
+  /** The step out of that state that caused the violation, or undefined if the state itself violates an invariant. */
+  readonly move: SearchMove | undefined;
 }
 
-/** So many steps, and so many handlers to rebuild states, for each state that may be visited: what is beyond leads nowhere. */
-const stepsPerState = 100;
-const replaysPerState = 5;
-const progressEvery = 10_000;
+/** Work limits per allowed state. They stop a search that keeps running but rarely finds a new state. */
+const maxStepsPerState = 100;
+const maxReplaysPerState = 5;
+const progressInterval = 10_000;
 
-/** Visits states breadth first, so that the first wrong one is the nearest. */
-export class Search implements Visitor {
-  readonly #options: SearchOptions;
+/** Visits states in breadth-first order, so the first violation found has a shortest path. */
+export class BreadthFirstSearch implements StepVisitor {
+  readonly #options: BreadthFirstOptions;
   readonly #states = new RowTable();
-  /** The state from which each was first reached. */
+  /** For each state, the index of the state from which it was first reached. */
   #parents = new Int32Array(1024);
-  /** How many steps away the newest state is, not counting the first starts. */
+  /** The distance in steps to the newest state, not counting each node's first start. */
   depth = 0;
   #current = -1;
-  #refused: Refused | undefined;
-  /** There is a state too many. */
+  #violation: ViolationSite | undefined;
+  /** Whether the search has found more than `maxStates` states. */
   #isFull = false;
 
-  constructor(options: SearchOptions) {
+  constructor(options: BreadthFirstOptions) {
     this.#options = options;
   }
 
   get stateCount(): number {
-    return Math.min(this.#states.length, this.#options.most);
+    return Math.min(this.#states.length, this.#options.maxStates);
   }
 
-  run(): Ending {
-    const { space, root, most, onProgress } = this.#options;
+  run(): SearchEnding {
+    const { space, root, maxStates, onProgress } = this.#options;
     this.#visit(root);
     let levelEnd = 1;
-    let level = -space.machines.filter((_, i) => !space.locals.all[root[i] as number]?.hasLived).length;
-    for (let place = 0; place < this.#states.length; place++) {
-      if (place === levelEnd) {
+    let level = -space.specs.filter((_, i) => !space.nodeStates.all[root[i] as number]?.hasStarted).length;
+    for (let index = 0; index < this.#states.length; index++) {
+      if (index === levelEnd) {
         level++;
         levelEnd = this.#states.length;
       }
-      this.#current = place;
+      this.#current = index;
       this.depth = Math.max(0, level + 1);
-      space.expand(this.#states.cells, this.#states.start(place), this);
-      if (this.#refused) return this.#refusedEnding();
+      space.expand(this.#states.cells, this.#states.start(index), this);
+      if (this.#violation) return this.#buildViolationEnding();
       if (this.#isFull) return { ended: "states" };
-      if (space.stepCount > stepsPerState * (most + 1000)) return { ended: "steps" };
-      if (space.locals.replayRuns > replaysPerState * (most + 1000)) return { ended: "replays" };
-      if (place % progressEvery === progressEvery - 1) {
+      if (space.stepCount > maxStepsPerState * (maxStates + 1000)) return { ended: "steps" };
+      if (space.nodeStates.replayRuns > maxReplaysPerState * (maxStates + 1000)) return { ended: "replays" };
+      if (index % progressInterval === progressInterval - 1) {
         onProgress?.({
           states: this.#states.length,
           depth: this.depth,
-          frontier: this.#states.length - place - 1,
+          frontier: this.#states.length - index - 1,
         });
       }
     }
@@ -88,59 +88,61 @@ export class Search implements Visitor {
     return { ended: "complete" };
   }
 
-  step(_node: number, _event: number, _outcome: Outcome, row: Int32Array): boolean {
+  step(_node: number, _event: number, _outcome: StepOutcome, row: Int32Array): boolean {
     this.#visit(row);
-    return this.#refused !== undefined || this.#isFull;
+    return this.#violation !== undefined || this.#isFull;
   }
 
-  refused(node: number, event: number, outcome: Outcome | undefined): boolean {
-    this.#refused = { move: { node, event, outcome }, place: this.#current };
+  violation(node: number, event: number, outcome: StepOutcome | undefined): boolean {
+    this.#violation = { move: { node, event, outcome }, index: this.#current };
     return true;
   }
 
   #visit(row: Int32Array): void {
-    const { space, symmetry, holds, most } = this.#options;
+    const { space, symmetry, stateInvariants, maxStates } = this.#options;
     const before = this.#states.length;
-    const place = this.#states.add(symmetry ? symmetry.representative(row) : row, space.width);
-    if (place < before) return;
-    if (place === most) {
+    const index = this.#states.add(symmetry ? symmetry.canonicalize(row) : row, space.width);
+    if (index < before) return;
+    if (index === maxStates) {
       this.#isFull = true;
       return;
     }
-    if (place === this.#parents.length) this.#parents = grown(this.#parents);
-    this.#parents[place] = this.#current;
-    if (holds.length > 0 && brokenIn(space, row, holds)) this.#refused = { place, move: undefined };
+    if (index === this.#parents.length) this.#parents = grow(this.#parents);
+    this.#parents[index] = this.#current;
+    if (stateInvariants.length > 0 && checkStateInvariants(space, row, stateInvariants))
+      this.#violation = { index, move: undefined };
   }
 
-  #refusedEnding(): Ending {
-    const { move, place } = this.#refused as Refused;
-    const path = [...this.#pathTo(place), ...(move ? [move] : [])];
+  #buildViolationEnding(): SearchEnding {
+    const { move, index } = this.#violation as ViolationSite;
+    const path = [...this.#getPathTo(index), ...(move ? [move] : [])];
     const { symmetry, root } = this.#options;
-    return { ended: "refused", path: symmetry ? symmetry.concrete(root, path) : path };
+    return { ended: "violation", path: symmetry ? symmetry.toConcretePath(root, path) : path };
   }
 
-  #pathTo(place: number): Move[] {
-    const places = [place];
-    for (let at = place; this.#parents[at] !== -1; at = places.at(-1) as number) {
-      places.push(this.#parents[at] as number);
+  #getPathTo(index: number): SearchMove[] {
+    const indexes = [index];
+    for (let at = index; this.#parents[at] !== -1; at = indexes.at(-1) as number) {
+      indexes.push(this.#parents[at] as number);
     }
-    places.reverse();
-    return places.slice(1).map((child, i) => this.#moveBetween(places[i] as number, child));
+    indexes.reverse();
+    return indexes.slice(1).map((child, i) => this.#findMove(indexes[i] as number, child));
   }
 
-  #moveBetween(parent: number, child: number): Move {
+  /** Recovers the move between two states by expanding the parent again, which saves storing a move per state. */
+  #findMove(parent: number, child: number): SearchMove {
     const { space, symmetry } = this.#options;
     const states = this.#states;
-    let found: Move | undefined;
+    let found: SearchMove | undefined;
     space.expand(states.cells, states.start(parent), {
       step(node, event, outcome, row) {
-        const target = symmetry ? symmetry.representative(row) : row;
+        const target = symmetry ? symmetry.canonicalize(row) : row;
         if (states.add(target, space.width) !== child) return false;
         found = { node, event, outcome };
         return true;
       },
-      refused: () => false,
+      violation: () => false,
     });
-    return found as Move;
+    return found as SearchMove;
   }
 }

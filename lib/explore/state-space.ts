@@ -1,199 +1,200 @@
-import type { Budgets, Cost } from "./budgets.ts";
+import type { BudgetCounter, BudgetDigit } from "./budgets.ts";
 import { crash, type InternTable, start } from "./intern-table.ts";
-import type { Machine } from "./node-instance.ts";
-import type { NodeState, Outcome, Transition } from "./node-state.ts";
+import type { NodeSpec } from "./node-instance.ts";
+import type { NodeState, NodeTransition, StepOutcome } from "./node-state.ts";
 import type { NodeStateTable } from "./node-states.ts";
 import type { PathStep } from "./options.ts";
 import type { PathFacts } from "./path-facts.ts";
 
-/** Told of each step from a state that leads to another one. */
-export interface Visitor {
-  /** `row` is the state behind the step; it is used again for the next one. True: enough. */
-  step(node: number, event: number, outcome: Outcome, row: Int32Array): boolean;
-  /** The step is wrong by itself. True: enough. */
-  refused(node: number, event: number, outcome: Outcome | undefined): boolean;
+/** Receives the steps out of a state. Either method returns true to stop the expansion. */
+export interface StepVisitor {
+  /** Called for a step to another state. The buffer `row` holds that state and is reused for the next step. */
+  step(node: number, event: number, outcome: StepOutcome, row: Int32Array): boolean;
+  /** Called for a step whose handler fails or whose actions violate an invariant. */
+  violation(node: number, event: number, outcome: StepOutcome | undefined): boolean;
 }
 
 /**
- * All states of a configuration, and the steps between them. A state is a row of numbers: the local state of each node, the set
- * of what has happened, and what was spent.
+ * The graph of global states. A state is a row of integers: the ID of each node's state, then the ID of the set of
+ * messages and facts, then the budget spent.
  */
-export class Space {
-  readonly machines: readonly Machine[];
-  readonly catalogue: InternTable;
-  readonly happened: PathFacts;
-  readonly locals: NodeStateTable;
-  /** How many numbers a state has. */
+export class StateSpace {
+  readonly specs: readonly NodeSpec[];
+  readonly interned: InternTable;
+  readonly facts: PathFacts;
+  readonly nodeStates: NodeStateTable;
+  /** The length of a state row. */
   readonly width: number;
-  /** Steps, with those that lead from a state to itself. */
+  /** The number of steps taken so far, including those that didn't change the state. */
   stepCount = 0;
-  /** False: nothing is counted, and everything may crash. */
-  isOnBudget = true;
-  readonly #budgets: Budgets;
-  /** By node: what it may be asked, as things, and the place of the first among all asks. */
-  readonly #asks: readonly { readonly things: readonly number[]; readonly first: number }[];
-  /** What a crash costs, by node; undefined: it never crashes. */
-  readonly #crashCosts: readonly (readonly Cost[] | undefined)[];
-  /** What a timer costs, by node and by its number. */
-  readonly #timerCostsOf: (readonly Cost[] | undefined)[][];
+  /** Whether crashes and timers count against their budgets. It is false while a prefix runs. */
+  enforcesBudgets = true;
+  readonly #budgets: BudgetCounter;
+  /** For each node, the IDs of its requests and the index of its first request among those of all nodes. */
+  readonly #requests: readonly { readonly items: readonly number[]; readonly first: number }[];
+  /** For each node, the budgets that a crash counts against, or undefined if the node may not crash. */
+  readonly #crashCosts: readonly (readonly BudgetDigit[] | undefined)[];
+  /** The budgets that a timer counts against, by node index and timer ID. */
+  readonly #timerCostCache: (readonly BudgetDigit[] | undefined)[][];
   readonly #row: Int32Array;
 
   constructor(
-    machines: readonly Machine[],
-    catalogue: InternTable,
-    happened: PathFacts,
-    locals: NodeStateTable,
-    budgets: Budgets,
-    asks: readonly (readonly number[])[],
+    specs: readonly NodeSpec[],
+    interned: InternTable,
+    facts: PathFacts,
+    nodeStates: NodeStateTable,
+    budgets: BudgetCounter,
+    requests: readonly (readonly number[])[],
   ) {
-    this.machines = machines;
-    this.catalogue = catalogue;
-    this.happened = happened;
-    this.locals = locals;
+    this.specs = specs;
+    this.interned = interned;
+    this.facts = facts;
+    this.nodeStates = nodeStates;
     this.#budgets = budgets;
-    this.width = machines.length + 2;
+    this.width = specs.length + 2;
     this.#row = new Int32Array(this.width);
-    this.#crashCosts = machines.map(({ id }) => budgets.crash(id));
-    this.#timerCostsOf = machines.map(() => []);
+    this.#crashCosts = specs.map(({ id }) => budgets.getCrashCosts(id));
+    this.#timerCostCache = specs.map(() => []);
     let first = 0;
-    this.#asks = asks.map((things) => {
-      first += things.length;
-      return { things, first: first - things.length };
+    this.#requests = requests.map((items) => {
+      first += items.length;
+      return { items, first: first - items.length };
     });
   }
 
   /** The state before any node has started. */
   get origin(): Int32Array {
-    return Int32Array.from([...this.machines.map((machine) => this.locals.unborn(machine)), 0, 0]);
+    return Int32Array.from([...this.specs.map((spec) => this.nodeStates.addInitialState(spec)), 0, 0]);
   }
 
-  /** A state with the budgets as they were at first. */
-  refreshed(row: Int32Array, forgetsMessages: boolean): Int32Array {
+  /** Returns a copy of a state with its crash and timer budgets restored, and optionally with an empty network. */
+  resetBudgets(row: Int32Array, dropMessages: boolean): Int32Array {
     const fresh = row.slice();
     const [set, spent] = [this.width - 2, this.width - 1];
-    fresh[spent] = (row[spent] as number) % this.#budgets.askRange;
-    if (forgetsMessages) {
-      const kept = this.happened
-        .thingsOf(row[set] as number)
-        .filter((thing) => (this.catalogue.receivers[thing] as number) < 0);
-      fresh[set] = this.happened.setOf(kept);
+    fresh[spent] = (row[spent] as number) % this.#budgets.requestRadix;
+    if (dropMessages) {
+      const kept = this.facts
+        .listItems(row[set] as number)
+        .filter((item) => (this.interned.receivers[item] as number) < 0);
+      fresh[set] = this.facts.internSet(kept);
     }
     return fresh;
   }
 
-  /** What a node may be asked, as things. */
-  asksOf(node: number): readonly number[] {
-    return this.#asks[node]?.things ?? [];
+  /** Returns the IDs of the requests that a node's application may send. */
+  getRequests(node: number): readonly number[] {
+    return this.#requests[node]?.items ?? [];
   }
 
-  /** Shows the visitor every step from a state. */
-  expand(cells: Int32Array, at: number, visitor: Visitor): void {
+  /** Passes the visitor every step out of the state that is stored in `cells` at offset `at`. */
+  expand(cells: Int32Array, at: number, visitor: StepVisitor): void {
     const row = this.#row;
     for (let i = 0; i < this.width; i++) row[i] = cells[at + i] as number;
-    const count = this.machines.length;
-    // First all start, in their order: none of them can have heard of another one.
+    const count = this.specs.length;
+    // Initial starts are independent of each other, so it is enough to explore them in one fixed order.
     for (let node = 0; node < count; node++) {
-      if ((this.locals.all[row[node] as number] as NodeState).hasLived) continue;
-      this.#take(node, start, row[count + 1] as number, visitor);
+      if ((this.nodeStates.all[row[node] as number] as NodeState).hasStarted) continue;
+      this.#takeStep(node, start, row[count + 1] as number, visitor);
       return;
     }
     for (let node = 0; node < count; node++) if (this.#expandNode(node, visitor)) return;
   }
 
-  #expandNode(node: number, visitor: Visitor): boolean {
+  #expandNode(node: number, visitor: StepVisitor): boolean {
     const row = this.#row;
-    const count = this.machines.length;
+    const count = this.specs.length;
     const spent = row[count + 1] as number;
-    const local = this.locals.all[row[node] as number] as NodeState;
-    if (!local.isUp) return this.#take(node, start, spent, visitor);
-    const { happened, catalogue } = this;
+    const nodeState = this.nodeStates.all[row[node] as number] as NodeState;
+    if (!nodeState.isUp) return this.#takeStep(node, start, spent, visitor);
+    const { facts, interned } = this;
     const set = row[count] as number;
-    const end = happened.end(set);
-    const { receivers } = catalogue;
-    for (let i = happened.start(set); i < end; i++) {
-      const thing = happened.cells[i] as number;
-      if (receivers[thing] === node && this.#take(node, thing, spent, visitor)) return true;
+    const end = facts.end(set);
+    const { receivers } = interned;
+    for (let i = facts.start(set); i < end; i++) {
+      const item = facts.cells[i] as number;
+      if (receivers[item] === node && this.#takeStep(node, item, spent, visitor)) return true;
     }
-    if (local.inbox.length > 0 && this.#take(node, local.inbox[0] as number, spent, visitor)) return true;
-    for (const timer of local.timers) {
-      const paid = this.isOnBudget ? this.#budgets.pay(spent, this.#timerCosts(node, timer)) : spent;
-      if (paid >= 0 && this.#take(node, timer, paid, visitor)) return true;
+    if (nodeState.inbox.length > 0 && this.#takeStep(node, nodeState.inbox[0] as number, spent, visitor))
+      return true;
+    for (const timer of nodeState.timers) {
+      const paid = this.enforcesBudgets ? this.#budgets.pay(spent, this.#getTimerCosts(node, timer)) : spent;
+      if (paid >= 0 && this.#takeStep(node, timer, paid, visitor)) return true;
     }
-    const asks = this.#asks[node] as { things: readonly number[]; first: number };
-    for (let i = 0; i < asks.things.length; i++) {
-      const paid = this.#budgets.pay(spent, this.#budgets.ask(asks.first + i));
-      if (paid >= 0 && this.#take(node, asks.things[i] as number, paid, visitor)) return true;
+    const requests = this.#requests[node] as { items: readonly number[]; first: number };
+    for (let i = 0; i < requests.items.length; i++) {
+      const paid = this.#budgets.pay(spent, this.#budgets.getRequestCosts(requests.first + i));
+      if (paid >= 0 && this.#takeStep(node, requests.items[i] as number, paid, visitor)) return true;
     }
-    return local.machine.canCrash && this.#take(node, crash, spent, visitor);
+    return nodeState.spec.canCrash && this.#takeStep(node, crash, spent, visitor);
   }
 
-  #timerCosts(node: number, timer: number): readonly Cost[] {
-    const known = this.#timerCostsOf[node] as (readonly Cost[] | undefined)[];
+  #getTimerCosts(node: number, timer: number): readonly BudgetDigit[] {
+    const known = this.#timerCostCache[node] as (readonly BudgetDigit[] | undefined)[];
     let costs = known[timer];
     if (!costs) {
-      const thing = this.catalogue.things[timer] as { readonly timer: unknown };
-      known[timer] = costs = this.#budgets.timer((this.machines[node] as Machine).id, thing.timer);
+      const item = this.interned.items[timer] as { readonly timer: unknown };
+      known[timer] = costs = this.#budgets.getTimerCosts((this.specs[node] as NodeSpec).id, item.timer);
     }
     return costs;
   }
 
-  /** Takes one step in all its outcomes. True if that was enough. */
-  #take(node: number, event: number, spent: number, visitor: Visitor): boolean {
+  /** Visits every outcome of one event. Returns true if the visitor asked to stop. */
+  #takeStep(node: number, event: number, spent: number, visitor: StepVisitor): boolean {
     const row = this.#row;
-    const count = this.machines.length;
+    const count = this.specs.length;
     const before = row[node] as number;
     const [set, spentBefore] = [row[count] as number, row[count + 1] as number];
-    const { outcomes, fault }: Transition = this.locals.transition(before, event);
-    if (fault) return visitor.refused(node, event, undefined);
+    const { outcomes, failure }: NodeTransition = this.nodeStates.transition(before, event);
+    if (failure) return visitor.violation(node, event, undefined);
     let paid = spent;
     for (let i = 0; i < outcomes.length; i++) {
-      const outcome = outcomes[i] as Outcome;
-      if (outcome.crashAfter >= 0 && paid === spent && this.isOnBudget) {
+      const outcome = outcomes[i] as StepOutcome;
+      if (outcome.crashAfter >= 0 && paid === spent && this.enforcesBudgets) {
         const costs = this.#crashCosts[node];
         paid = costs ? this.#budgets.pay(spent, costs) : -1;
         if (paid < 0) return false;
       }
-      const sum = this.happened.add(set, outcome.addition);
+      const nextSet = this.facts.add(set, outcome.delta);
       this.stepCount++;
-      if (sum < 0) {
-        if (visitor.refused(node, event, outcome)) return true;
+      if (nextSet < 0) {
+        if (visitor.violation(node, event, outcome)) return true;
         continue;
       }
-      // What costs something and changes nothing else leads to no state that is worth more than this one.
-      if (outcome.local === before && sum === set) continue;
-      row[node] = outcome.local;
-      row[count] = sum;
+      // A step that only spends budget can't enable anything new, so skip it.
+      if (outcome.nodeState === before && nextSet === set) continue;
+      row[node] = outcome.nodeState;
+      row[count] = nextSet;
       row[count + 1] = paid;
-      const isEnough = visitor.step(node, event, outcome, row);
+      const shouldStop = visitor.step(node, event, outcome, row);
       row[node] = before;
       row[count] = set;
       row[count + 1] = spentBefore;
-      if (isEnough) return true;
+      if (shouldStop) return true;
     }
     return false;
   }
 }
 
-/** A step, for people and for replaying it. */
-export function stepOf(
-  { machines, catalogue }: Space,
+/** Converts a step from IDs to its public form. */
+export function toPathStep(
+  { specs, interned }: StateSpace,
   node: number,
   event: number,
-  outcome?: Outcome,
+  outcome?: StepOutcome,
 ): PathStep {
-  const { id } = machines[node] as Machine;
-  const thing = catalogue.things[event];
+  const { id } = specs[node] as NodeSpec;
+  const item = interned.items[event];
   const crashes =
     outcome && outcome.crashAfter >= 0
       ? { ...(event !== crash && { crashAfter: outcome.crashAfter }), survivors: outcome.survivors }
       : {};
-  switch (thing?.kind) {
+  switch (item?.kind) {
     case "message":
-      return { kind: "message", node: id, from: thing.from, message: thing.message, ...crashes };
+      return { kind: "message", node: id, from: item.from, message: item.message, ...crashes };
     case "request":
-      return { kind: "request", node: id, from: thing.from, message: thing.message, ...crashes };
+      return { kind: "request", node: id, from: item.from, message: item.message, ...crashes };
     case "timer":
-      return { kind: "timer", node: id, timer: thing.timer, ...crashes };
+      return { kind: "timer", node: id, timer: item.timer, ...crashes };
     default:
       return { kind: event === crash ? "crash" : "start", node: id, ...crashes };
   }

@@ -1,13 +1,13 @@
 import { MisuseError, type NodeId } from "#lib/sim";
 import type { InternedItem } from "./intern-table.ts";
-import type { Machine } from "./node-instance.ts";
-import type { NodeState, Outcome } from "./node-state.ts";
+import type { NodeSpec } from "./node-instance.ts";
+import type { NodeState, StepOutcome } from "./node-state.ts";
 import type { SymmetryOptions } from "./options.ts";
-import type { Move } from "./search.ts";
-import type { Space } from "./state-space.ts";
+import type { SearchMove } from "./search.ts";
+import type { StateSpace } from "./state-space.ts";
 import { PairTable } from "./tables.ts";
 
-/** Nodes change places: which one each becomes, by number. */
+/** A permutation of the nodes. `to` maps old node indexes to new ones, and `names` does the same for node IDs. */
 interface Permutation {
   readonly number: number;
   readonly to: readonly number[];
@@ -15,229 +15,247 @@ interface Permutation {
 }
 
 /**
- * Renames states, so that one stands for all that differ only in who is who. A local state is renamed by giving the other
- * node the renamed events that led there.
+ * Maps each state to a canonical representative of all the states that differ from it only by a permutation of node
+ * IDs. To permute a node's state, it replays the events that led there, with IDs renamed, on the target node.
  */
-export class Renaming {
-  readonly #space: Space;
-  /** The numbers of the nodes that are alike. */
-  readonly #alike: readonly number[];
+export class SymmetryReducer {
+  readonly #space: StateSpace;
+  /** The indexes of the interchangeable nodes. */
+  readonly #symmetric: readonly number[];
   readonly #rename: NonNullable<SymmetryOptions["rename"]>;
-  readonly #ids: RegExp;
+  readonly #idPattern: RegExp;
   readonly #permutations = new Map<string, Permutation>();
-  /** What each permutation makes of local states, things and sets. */
-  readonly #locals = new PairTable();
-  readonly #things = new PairTable();
+  /** Caches of permuted node states, items and sets, each keyed by the original's ID and the permutation's number. */
+  readonly #nodeStates = new PairTable();
+  readonly #items = new PairTable();
   readonly #sets = new PairTable();
   readonly #shapes = new Map<string, number>();
-  readonly #shapeOf: number[] = [];
-  readonly #candidatesOf = new Map<string, readonly Permutation[]>();
+  readonly #shapeCache: number[] = [];
+  readonly #candidateCache = new Map<string, readonly Permutation[]>();
   readonly #rows: readonly [Int32Array, Int32Array];
 
-  constructor(space: Space, { nodes: alike, rename }: SymmetryOptions) {
+  constructor(space: StateSpace, { nodes: symmetric, rename }: SymmetryOptions) {
     this.#space = space;
-    const ids = space.machines.map(({ id }) => id);
-    this.#alike = alike.map((id) => ids.indexOf(id));
-    if (this.#alike.includes(-1))
-      throw new MisuseError(`symmetry names ${alike.join(", ")}, and the nodes are ${ids.join(", ")}`);
-    this.#ids = new RegExp(`\\b(${alike.map((id) => id.replace(/\W/g, "\\$&")).join("|")})\\b`, "g");
-    this.#rename = rename ?? ((text, names) => text.replace(this.#ids, (id) => names.get(id) ?? id));
+    const ids = space.specs.map(({ id }) => id);
+    this.#symmetric = symmetric.map((id) => ids.indexOf(id));
+    if (this.#symmetric.includes(-1))
+      throw new MisuseError(
+        `symmetry.nodes lists ${symmetric.join(", ")}, but the nodes are ${ids.join(", ")}`,
+      );
+    this.#idPattern = new RegExp(
+      `\\b(${symmetric.map((id) => id.replace(/\W/g, "\\$&")).join("|")})\\b`,
+      "g",
+    );
+    this.#rename = rename ?? ((text, names) => text.replace(this.#idPattern, (id) => names.get(id) ?? id));
     this.#rows = [new Int32Array(space.width), new Int32Array(space.width)];
   }
 
-  /** The least of the states that this one can be renamed to, by its numbers. It is overwritten by the next one. */
-  representative(row: Int32Array): Int32Array {
-    return this.#least(row).row;
+  /** Returns the lexicographically smallest permutation of a state. The next call overwrites the returned buffer. */
+  canonicalize(row: Int32Array): Int32Array {
+    return this.#findMinimum(row).row;
   }
 
-  /** The path that its representatives tell of, with the true names. */
-  concrete(root: Int32Array, path: readonly Move[]): Move[] {
-    const { width, machines, happened } = this.#space;
+  /** Converts a path between representatives into a path that the real nodes can take from `root`. */
+  toConcretePath(root: Int32Array, path: readonly SearchMove[]): SearchMove[] {
+    const { width, specs, facts } = this.#space;
     const set = width - 2;
-    // The true state is what `names` makes of the representative in `row`.
-    let names = this.#permutation(machines.map((_, i) => i));
+    // Invariant: applying `names` to the representative in `row` gives the concrete state.
+    let names = this.#internPermutation(specs.map((_, i) => i));
     const row = Int32Array.from(root);
-    const truth = Int32Array.from(root);
-    const settle = () => {
-      const { row: least, permutation } = this.#least(row);
-      row.set(least);
-      names = this.#permutation(names.to.map((_, i) => names.to[permutation.to.indexOf(i)] as number));
+    const concreteRow = Int32Array.from(root);
+    const normalize = () => {
+      const { row: minimum, permutation } = this.#findMinimum(row);
+      row.set(minimum);
+      names = this.#internPermutation(names.to.map((_, i) => names.to[permutation.to.indexOf(i)] as number));
     };
-    settle();
+    normalize();
     return path.map(({ node, event, outcome }) => {
-      const trueNode = names.to[node] as number;
-      const trueEvent = this.#thing(event, names);
-      if (!outcome) return { node: trueNode, event: trueEvent, outcome };
-      const trueOutcome = this.#outcomeLike(truth[trueNode] as number, trueEvent, outcome);
-      truth[trueNode] = trueOutcome.local;
-      row[node] = outcome.local;
-      // Only the last step can be refused, and nothing follows it.
-      row[set] = Math.max(0, happened.add(row[set] as number, outcome.addition));
-      settle();
-      return { node: trueNode, event: trueEvent, outcome: trueOutcome };
+      const concreteNode = names.to[node] as number;
+      const concreteEvent = this.#permuteItem(event, names);
+      if (!outcome) return { node: concreteNode, event: concreteEvent, outcome };
+      const concreteOutcome = this.#findMatchingOutcome(
+        concreteRow[concreteNode] as number,
+        concreteEvent,
+        outcome,
+      );
+      concreteRow[concreteNode] = concreteOutcome.nodeState;
+      row[node] = outcome.nodeState;
+      // `add` is negative only for a violation, which is always the last step, so the placeholder 0 is harmless.
+      row[set] = Math.max(0, facts.add(row[set] as number, outcome.delta));
+      normalize();
+      return { node: concreteNode, event: concreteEvent, outcome: concreteOutcome };
     });
   }
 
-  #least(row: Int32Array): { row: Int32Array; permutation: Permutation } {
-    const [first, ...others] = this.#candidates(row) as [Permutation, ...Permutation[]];
+  #findMinimum(row: Int32Array): { row: Int32Array; permutation: Permutation } {
+    const [first, ...others] = this.#listCandidates(row) as [Permutation, ...Permutation[]];
     let permutation = first;
-    let [least, spare] = this.#rows;
-    this.#renamed(row, first, least);
+    let [minimum, spare] = this.#rows;
+    this.#permuteRow(row, first, minimum);
     for (const other of others) {
-      this.#renamed(row, other, spare);
-      if (!isLess(spare, least)) continue;
-      [least, spare] = [spare, least];
+      this.#permuteRow(row, other, spare);
+      if (!isLess(spare, minimum)) continue;
+      [minimum, spare] = [spare, minimum];
       permutation = other;
     }
-    return { row: least, permutation };
+    return { row: minimum, permutation };
   }
 
-  /** What puts the nodes that are alike in the order of their shapes: several if some have one shape, unless those are too many. */
-  #candidates(row: Int32Array): readonly Permutation[] {
-    const shapes = this.#alike.map((node) => this.#shape(row[node] as number));
+  /** Returns the permutations that sort the interchangeable nodes by shape. There are several if shapes are tied. */
+  #listCandidates(row: Int32Array): readonly Permutation[] {
+    const shapes = this.#symmetric.map((node) => this.#getShape(row[node] as number));
     const key = shapes.join();
-    let candidates = this.#candidatesOf.get(key);
+    let candidates = this.#candidateCache.get(key);
     if (!candidates) {
-      const places = shapes.map((_, i) => i).sort((a, b) => (shapes[a] as number) - (shapes[b] as number));
-      candidates = ordersOf(places, shapes).map((order) => {
-        const to = this.#space.machines.map((_, i) => i);
-        order.forEach((place, i) => {
-          to[this.#alike[place] as number] = this.#alike[i] as number;
+      const positions = shapes.map((_, i) => i).sort((a, b) => (shapes[a] as number) - (shapes[b] as number));
+      candidates = listOrders(positions, shapes).map((order) => {
+        const to = this.#space.specs.map((_, i) => i);
+        order.forEach((position, i) => {
+          to[this.#symmetric[position] as number] = this.#symmetric[i] as number;
         });
-        return this.#permutation(to);
+        return this.#internPermutation(to);
       });
-      this.#candidatesOf.set(key, candidates);
+      this.#candidateCache.set(key, candidates);
     }
     return candidates;
   }
 
-  /** A number for what a local state is like when ids are not looked at. */
-  #shape(local: number): number {
-    let shape = this.#shapeOf[local];
+  /** Returns the ID of a node state's shape, which is its serialized form with node IDs masked out. */
+  #getShape(nodeState: number): number {
+    let shape = this.#shapeCache[nodeState];
     if (shape === undefined) {
-      const text = (this.#space.locals.all[local] as NodeState).key.replace(this.#ids, "*");
+      const text = (this.#space.nodeStates.all[nodeState] as NodeState).key.replace(this.#idPattern, "*");
       shape = this.#shapes.get(text) ?? this.#shapes.size;
       this.#shapes.set(text, shape);
-      this.#shapeOf[local] = shape;
+      this.#shapeCache[nodeState] = shape;
     }
     return shape;
   }
 
-  #permutation(to: readonly number[]): Permutation {
+  #internPermutation(to: readonly number[]): Permutation {
     const key = to.join();
     let permutation = this.#permutations.get(key);
     if (!permutation) {
-      const { machines } = this.#space;
-      const names = new Map(machines.map(({ id }, i) => [id, (machines[to[i] as number] as Machine).id]));
+      const { specs } = this.#space;
+      const names = new Map(specs.map(({ id }, i) => [id, (specs[to[i] as number] as NodeSpec).id]));
       permutation = { number: this.#permutations.size, to, names };
       this.#permutations.set(key, permutation);
     }
     return permutation;
   }
 
-  #renamed(row: Int32Array, permutation: Permutation, into: Int32Array): void {
+  #permuteRow(row: Int32Array, permutation: Permutation, into: Int32Array): void {
     const count = row.length - 2;
     for (let node = 0; node < count; node++) {
-      into[permutation.to[node] as number] = this.#local(row[node] as number, permutation);
+      into[permutation.to[node] as number] = this.#permuteNodeState(row[node] as number, permutation);
     }
-    into[count] = this.#set(row[count] as number, permutation);
+    into[count] = this.#permuteSet(row[count] as number, permutation);
     into[count + 1] = row[count + 1] as number;
   }
 
-  #set(set: number, permutation: Permutation): number {
+  #permuteSet(set: number, permutation: Permutation): number {
     const known = this.#sets.get(set, permutation.number);
     if (known !== -1) return known;
-    const { happened } = this.#space;
-    const renamed = happened.setOf(happened.thingsOf(set).map((thing) => this.#thing(thing, permutation)));
+    const { facts } = this.#space;
+    const renamed = facts.internSet(facts.listItems(set).map((item) => this.#permuteItem(item, permutation)));
     this.#sets.set(set, permutation.number, renamed);
     return renamed;
   }
 
-  #local(number: number, permutation: Permutation): number {
-    const { locals } = this.#space;
-    const way: NodeState[] = [];
-    let at = locals.all[number] as NodeState;
-    let renamed = this.#locals.get(number, permutation.number);
+  #permuteNodeState(number: number, permutation: Permutation): number {
+    const { nodeStates } = this.#space;
+    const ancestors: NodeState[] = [];
+    let at = nodeStates.all[number] as NodeState;
+    let renamed = this.#nodeStates.get(number, permutation.number);
     while (renamed === -1) {
-      way.push(at);
-      renamed = at.origin ? this.#locals.get(at.origin.local.number, permutation.number) : -2;
-      if (at.origin) at = at.origin.local;
+      ancestors.push(at);
+      renamed = at.origin ? this.#nodeStates.get(at.origin.nodeState.number, permutation.number) : -2;
+      if (at.origin) at = at.origin.nodeState;
     }
-    for (const local of way.reverse()) {
-      const { origin } = local;
+    for (const nodeState of ancestors.reverse()) {
+      const { origin } = nodeState;
       renamed = origin
-        ? this.#outcomeLike(renamed, this.#thing(origin.event, permutation), origin).local
-        : this.#unborn(permutation.to[local.machine.number] as number);
-      this.#locals.set(local.number, permutation.number, renamed);
+        ? this.#findMatchingOutcome(renamed, this.#permuteItem(origin.event, permutation), origin).nodeState
+        : this.#findInitialState(permutation.to[nodeState.spec.number] as number);
+      this.#nodeStates.set(nodeState.number, permutation.number, renamed);
     }
     return renamed;
   }
 
-  #unborn(node: number): number {
-    return this.#space.locals.all.findIndex(({ machine, origin }) => machine.number === node && !origin);
+  #findInitialState(node: number): number {
+    return this.#space.nodeStates.all.findIndex(({ spec, origin }) => spec.number === node && !origin);
   }
 
-  #outcomeLike(local: number, event: number, like: Pick<Outcome, "crashAfter" | "survivors">): Outcome {
-    const { outcomes } = this.#space.locals.transition(local, event);
-    const found = outcomes.find((it) => it.crashAfter === like.crashAfter && it.survivors === like.survivors);
+  #findMatchingOutcome(
+    nodeState: number,
+    event: number,
+    like: Pick<StepOutcome, "crashAfter" | "survivors">,
+  ): StepOutcome {
+    const { outcomes } = this.#space.nodeStates.transition(nodeState, event);
+    const found = outcomes.find(
+      (candidate) => candidate.crashAfter === like.crashAfter && candidate.survivors === like.survivors,
+    );
     if (found) return found;
-    const ids = this.#alike.map((node) => this.#space.machines[node]?.id).join(", ");
+    const ids = this.#symmetric.map((node) => this.#space.specs[node]?.id).join(", ");
     throw new MisuseError(
-      `${ids} are not alike: the same events, with their names exchanged, do not do the same`,
+      `${ids} are not interchangeable: they behave differently when their IDs are swapped. Remove the symmetry option`,
     );
   }
 
-  #thing(number: number, permutation: Permutation): number {
-    const known = this.#things.get(number, permutation.number);
+  #permuteItem(number: number, permutation: Permutation): number {
+    const known = this.#items.get(number, permutation.number);
     if (known !== -1) return known;
-    const renamed = this.#space.catalogue.number(
-      this.#renamedThing(this.#space.catalogue.things[number] as InternedItem, permutation),
+    const renamed = this.#space.interned.intern(
+      this.#renameItem(this.#space.interned.items[number] as InternedItem, permutation),
     );
-    this.#things.set(number, permutation.number, renamed);
+    this.#items.set(number, permutation.number, renamed);
     return renamed;
   }
 
-  #renamedThing(thing: InternedItem, { names }: Permutation): InternedItem {
+  #renameItem(item: InternedItem, { names }: Permutation): InternedItem {
     const id = (old: NodeId) => names.get(old) ?? old;
     const text = (old: string) => this.#rename(old, names);
-    switch (thing.kind) {
+    switch (item.kind) {
       case "message":
-        return { ...thing, from: id(thing.from), to: id(thing.to), message: renamedIn(thing.message, text) };
+        return { ...item, from: id(item.from), to: id(item.to), message: renameStrings(item.message, text) };
       case "request":
-        return { ...thing, from: id(thing.from), message: renamedIn(thing.message, text) };
+        return { ...item, from: id(item.from), message: renameStrings(item.message, text) };
       case "timer":
-        return { ...thing, timer: renamedIn(thing.timer, text) };
+        return { ...item, timer: renameStrings(item.timer, text) };
       case "fact":
-        return { ...thing, fact: renamedIn(thing.fact, text) as typeof thing.fact };
+        return { ...item, fact: renameStrings(item.fact, text) as typeof item.fact };
       default:
-        return thing;
+        return item;
     }
   }
 }
 
-function renamedIn(value: unknown, rename: (text: string) => string): unknown {
+function renameStrings(value: unknown, rename: (text: string) => string): unknown {
   if (typeof value === "string") return rename(value);
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map((item) => renamedIn(item, rename));
+  if (Array.isArray(value)) return value.map((item) => renameStrings(item, rename));
   return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [rename(key), renamedIn(item, rename)]),
+    Object.entries(value).map(([key, item]) => [rename(key), renameStrings(item, rename)]),
   );
 }
 
-/** More orders than this are not tried: then there may be several representatives, and more states are visited than need be. */
-const mostOrders = 24;
+/**
+ * The maximum number of orderings to try. Beyond it, equivalent states may get different representatives, which costs
+ * time but is still sound.
+ */
+const maxOrders = 24;
 
-/** All orders of some places that differ only among places of one shape, which stand side by side. */
-function ordersOf(sorted: readonly number[], shapes: readonly number[]): readonly (readonly number[])[] {
+/** Returns every ordering of `sorted` that only rearranges neighbors with the same shape. */
+function listOrders(sorted: readonly number[], shapes: readonly number[]): readonly (readonly number[])[] {
   let orders: number[][] = [[]];
-  for (const place of sorted) {
+  for (const position of sorted) {
     orders = orders.flatMap((order) => {
-      const first = order.findIndex((other) => shapes[other] === shapes[place]);
+      const first = order.findIndex((other) => shapes[other] === shapes[position]);
       const from = first < 0 ? order.length : first;
-      const ways = Array.from({ length: order.length - from + 1 }, (_, i) => from + i);
-      return ways.map((at) => [...order.slice(0, at), place, ...order.slice(at)]);
+      const insertions = Array.from({ length: order.length - from + 1 }, (_, i) => from + i);
+      return insertions.map((at) => [...order.slice(0, at), position, ...order.slice(at)]);
     });
-    if (orders.length > mostOrders) return [sorted];
+    if (orders.length > maxOrders) return [sorted];
   }
   return orders;
 }

@@ -1,20 +1,21 @@
 /*
- * Hash tables of whole numbers in typed arrays, with open addressing. A search asks them several times a step: a Map of
- * strings would take most of its time and memory.
+ * Open-addressing hash tables of integers, stored in typed arrays. The search does several lookups per step, and a Map
+ * with string keys would dominate its time and memory.
  */
 
-export function scramble(number: number): number {
+/** Hashes a 32-bit integer. */
+export function mixBits(number: number): number {
   const mixed = Math.imul(number ^ (number >>> 16), 0x7feb352d);
   return Math.imul(mixed ^ (mixed >>> 15), 0x846ca68b);
 }
 
-/** A number for each pair of numbers, all of them 0 or more, but the value, which may be anything but −1. */
+/** A map from pairs of non-negative integers to integers. The value -1 is reserved for missing entries. */
 export class PairTable {
   #keys = new Int32Array(2 * 1024);
   #values = new Int32Array(1024).fill(-1);
   #count = 0;
 
-  /** −1 if there is none. */
+  /** Returns the value for a pair, or -1 if there is none. */
   get(a: number, b: number): number {
     return this.#values[this.#find(a, b)] as number;
   }
@@ -28,10 +29,10 @@ export class PairTable {
     this.#values[at] = value;
   }
 
-  /** Where the pair is, or where it would be. */
+  /** Returns the slot that holds the pair, or the empty slot where it belongs. */
   #find(a: number, b: number): number {
     const mask = this.#values.length - 1;
-    let at = scramble(a ^ Math.imul(b, 0x9e3779b1)) & mask;
+    let at = mixBits(a ^ Math.imul(b, 0x9e3779b1)) & mask;
     while (this.#values[at] !== -1 && (this.#keys[2 * at] !== a || this.#keys[2 * at + 1] !== b)) {
       at = (at + 1) & mask;
     }
@@ -52,80 +53,80 @@ export class PairTable {
   }
 }
 
-/** Different rows of numbers, each known by its place in the order of their coming. A row may have any length. */
+/** Interns rows of integers, which may differ in length. Each distinct row gets an index in insertion order. */
 export class RowTable {
   length = 0;
   #cells = new Int32Array(4096);
-  /** Where each row ends; the next one begins there. */
+  /** The end offset of each row in `cells`, which is also the start of the next row. */
   #ends = new Int32Array(1024);
   #hashes = new Int32Array(1024);
-  /** Places + 1, by hash. */
+  /** The hash table. A slot holds a row's index plus 1, or 0 if it is empty. */
   #slots = new Int32Array(2048);
 
-  /** Where the row begins in `cells`. */
-  start(place: number): number {
-    return place === 0 ? 0 : (this.#ends[place - 1] as number);
+  /** Returns the offset in `cells` at which a row begins. */
+  start(index: number): number {
+    return index === 0 ? 0 : (this.#ends[index - 1] as number);
   }
 
-  end(place: number): number {
-    return this.#ends[place] as number;
+  end(index: number): number {
+    return this.#ends[index] as number;
   }
 
-  /** The cells of all rows. Ask again after an `add`. */
+  /** All rows, concatenated. `add` may reallocate the array, so don't keep it across calls. */
   get cells(): Int32Array {
     return this.#cells;
   }
 
-  /** The place of the row made of the first `size` numbers; a new row has the place that `length` was. */
+  /** Returns the index of the row formed by the first `size` elements, appending the row if it is new. */
   add(row: Int32Array, size: number): number {
     let hash = size;
-    for (let i = 0; i < size; i++) hash = scramble(hash ^ Math.imul(row[i] as number, 0x9e3779b1));
+    for (let i = 0; i < size; i++) hash = mixBits(hash ^ Math.imul(row[i] as number, 0x9e3779b1));
     const mask = this.#slots.length - 1;
     let at = hash & mask;
-    for (let place = this.#slots[at] as number; place !== 0; place = this.#slots[at] as number) {
-      if (this.#hashes[place - 1] === hash && this.#isAt(place - 1, row, size)) return place - 1;
+    for (let index = this.#slots[at] as number; index !== 0; index = this.#slots[at] as number) {
+      if (this.#hashes[index - 1] === hash && this.#equalsRow(index - 1, row, size)) return index - 1;
       at = (at + 1) & mask;
     }
     this.#slots[at] = this.length + 1;
     return this.#append(row, size, hash);
   }
 
-  #isAt(place: number, row: Int32Array, size: number): boolean {
-    const start = this.start(place);
-    if (this.end(place) - start !== size) return false;
+  #equalsRow(index: number, row: Int32Array, size: number): boolean {
+    const start = this.start(index);
+    if (this.end(index) - start !== size) return false;
     for (let i = 0; i < size; i++) if (this.#cells[start + i] !== row[i]) return false;
     return true;
   }
 
   #append(row: Int32Array, size: number, hash: number): number {
-    const place = this.length++;
-    const start = this.start(place);
-    while (start + size > this.#cells.length) this.#cells = grown(this.#cells);
+    const index = this.length++;
+    const start = this.start(index);
+    while (start + size > this.#cells.length) this.#cells = grow(this.#cells);
     for (let i = 0; i < size; i++) this.#cells[start + i] = row[i] as number;
-    if (place === this.#ends.length) {
-      this.#ends = grown(this.#ends);
-      this.#hashes = grown(this.#hashes);
+    if (index === this.#ends.length) {
+      this.#ends = grow(this.#ends);
+      this.#hashes = grow(this.#hashes);
     }
-    this.#ends[place] = start + size;
-    this.#hashes[place] = hash;
-    if (2 * this.length > this.#slots.length) this.#spread();
-    return place;
+    this.#ends[index] = start + size;
+    this.#hashes[index] = hash;
+    if (2 * this.length > this.#slots.length) this.#rehash();
+    return index;
   }
 
-  #spread(): void {
+  #rehash(): void {
     const slots = new Int32Array(2 * this.#slots.length);
     const mask = slots.length - 1;
-    for (let place = 0; place < this.length; place++) {
-      let at = (this.#hashes[place] as number) & mask;
+    for (let index = 0; index < this.length; index++) {
+      let at = (this.#hashes[index] as number) & mask;
       while (slots[at] !== 0) at = (at + 1) & mask;
-      slots[at] = place + 1;
+      slots[at] = index + 1;
     }
     this.#slots = slots;
   }
 }
 
-/** A copy of twice the length. */
-export function grown(column: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
+/** Returns a copy of the array with twice the capacity. */
+export function grow(column: Int32Array<ArrayBuffer>): Int32Array<ArrayBuffer> {
   const bigger = new Int32Array(2 * column.length);
   bigger.set(column);
   return bigger;

@@ -1,71 +1,71 @@
 import { app, type DiskImage, MisuseError, type NodeId } from "#lib/sim";
 import type { NodeState } from "./node-state.ts";
 import type { GlobalStateView, StateInvariant } from "./options.ts";
-import type { Space } from "./state-space.ts";
+import type { StateSpace } from "./state-space.ts";
 
-/** A row of a space, as a claim sees it. */
-export class StateView implements GlobalStateView {
-  readonly #space: Space;
+/** Presents a state row to state invariants. */
+export class RowStateView implements GlobalStateView {
+  readonly #space: StateSpace;
   readonly #row: Int32Array;
 
-  constructor(space: Space, row: Int32Array) {
+  constructor(space: StateSpace, row: Int32Array) {
     this.#space = space;
     this.#row = row;
   }
 
   get ids(): readonly NodeId[] {
-    return this.#space.machines.map(({ id }) => id);
+    return this.#space.specs.map(({ id }) => id);
   }
 
   isUp(id: NodeId): boolean {
-    return this.#local(id).isUp;
+    return this.#getNodeState(id).isUp;
   }
 
   disk(id: NodeId): DiskImage {
-    return this.#local(id).safe;
+    return this.#getNodeState(id).durable;
   }
 
   sentToApp(id: NodeId): readonly unknown[] {
-    return this.#messages()
+    return this.#listMessages()
       .filter(({ from, to }) => from === id && to === app)
       .map(({ message }) => message);
   }
 
   sent(): readonly { readonly from: NodeId; readonly to: NodeId; readonly message: unknown }[] {
-    return this.#messages().filter(({ to }) => to !== app);
+    return this.#listMessages().filter(({ to }) => to !== app);
   }
 
-  #messages() {
+  #listMessages() {
     const set = this.#row[this.#space.width - 2] as number;
-    return this.#space.happened
-      .thingsOf(set)
-      .map((number) => this.#space.catalogue.things[number])
-      .filter((thing) => thing?.kind === "message");
+    return this.#space.facts
+      .listItems(set)
+      .map((number) => this.#space.interned.items[number])
+      .filter((item) => item?.kind === "message");
   }
 
-  #local(id: NodeId): NodeState {
+  #getNodeState(id: NodeId): NodeState {
     const number = this.ids.indexOf(id);
-    if (number < 0) throw new MisuseError(`There is no node "${id}" here: there are ${this.ids.join(", ")}`);
-    return this.#space.locals.all[this.#row[number] as number] as NodeState;
+    if (number < 0) throw new MisuseError(`Unknown node "${id}". The nodes are ${this.ids.join(", ")}`);
+    return this.#space.nodeStates.all[this.#row[number] as number] as NodeState;
   }
 }
 
-/** Why a path must not be. */
-export interface Refusal {
+/** The name of a violated invariant, and a message that describes the violation. */
+export interface InvariantViolation {
   readonly invariant: string;
-  readonly text: string;
+  readonly message: string;
 }
 
-/** The first claim that does not hold in a state, and why. */
-export function brokenIn(
-  space: Space,
+/** Returns the first violation of the given invariants in a state, or undefined if they all hold. */
+export function checkStateInvariants(
+  space: StateSpace,
   row: Int32Array,
-  claims: readonly StateInvariant[],
-): Refusal | undefined {
-  const view = new StateView(space, row);
-  for (const claim of claims) {
-    const text = claim.check(view);
-    if (text !== undefined) return { invariant: claim.name, text };
+  invariants: readonly StateInvariant[],
+): InvariantViolation | undefined {
+  const view = new RowStateView(space, row);
+  for (const invariant of invariants) {
+    const message = invariant.check(view);
+    if (message !== undefined) return { invariant: invariant.name, message };
   }
   return undefined;
 }

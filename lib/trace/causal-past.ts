@@ -1,33 +1,34 @@
 import type { Trace, TraceRow } from "./trace.ts";
 
-/** For each row the one that happened before it to the same actor, or −1: messages, timers, crashes and what handlers did. */
-export function rowsBefore(trace: Trace): Int32Array {
-  const before = new Int32Array(trace.length).fill(-1);
+/** Returns, for each row, the previous row of the same actor, or -1 if there is none. */
+function findPredecessors(trace: Trace): Int32Array {
+  const predecessors = new Int32Array(trace.length).fill(-1);
   const latest = new Map<string, number>();
   for (const row of trace.rows()) {
     if (row.kind === "fault" || row.kind === "violation") continue;
-    before[row.number] = latest.get(row.actor) ?? -1;
+    predecessors[row.number] = latest.get(row.actor) ?? -1;
     if (row.kind !== "lost") latest.set(row.actor, row.number);
   }
-  return before;
+  return predecessors;
 }
 
 /**
- * The rows from which a chain of messages, timers and the order within one node leads to the last row, or to one of the others that are
- * given; undefined if nothing led to the last one.
+ * Returns the rows that happened before the last row or any of `extraRows`, following messages, timers and the order of
+ * events on each node. Returns undefined if the trace ends in a violation that no single event caused.
  */
-export function causalPast(trace: Trace, others: readonly number[] = []): Set<number> | undefined {
+export function findCausalPast(trace: Trace, extraRows: readonly number[] = []): Set<number> | undefined {
   const last = trace.length > 0 ? trace.row(trace.length - 1) : undefined;
   if (last?.kind === "violation" && last.cause < 0) return undefined;
-  const before = rowsBefore(trace);
+  const predecessors = findPredecessors(trace);
   const past = new Set<number>();
-  const open = [trace.length - 1, ...others];
-  for (let number = open.pop(); number !== undefined; number = open.pop()) {
+  const stack = [trace.length - 1, ...extraRows];
+  for (let number = stack.pop(); number !== undefined; number = stack.pop()) {
     if (number < 0 || past.has(number)) continue;
     past.add(number);
-    open.push(trace.row(number).cause, before[number] as number);
+    stack.push(trace.row(number).cause, predecessors[number] as number);
   }
-  // What was sent from the past is a part of the story too: that it arrived elsewhere may be what broke the promise.
+  // Also include the deliveries of messages that those events sent. A delivery on another node may be what violated the
+  // invariant.
   const sent = new Set<number>();
   for (const { kind, cause, number } of trace.rows()) {
     if (kind === "send" && past.has(cause)) sent.add(number);
@@ -37,12 +38,13 @@ export function causalPast(trace: Trace, others: readonly number[] = []): Set<nu
   return past;
 }
 
-/** Whether a row speaks of one of these texts, as a whole value or name. What befell the machines speaks of everything. */
+/** Reports whether a row mentions one of the strings in `about`. Crashes, restarts and violations always match. */
 export function isAbout(row: TraceRow, about: readonly string[] | undefined): boolean {
   if (!about || row.kind === "crash" || row.kind === "restart" || row.kind === "violation") return true;
   return row.kind !== "fault" && about.some((text) => mentions(row.payload, text));
 }
 
+/** Reports whether `text` occurs in `value`, at any depth, as a whole field name or a whole primitive value. */
 export function mentions(value: unknown, text: string): boolean {
   if (typeof value !== "object" || value === null) return String(value) === text;
   return Object.entries(value).some(([key, item]) => key === text || mentions(item, text));

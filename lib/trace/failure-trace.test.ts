@@ -10,10 +10,10 @@ type Message =
   | { type: "GetReply"; key: string; value: number | null };
 type Exercise = { Store: new () => Node<Message, "rest"> };
 
-/** Answers before what it stores is safe. */
+/** A buggy store that acknowledges a write before syncing it. */
 class Store implements Node<Message, "rest"> {
   count = 0;
-  /** Nobody wants to read what is in it. */
+  /** A helper object, which the summary of final states should leave out. */
   helper = { count: 0, next: () => 1 };
   onStart(ctx: Context<Message, "rest">): void {
     ctx.setTimer("rest", 90);
@@ -38,8 +38,8 @@ class Store implements Node<Message, "rest"> {
 
 const note = "a long note that nobody needs to read, and which makes every line too wide for a screen";
 
-/** c1 puts x and y and then gets x, from n1, and c2 does so at n2. */
-const storing = scenario<Exercise>({
+/** Each client writes x and y and later reads x. c1 talks to n1, and c2 talks to n2. */
+const storeScenario = scenario<Exercise>({
   name: "00/store",
   faults: [],
   faultsMs: 1000,
@@ -59,7 +59,7 @@ const storing = scenario<Exercise>({
       },
     });
     return {
-      nodes: { n1: (work) => new work.Store(), n2: (work) => new work.Store() },
+      nodes: { n1: (impl) => new impl.Store(), n2: (impl) => new impl.Store() },
       applications: { c1: client("n1"), c2: client("n2") },
       invariants: [{ name: "nothing is lost", onEvent: () => lost && { text: lost, about: ["x"] } }],
       eventually: { "it ends": () => "it has not ended" },
@@ -68,10 +68,10 @@ const storing = scenario<Exercise>({
   },
 });
 
-function traced(deviations: InjectedFault[]): { trace: Trace; deviations: InjectedFault[] } {
+function recordRun(faults: InjectedFault[]): { trace: Trace; faults: InjectedFault[] } {
   const trace = new Trace({ states: true });
-  run(storing, { Store }, { seed: 1, injectedFaults: deviations, recorder: trace });
-  return { trace, deviations };
+  run(storeScenario, { Store }, { seed: 1, injectedFaults: faults, recorder: trace });
+  return { trace, faults };
 }
 
 const fault = (kind: string, entity: string, count: number, value = 1): InjectedFault => ({
@@ -81,12 +81,12 @@ const fault = (kind: string, entity: string, count: number, value = 1): Injected
   value,
 });
 
-test("what struck is told with its effect, what led to the end in the order of time, and what nodes knew", () => {
-  // n1's handlers: its start, the Put of x, the Put of y.
-  const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  expect(buildFailureTrace(trace, { about: ["x"], faults: deviations })).toEqual({
-    deviations: [
-      "n1 crashes at 10 ms, after 2 of the 3 effects of its handler of Put, when it had sent PutReply key = x to c1, and is back at 210 ms",
+test("reports the faults, the events that led to the violation, and the final states", () => {
+  // n1's handlers are numbered 0 (start), 1 (Put x) and 2 (Put y).
+  const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
+  expect(buildFailureTrace(trace, { about: ["x"], faults })).toEqual({
+    faults: [
+      "n1 crashes at 10 ms, after 2 of the 3 effects of its Put handler, having sent PutReply key = x to c1, and restarts at 210 ms",
     ],
     lines: [
       "  1     10 ms  c1 → n1  Put key = x, value = 7, …    n1 writes row/x, last writer of this store",
@@ -100,56 +100,59 @@ test("what struck is told with its effect, what led to the end in the order of t
       "  9   1000 ms  n2 ⇢ c2  GetReply key = x, value = 7  still in flight",
       " 10   1010 ms  n1 → c1  GetReply key = x, value = null  ← invariant violated",
     ],
-    knew: ["n1 knew: count = 0", "n2 knew: count = 2; on disk: row/x = { key: x, value: 7 }"],
+    finalStates: [
+      "n1 final state: count = 0",
+      "n2 final state: count = 2; on disk: row/x = { key: x, value: 7 }",
+    ],
   });
 });
 
-test("a story goes forward in time, and has the order of the replay, also if messages are late and clocks are wrong", () => {
-  const { trace, deviations } = traced([
+test("keeps the order of the full trace despite delays and clock faults", () => {
+  const { trace, faults } = recordRun([
     fault("crash", "n1", 1, 2),
     fault("delay", "c2>n2", 0, 400),
     fault("dup", "c2>n2", 1, 300),
     fault("skew", "n1", 0, 70),
     fault("jump", "n2", 1, -200),
   ]);
-  const { lines } = buildFailureTrace(trace, { about: ["x", "y"], faults: deviations });
+  const { lines } = buildFailureTrace(trace, { about: ["x", "y"], faults });
   const times = lines.map((line) => Number(/^ *\d+ +(\d+) ms/.exec(line)?.[1]));
   expect(times.length).toBeGreaterThan(10);
   expect(times).toEqual(times.toSorted((a, b) => a - b));
-  // Who did something, and which message or timer it was.
-  const headOf = (line: string) => line.slice(5).replace(/ {2,}/g, " ").split(" ").slice(0, 7).join(" ");
-  const replayed = formatTrace(trace).map(headOf);
-  const places = lines.filter((line) => !line.includes("✗")).map((line) => replayed.indexOf(headOf(line)));
-  expect(places).not.toContain(-1);
-  expect(places).toEqual(places.toSorted((a, b) => a - b));
+  // Compare lines by time, participants and message, ignoring line numbers and truncation.
+  const getPrefix = (line: string) => line.slice(5).replace(/ {2,}/g, " ").split(" ").slice(0, 7).join(" ");
+  const replayed = formatTrace(trace).map(getPrefix);
+  const positions = lines
+    .filter((line) => !line.includes("✗"))
+    .map((line) => replayed.indexOf(getPrefix(line)));
+  expect(positions).not.toContain(-1);
+  expect(positions).toEqual(positions.toSorted((a, b) => a - b));
 });
 
-test("without a subject only what led to the end is told", () => {
-  const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  const { lines } = buildFailureTrace(trace, { faults: deviations });
+test("shows only the causal past when there is no subject", () => {
+  const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
+  const { lines } = buildFailureTrace(trace, { faults });
   expect(lines.length).toBeGreaterThan(4);
   expect(lines.join("\n")).not.toContain("c2");
 });
 
-test("what was sent on the way to the end is told where it arrived, because that may be the harm", () => {
-  const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).toContain(
-    "n1 → n2  PutReply key = z",
-  );
+test("shows the delivery of messages that were sent from the causal past", () => {
+  const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
+  expect(buildFailureTrace(trace, { faults }).lines.join("\n")).toContain("n1 → n2  PutReply key = z");
 });
 
-test("what led to an earlier event that shows the broken claim is told too", () => {
-  const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
+test("includes the causal past of earlier events that are part of the violation", () => {
+  const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
   const rows = [...trace.rows()].filter(({ kind }) =>
     ["start", "restart", "crash", "message", "timer"].includes(kind),
   );
   const stored = rows.findIndex(({ kind, actor }) => kind === "message" && actor === "n2");
-  const { lines } = buildFailureTrace(trace, { faults: deviations, earlier: [stored] });
-  expect(buildFailureTrace(trace, { faults: deviations }).lines.join("\n")).not.toContain("c2 → n2");
+  const { lines } = buildFailureTrace(trace, { faults, earlier: [stored] });
+  expect(buildFailureTrace(trace, { faults }).lines.join("\n")).not.toContain("c2 → n2");
   expect(lines.join("\n")).toContain("c2 → n2  Put key = x, value = 7");
 });
 
-test("where something never came, everybody's last line is told", () => {
+test("shows every node's last event for a liveness failure", () => {
   const trace = new Trace();
   trace.add("message", 1, "n2", -1, "c1", { type: "Get", key: "x" });
   for (let i = 0; i < 50; i++) trace.add("message", 2 + i, "n1", -1, "c1", { type: "Put", key: `k${i}` });
@@ -168,33 +171,33 @@ test.each([
   ["drop", "the 2nd message from c1 to n1, Put key = y, value = 8, …, is lost"],
   [
     "delay",
-    "the 2nd message from c1 to n1, Put key = y, value = 8, …, takes 40 ms longer and arrives at 50 ms",
+    "the 2nd message from c1 to n1, Put key = y, value = 8, …, is delayed by 40 ms and arrives at 50 ms",
   ],
   [
     "dup",
-    "the 2nd message from c1 to n1, Put key = y, value = 8, …, is sent twice by the network and arrives at 10 and 50 ms",
+    "the 2nd message from c1 to n1, Put key = y, value = 8, …, is duplicated and arrives at 10 and 50 ms",
   ],
-])("a message: %s", (kind, text) => {
-  const { trace, deviations } = traced([fault(kind, "c1>n1", 1, 40)]);
-  expect(buildFailureTrace(trace, { faults: deviations }).faults).toEqual([text]);
+])("describes a %s fault on a message", (kind, text) => {
+  const { trace, faults } = recordRun([fault(kind, "c1>n1", 1, 40)]);
+  expect(buildFailureTrace(trace, { faults }).faults).toEqual([text]);
 });
 
-test("the losses of a link are told together", () => {
-  const { trace, deviations } = traced([
+test("describes all losses on a link in one sentence", () => {
+  const { trace, faults } = recordRun([
     fault("drop", "c1>n1", 2),
     fault("delay", "c1>n1", 0, 40),
     fault("drop", "c2>n2", 1),
     fault("drop", "c1>n1", 1),
   ]);
-  expect(buildFailureTrace(trace, { faults: deviations }).faults).toEqual([
-    "the 1st message from c1 to n1, Put key = x, value = 7, …, takes 40 ms longer and arrives at 50 ms",
-    "the 2nd and 3rd message from c1 to n1 are lost",
+  expect(buildFailureTrace(trace, { faults }).faults).toEqual([
+    "the 1st message from c1 to n1, Put key = x, value = 7, …, is delayed by 40 ms and arrives at 50 ms",
+    "the 2nd and 3rd messages from c1 to n1 are lost",
     "the 2nd message from c2 to n2, Put key = y, value = 8, …, is lost",
   ]);
 });
 
-test("cuts that go on are one, and all is told in the order in which it struck", () => {
-  const { trace, deviations } = traced([
+test("merges consecutive partitions and orders faults by when they took effect", () => {
+  const { trace, faults } = recordRun([
     fault("pause", "n2", 1, 30),
     fault("partition", "all", 0),
     fault("partition", "all", 1),
@@ -205,7 +208,7 @@ test("cuts that go on are one, and all is told in the order in which it struck",
     fault("skew", "n1", 0, 7),
     fault("skip", "c1", 0),
   ]);
-  expect(buildFailureTrace(trace, { faults: deviations, isLiveness: true }).faults).toEqual([
+  expect(buildFailureTrace(trace, { faults, isLiveness: true }).faults).toEqual([
     "the clock of n1 is 7 ms off",
     "n1 | n2, c1, c2 cannot reach each other from 0 to 500 ms",
     "n2 stands still for 30 ms, at 250 ms",
@@ -216,18 +219,18 @@ test("cuts that go on are one, and all is told in the order in which it struck",
   ]);
 });
 
-test("what had not been synced and survived is told", () => {
-  const { trace, deviations } = traced([
+test("lists the unsynced writes that survived a crash", () => {
+  const { trace, faults } = recordRun([
     fault("crash", "n1", 1, 2),
     fault("survive", "n1", 0),
     fault("down", "n1", 0, 30),
   ]);
-  expect(buildFailureTrace(trace, { faults: deviations, isLiveness: true }).faults).toEqual([
-    "n1 crashes at 10 ms, after 2 of the 3 effects of its handler of Put, when it had sent PutReply key = x to c1, of what it had not synced, row/x, … survives, and is back at 40 ms",
+  expect(buildFailureTrace(trace, { faults, isLiveness: true }).faults).toEqual([
+    "n1 crashes at 10 ms, after 2 of the 3 effects of its Put handler, having sent PutReply key = x to c1, keeping unsynced writes (row/x, …), and restarts at 40 ms",
   ]);
 });
 
-test("a story of what never came ends with that, and does not tell everything again and again", () => {
+test("limits repeated lines and ends with the violation for a liveness failure", () => {
   const trace = new Trace();
   for (let i = 0; i < 50; i++) trace.add("lost", i, "n1", -1, "c1", { type: "Get", key: "x" }, "n1 is down");
   trace.add("violation", 50, "", -1, undefined, undefined, "c1 has no answer");
@@ -238,16 +241,16 @@ test("a story of what never came ends with that, and does not tell everything ag
   ]);
 });
 
-test("of a long story the last lines are told, and where the faults struck", () => {
-  const { trace, deviations } = traced([fault("crash", "n1", 0, 0)]);
-  const { lines } = buildFailureTrace(trace, { faults: deviations, maxLines: 6 });
+test("keeps the faults and the last lines of a long trace", () => {
+  const { trace, faults } = recordRun([fault("crash", "n1", 0, 0)]);
+  const { lines } = buildFailureTrace(trace, { faults, maxLines: 6 });
   expect(lines.length).toBe(7);
   expect(lines[0]).toMatch(/^ {5}… \d+ of \d+ lines omitted$/);
   expect(lines.join("\n")).toContain("n1       ✗ crashes");
   expect(lines.at(-1)).toContain("← invariant violated");
 });
 
-test("where there is no room, what the message names is told, and of everything else the last two of each kind", () => {
+test("prefers lines that the message mentions, then the last two of each kind", () => {
   const trace = new Trace();
   let last = -1;
   for (let i = 0; i < 50; i++) {
@@ -261,7 +264,7 @@ test("where there is no room, what the message names is told, and of everything 
   expect(lines[1]).toContain("key = seats");
 });
 
-test("where something never came, the last tries of each kind are told", () => {
+test("shows the last retries of each kind for a liveness failure", () => {
   const trace = new Trace();
   const first = trace.add("message", 1, "n2", -1, "c1", { type: "Get", key: "x" });
   trace.add("message", 2, "c1", first, "n2", { type: "GetReply", key: "x" });
@@ -279,7 +282,7 @@ test("where something never came, the last tries of each kind are told", () => {
   ]);
 });
 
-test("if a claim was judged at the end, the story ends with the last moment that its message names", () => {
+test("stops at the last time that the message mentions when the check ran at the end", () => {
   const trace = new Trace();
   for (let i = 0; i < 50; i++) trace.add("message", i, "n1", -1, "c1", { type: "Put", key: `k${i}` });
   trace.add("violation", 60, "", -1, undefined, undefined, "c1 read more at 9 ms, and then less at 20 ms");
@@ -295,7 +298,7 @@ test("if a claim was judged at the end, the story ends with the last moment that
 });
 
 test("no line is wider than 110 columns", () => {
-  const { trace, deviations } = traced([fault("crash", "n1", 1, 2)]);
-  for (const line of buildFailureTrace(trace, { faults: deviations, isLiveness: true }).lines)
+  const { trace, faults } = recordRun([fault("crash", "n1", 1, 2)]);
+  for (const line of buildFailureTrace(trace, { faults, isLiveness: true }).lines)
     expect(line.length).toBeLessThanOrEqual(110);
 });

@@ -1,160 +1,199 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { RowKind } from "#lib/sim";
-import { causalPast, isAbout } from "./causal-past.ts";
-import { type FaultDescription, strikesOf } from "./fault-text.ts";
+import { findCausalPast, isAbout } from "./causal-past.ts";
+import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { layOut } from "./layout.ts";
-import { type Line, linesOf } from "./lines.ts";
-import { momentsIn, namedIn } from "./mentions.ts";
-import { knowledgeOf } from "./state-summary.ts";
+import { buildLines, type EventLine } from "./lines.ts";
+import { findMentions, parseTimes } from "./mentions.ts";
+import { summarizeFinalStates } from "./state-summary.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 
+/** Options for {@link buildFailureTrace}. */
 export interface FailureTraceOptions {
-  /** The keys, numbers and names that the broken promise is about. */
+  /**
+   * The keys, values or names involved in the violation, such as `["x"]`. If set, the trace shows the lines that
+   * mention them. Otherwise it shows the causal past of the violating event.
+   */
   readonly about?: readonly string[];
-  /** Earlier events that also belong to the failure. 0 is the first event of the run. */
+  /** The indexes of earlier events that are part of the violation and must be shown. The run's first event is 0. */
   readonly earlier?: readonly number[];
-  /** At most so many lines; 24 unless told. */
+  /**
+   * The maximum number of event lines.
+   *
+   * @default 24
+   */
   readonly maxLines?: number;
-  /** The faults of the run. */
+  /**
+   * The faults that were injected into the run.
+   *
+   * @default []
+   */
   readonly faults?: readonly InjectedFault[];
-  /** True if something never came: then nothing led to the end, and of what happened again and again the first two times are told. */
+  /**
+   * Whether the run failed a liveness check. No single event causes such a failure, so the trace shows each node's last
+   * event, and an identical line at most twice.
+   *
+   * @default false
+   */
   readonly isLiveness?: boolean;
 }
 
-/** A run, retold so that a reader sees why it broke a promise. */
+/** A short account of a failing run that shows why it violated an invariant. */
 export interface FailureTrace {
-  /** The faults in their order, one sentence each, without a full stop. */
+  /** The injected faults in the order they took effect, one sentence each, without a final period. */
   readonly faults: readonly string[];
   /**
-   * The events in the order in which they happened, numbered, as `tell` tells them. So time never goes backwards, and no line stands before
-   * one that led to it. The time is that of the run, and not what a node's clock showed.
+   * The selected events as numbered lines, in the order they happened. Times are simulation time, which may differ from
+   * a node's own clock.
    */
   readonly lines: readonly string[];
-  /** The memory of each node at the end, if the trace has recorded it and it matters. */
+  /**
+   * The relevant state of each node at the end of the run, one line per node. Empty unless the trace recorded states.
+   */
   readonly finalStates: readonly string[];
 }
 
-const mostLines = 24;
+const defaultMaxLines = 24;
 
 /**
- * Tells a run that was recorded up to its failure. Of everything that happened it tells what led to the end, what the claim is about, and
- * where the faults struck; if that is too much, the last of it.
+ * Summarizes a run that was recorded up to its failure.
+ *
+ * The result keeps the events that led to the violation or mention its subjects, and the events where faults took
+ * effect. If these exceed `maxLines`, later events win over earlier ones.
+ *
+ * @example
+ * const trace = new Trace({ states: true });
+ * const { injectedFaults = [] } = run(scenario, impl, { seed: 41, recorder: trace });
+ * const { faults, lines } = buildFailureTrace(trace, { faults: injectedFaults, about: ["x"] });
  */
 export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {}): FailureTrace {
-  const { about, faults: deviations = [], isLiveness: isMissing = false } = options;
-  const fall = isMissing ? -1 : fallOf(trace);
-  const { kind, note = "" } = lastOf(trace) ?? {};
+  const { about, faults = [], isLiveness = false } = options;
+  const violatingRow = isLiveness ? -1 : findViolatingRow(trace);
+  const { kind, note = "" } = getLastRow(trace) ?? {};
   const message = kind === "violation" ? note : "";
-  const lastMs = fall < 0 && !isMissing ? Math.max(...momentsIn(message)) : -1;
-  // If a claim was judged when the run was over, what came after the last moment that its message names has nothing to do with it.
+  const lastMs = violatingRow < 0 && !isLiveness ? Math.max(...parseTimes(message)) : -1;
+  // When an invariant is checked at the end of the run, events after the last time that its message mentions are
+  // irrelevant.
   const isInTime = (ms: number) => lastMs < 0 || ms <= lastMs;
   const subjects = new Set(about);
-  const strikes = strikesOf(trace, deviations, subjects).filter(
+  const descriptions = describeFaults(trace, faults, subjects).filter(
     ({ row }) => row >= trace.length || isInTime(trace.row(row).ms),
   );
-  const lines = tellable(linesOf(trace), strikes, fall);
-  const earlier = rowsOfEvents(trace, options.earlier);
-  const struck = new Set(strikes.flatMap(({ rows }) => rows));
-  const must = new Set([fall, ...earlier]);
-  const past = about || fall < 0 ? undefined : causalPast(trace, earlier);
-  const all = lines.filter(({ row }) => {
-    const isNeeded = must.has(row.number) || struck.has(row.number);
+  const lines = dropNoise(buildLines(trace), descriptions, violatingRow);
+  const earlier = findEventRows(trace, options.earlier);
+  const faultRows = new Set(descriptions.flatMap(({ rows }) => rows));
+  const requiredRows = new Set([violatingRow, ...earlier]);
+  const past = about || violatingRow < 0 ? undefined : findCausalPast(trace, earlier);
+  const relevant = lines.filter(({ row }) => {
+    const isNeeded = requiredRows.has(row.number) || faultRows.has(row.number);
     return isNeeded || (past ? past.has(row.number) : isAbout(row, about));
   });
-  const fitting = all.filter(({ row }) => isInTime(row.ms) || row.kind === "violation");
-  // Where something never came, the node that is stuck may have been silent for long.
-  if (fall < 0) for (const row of lastRows(fitting)) must.add(row);
-  const named = namedIn(message, fitting);
-  const { maxLines: most = mostLines } = options;
-  const chosen = choose(fitting, most, [
-    { share: 1, isKept: ({ row }) => must.has(row.number) },
-    // A run that could not be made small has many faults, and most of them don't matter.
-    { share: 1 / 3, isKept: ({ row }) => struck.has(row.number) },
-    { share: 2 / 3, isKept: (line) => named.lines.has(line) },
+  const candidates = relevant.filter(({ row }) => isInTime(row.ms) || row.kind === "violation");
+  // The node that is stuck may have been silent for a long time, so keep every node's last event.
+  if (violatingRow < 0) for (const row of findLastRowPerActor(candidates)) requiredRows.add(row);
+  const mentioned = findMentions(message, candidates);
+  const { maxLines = defaultMaxLines } = options;
+  const chosen = selectLines(candidates, maxLines, [
+    { share: 1, matches: ({ row }) => requiredRows.has(row.number) },
+    // A run that didn't shrink well has many faults, most of them irrelevant, so limit their share.
+    { share: 1 / 3, matches: ({ row }) => faultRows.has(row.number) },
+    { share: 2 / 3, matches: (line) => mentioned.lines.has(line) },
   ]);
   const actors = new Set(chosen.flatMap(({ row }) => [row.actor, row.peer ?? row.actor]));
-  const hidden = all.length - chosen.length;
+  const omittedCount = relevant.length - chosen.length;
   return {
-    faults: strikes.map(({ text }) => text),
+    faults: descriptions.map(({ text }) => text),
     lines: [
-      ...(hidden > 0 ? [`     … ${hidden} of ${all.length} lines omitted`] : []),
-      ...layOut(chosen, fall, subjects, new Set([...subjects, ...named.texts])),
+      ...(omittedCount > 0 ? [`     … ${omittedCount} of ${relevant.length} lines omitted`] : []),
+      ...layOut(chosen, violatingRow, subjects, new Set([...subjects, ...mentioned.texts])),
     ],
-    finalStates: knowledgeOf(trace, [...actors], subjects),
+    finalStates: summarizeFinalStates(trace, [...actors], subjects),
   };
 }
 
-function lastOf(trace: Trace): TraceRow | undefined {
+function getLastRow(trace: Trace): TraceRow | undefined {
   return trace.length > 0 ? trace.row(trace.length - 1) : undefined;
 }
 
-/** The row of the event with which the claim fell; −1 if it fell when the run was over. */
-function fallOf(trace: Trace): number {
-  const last = lastOf(trace);
+/** Returns the row of the event that violated the invariant, or -1 if the violation was found at the end of the run. */
+function findViolatingRow(trace: Trace): number {
+  const last = getLastRow(trace);
   return last?.kind === "violation" ? last.cause : -1;
 }
 
 const eventKinds: ReadonlySet<RowKind> = new Set(["start", "restart", "crash", "message", "timer"]);
 
-/** The rows of some events. Each event has one, and they have the same order. */
-function rowsOfEvents(trace: Trace, events: readonly number[] = []): number[] {
+/** Converts event indexes to row numbers. Each event has exactly one row, and rows are in event order. */
+function findEventRows(trace: Trace, events: readonly number[] = []): number[] {
   if (events.length === 0) return [];
   const rows = [...trace.rows()].filter(({ kind }) => eventKinds.has(kind));
   return events.flatMap((event) => rows[event]?.number ?? []);
 }
 
-/** The last row of each node. */
-function lastRows(lines: readonly Line[]): Iterable<number> {
+function findLastRowPerActor(lines: readonly EventLine[]): Iterable<number> {
   return new Map(lines.map(({ row }) => [row.actor, row.number])).values();
 }
 
-/** The lines that say something: no timer whose handler did no more than send, no fault that is no deviation, no loss a third time. */
-function tellable(lines: readonly Line[], strikes: readonly FaultDescription[], fall: number): Line[] {
-  const struck = new Map(strikes.flatMap((strike) => strike.rows.map((row) => [row, strike] as const)));
-  const isOver = fall < 0;
-  const times = new Map<string, number>();
+/**
+ * Drops lines that tell the reader little: timers whose handler only sent messages, fault rows that don't start an
+ * injected fault, and the third and later repeats of a lost message (of any line, if `failedAtEnd`).
+ */
+function dropNoise(
+  lines: readonly EventLine[],
+  descriptions: readonly FaultDescription[],
+  violatingRow: number,
+): EventLine[] {
+  const faultRows = new Map(
+    descriptions.flatMap((description) => description.rows.map((row) => [row, description] as const)),
+  );
+  const failedAtEnd = violatingRow < 0;
+  const counts = new Map<string, number>();
   return lines.flatMap((line) => {
     const { number, kind } = line.row;
-    if (kind === "violation") return isOver ? [line] : [];
-    const strike = struck.get(number);
-    if (kind === "fault") return strike ? [{ ...line, what: `✗ ${strike.text}` }] : [];
-    if (strike || number === fall) return [line];
-    if (kind === "timer" && line.done.length === 0) return [];
+    if (kind === "violation") return failedAtEnd ? [line] : [];
+    const description = faultRows.get(number);
+    if (kind === "fault") return description ? [{ ...line, what: `✗ ${description.text}` }] : [];
+    if (description || number === violatingRow) return [line];
+    if (kind === "timer" && line.effects.length === 0) return [];
     const text = line.who + line.what;
-    times.set(text, (times.get(text) ?? 0) + 1);
-    return (isOver || kind === "lost") && (times.get(text) ?? 0) > 2 ? [] : [line];
+    counts.set(text, (counts.get(text) ?? 0) + 1);
+    return (failedAtEnd || kind === "lost") && (counts.get(text) ?? 0) > 2 ? [] : [line];
   });
 }
 
-interface Reason {
-  /** How much of the room that is left its lines may take. */
+interface SelectionRule {
+  /** The fraction of the remaining line budget that matching lines may use. */
   readonly share: number;
-  isKept(line: Line): boolean;
+  matches(line: EventLine): boolean;
 }
 
 /**
- * At most so many lines: for each reason the last ones, as many as there is room for. Of all others the last two of each kind are enough,
- * because nodes say most things again and again.
+ * Selects at most `maxLines` lines. Each rule in turn keeps its latest matches, up to its share. Any room that is left
+ * goes to the last two lines of each kind, since protocols mostly repeat themselves.
  */
-function choose(lines: readonly Line[], most: number, reasons: readonly Reason[]): Line[] {
-  if (lines.length <= most) return [...lines];
-  const kept = new Set<Line>();
-  const left = () => lines.filter((line) => !kept.has(line));
-  const keep = (some: readonly Line[], share: number) => {
-    const count = Math.ceil((most - kept.size) * share);
-    for (const line of some.slice(Math.max(0, some.length - count))) kept.add(line);
+function selectLines(
+  lines: readonly EventLine[],
+  maxLines: number,
+  rules: readonly SelectionRule[],
+): EventLine[] {
+  if (lines.length <= maxLines) return [...lines];
+  const kept = new Set<EventLine>();
+  const remaining = () => lines.filter((line) => !kept.has(line));
+  const keep = (subset: readonly EventLine[], share: number) => {
+    const count = Math.ceil((maxLines - kept.size) * share);
+    for (const line of subset.slice(Math.max(0, subset.length - count))) kept.add(line);
   };
-  for (const { share, isKept } of reasons) keep(left().filter(isKept), share);
-  keep(lastOfEachKind(left()), 1);
+  for (const { share, matches } of rules) keep(remaining().filter(matches), share);
+  keep(takeLastTwoOfEachKind(remaining()), 1);
   return lines.filter((line) => kept.has(line));
 }
 
-function lastOfEachKind(lines: readonly Line[]): Line[] {
-  const times = new Map<string, number>();
-  const isTold = ({ who, what }: Line) => {
+function takeLastTwoOfEachKind(lines: readonly EventLine[]): EventLine[] {
+  const counts = new Map<string, number>();
+  const isAmongLastTwo = ({ who, what }: EventLine) => {
     const kind = `${who} ${what.split(" ")[0]}`;
-    times.set(kind, (times.get(kind) ?? 0) + 1);
-    return (times.get(kind) ?? 0) <= 2;
+    counts.set(kind, (counts.get(kind) ?? 0) + 1);
+    return (counts.get(kind) ?? 0) <= 2;
   };
-  return lines.toReversed().filter(isTold).reverse();
+  return lines.toReversed().filter(isAmongLastTwo).reverse();
 }

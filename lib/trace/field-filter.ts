@@ -1,94 +1,97 @@
 import type { DiskWrite } from "#lib/sim";
 import { formatMessage } from "./format.ts";
-import type { Line } from "./lines.ts";
+import type { EventLine } from "./lines.ts";
 
-/** The fields that a story shows, and which of them it has met. */
-export class ShownFields {
+/** Restricts trace lines to the fields with the given names, and tracks which of those names occurred. */
+export class FieldFilter {
   readonly #names: ReadonlySet<string>;
-  readonly #met = new Set<string>();
+  readonly #matched = new Set<string>();
 
   constructor(names: readonly string[]) {
     this.#names = new Set(names);
   }
 
-  /** Those that no message and no write had. */
-  get unmet(): string[] {
-    return [...this.#names].filter((name) => !this.#met.has(name));
+  /** The names that haven't occurred in any message, timer or write so far. */
+  get unmatchedNames(): string[] {
+    return [...this.#names].filter((name) => !this.#matched.has(name));
   }
 
-  /** A line that says of its message, its timer and its writes only what is shown. */
-  in(line: Line): Line {
-    const { row, what, done } = line;
+  /** Returns a copy of the line whose message, timer and writes show only the selected fields. */
+  apply(line: EventLine): EventLine {
+    const { row, what, effects } = line;
     const full = formatMessage(row.payload);
-    // A fault's payload is told in words, if at all.
-    const isTold = row.payload !== undefined && what.includes(full);
+    // Fault lines describe their payload in prose, so they have no fields to filter.
+    const showsPayload = row.payload !== undefined && what.includes(full);
     return {
       ...line,
-      what: isTold ? what.replace(full, () => formatMessage(this.#message(row.payload))) : what,
-      done: this.#done(done),
+      what: showsPayload ? what.replace(full, () => formatMessage(this.#filterMessage(row.payload))) : what,
+      effects: this.#filterEffects(effects),
     };
   }
 
-  /** Writes of which something is shown. A sync belongs to the writes before it. */
-  #done(rows: Line["done"]): Line["done"] {
-    let isWritten = false;
+  /** Keeps logs and the writes that have a selected field. A sync is kept only if it follows a write that was kept. */
+  #filterEffects(rows: EventLine["effects"]): EventLine["effects"] {
+    let hasWrite = false;
     return rows.flatMap((row) => {
       if (row.kind === "log") return [row];
       if (row.kind === "sync") {
-        const syncs = isWritten ? [row] : [];
-        isWritten = false;
+        const syncs = hasWrite ? [row] : [];
+        hasWrite = false;
         return syncs;
       }
-      const payload = this.#write(row.payload as DiskWrite);
-      isWritten ||= payload !== undefined;
+      const payload = this.#filterWrite(row.payload as DiskWrite);
+      hasWrite ||= payload !== undefined;
       return payload === undefined ? [] : [{ ...row, payload }];
     });
   }
 
-  #write(change: DiskWrite): DiskWrite | undefined {
-    if (change.write === "append") return { ...change, entry: this.#message(change.entry) as never };
+  #filterWrite(change: DiskWrite): DiskWrite | undefined {
+    if (change.write === "append") return { ...change, entry: this.#filterMessage(change.entry) as never };
     if (change.write !== "set") return change;
-    const cells = Object.entries(change.records).flatMap(([name, value]): [string, unknown][] => {
-      // A cell may carry what it is about in its name: "row/x".
-      if (name.split("/").some((piece) => this.#has(piece))) return [[name, value]];
-      const found = this.#fields(value);
+    const records = Object.entries(change.records).flatMap(([name, value]): [string, unknown][] => {
+      // A key can contain the selected name as a path segment, as in "row/x".
+      if (name.split("/").some((piece) => this.#match(piece))) return [[name, value]];
+      const found = this.#findFields(value);
       const [first, ...others] = Object.values(found);
       return first === undefined ? [] : [[name, others.length === 0 ? first : found]];
     });
-    return cells.length === 0 ? undefined : { ...change, records: Object.fromEntries(cells) as never };
+    return records.length === 0 ? undefined : { ...change, records: Object.fromEntries(records) as never };
   }
 
-  #message(message: unknown): unknown {
+  #filterMessage(message: unknown): unknown {
     if (typeof message !== "object" || message === null || Array.isArray(message)) return message;
     const { type } = message as { readonly type?: unknown };
-    return { ...(type === undefined ? {} : { type }), ...this.#fields(message) };
+    return { ...(type === undefined ? {} : { type }), ...this.#findFields(message) };
   }
 
-  /** The shown fields, however deep they lie: of equal names the outermost, and if these are several, a list of what they hold. */
-  #fields(value: unknown): { [name: string]: unknown } {
+  /**
+   * Finds the selected fields at any depth. If a name occurs more than once, the shallowest occurrence wins, and
+   * differing values at that depth are collected into an array.
+   */
+  #findFields(value: unknown): { [name: string]: unknown } {
     const found = new Map<string, unknown>();
     for (let level = [value]; level.length > 0; ) {
-      const here = new Map<string, unknown[]>();
+      const atThisDepth = new Map<string, unknown[]>();
       const deeper: unknown[] = [];
       for (const object of level) {
         if (typeof object !== "object" || object === null) continue;
         for (const [name, item] of Object.entries(object)) {
-          if (Array.isArray(object) || !this.#has(name)) deeper.push(item);
-          else here.set(name, [...(here.get(name) ?? []), item]);
+          if (Array.isArray(object) || !this.#match(name)) deeper.push(item);
+          else atThisDepth.set(name, [...(atThisDepth.get(name) ?? []), item]);
         }
       }
-      for (const [name, items] of here) {
-        const isOne = new Set(items.map((item) => JSON.stringify(item))).size === 1;
-        if (!found.has(name)) found.set(name, isOne ? items[0] : items);
+      for (const [name, items] of atThisDepth) {
+        const areAllEqual = new Set(items.map((item) => JSON.stringify(item))).size === 1;
+        if (!found.has(name)) found.set(name, areAllEqual ? items[0] : items);
       }
       level = deeper;
     }
     return Object.fromEntries(found);
   }
 
-  #has(name: string): boolean {
+  #match(name: string): boolean {
     if (!this.#names.has(name)) return false;
-    this.#met.add(name);
+    this.#matched.add(name);
     return true;
   }
 }

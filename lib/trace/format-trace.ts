@@ -1,117 +1,138 @@
-import { causalPast, isAbout } from "./causal-past.ts";
-import { ShownFields } from "./field-filter.ts";
-import { type Line, linesOf, noteOf } from "./lines.ts";
+import { findCausalPast, isAbout } from "./causal-past.ts";
+import { FieldFilter } from "./field-filter.ts";
+import { buildLines, type EventLine, formatNote } from "./lines.ts";
 import type { Trace } from "./trace.ts";
 
+/** Filters for {@link formatTrace} and {@link formatTraceLines}. By default, the whole run is shown. */
 export interface FormatTraceOptions {
-  /** Only so many lines, the last ones. All unless told. */
+  /** Keeps only this many lines, counting from the end. */
   readonly maxLines?: number;
   /**
-   * Only what mentions one of these texts as a whole value or name, and what befell the machines. For a story about one key or one
-   * request.
+   * Keeps only lines that mention one of these strings as a whole value or field name, plus crashes, restarts and the
+   * violation. Use it to follow one key or one request.
    */
   readonly about?: readonly string[];
-  /** How often the same line may be told, at its first times: for a story that ends in endless retries. */
+  /**
+   * Keeps only the first `maxRepeats` occurrences of an identical line. Useful for runs that end in endless retries.
+   */
   readonly maxRepeats?: number;
-  /** Only what can have led to the last row: its causal past. */
+  /** Keeps only faults and the causal past of the last row, that is, the events that could have influenced it. */
   readonly pastOnly?: boolean;
-  /** Of messages, timers and writes only the fields with these names, however deep they lie; all unless told. */
+  /** Shows only the fields with these names, at any depth, in messages, timers and disk writes. */
   readonly show?: readonly string[];
 }
 
-/** The parts of one line. */
+/** One line of a formatted trace, split into its columns. */
 export interface TraceLine {
-  /** Its number among all lines. A shortened story keeps these numbers. */
+  /** The line number, starting at 1. Filters other than `about` leave gaps instead of renumbering. */
   readonly number: number;
+  /** The simulation time in milliseconds. */
   readonly ms: number;
-  /** "c1 → n1", "n1", or nothing for what befell the whole run. */
+  /**
+   * The participants: "c1 → n1" for a delivery, "c1 ⇢ n1" for an undelivered message, "n1" for a local event, or "" for
+   * an event that concerns the whole run.
+   */
   readonly who: string;
+  /** The event, such as "Put key = x, value = 7" or "restarts". */
   readonly what: string;
-  /** What the receiver wrote and logged, or why a message never arrived. */
+  /** The handler's disk writes and logs, or the reason that a message wasn't delivered. May be empty. */
   readonly note: string;
 }
 
-interface Told {
+interface SelectedLines {
   readonly lines: readonly TraceLine[];
-  /** The number of all lines. */
+  /** The number of lines, including omitted ones. */
   readonly count: number;
+  /** The number of application timers that were omitted because they had no effect. */
   readonly idleCount: number;
 }
 
 /**
- * The run as numbered lines. Sends that arrived are told when they arrive, lost ones when they are lost. An application looks often
- * whether there is something to do: its timers of which nothing came are left out.
+ * Formats a run as numbered lines with aligned columns.
+ *
+ * A message appears when it is delivered or lost, not when it is sent. Applications often poll for work, so their
+ * timers are omitted when they have no effect.
+ *
+ * @throws RangeError if `options.show` names a field that no selected line has.
+ * @example
+ * formatTrace(trace, { about: ["x"], maxLines: 20 });
+ * // ["  1     10 ms  c1 → n1  Put key = x, value = 7  n1 writes x = 7, syncs", …]
  */
 export function formatTrace(trace: Trace, options: FormatTraceOptions = {}): string[] {
-  return layOut(toldIn(trace, options));
+  return layOut(selectLines(trace, options));
 }
 
-/** The lines that `tell` prints, for those who lay them out themselves. */
+/**
+ * Returns the same lines as {@link formatTrace}, split into columns for callers that do their own layout.
+ *
+ * @throws RangeError if `options.show` names a field that no selected line has.
+ */
 export function formatTraceLines(trace: Trace, options: FormatTraceOptions = {}): readonly TraceLine[] {
-  return toldIn(trace, options).lines;
+  return selectLines(trace, options).lines;
 }
 
-function toldIn(trace: Trace, options: FormatTraceOptions): Told {
-  const past = options.pastOnly ? causalPast(trace) : undefined;
-  const causes = causesIn(trace);
-  const shown = options.show && new ShownFields(options.show);
+function selectLines(trace: Trace, options: FormatTraceOptions): SelectedLines {
+  const past = options.pastOnly ? findCausalPast(trace) : undefined;
+  const causes = findCauses(trace);
+  const filter = options.show && new FieldFilter(options.show);
   const lines: TraceLine[] = [];
-  const times = new Map<string, number>();
+  const counts = new Map<string, number>();
   let number = 0;
   let idleCount = 0;
-  for (const line of linesOf(trace)) {
+  for (const line of buildLines(trace)) {
     const { row, who, what } = line;
     if (!isAbout(row, options.about)) continue;
     number++;
     if (past && !past.has(row.number) && row.kind !== "fault") continue;
-    if (isIdle(line, causes)) {
+    if (isIdleAppTimer(line, causes)) {
       idleCount++;
       continue;
     }
-    if (isRepeated(who + what, times, options.maxRepeats)) continue;
-    const told = shown ? shown.in(line) : line;
-    lines.push({ number, ms: row.ms, who, what: told.what, note: noteOf(told) });
+    if (isRepeated(who + what, counts, options.maxRepeats)) continue;
+    const filtered = filter ? filter.apply(line) : line;
+    lines.push({ number, ms: row.ms, who, what: filtered.what, note: formatNote(filtered) });
   }
-  const [unmet] = shown?.unmet ?? [];
-  if (unmet !== undefined) throw new RangeError(`no line that is told has a field "${unmet}" to show`);
+  const [unmatched] = filter?.unmatchedNames ?? [];
+  if (unmatched !== undefined)
+    throw new RangeError(`cannot show "${unmatched}": no selected line has that field`);
   return { lines: lines.slice(-(options.maxLines ?? lines.length)), count: number, idleCount };
 }
 
-/** The rows that led to others. That a timer leads to the next one is nothing yet. */
-function causesIn(trace: Trace): Set<number> {
+/** Returns the rows that caused another row. Merely setting the next timer doesn't count. */
+function findCauses(trace: Trace): Set<number> {
   const causes = new Set<number>();
   for (const { kind, cause } of trace.rows()) if (kind !== "timer") causes.add(cause);
   return causes;
 }
 
-/** Of a node's timers those are told as well: that nothing came of one may be what is wrong. */
-function isIdle({ row }: Line, causes: ReadonlySet<number>): boolean {
+/** Only application timers count as idle. A node's timer that does nothing may be the bug, so it is always shown. */
+function isIdleAppTimer({ row }: EventLine, causes: ReadonlySet<number>): boolean {
   return row.kind === "timer" && row.actor.endsWith("'s app") && !causes.has(row.number);
 }
 
-function isRepeated(text: string, times: Map<string, number>, most: number | undefined): boolean {
-  if (most === undefined) return false;
-  const count = (times.get(text) ?? 0) + 1;
-  times.set(text, count);
-  return count > most;
+function isRepeated(text: string, counts: Map<string, number>, maxRepeats: number | undefined): boolean {
+  if (maxRepeats === undefined) return false;
+  const count = (counts.get(text) ?? 0) + 1;
+  counts.set(text, count);
+  return count > maxRepeats;
 }
 
-function layOut({ lines: shown, count, idleCount }: Told): string[] {
-  const hidden = count - shown.length;
-  const who = width(shown.map((line) => line.who));
-  // Notes stand below each other; a line without one may be longer.
-  const what = width(shown.filter((line) => line.note).map((line) => line.what));
+function layOut({ lines: shown, count, idleCount }: SelectedLines): string[] {
+  const omittedCount = count - shown.length;
+  const who = getColumnWidth(shown.map((line) => line.who));
+  // Align the notes in one column. Lines without a note may extend past it.
+  const what = getColumnWidth(shown.filter((line) => line.note).map((line) => line.what));
   const text = shown.map((line) => {
     const number = String(line.number).padStart(3);
     const row = `${number}  ${String(line.ms).padStart(5)} ms  ${line.who.padEnd(who)}  ${line.what.padEnd(what)}  ${line.note}`;
     return row.trimEnd();
   });
-  const why = hidden === idleCount ? ": timers of applications, of which nothing came" : "";
-  return hidden > 0 ? [`     … ${hidden} of ${count} lines omitted${why}`, ...text] : text;
+  const why = omittedCount === idleCount ? ": application timers that had no effect" : "";
+  return omittedCount > 0 ? [`     … ${omittedCount} of ${count} lines omitted${why}`, ...text] : text;
 }
 
-/** Wide enough for most; a few long ones may stick out. */
-function width(texts: readonly string[]): number {
+/** Returns the 95th percentile of the lengths, capped at 60, so that a few long entries don't widen a column. */
+function getColumnWidth(texts: readonly string[]): number {
   const lengths = texts.map((text) => text.length).sort((a, b) => a - b);
   return Math.min(60, lengths[Math.ceil(0.95 * (lengths.length - 1))] ?? 0);
 }

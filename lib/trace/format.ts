@@ -1,4 +1,9 @@
-/** A message in words: `Put key = x, value = 7`. */
+/**
+ * Formats a message as its `type` followed by its other fields. Other values are formatted by {@link formatValue}.
+ *
+ * @example
+ * formatMessage({ type: "Put", key: "x", value: 7 }); // "Put key = x, value = 7"
+ */
 export function formatMessage(message: unknown): string {
   if (typeof message !== "object" || message === null || Array.isArray(message)) return formatValue(message);
   const { type, ...fields } = message as { type?: unknown };
@@ -6,36 +11,48 @@ export function formatMessage(message: unknown): string {
   return typeof type === "string" ? `${type} ${text}`.trim() : `{ ${text} }`;
 }
 
-/** The fields of an object, by name. A text may be what a person wrote, such as a transaction in SQL, so more of it stays. */
+/** Formats fields as `a = 1, b = 2`. Strings get a higher length limit, because they may be SQL that a person wrote. */
 export function formatFields(fields: object): string {
   return Object.entries(fields)
     .map(([name, value]) => `${name} = ${formatValue(value, typeof value === "string" ? 240 : 80)}`)
     .join(", ");
 }
 
-/** A value on one line, cut short when it is long. */
-export function formatValue(value: unknown, longest = 80): string {
-  const text = plain(value);
-  return text.length <= longest ? text : `${text.slice(0, longest - 1)}…`;
+/**
+ * Formats a value on one line. Unlike JSON, it quotes a string only when the string would otherwise be ambiguous.
+ *
+ * @param maxLength The length in characters beyond which the result is truncated with "…". Defaults to 80.
+ * @example
+ * formatValue({ key: "x", value: "10" }); // '{ key: x, value: "10" }'
+ */
+export function formatValue(value: unknown, maxLength = 80): string {
+  const text = stringify(value);
+  return text.length <= maxLength ? text : `${text.slice(0, maxLength - 1)}…`;
 }
 
-function plain(value: unknown): string {
-  if (typeof value === "string") return isPlain(value) ? value : JSON.stringify(value);
+function stringify(value: unknown): string {
+  if (typeof value === "string") return isSafeUnquoted(value) ? value : JSON.stringify(value);
   if (typeof value === "function") return "(a function)";
   if (typeof value !== "object" || value === null) return String(value);
-  if (Array.isArray(value)) return `[${value.map(plain).join(", ")}]`;
-  const fields = Object.entries(value).map(([name, item]) => `${name}: ${plain(item)}`);
+  if (Array.isArray(value)) return `[${value.map(stringify).join(", ")}]`;
+  const fields = Object.entries(value).map(([name, item]) => `${name}: ${stringify(item)}`);
   return fields.length === 0 ? "{}" : `{ ${fields.join(", ")} }`;
 }
 
-/** A text needs no quotation marks if it is one word, and not to be taken for another value: "10", "null" and "" need them. */
-function isPlain(text: string): boolean {
+/** Reports whether a string is a single word that can't be mistaken for another value, as "10" or "null" could. */
+function isSafeUnquoted(text: string): boolean {
   return /^[\w.:@/+-]+$/.test(text) && !/^([-+]?\d+(\.\d+)?|null|true|false|undefined|NaN)$/.test(text);
 }
 
-/** "1 run", "2,400 runs". */
+/**
+ * Formats a count with thousands separators and the matching form of a noun.
+ *
+ * @param plural Defaults to `singular` plus "s".
+ * @example
+ * pluralize(2400, "run"); // "2,400 runs"
+ */
 export function pluralize(count: number, singular: string, plural = `${singular}s`): string {
-  // Not `toLocaleString`: its first call takes 15 to 70 ms in every fork, and a locale is the machine's.
+  // Avoid `toLocaleString`: its first call costs 15 to 70 ms in every worker, and its output depends on the locale.
   const digits = String(count).replace(/\B(?=(\d{3})+$)/g, ",");
   return `${digits} ${count === 1 ? singular : plural}`;
 }

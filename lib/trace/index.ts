@@ -1,10 +1,16 @@
 /**
- * Records a run, and tells it as text: in the order in which everything happened, with real values, and with the faults in their places.
- * `tell` tells everything. `story` tells a failing run that was made smaller: its faults, and how they led to the failure.
+ * Records a simulated run and formats it as text, in order and with real values.
+ *
+ * A {@link Trace} is a recorder for the simulator. It stores one row per event or effect, each linked to the row that
+ * caused it. {@link formatTrace} prints the whole run. {@link buildFailureTrace} explains a failing run: it describes
+ * the injected faults and picks the few lines that led to the violation, using the happened-before relation (Lamport,
+ * "Time, Clocks, and the Ordering of Events in a Distributed System", 1978).
+ *
+ * This module doesn't check invariants (`lib/check`), shrink runs (`lib/nemesis`) or draw them (`grader/replay`).
  *
  * ```ts example
  * import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
- * import { tell, Trace } from "#lib/trace";
+ * import { formatTrace, Trace } from "#lib/trace";
  *
  * type Message = { type: "Put"; key: string; value: number } | { type: "PutReply"; key: string };
  * class Store implements Node<Message> {
@@ -24,10 +30,12 @@
  *   applications: { c1: { onStart: (ctx) => ctx.send("n1", put), onMessage: () => {} } },
  * });
  * sim.runUntil(1000);
- * for (const line of tell(trace)) console.log(line);
+ * for (const line of formatTrace(trace)) console.log(line);
  * // →   1     10 ms  c1 → n1  Put key = x, value = 7  n1 writes x = 7, syncs
  * // →   2     20 ms  n1 → c1  PutReply key = x
  * ```
+ *
+ * @module
  */
 
 export { buildFailureTrace, type FailureTrace, type FailureTraceOptions } from "./failure-trace.ts";

@@ -2,80 +2,84 @@ import type { DiskWrite } from "#lib/sim";
 import { formatFields, formatMessage } from "./format.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 
-/** One told row, with all effects of its handler except for messages. */
-export interface Line {
+/** One line of a formatted trace: an event, together with its handler's disk and log effects. */
+export interface EventLine {
   readonly row: TraceRow;
   readonly who: string;
   readonly what: string;
-  /** Why a message never arrived. Empty for all other rows. */
-  readonly fate: string;
-  /** Writes, syncs and words, in their order. */
-  readonly done: TraceRow[];
+  /** The reason that a message wasn't delivered. Empty for all other rows. */
+  readonly deliveryNote: string;
+  /** The handler's writes, syncs and logs, in order. */
+  readonly effects: TraceRow[];
 }
 
-/** The rows of a run that can be told, in their order. Sends that arrived are told when they arrive, lost ones when they are lost. */
-export function linesOf(trace: Trace): Line[] {
-  const lines: Line[] = [];
-  const byEvent = new Map<number, Line>();
-  const arrivals = arrivalsOf(trace);
+/** Groups a trace's rows into lines. A message gets its line when it is delivered or lost, not when it is sent. */
+export function buildLines(trace: Trace): EventLine[] {
+  const lines: EventLine[] = [];
+  const byEvent = new Map<number, EventLine>();
+  const deliveries = countDeliveries(trace);
   for (const row of trace.rows()) {
-    const told = lineOf(row, arrivals);
-    if (told) {
-      const line: Line = { row, fate: "", done: [], ...told };
+    const columns = describeRow(row, deliveries);
+    if (columns) {
+      const line: EventLine = { row, deliveryNote: "", effects: [], ...columns };
       lines.push(line);
       byEvent.set(row.number, line);
     } else if (row.kind === "write" || row.kind === "sync" || row.kind === "log") {
-      byEvent.get(row.cause)?.done.push(row);
+      byEvent.get(row.cause)?.effects.push(row);
     }
   }
   return lines;
 }
 
-/** "n1 writes x = 7, syncs", or why a message never came. */
-export function noteOf({ row, fate, done }: Line): string {
-  if (done.length === 0) return fate;
-  return `${row.actor} ${done.map(doneText).join(", ")}`;
+/** Formats a line's effects, as in "n1 writes x = 7, syncs", or the reason that its message wasn't delivered. */
+export function formatNote({ row, deliveryNote, effects }: EventLine): string {
+  if (effects.length === 0) return deliveryNote;
+  return `${row.actor} ${effects.map(formatEffect).join(", ")}`;
 }
 
-interface Arrivals {
-  /** How often a message arrived or was lost. */
-  ended: number;
-  /** How often it has been told so far. */
-  told: number;
+interface DeliveryCounts {
+  /** The number of times the message was delivered or lost. Zero means it was still in flight when the run ended. */
+  endCount: number;
+  /** The number of deliveries that already have a line. Any further delivery is a duplicate. */
+  shownCount: number;
 }
 
-/** By the row of the sending. Messages that have no end were on their way when the run was over. */
-function arrivalsOf(trace: Trace): Map<number, Arrivals> {
-  const arrivals = new Map<number, Arrivals>();
+/** Returns the delivery counts of every message, keyed by the row number of its send. */
+function countDeliveries(trace: Trace): Map<number, DeliveryCounts> {
+  const deliveries = new Map<number, DeliveryCounts>();
   for (const row of trace.rows()) {
-    if (row.kind === "send") arrivals.set(row.number, { ended: 0, told: 0 });
-    const sent = row.kind === "message" || row.kind === "lost" ? arrivals.get(row.cause) : undefined;
-    if (sent) sent.ended++;
+    if (row.kind === "send") deliveries.set(row.number, { endCount: 0, shownCount: 0 });
+    const sent = row.kind === "message" || row.kind === "lost" ? deliveries.get(row.cause) : undefined;
+    if (sent) sent.endCount++;
   }
-  return arrivals;
+  return deliveries;
 }
 
-function lineOf(
+function describeRow(
   row: TraceRow,
-  arrivals: ReadonlyMap<number, Arrivals>,
-): Pick<Line, "who" | "what"> | Pick<Line, "who" | "what" | "fate"> | undefined {
+  deliveries: ReadonlyMap<number, DeliveryCounts>,
+): Pick<EventLine, "who" | "what"> | Pick<EventLine, "who" | "what" | "deliveryNote"> | undefined {
   const { actor } = row;
   switch (row.kind) {
     case "send": {
-      if ((arrivals.get(row.number)?.ended ?? 0) > 0) return undefined;
+      if ((deliveries.get(row.number)?.endCount ?? 0) > 0) return undefined;
       return {
         who: `${actor} ⇢ ${row.peer}`,
         what: formatMessage(row.payload),
-        fate: "still in flight",
+        deliveryNote: "still in flight",
       };
     }
     case "message": {
-      const sent = arrivals.get(row.cause);
-      const again = sent && sent.told++ > 0 ? copyMark : "";
-      return { who: `${row.peer} → ${actor}`, what: `${formatMessage(row.payload)} ${again}`.trim() };
+      const sent = deliveries.get(row.cause);
+      const mark = sent && sent.shownCount++ > 0 ? duplicateMark : "";
+      return { who: `${row.peer} → ${actor}`, what: `${formatMessage(row.payload)} ${mark}`.trim() };
     }
     case "lost":
-      return { who: `${row.peer} ⇢ ${actor}`, what: formatMessage(row.payload), fate: `✗ ${row.note}` };
+      return {
+        who: `${row.peer} ⇢ ${actor}`,
+        what: formatMessage(row.payload),
+        deliveryNote: `✗ ${row.note}`,
+      };
     case "timer":
       return { who: actor, what: `timer ${formatMessage(row.payload)}` };
     case "crash":
@@ -91,16 +95,16 @@ function lineOf(
   }
 }
 
-/** Marks a message that had arrived before. */
-export const copyMark = "(duplicate)";
+/** The suffix for a message that has already been delivered once. */
+export const duplicateMark = "(duplicate)";
 
-/** One effect of a handler: "writes x = 7". */
-export function doneText(row: TraceRow): string {
+/** Formats one effect of a handler, such as "writes x = 7". */
+export function formatEffect(row: TraceRow): string {
   if (row.kind === "sync") return "syncs";
-  return row.kind === "log" ? `says "${row.note}"` : writeText(row.payload as DiskWrite);
+  return row.kind === "log" ? `logs "${row.note}"` : formatWrite(row.payload as DiskWrite);
 }
 
-function writeText(change: DiskWrite): string {
+function formatWrite(change: DiskWrite): string {
   switch (change.write) {
     case "set":
       return `writes ${formatFields(change.records) || "nothing"}`;
@@ -109,8 +113,8 @@ function writeText(change: DiskWrite): string {
     case "append":
       return `appends ${formatMessage(change.entry)}`;
     case "truncate":
-      return `truncates its log from ${change.index} on`;
+      return `truncates its log from index ${change.index}`;
     case "dropHead":
-      return `drops its log before ${change.index}`;
+      return `drops its log before index ${change.index}`;
   }
 }

@@ -1,53 +1,54 @@
-import type { Line } from "./lines.ts";
-import { isPart } from "./truncate.ts";
+import type { EventLine } from "./lines.ts";
+import { containsWord } from "./truncate.ts";
 
-/** What the message of a failure names. */
-export interface Named {
-  /** Texts that the run has too, such as the key "k1": they must stay when a line is cut short. */
+/** The parts of a trace that a failure message refers to. */
+export interface FailureMentions {
+  /** The strings that occur in both the message and the trace, such as the key "k1". Truncation must keep them. */
   readonly texts: ReadonlySet<string>;
-  /** The lines to which the message leads. */
-  readonly lines: ReadonlySet<Line>;
+  /** The lines that the message refers to. */
+  readonly lines: ReadonlySet<EventLine>;
 }
 
-/** What more lines have than this leads to none of them. */
-const mostLines = 12;
+/** A word that occurs in more lines than this is too common to single any of them out. */
+const maxMatchingLines = 12;
 
 /**
- * The lines to which a message leads, because it names their moment, a text in them, or a field with its number: "at 278 ms", "k1" or
- * "request 9". The names of nodes and clients lead nowhere, because every line has one.
+ * Finds the lines that a failure message refers to by time ("at 278 ms"), by string value ("k1"), or by a numeric field
+ * ("request 9"). Node and client names are ignored, because every line has one.
  */
-export function namedIn(message: string, lines: readonly Line[]): Named {
-  const moments = new Set(momentsIn(message));
+export function findMentions(message: string, lines: readonly EventLine[]): FailureMentions {
+  const times = new Set(parseTimes(message));
   const actors = new Set(lines.flatMap(({ row }) => [row.actor, row.peer]));
-  const found = new Map<string, Line[] | undefined>();
+  const found = new Map<string, EventLine[] | undefined>();
   for (const line of lines) {
     const words = new Set<string>();
-    for (const { payload } of [line.row, ...line.done]) addWords(payload, "", words);
+    for (const { payload } of [line.row, ...line.effects]) collectWords(payload, "", words);
     for (const word of words) {
-      if (!found.has(word)) found.set(word, !actors.has(word) && isPart(message, word) ? [] : undefined);
+      if (!found.has(word))
+        found.set(word, !actors.has(word) && containsWord(message, word) ? [] : undefined);
       found.get(word)?.push(line);
     }
   }
-  const named = [...found].flatMap(([word, those]) => (those ? [{ word, those }] : []));
-  const telling = named.flatMap(({ those }) => (those.length <= mostLines ? those : []));
+  const mentioned = [...found].flatMap(([word, matches]) => (matches ? [{ word, matches }] : []));
+  const distinctive = mentioned.flatMap(({ matches }) => (matches.length <= maxMatchingLines ? matches : []));
   return {
-    texts: new Set(named.map(({ word }) => word)),
-    lines: new Set([...telling, ...lines.filter(({ row }) => moments.has(row.ms))]),
+    texts: new Set(mentioned.map(({ word }) => word)),
+    lines: new Set([...distinctive, ...lines.filter(({ row }) => times.has(row.ms))]),
   };
 }
 
-/** The moments that a message names: 278, 78 and 168 of "c1 read null at 278 ms, and had written 7 before (78 to 168 ms)". */
-export function momentsIn(message: string): number[] {
+/** Extracts the times from a message: 278, 78 and 168 from "c1 read null at 278 ms after a write (78 to 168 ms)". */
+export function parseTimes(message: string): number[] {
   return [...message.matchAll(/(?:\bat |\bfrom |\bto |\()(\d+)(?= ms\b| to \d+ ms\b)/g)].map(([, ms]) =>
     Number(ms),
   );
 }
 
-/** All texts in a value, and its numbers with the names of their fields. */
-function addWords(value: unknown, name: string, words: Set<string>): void {
+/** Adds every string in `value` to `words`, and every number prefixed with its field name, as in "request 9". */
+function collectWords(value: unknown, name: string, words: Set<string>): void {
   if (typeof value === "string" && /\w/.test(value)) words.add(value);
   if (typeof value === "number" && name !== "") words.add(`${name} ${value}`);
   if (typeof value !== "object" || value === null) return;
   for (const [field, item] of Object.entries(value))
-    addWords(item, Array.isArray(value) ? name : field, words);
+    collectWords(item, Array.isArray(value) ? name : field, words);
 }

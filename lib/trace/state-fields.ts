@@ -1,20 +1,23 @@
 import { inspectState, listFields } from "#lib/sim";
 
 /**
- * What a node remembers, field by field, for people. A snapshot of a whole node shows an object only where it meets it first, and a list
- * that is also in its configuration would have no value: so each field is looked at alone.
+ * Returns a node's fields for display. `inspectState` expands an object only at its first occurrence, so each field is
+ * inspected separately. Otherwise an array shared by two fields would show its value in only one of them.
  */
-export function memoryOf(node: object | undefined): [name: string, value: unknown][] {
+export function inspectFields(node: object | undefined): [name: string, value: unknown][] {
   if (node === undefined) return [];
-  return listFields(node).map(([name, value]) => [name, inWords(inspectState({ value }).fields.value)]);
+  return listFields(node).map(([name, value]) => [
+    name,
+    replaceAliases(inspectState({ value }).fields.value),
+  ]);
 }
 
-/** What is met twice in one field has perhaps itself within: its value would have no end. */
-function inWords(value: unknown): unknown {
+/** Replaces repeated references within one field by a placeholder. They may be cycles, so they can't be expanded. */
+function replaceAliases(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  if (Array.isArray(value)) return value.map(inWords);
+  if (Array.isArray(value)) return value.map(replaceAliases);
   const fields = Object.entries(value);
-  const isSeen = fields.length === 1 && typeof (value as { alias?: unknown }).alias === "number";
-  if (isSeen) return "(the same object again)";
-  return Object.fromEntries(fields.map(([field, item]) => [field, inWords(item)]));
+  const isAlias = fields.length === 1 && typeof (value as { alias?: unknown }).alias === "number";
+  if (isAlias) return "(the same object again)";
+  return Object.fromEntries(fields.map(([field, item]) => [field, replaceAliases(item)]));
 }

@@ -1,84 +1,96 @@
 import type { StateChange } from "./states.ts";
 import type { Trace } from "./trace.ts";
-import { isPart, type Subjects } from "./truncate.ts";
+import { containsWord, type TraceSubjects } from "./truncate.ts";
 
-interface Remembered {
+interface FieldValue {
   readonly where: StateChange["where"];
   readonly field: string;
   readonly text: string;
-  /** True if the field had the same value at the start of every life, and never changed, as a configuration. */
+  /** Whether the field had the same value at every start and never changed, which suggests that it is configuration. */
   readonly isConstant: boolean;
 }
 
-/** The memory of one node, by the place and the name of each field. The field that changed last comes last. */
-type Memory = Map<string, Remembered>;
+/** One node's fields, keyed by location and name, in order of their last change. */
+type NodeFields = Map<string, FieldValue>;
 
-/** How long a value may be, and a line. */
-const longest = 60;
-const widest = 110;
-const mostLines = 6;
-/** How many fields are shown if none is more important than others. */
-const newest = 3;
+const maxValueLength = 60;
+const maxWidth = 110;
+const maxLines = 6;
+/** The number of recently changed fields to show when no field stands out. */
+const fallbackFieldCount = 3;
 
 /**
- * What nodes knew when the run ended, a line a node: "n1 knew: votedFor = n2, term = 3; on disk: term = 2". Only what the story is about
- * and what is not the same on all nodes that have it; if that is nothing, what changed last. What never changed tells nothing.
- * Empty if the trace keeps no states.
+ * Summarizes the final state of the given nodes, one line each: "n1 final state: term = 3; on disk: term = 2".
+ *
+ * It shows the fields that mention `about` or differ between nodes, and falls back to the most recently changed ones.
+ * Constant fields are never shown. The result is empty if the trace didn't record states.
  */
-export function knowledgeOf(trace: Trace, actors: readonly string[], about: Subjects): string[] {
-  const memories = memoriesOf(trace);
-  const known = actors.filter((actor) => memories.has(actor));
-  const linesOf = (isShown: (actor: string, name: string, field: Remembered, age: number) => boolean) =>
+export function summarizeFinalStates(
+  trace: Trace,
+  actors: readonly string[],
+  about: TraceSubjects,
+): string[] {
+  const fieldsByNode = collectFinalFields(trace);
+  const known = actors.filter((actor) => fieldsByNode.has(actor));
+  const formatNodes = (isShown: (actor: string, name: string, field: FieldValue, age: number) => boolean) =>
     known.flatMap((actor) => {
-      const fields = [...(memories.get(actor) as Memory)].filter(([, it]) => !it.isConstant).reverse();
-      return lineOf(
+      const fields = [...(fieldsByNode.get(actor) as NodeFields)]
+        .filter(([, entry]) => !entry.isConstant)
+        .reverse();
+      return formatNode(
         actor,
-        fields.flatMap(([name, it], age) => (isShown(actor, name, it, age) ? [it] : [])).reverse(),
+        fields.flatMap(([name, entry], age) => (isShown(actor, name, entry, age) ? [entry] : [])).reverse(),
       );
     });
-  const matters = linesOf((actor, name, { field, text }) => {
-    if ([...about].some((it) => isPart(field, it) || isPart(text, it))) return true;
-    return known.some((other) => other !== actor && (memories.get(other)?.get(name)?.text ?? text) !== text);
+  const relevant = formatNodes((actor, name, { field, text }) => {
+    if ([...about].some((subject) => containsWord(field, subject) || containsWord(text, subject)))
+      return true;
+    return known.some(
+      (other) => other !== actor && (fieldsByNode.get(other)?.get(name)?.text ?? text) !== text,
+    );
   });
-  const lines = matters.length > 0 ? matters : linesOf((_actor, _name, _field, age) => age < newest);
-  return lines.slice(0, mostLines);
+  const lines =
+    relevant.length > 0 ? relevant : formatNodes((_actor, _name, _field, age) => age < fallbackFieldCount);
+  return lines.slice(0, maxLines);
 }
 
-function lineOf(actor: string, fields: readonly Remembered[]): string[] {
+function formatNode(actor: string, fields: readonly FieldValue[]): string[] {
   const texts = (where: StateChange["where"]) =>
-    fields.flatMap((it) => (it.where === where ? [`${it.field} = ${cut(it.text, longest)}`] : []));
+    fields.flatMap((entry) =>
+      entry.where === where ? [`${entry.field} = ${truncate(entry.text, maxValueLength)}`] : [],
+    );
   const [inMemory, onDisk] = [texts("memory").join(", "), texts("disk").join(", ")];
   const line = inMemory
-    ? `${actor} knew: ${inMemory}${onDisk && `; on disk: ${onDisk}`}`
-    : `${actor} had on disk: ${onDisk}`;
-  return inMemory || onDisk ? [cut(line, widest)] : [];
+    ? `${actor} final state: ${inMemory}${onDisk && `; on disk: ${onDisk}`}`
+    : `${actor} final state on disk: ${onDisk}`;
+  return inMemory || onDisk ? [truncate(line, maxWidth)] : [];
 }
 
-function cut(text: string, width: number): string {
+function truncate(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
 }
 
-function memoriesOf(trace: Trace): Map<string, Memory> {
-  const memories = new Map<string, Memory>();
-  /** What each field began with; undefined once it has been something else. */
-  const firsts = new Map<string, string | undefined>();
+function collectFinalFields(trace: Trace): Map<string, NodeFields> {
+  const fieldsByNode = new Map<string, NodeFields>();
+  /** The initial value of each field, or undefined once the field has changed. */
+  const initialValues = new Map<string, string | undefined>();
   for (const { row, actor, where, field, text } of trace.states) {
-    const memory: Memory = memories.get(actor) ?? new Map();
-    memories.set(actor, memory);
+    const nodeFields: NodeFields = fieldsByNode.get(actor) ?? new Map();
+    fieldsByNode.set(actor, nodeFields);
     const name = `${where} ${field}`;
-    memory.delete(name);
-    if (text === undefined || isMachinery(text)) continue;
+    nodeFields.delete(name);
+    if (text === undefined || containsFunction(text)) continue;
     const first = `${actor} ${name}`;
-    if (!firsts.has(first)) firsts.set(first, text);
-    const isConstant = where === "memory" && isStart(trace, row) && firsts.get(first) === text;
-    if (!isConstant) firsts.set(first, undefined);
-    memory.set(name, { where, field, text, isConstant });
+    if (!initialValues.has(first)) initialValues.set(first, text);
+    const isConstant = where === "memory" && isStart(trace, row) && initialValues.get(first) === text;
+    if (!isConstant) initialValues.set(first, undefined);
+    nodeFields.set(name, { where, field, text, isConstant });
   }
-  return memories;
+  return fieldsByNode;
 }
 
-/** A value with functions is a tool of the node, and its fields tell a reader nothing. */
-function isMachinery(text: string): boolean {
+/** A value that contains functions is a helper object, and its fields would mean little to the reader. */
+function containsFunction(text: string): boolean {
   return text.includes("(a function)");
 }
 

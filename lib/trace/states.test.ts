@@ -16,7 +16,7 @@ class Store implements Node<Put> {
   }
 }
 
-test("each event says what it changed in memory and on the disk, and a crash takes the memory", () => {
+test("records each event's changes to memory and disk, and a crash clears memory", () => {
   const trace = new Trace({ states: true });
   const client = {
     onStart(ctx: Context<unknown, unknown>) {
@@ -32,10 +32,10 @@ test("each event says what it changed in memory and on the disk, and a crash tak
   });
   sim.runUntil(100);
   sim.crash("n1");
-  const told = trace.states.map(({ row, where, field, text }) => {
+  const changes = trace.states.map(({ row, where, field, text }) => {
     return `${trace.row(row).kind} ${where} ${field} ${text}`;
   });
-  expect(told).toEqual([
+  expect(changes).toEqual([
     "start memory puts 0",
     "start memory last null",
     "message memory puts 1",
@@ -52,14 +52,14 @@ test("each event says what it changed in memory and on the disk, and a crash tak
   ]);
 });
 
-test("what two fields share has its value in both, and what has itself within is said in words", () => {
+test("shows a shared object in both fields and replaces a cycle with a placeholder", () => {
   class Server implements Node<Put> {
     readonly config = { members: ["n1", "n2"] };
     readonly members = this.config.members;
-    readonly circle: { self?: object } = {};
+    readonly cycle: { self?: object } = {};
     readonly #leader = this.members;
     constructor() {
-      this.circle.self = this.circle;
+      this.cycle.self = this.cycle;
     }
     onMessage(): void {}
     [privateFields](): object {
@@ -72,12 +72,12 @@ test("what two fields share has its value in both, and what has itself within is
   expect(trace.states.map(({ field, text }) => `${field} = ${text}`)).toEqual([
     "config = { members: [n1, n2] }",
     "members = [n1, n2]",
-    'circle = { self: "(the same object again)" }',
+    'cycle = { self: "(the same object again)" }',
     "#leader = [n1, n2]",
   ]);
 });
 
-test("a trace that was not asked for it keeps no states", () => {
+test("records no states by default", () => {
   const trace = new Trace();
   const sim = new Simulation({ seed: 1, recorder: trace, nodes: { n1: () => new Store() } });
   sim.runUntil(10);

@@ -1,42 +1,43 @@
 import type { DiskImage, Json } from "#lib/sim";
 import { formatValue } from "./format.ts";
-import { memoryOf } from "./state-fields.ts";
+import { inspectFields } from "./state-fields.ts";
 
-/** One field in a node's memory or on its disk, changed by one event. */
+/** A change that one event made to one field of a node's memory or disk. */
 export interface StateChange {
-  /** The row of the event: what happened before and after it differs in this. */
+  /** The row number of the event that made the change. */
   readonly row: number;
+  /** The ID of the node. */
   readonly actor: string;
-  /** Whether it is in memory or on the disk. */
+  /** Whether the field is in the node's memory or on its disk. */
   readonly where: "memory" | "disk";
-  /** The name of a field or of a cell, or `log[3]`. */
+  /** The name of a field, the key of a disk record, or a log position such as `log[3]`. */
   readonly field: string;
-  /** Its new value as text, or undefined if it was removed. */
+  /** The new value, formatted as text, or undefined if the field was removed. */
   readonly text: string | undefined;
 }
 
-/** A longer value is cut short. */
-const longest = 2000;
+/** The length in characters beyond which a formatted value is truncated. */
+const maxValueLength = 2000;
 
-/** Finds out what each event has changed in the nodes' memory. */
-export class States {
+/** Computes state changes by comparing a node's memory and disk after each event with their previous contents. */
+export class StateTracker {
   readonly changes: StateChange[] = [];
   readonly #memories = new Map<string, Map<string, string>>();
   readonly #disks = new Map<string, Map<string, Json>>();
 
-  note(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
+  record(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
     const memory = new Map<string, string>();
-    for (const [name, value] of memoryOf(node)) memory.set(name, formatValue(value, longest));
-    this.#compare(row, actor, "memory", this.#memories.get(actor), memory, (text) => text);
+    for (const [name, value] of inspectFields(node)) memory.set(name, formatValue(value, maxValueLength));
+    this.#recordChanges(row, actor, "memory", this.#memories.get(actor), memory, (text) => text);
     this.#memories.set(actor, memory);
-    const contents = contentsOf(disk);
-    const format = (value: Json) => formatValue(value, longest);
-    this.#compare(row, actor, "disk", this.#disks.get(actor), contents, format);
+    const contents = flattenDisk(disk);
+    const format = (value: Json) => formatValue(value, maxValueLength);
+    this.#recordChanges(row, actor, "disk", this.#disks.get(actor), contents, format);
     this.#disks.set(actor, contents);
   }
 
-  /** Values on disks are frozen, so equal ones are mostly one object; texts compare by value. */
-  #compare<V>(
+  /** Compares with `!==`, which is enough: memory values are strings, and unchanged disk values keep their identity. */
+  #recordChanges<V>(
     row: number,
     actor: string,
     where: StateChange["where"],
@@ -55,8 +56,8 @@ export class States {
   }
 }
 
-function contentsOf({ records: cells, entries, first }: DiskImage): Map<string, Json> {
-  const contents = new Map(cells);
+function flattenDisk({ records, entries, first }: DiskImage): Map<string, Json> {
+  const contents = new Map(records);
   for (const [i, entry] of entries.entries()) contents.set(`log[${first + i}]`, entry);
   return contents;
 }

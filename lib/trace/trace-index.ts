@@ -1,106 +1,110 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { Trace, TraceRow } from "./trace.ts";
 
-/** Finds the n-th message of a link, or the n-th handler of a node, in a trace. It reads the trace only once. */
+/** An index over a trace, built in one pass, for finding the rows that an injected fault refers to. */
 export class TraceIndex {
-  /** A row number after all others. */
+  /** The number of rows. It also serves as a position after the last row. */
   readonly length: number;
-  /** When the faults ended; undefined if the run did before. */
+  /** The time at which fault injection stopped, or undefined if the run ended first. */
   readonly #healMs: number | undefined;
   readonly #endMs: number;
   readonly #sends = new Map<string, TraceRow[]>();
   readonly #ends = new Map<number, TraceRow[]>();
   readonly #handlers = new Map<string, TraceRow[]>();
-  readonly #done = new Map<number, TraceRow[]>();
-  readonly #lives = new Map<string, TraceRow[]>();
-  readonly #disk = new Map<string, TraceRow[]>();
+  readonly #effects = new Map<number, TraceRow[]>();
+  readonly #crashesAndRestarts = new Map<string, TraceRow[]>();
+  readonly #diskRows = new Map<string, TraceRow[]>();
   readonly #notes: TraceRow[] = [];
 
   constructor(trace: Trace) {
     this.length = trace.length;
     let endMs = 0;
     for (const row of trace.rows()) {
-      this.#file(row);
+      this.#addRow(row);
       endMs = row.ms;
     }
     this.#endMs = endMs;
     this.#healMs = this.#notes.find(({ note }) => note?.startsWith("the faults end"))?.ms;
   }
 
-  /** "from 250 to 500 ms", or "from 250 ms on" if the run ended before. */
-  span(fromMs: number, toMs: number): string {
+  /** Formats an interval as "from 250 to 500 ms", or as "from 250 ms on" if the run ended during it. */
+  formatSpan(fromMs: number, toMs: number): string {
     const untilMs = Math.min(toMs, this.#healMs ?? toMs);
     return untilMs > this.#endMs ? `from ${fromMs} ms on` : `from ${fromMs} to ${untilMs} ms`;
   }
 
-  #file(row: TraceRow): void {
+  #addRow(row: TraceRow): void {
     const { kind, actor, peer, cause } = row;
     const isHandled = kind === "message" || kind === "timer" || kind === "start" || kind === "restart";
-    if (isHandled) add(this.#handlers, actor, row);
-    if (kind === "send" && peer !== actor && !isInside(actor, peer))
-      add(this.#sends, `${actor}>${peer}`, row);
-    if (kind === "message" || kind === "lost") add(this.#ends, cause, row);
-    if (kind === "send" || kind === "write" || kind === "sync" || kind === "log") add(this.#done, cause, row);
-    if (kind === "crash" || kind === "restart") add(this.#lives, actor, row);
-    if (kind === "write" || kind === "sync" || kind === "crash") add(this.#disk, actor, row);
+    if (isHandled) append(this.#handlers, actor, row);
+    if (kind === "send" && peer !== actor && !isSameMachine(actor, peer))
+      append(this.#sends, `${actor}>${peer}`, row);
+    if (kind === "message" || kind === "lost") append(this.#ends, cause, row);
+    if (kind === "send" || kind === "write" || kind === "sync" || kind === "log")
+      append(this.#effects, cause, row);
+    if (kind === "crash" || kind === "restart") append(this.#crashesAndRestarts, actor, row);
+    if (kind === "write" || kind === "sync" || kind === "crash") append(this.#diskRows, actor, row);
     if (kind === "fault") this.#notes.push(row);
   }
 
-  /** The messages of a link, "n1>n2", in the order of their sending; those inside a machine do not count. */
+  /** Returns the sends on a link such as "n1>n2", in order. Messages within one machine are excluded. */
   sends(link: string): readonly TraceRow[] {
     return this.#sends.get(link) ?? [];
   }
 
-  /** The arrivals and losses of one sent message. */
+  /** Returns the deliveries and losses of the message that was sent in row `send`. */
   ends(send: number): readonly TraceRow[] {
     return this.#ends.get(send) ?? [];
   }
 
-  /** The events that a node has handled, in all its lives. */
+  /** Returns the events that a node handled, across all its incarnations. */
   handlers(node: string): readonly TraceRow[] {
     return this.#handlers.get(node) ?? [];
   }
 
-  /** The effects of a handler, as far as a trace has them: timers are not in it. */
-  done(handler: number): readonly TraceRow[] {
-    return this.#done.get(handler) ?? [];
+  /** Returns a handler's effects, except for setting and canceling timers, which traces don't record. */
+  effects(handler: number): readonly TraceRow[] {
+    return this.#effects.get(handler) ?? [];
   }
 
-  /** The crash that fell into a handler. */
-  crashIn(node: string, handler: number): TraceRow | undefined {
-    return this.#lives.get(node)?.find(({ kind, cause }) => kind === "crash" && cause === handler);
+  /** Returns the crash that interrupted or directly followed a handler, if any. */
+  findCrash(node: string, handler: number): TraceRow | undefined {
+    return this.#crashesAndRestarts
+      .get(node)
+      ?.find(({ kind, cause }) => kind === "crash" && cause === handler);
   }
 
-  /** Which crash of its node a deviation is: 0, 1, … */
-  crashNumber({ entity, count }: InjectedFault): number {
-    const crashes = this.#lives.get(entity)?.filter(({ kind }) => kind === "crash") ?? [];
+  /** Returns the position of an injected crash among its node's crashes, starting at 0. */
+  findCrashIndex({ entity, count }: InjectedFault): number {
+    const crashes = this.#crashesAndRestarts.get(entity)?.filter(({ kind }) => kind === "crash") ?? [];
     const handler = this.handlers(entity)[count]?.number;
     return crashes.findIndex(({ cause }) => cause === handler);
   }
 
-  restartAfter(node: string, row: number): TraceRow | undefined {
-    return this.#lives.get(node)?.find(({ kind, number }) => kind === "restart" && number > row);
+  /** Returns the node's first restart after the given row. */
+  findRestart(node: string, row: number): TraceRow | undefined {
+    return this.#crashesAndRestarts.get(node)?.find(({ kind, number }) => kind === "restart" && number > row);
   }
 
-  /** The writes that were not yet safe when a node crashed. */
+  /** Returns the writes that weren't durable yet when the node crashed in row `crash`. */
   unsynced(node: string, crash: number): readonly TraceRow[] {
-    const before = this.#disk.get(node)?.filter(({ number }) => number < crash) ?? [];
-    const lastSafe = before.findLastIndex(({ kind }) => kind !== "write");
-    return before.slice(lastSafe + 1);
+    const before = this.#diskRows.get(node)?.filter(({ number }) => number < crash) ?? [];
+    const lastFlush = before.findLastIndex(({ kind }) => kind !== "write");
+    return before.slice(lastFlush + 1);
   }
 
-  /** The nemesis's notes about a node, or about all nodes, at this time. */
+  /** Returns the fault notes recorded for `node` at time `ms`. Pass "" for notes about the whole network. */
   notes(ms: number, node: string): readonly TraceRow[] {
     return this.#notes.filter((row) => row.ms === ms && row.actor === node);
   }
 }
 
-/** Between a node and its own application. */
-function isInside(actor: string, peer: string | undefined): boolean {
+/** Reports whether the two actors are a node and its own application. */
+function isSameMachine(actor: string, peer: string | undefined): boolean {
   return peer === `${actor}'s app` || actor === `${peer}'s app`;
 }
 
-function add<Key>(lists: Map<Key, TraceRow[]>, key: Key, row: TraceRow): void {
+function append<Key>(lists: Map<Key, TraceRow[]>, key: Key, row: TraceRow): void {
   const list = lists.get(key);
   if (list) list.push(row);
   else lists.set(key, [row]);

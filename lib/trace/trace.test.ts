@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
-import { formatMessage, formatTrace, formatValue, Trace } from "#lib/trace";
+import { formatMessage, formatTrace, formatValue, formatViolation, Trace } from "#lib/trace";
 
 type Message = { type: "Put"; key: string; value: number } | { type: "PutReply"; key: string };
 
@@ -16,7 +16,7 @@ class Store implements Node<Message, string> {
   onTimer(): void {}
 }
 
-function traced(trace: Trace): Simulation {
+function recordRun(trace: Trace): Simulation {
   const put = (ctx: Context<unknown, unknown>, key: string, value: number) =>
     ctx.send("n1", { type: "Put", key, value });
   const client = {
@@ -43,12 +43,12 @@ function traced(trace: Trace): Simulation {
   });
 }
 
-test("a run is told with real values, losses, copies, crashes and what was written", () => {
+test("formats a run with values, losses, duplicates, crashes and writes", () => {
   const trace = new Trace();
-  traced(trace).runUntil(1000);
+  recordRun(trace).runUntil(1000);
   expect(formatTrace(trace)).toEqual([
     "  1      0 ms  c1 ⇢ n1  Put key = y, value = 8  ✗ lost by the network",
-    '  2     10 ms  c1 → n1  Put key = x, value = 7  n1 writes x = 7, syncs, says "stored"',
+    '  2     10 ms  c1 → n1  Put key = x, value = 7  n1 writes x = 7, syncs, logs "stored"',
     "  3     10 ms  c1 → n1  Put key = z, value = 9  n1 writes z = 9",
     "  4     10 ms  n1       ✗ crashes after 1 of the 5 effects of its handler",
     "  5     20 ms  n1 → c1  PutReply key = x",
@@ -57,11 +57,11 @@ test("a run is told with real values, losses, copies, crashes and what was writt
   ]);
 });
 
-test("a story can be kept short, to one subject, or to what led to its end", () => {
+test("filters a trace by length, subject or causal past", () => {
   const trace = new Trace();
-  const sim = traced(trace);
+  const sim = recordRun(trace);
   sim.runUntil(35);
-  sim.reportViolation("claim", "z = 9 was lost");
+  sim.reportViolation("nothing is lost", "z = 9 was lost");
   expect(formatTrace(trace, { maxLines: 1 })).toEqual([
     "     … 5 of 6 lines omitted",
     expect.stringContaining("  6  "),
@@ -72,7 +72,7 @@ test("a story can be kept short, to one subject, or to what led to its end", () 
   expect(past).toContain("✗ z = 9 was lost");
 });
 
-test("of lines that come again and again, the first ones are enough", () => {
+test("keeps only the first repeats of an identical line", () => {
   const trace = new Trace();
   for (let i = 0; i < 10; i++) trace.add("timer", i, "n1", -1, undefined, "tick");
   expect(formatTrace(trace, { maxRepeats: 2 })).toEqual([
@@ -82,7 +82,7 @@ test("of lines that come again and again, the first ones are enough", () => {
   ]);
 });
 
-test("an application's timer of which nothing came is left out, and the others keep their numbers", () => {
+test("omits application timers that had no effect, without renumbering", () => {
   const trace = new Trace();
   const tick = (ms: number, actor: string, cause = -1) =>
     trace.add("timer", ms, actor, cause, undefined, "next");
@@ -93,7 +93,7 @@ test("an application's timer of which nothing came is left out, and the others k
   tick(25, "n1");
   const last = tick(30, "n1's app", second);
   expect(formatTrace(trace)).toEqual([
-    "     … 2 of 5 lines omitted: timers of applications, of which nothing came",
+    "     … 2 of 5 lines omitted: application timers that had no effect",
     "  2     20 ms  n1's app       timer next",
     "  3     20 ms  n1's app → n1  Propose",
     "  4     25 ms  n1             timer next",
@@ -102,7 +102,7 @@ test("an application's timer of which nothing came is left out, and the others k
   expect(formatTrace(trace)[4]).toBe("  5     30 ms  n1's app       timer next");
 });
 
-test("a trace of more rows than its columns began with keeps them all", () => {
+test("keeps all rows when it grows past its initial capacity", () => {
   const trace = new Trace();
   for (let i = 0; i < 5000; i++) trace.add("timer", i, `n${i % 7}`, i - 1, undefined, i);
   expect(trace.length).toBe(5000);
@@ -118,7 +118,13 @@ test("a trace of more rows than its columns began with keeps them all", () => {
   });
 });
 
-test("values are written as a person would", () => {
+test("moves an invariant's number to the front of the headline", () => {
+  expect(formatViolation("no write is lost (invariant 7)")).toBe("Invariant 7 violated: no write is lost.");
+  expect(formatViolation("logs match (invariants 3 and 4)")).toBe("Invariants 3 and 4 violated: logs match.");
+  expect(formatViolation("logs match")).toBe("Invariant violated: logs match.");
+});
+
+test("quotes strings only when they are ambiguous, and truncates long values", () => {
   expect(formatMessage({ type: "Store", version: [1, "n1"], row: { a: null, b: "two words" } })).toBe(
     'Store version = [1, n1], row = { a: null, b: "two words" }',
   );

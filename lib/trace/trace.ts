@@ -1,18 +1,26 @@
 import type { DiskImage, Recorder, RowKind } from "#lib/sim";
-import { type StateChange, States } from "./states.ts";
+import { type StateChange, StateTracker } from "./states.ts";
 
-/** One row of a trace. */
+/** One recorded event or effect. */
 export interface TraceRow {
+  /** The row's position in the trace, starting at 0. */
   readonly number: number;
+  /** The kind of event or effect. */
   readonly kind: RowKind;
+  /** The simulation time in milliseconds. */
   readonly ms: number;
-  /** The node, or empty for the whole run. */
+  /** The node where it happened, "n1's app" for a node's application, or "" if it concerns the whole run. */
   readonly actor: string;
-  /** `send`: the receiver. `message` and `lost`: the sender. */
+  /** The receiver of a `send` row, or the sender of a `message` or `lost` row. */
   readonly peer: string | undefined;
-  /** The row that led to this one, or −1: the event whose handler sent or set it, the sending of what arrived. */
+  /**
+   * The number of the row that caused this one, or -1. The cause of a delivery or loss is the send, and the cause of an
+   * effect or timer is the event whose handler produced it.
+   */
   readonly cause: number;
+  /** The message, timer or disk write, if the row has one. */
   readonly payload: unknown;
+  /** Free text, such as a log line, a description of a fault, or the reason that a message was lost. */
   readonly note: string | undefined;
 }
 
@@ -32,8 +40,19 @@ const kinds: readonly RowKind[] = [
 ];
 const kindNumber = new Map(kinds.map((kind, i) => [kind, i]));
 
-/** Rows in columns: 17 bytes each, and references to payloads, which are frozen and shared with the run. */
+/**
+ * A recording of a run. Pass it to a simulation as `recorder`, then read its rows or format them.
+ *
+ * Rows are stored column by column in typed arrays, at 17 bytes each. Payloads are frozen, so they are shared with the
+ * run instead of copied.
+ *
+ * @example
+ * const trace = new Trace();
+ * new Simulation({ seed: 1, nodes, recorder: trace }).runUntil(1000);
+ * const lost = [...trace.rows()].filter((row) => row.kind === "lost");
+ */
 export class Trace implements Recorder {
+  /** The number of rows. */
   length = 0;
   #kind = new Uint8Array(1024);
   #ms = new Float64Array(1024);
@@ -43,19 +62,25 @@ export class Trace implements Recorder {
   readonly #payloads: unknown[] = [];
   readonly #notes = new Map<number, string>();
   readonly #names: string[] = [""];
-  readonly #numbers = new Map<string, number>([["", 0]]);
-  readonly #states: States | undefined;
+  readonly #nameIds = new Map<string, number>([["", 0]]);
+  readonly #states: StateTracker | undefined;
 
-  /** With `states`, what the nodes remember is kept as well, which takes several times as long. */
+  /**
+   * Creates an empty trace.
+   *
+   * @param options Set `states` to also record each node's memory and disk after every event. This makes a run several
+   * times slower, so it is off by default.
+   */
   constructor(options: { readonly states?: boolean } = {}) {
-    this.#states = options.states ? new States() : undefined;
+    this.#states = options.states ? new StateTracker() : undefined;
   }
 
-  /** What each event changed in what its node remembers, in the order of the rows; nothing unless it was asked for. */
+  /** The changes to node state, in row order. Empty unless the trace was created with `states: true`. */
   get states(): readonly StateChange[] {
     return this.#states?.changes ?? [];
   }
 
+  /** Appends a row and returns its number. The simulator calls this; see {@link TraceRow} for the parameters. */
   add(
     kind: RowKind,
     ms: number,
@@ -69,18 +94,20 @@ export class Trace implements Recorder {
     if (row === this.#kind.length) this.#grow();
     this.#kind[row] = kindNumber.get(kind) as number;
     this.#ms[row] = ms;
-    this.#actor[row] = this.#number(actor);
-    this.#peer[row] = peer === undefined ? 0 : this.#number(peer);
+    this.#actor[row] = this.#internName(actor);
+    this.#peer[row] = peer === undefined ? 0 : this.#internName(peer);
     this.#cause[row] = cause;
     this.#payloads.push(payload);
     if (note) this.#notes.set(row, note);
     return row;
   }
 
+  /** Records a node's state after the event in `row`, if `states` is on. `node` is undefined while the node is down. */
   state(row: number, actor: string, node: object | undefined, disk: DiskImage): void {
-    this.#states?.note(row, actor, node, disk);
+    this.#states?.record(row, actor, node, disk);
   }
 
+  /** Returns the row with the given number, which must be less than `length`. */
   row(number: number): TraceRow {
     const peer = this.#names[this.#peer[number] as number];
     return {
@@ -95,29 +122,30 @@ export class Trace implements Recorder {
     };
   }
 
+  /** Iterates over all rows in order. */
   *rows(): Generator<TraceRow> {
     for (let i = 0; i < this.length; i++) yield this.row(i);
   }
 
-  #number(name: string): number {
-    let number = this.#numbers.get(name);
+  #internName(name: string): number {
+    let number = this.#nameIds.get(name);
     if (number === undefined) {
       number = this.#names.push(name) - 1;
-      this.#numbers.set(name, number);
+      this.#nameIds.set(name, number);
     }
     return number;
   }
 
   #grow(): void {
     const size = 2 * this.#kind.length;
-    const grown = <A extends { set(from: A): void }>(bigger: A, column: A): A => {
+    const copyInto = <A extends { set(from: A): void }>(bigger: A, column: A): A => {
       bigger.set(column);
       return bigger;
     };
-    this.#kind = grown(new Uint8Array(size), this.#kind);
-    this.#ms = grown(new Float64Array(size), this.#ms);
-    this.#actor = grown(new Uint16Array(size), this.#actor);
-    this.#peer = grown(new Uint16Array(size), this.#peer);
-    this.#cause = grown(new Int32Array(size), this.#cause);
+    this.#kind = copyInto(new Uint8Array(size), this.#kind);
+    this.#ms = copyInto(new Float64Array(size), this.#ms);
+    this.#actor = copyInto(new Uint16Array(size), this.#actor);
+    this.#peer = copyInto(new Uint16Array(size), this.#peer);
+    this.#cause = copyInto(new Int32Array(size), this.#cause);
   }
 }

@@ -1,124 +1,144 @@
 import type { DiskWrite } from "#lib/sim";
 import { formatValue } from "./format.ts";
 
-/** What must stay when a text is cut short: the fields with these names or values. */
-export type Subjects = ReadonlySet<string>;
+/** The field names and values that a failure is about. Truncation keeps matching fields as long as it can. */
+export type TraceSubjects = ReadonlySet<string>;
 
-/** A field as text, and what it is worth to the story: what that is about stays longest, what goes without saying goes first. */
-interface Field {
+/** A formatted field. Its priority is 2 if the failure is about it, 0 if it is redundant, and otherwise 1. */
+interface RankedField {
   readonly name: string;
   readonly value: unknown;
   readonly text: string;
-  readonly worth: number;
+  readonly priority: number;
 }
 
 /**
- * A message within so many characters, if it can be: with long values cut, then without the fields that go without saying, then without the
- * last ones. What the story is about stays.
+ * Formats a message in at most `width` characters, if possible. It first shortens long values, then drops null and
+ * `redundant` fields, then drops fields from the end. Fields that match `about` are dropped last.
  */
-export function fitMessage(message: unknown, width: number, about: Subjects, known: Subjects): string {
+export function truncateMessage(
+  message: unknown,
+  width: number,
+  about: TraceSubjects,
+  redundant: TraceSubjects,
+): string {
   if (typeof message !== "object" || message === null || Array.isArray(message)) {
     return formatValue(message, Math.max(20, width));
   }
   const { type, ...fields } = message as { type?: unknown };
   const name = typeof type === "string" ? `${type} ` : "";
-  const fitted = fitFields(fields, width - name.length, about, known);
+  const fitted = truncateFields(fields, width - name.length, about, redundant);
   return (name + fitted).trim();
 }
 
-/** What a write to the disk was, within so many characters. */
-export function fitWrite(change: DiskWrite, width: number, about: Subjects): string {
-  const none: Subjects = new Set();
+/** Formats a disk write in at most `width` characters, if possible. */
+export function truncateWrite(change: DiskWrite, width: number, about: TraceSubjects): string {
+  const none: TraceSubjects = new Set();
   switch (change.write) {
     case "set":
-      return `writes ${fitFields(change.records, width - 7, about, none, true) || "nothing"}`;
+      return `writes ${truncateFields(change.records, width - 7, about, none, true) || "nothing"}`;
     case "delete": {
-      const cells = change.records.join(", ");
-      const most = Math.max(12, Math.floor(width / 2));
-      const gone = `deletes ${cells.length > most ? `${cells.slice(0, most - 1)}…` : cells}`;
-      if (Object.keys(change.set).length === 0) return gone;
-      return `${gone} and writes ${fitFields(change.set, width - gone.length - 12, about, none, true)}`;
+      const keys = change.records.join(", ");
+      const maxLength = Math.max(12, Math.floor(width / 2));
+      const deletion = `deletes ${keys.length > maxLength ? `${keys.slice(0, maxLength - 1)}…` : keys}`;
+      if (Object.keys(change.set).length === 0) return deletion;
+      return `${deletion} and writes ${truncateFields(change.set, width - deletion.length - 12, about, none, true)}`;
     }
     case "append":
-      return `appends ${fitMessage(change.entry, width - 8, about, none)}`;
+      return `appends ${truncateMessage(change.entry, width - 8, about, none)}`;
     case "truncate":
-      return `truncates its log from ${change.index} on`;
+      return `truncates its log from index ${change.index}`;
     case "dropHead":
-      return `drops its log before ${change.index}`;
+      return `drops its log before index ${change.index}`;
   }
 }
 
-/** `a = 1, b = 2, …`: values are cut, and fields left out, until it fits; one field stays. Cells lose their values before their names. */
-function fitFields(
+/**
+ * Formats fields as `a = 1, b = 2, …`, shortening values and dropping fields until the text fits or only one field is
+ * left. Disk records lose their values before any key is dropped.
+ */
+function truncateFields(
   object: object,
   width: number,
-  about: Subjects,
-  known: Subjects,
-  areCells = false,
+  about: TraceSubjects,
+  redundant: TraceSubjects,
+  areRecords = false,
 ): string {
   if (Object.keys(object).length === 0) return "";
-  let fields = Object.entries(object).map(([name, value]) => fieldOf(name, value, about, known));
+  let fields = Object.entries(object).map(([name, value]) => rankField(name, value, about, redundant));
   const count = fields.length;
   const text = () =>
     fields.map(({ name, text: value }) => (value ? `${name} = ${value}` : name)).join(", ") +
     (fields.length < count ? ", …" : "");
-  const cutTo = (most: number, isCut: (field: Field) => boolean) => {
+  const truncateTo = (maxLength: number, shouldTruncate: (field: RankedField) => boolean) => {
     if (text().length <= width) return;
-    fields = fields.map((field) => (isCut(field) ? { ...field, text: shorter(field, most) } : field));
+    fields = fields.map((field) =>
+      shouldTruncate(field) ? { ...field, text: shortenValue(field, maxLength) } : field,
+    );
   };
-  cutTo(30, ({ worth }) => worth < 2);
-  cutTo(50, () => true);
-  if (areCells) cutTo(0, ({ worth }) => worth < 2);
-  if (areCells) cutTo(0, () => true);
+  truncateTo(30, ({ priority }) => priority < 2);
+  truncateTo(50, () => true);
+  if (areRecords) truncateTo(0, ({ priority }) => priority < 2);
+  if (areRecords) truncateTo(0, () => true);
   while (text().length > width && fields.length > 1) {
-    const least = Math.min(...fields.map(({ worth }) => worth));
-    const last = fields.findLastIndex(({ worth }) => worth === least);
+    const minPriority = Math.min(...fields.map(({ priority }) => priority));
+    const last = fields.findLastIndex(({ priority }) => priority === minPriority);
     fields = fields.filter((_, i) => i !== last);
   }
-  const [{ name }] = fields as [Field];
-  cutTo(Math.max(8, width - name.length - 3 - (count > 1 ? 3 : 0)), (field) => field.text !== "");
+  const [{ name }] = fields as [RankedField];
+  truncateTo(Math.max(8, width - name.length - 3 - (count > 1 ? 3 : 0)), (field) => field.text !== "");
   return text();
 }
 
-/** A value cut short: first without what its own name says, "row/s1/k1 = { version: 2, … }". */
-function shorter({ name, value, text }: Field, most: number): string {
-  if (most === 0) return "";
-  if (text.length <= most || typeof value !== "object" || value === null || Array.isArray(value)) {
-    return formatValue(value, most);
+/** Shortens a field's value, starting with the parts that its name repeats: "row/s1/k1 = { version: 2, … }". */
+function shortenValue({ name, value, text }: RankedField, maxLength: number): string {
+  if (maxLength === 0) return "";
+  if (text.length <= maxLength || typeof value !== "object" || value === null || Array.isArray(value)) {
+    return formatValue(value, maxLength);
   }
-  const unsaid = Object.entries(value).filter(([, item]) => !isPart(name, formatValue(item)));
-  return formatValue(Object.fromEntries(unsaid), most);
+  const informative = Object.entries(value).filter(([, item]) => !containsWord(name, formatValue(item)));
+  return formatValue(Object.fromEntries(informative), maxLength);
 }
 
-function fieldOf(name: string, value: unknown, about: Subjects, known: Subjects): Field {
+function rankField(
+  name: string,
+  value: unknown,
+  about: TraceSubjects,
+  redundant: TraceSubjects,
+): RankedField {
   const text = formatValue(value);
-  const isSubject = about.has(name) || holds(value, about) || [...about].some((it) => isPart(name, it));
-  const isUnsaid = value === null || known.has(text) || known.has(`${name}=${text}`);
-  return { name, value, text, worth: isSubject ? 2 : isUnsaid ? 0 : 1 };
+  const isSubject =
+    about.has(name) ||
+    containsSubject(value, about) ||
+    [...about].some((subject) => containsWord(name, subject));
+  const isRedundant = value === null || redundant.has(text) || redundant.has(`${name}=${text}`);
+  return { name, value, text, priority: isSubject ? 2 : isRedundant ? 0 : 1 };
 }
 
-/** Whether a write changes something that the story is about. */
-export function isAboutWrite(change: DiskWrite, about: Subjects): boolean {
+/** Reports whether a write mentions one of the subjects, in a key or in a value. */
+export function writeMentions(change: DiskWrite, about: TraceSubjects): boolean {
   return (
-    holds(change, about) || [...namesIn(change)].some((name) => [...about].some((it) => isPart(name, it)))
+    containsSubject(change, about) ||
+    [...listKeys(change)].some((name) => [...about].some((subject) => containsWord(name, subject)))
   );
 }
 
-function namesIn(change: DiskWrite): string[] {
+function listKeys(change: DiskWrite): string[] {
   if (change.write === "set") return Object.keys(change.records);
   return change.write === "delete" ? [...change.records, ...Object.keys(change.set)] : [];
 }
 
-function holds(value: unknown, about: Subjects): boolean {
+function containsSubject(value: unknown, about: TraceSubjects): boolean {
   if (typeof value !== "object" || value === null) return about.has(String(value));
-  return Object.entries(value).some(([name, item]) => about.has(name) || holds(item, about));
+  return Object.entries(value).some(([name, item]) => about.has(name) || containsSubject(item, about));
 }
 
-/** Whether a name speaks of something as a part of it: "row/s1/k1" of k1, and not of k. */
-export function isPart(name: string, part: string): boolean {
+/** Reports whether `part` occurs in `name` as a whole word. "row/s1/k1" contains "k1", but not "k". */
+export function containsWord(name: string, part: string): boolean {
   for (let at = name.indexOf(part); at >= 0; at = name.indexOf(part, at + 1)) {
-    const isOfWord = (character: string | undefined) => character !== undefined && /[\w]/.test(character);
-    if (!isOfWord(name[at - 1]) && !isOfWord(name[at + part.length])) return true;
+    const isWordCharacter = (character: string | undefined) =>
+      character !== undefined && /[\w]/.test(character);
+    if (!isWordCharacter(name[at - 1]) && !isWordCharacter(name[at + part.length])) return true;
   }
   return false;
 }

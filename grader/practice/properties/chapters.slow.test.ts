@@ -53,9 +53,7 @@ export const properties = () => [
     join(folder, "properties.ts"),
   )) {
     expect(claims[0]?.refusal?.sentence).toMatch(/sent Abort, and . sent Commit\.$/);
-    expect(claims[0]?.refusal?.story.join("\n")).toMatch(
-      /is sent twice by the network[\s\S]*← invariant violated/,
-    );
+    expect(claims[0]?.refusal?.story.join("\n")).toMatch(/is duplicated[\s\S]*← invariant violated/);
     expect(claims[0]?.caught).toEqual([]);
   }
   rmSync(folder, { recursive: true });

@@ -51,7 +51,7 @@ function messageWords(message: unknown): { name: string; what: string } {
 /** Summarizes a handler's effects other than sending messages. */
 function doneBy(row: TraceRow): string | undefined {
   if (row.kind === "sync") return "syncs";
-  if (row.kind === "log") return `says "${short(row.note ?? "", 120)}"`;
+  if (row.kind === "log") return `logs "${short(row.note ?? "", 120)}"`;
   return row.kind === "write" ? writeWords(row.payload as DiskWrite).join(" ") : undefined;
 }
 
