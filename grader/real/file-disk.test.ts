@@ -9,7 +9,7 @@ afterAll(() => rmSync(tempDir, { recursive: true }));
 
 const readKeys = (disk: FileDisk) => Object.fromEntries(disk.open().records);
 
-test("what was synced is there in the next life, and what was not is gone", () => {
+test("keeps synced writes across a restart, and loses unsynced ones", () => {
   const disk = new FileDisk(join(tempDir, "one"));
   expect(readKeys(disk)).toEqual({});
   disk.write({ write: "set", records: { a: 1, b: { c: [2] } } });
@@ -24,7 +24,7 @@ test("what was synced is there in the next life, and what was not is gone", () =
   expect(disk.syncCount).toBe(2);
 });
 
-test("half a line at the end was never safe, and the next write does not touch it", () => {
+test("discards a torn final line, so later writes stay readable", () => {
   const path = join(tempDir, "torn");
   const disk = new FileDisk(path);
   disk.open();
@@ -39,7 +39,7 @@ test("half a line at the end was never safe, and the next write does not touch i
   expect(readFileSync(path, "utf8").split("\n").length).toBe(3);
 });
 
-test("what a node reads from the file is frozen, as in the simulator", () => {
+test("freezes recovered values, as the simulator does", () => {
   const disk = new FileDisk(join(tempDir, "frozen"));
   disk.open();
   disk.write({ write: "set", records: { a: { b: 1 } } });
@@ -47,7 +47,7 @@ test("what a node reads from the file is frozen, as in the simulator", () => {
   expect(Object.isFrozen(disk.open().records.get("a"))).toBe(true);
 });
 
-test("a file that is mostly out of date is replaced when it is opened, and says the same", () => {
+test("compacts a mostly obsolete file on open without changing its contents", () => {
   const path = join(tempDir, "long");
   const disk = new FileDisk(path);
   disk.open();

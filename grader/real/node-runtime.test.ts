@@ -9,7 +9,7 @@ import { NodeRuntime } from "./node-runtime.ts";
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempDir, { recursive: true }));
 
-/** A machine with a node made of handlers, and what comes out of it. */
+/** Creates a runtime for a node with the given handlers, and collects the messages and faults that it produces. */
 function createRuntime(name: string, handlers: Partial<AnyNode>, crashesBefore: (effect: Effect) => boolean) {
   const sent: unknown[] = [];
   const faults: HandlerFailure[] = [];
@@ -29,7 +29,7 @@ function createRuntime(name: string, handlers: Partial<AnyNode>, crashesBefore: 
 
 type Ctx = Context<unknown, unknown>;
 
-test("a crash falls between two effects, and the next life has what was synced before it", async () => {
+test("crashes between two effects, and restarts with only the synced writes", async () => {
   const onMessage = (ctx: Ctx) => {
     ctx.disk.set("a", 1);
     ctx.disk.sync();
@@ -53,7 +53,7 @@ test("a crash falls between two effects, and the next life has what was synced b
   runtime.crash();
 });
 
-test("a timer runs out once, in the life that set it, and an equal one replaces it", async () => {
+test("a timer fires once, and setting an equal timer replaces it", async () => {
   const { promise, done: notify } = createSignal();
   const onTimer = (ctx: Ctx, timer: unknown) => {
     ctx.send("p1", timer);
@@ -72,7 +72,7 @@ test("a timer runs out once, in the life that set it, and an equal one replaces 
   runtime.crash();
 });
 
-test("what a node throws or misuses is a fault, and the machine is down", async () => {
+test("reports a fault and crashes the node if a handler throws or uses a forbidden API", async () => {
   const throwing = createRuntime("throws", { onStart: () => JSON.parse("{") }, () => false);
   await throwing.runtime.start();
   expect(throwing.faults[0]?.message).toMatch(/^onStart on c threw SyntaxError/);
@@ -82,7 +82,7 @@ test("what a node throws or misuses is a fault, and the machine is down", async 
   expect(clock.runtime.isUp).toBe(false);
 });
 
-test("a node may send itself a great many messages in a row", async () => {
+test("handles a long chain of messages to self without overflowing the stack", async () => {
   const onMessage = (ctx: Ctx, _from: string, remaining: unknown) => {
     if (typeof remaining === "number" && remaining > 0) ctx.send(ctx.self, remaining - 1);
     else ctx.send("p1", "done");

@@ -15,43 +15,47 @@ import type { FileDisk } from "./file-disk.ts";
 
 type Actor = ReturnType<typeof createActor>;
 
-/** Hears what the learner's code is called for, before; and undefined when it has come back. */
+/**
+ * Called with a description before each call into the submission, and with undefined after it returns. The watchdog
+ * uses this to say which call hung.
+ */
 export type ActivityListener = (description: string | undefined) => void;
 
 type Event = Pick<PendingEvent, "kind"> & Partial<PendingEvent>;
 
+/** The configuration of a `NodeRuntime`. */
 export interface NodeRuntimeOptions {
   readonly self: NodeId;
-  /** The nodes to which it may send, besides itself and its application. */
+  /** The nodes that this one may send to, in addition to itself and its application. */
   readonly peers: readonly NodeId[];
-  /** Brings the node's files to life, with module variables of their own, and gives what makes the node. */
+  /** Returns a factory for the node. It is called once per incarnation, so it can load a fresh module instance. */
   readonly loadNode: () => Promise<() => AnyNode>;
   readonly disk: FileDisk;
-  /** To another node, or to the application. */
+  /** Delivers a message to another node or to the application. */
   readonly send: (to: NodeId, message: unknown) => void;
-  /** Whether all events that wait are handled together, so that one sync serves them all. */
+  /** Whether to handle all queued events as a batch, with a single sync. */
   readonly groupCommit?: boolean;
-  /** Asked before each effect: true is a crash at that moment. */
+  /** Called before each effect. Returning true crashes the node instead of performing the effect. */
   readonly crashesBefore?: (effect: Effect) => boolean;
   readonly onCrash?: () => void;
   readonly onActivity?: ActivityListener;
-  /** The node threw, or misused the library; it is down from then on. */
+  /** Called when a handler throws or misuses the API. The node then crashes. */
   readonly onFault: (fault: HandlerFailure) => void;
 }
 
 /**
- * A node class on real time and a real disk. As in the simulator, the handler of an event records effects, and when it has returned they
- * happen one after another; a crash falls between two of them.
+ * Runs a simulator node in real time, on a real disk. The execution model is the simulator's: a handler only records
+ * effects, which are performed in order after it returns, and a crash can fall between any two of them.
  */
 export class NodeRuntime {
-  /** How many messages it has sent, to its application too. */
+  /** The number of messages sent, including those to the application. */
   sentCount = 0;
   readonly #options: NodeRuntimeOptions;
   readonly #seed = Date.now();
   readonly #timers = new Map<string, NodeJS.Timeout>();
   #actor: Actor | undefined;
   #incarnation = 0;
-  /** Events that wait for the handlers before them, and for the effects of those. */
+  /** The events waiting for earlier handlers and their effects to finish. */
   #inbox: Event[] = [];
   #isBusy = false;
 
@@ -64,7 +68,7 @@ export class NodeRuntime {
     return this.#actor !== undefined;
   }
 
-  /** The first start, or the next after a crash: a new object, and what the file says. */
+  /** Starts a new incarnation of the node from the durable contents of its disk. */
   async start(): Promise<void> {
     const { self, peers, loadNode, disk } = this.#options;
     const createNode = await loadNode();
@@ -78,12 +82,12 @@ export class NodeRuntime {
     this.#enqueue({ kind: this.#incarnation === 1 ? "start" : "restart" });
   }
 
-  /** A message arrives; a machine that is down does not hear it. */
+  /** Delivers a message to the node, or drops it if the node is down. */
   receive(from: NodeId, message: unknown): void {
     this.#enqueue({ kind: "message", from, message });
   }
 
-  /** The end of this life: the object, its timers, and the writes without a sync are gone. */
+  /** Crashes the node, discarding its in-memory state, timers, queued events and unsynced writes. */
   crash(): void {
     if (!this.#actor) return;
     this.#actor = undefined;
@@ -103,7 +107,7 @@ export class NodeRuntime {
   #drain(): void {
     this.#isBusy = true;
     if (this.#options.groupCommit) {
-      // What has arrived by then shares the sync.
+      // Yield first, so that events arriving in the same turn of the event loop join this batch.
       setImmediate(() => {
         this.#process(this.#inbox.splice(0));
         this.#isBusy = false;
@@ -111,7 +115,7 @@ export class NodeRuntime {
       });
       return;
     }
-    // A loop: a machine that sends itself messages without end is busy, and must not fill the stack.
+    // Loop instead of recursing, or a node that keeps sending to itself would overflow the stack.
     while (this.#inbox.length > 0) this.#process(this.#inbox.splice(0, 1));
     this.#isBusy = false;
   }
@@ -180,8 +184,8 @@ export class NodeRuntime {
 }
 
 /**
- * The same effects with a single sync, as databases do it (group commit): first all writes up to the last sync, then this sync, and then
- * the rest, so that no message leaves before what it may speak of is safe.
+ * Reorders a batch of effects to need only one sync (group commit). The writes before the last sync come first, then
+ * that sync, then everything else, so no message is sent before the writes it depends on are durable.
  */
 export function coalesceSyncs(effects: readonly Effect[]): readonly Effect[] {
   const last = effects.findLastIndex(({ effect }) => effect === "sync");
@@ -195,14 +199,14 @@ export function coalesceSyncs(effects: readonly Effect[]): readonly Effect[] {
   ];
 }
 
-/** "onMessage with Vote from p1" */
+/** Describes the handler call for an event, such as "onMessage with Vote from p1". */
 function describeCall({
   kind,
   from,
   message,
   timer,
 }: Pick<PendingEvent, "kind"> & Partial<PendingEvent>): string {
-  const getType = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "something";
+  const getType = (value: unknown) => (value as { type?: unknown } | null)?.type ?? "a value without a type";
   if (kind === "message") return `onMessage with ${getType(message)} from ${from}`;
   return kind === "timer" ? `onTimer with ${getType(timer)}` : "onStart";
 }

@@ -7,12 +7,12 @@ import { isAlive } from "../runner/is-alive.ts";
 
 const prefix = "workbook-real-";
 
-/** A folder of this process's own. Its name tells a later run whose it was. */
+/** Creates a temporary folder. Its name includes this process's PID, so a later run can tell if it was abandoned. */
 export function createTempFolder(): string {
   return mkdtempSync(join(tmpdir(), `${prefix}${process.pid}-`));
 }
 
-/** Processes that are ending may still write into it. */
+/** Removes a folder, retrying for up to 5 s because processes that are shutting down may still write to it. */
 export async function removeFolder(folder: string): Promise<void> {
   for (let attempt = 1; existsSync(folder) && attempt <= 50; attempt++) {
     try {
@@ -23,16 +23,16 @@ export async function removeFolder(folder: string): Promise<void> {
   }
 }
 
-/** As far as it goes; the next run removes the rest. */
+/** Removes a folder on a best-effort basis, for use in an exit handler. */
 export function removeFolderSync(folder: string): void {
   try {
     rmSync(folder, { recursive: true, force: true, maxRetries: 10, retryDelay: 50 });
   } catch {
-    // A process still writes into it.
+    // A process is still writing to it. The next run's `removeLeftovers` will finish the job.
   }
 }
 
-/** Ends the servers of runs that were killed, and removes their folders. */
+/** Stops the PostgreSQL servers and removes the temporary folders that killed runs left behind. */
 export async function removeLeftovers(): Promise<void> {
   for (const name of readdirSync(tmpdir())) {
     const [, pid] = new RegExp(`^${prefix}(\\d+)-`).exec(name) ?? [];
@@ -42,7 +42,7 @@ export async function removeLeftovers(): Promise<void> {
       for (const dataFolder of readdirSync(folder)) await stopOrphanedServer(join(folder, dataFolder));
       rmSync(folder, { recursive: true, force: true });
     } catch {
-      // It belongs to another user, who has to remove it.
+      // The folder probably belongs to another user, so leave it.
     }
   }
 }
@@ -51,7 +51,7 @@ async function stopOrphanedServer(dataFolder: string): Promise<void> {
   const file = join(dataFolder, "postmaster.pid");
   if (!existsSync(file)) return;
   const pid = Number(readFileSync(file, "utf8").split("\n")[0]);
-  // The number may belong to another process by now.
+  // The PID may have been reused, so check that the process is serving this data directory.
   const command = spawnSync("ps", ["-o", "args=", "-p", String(pid)], { encoding: "utf8" }).stdout ?? "";
   if (!command.includes(dataFolder)) return;
   process.kill(pid, "SIGQUIT");

@@ -15,7 +15,7 @@ afterAll(() => {
   for (const child of started) child.kill("SIGKILL");
 });
 
-/** The command with three solutions as processes, and what it has printed. */
+/** Runs `npm run cluster` on the reference solutions, with three nodes, and collects its output. */
 class ClusterProcess {
   readonly child: ChildProcessWithoutNullStreams;
   output = "";
@@ -37,7 +37,8 @@ class ClusterProcess {
 
   async waitForOutput(pattern: RegExp): Promise<void> {
     while (!pattern.test(this.output)) {
-      if (this.child.exitCode !== null) throw new Error(`It has ended, and said: ${this.output}`);
+      if (this.child.exitCode !== null)
+        throw new Error(`The cluster command exited early with this output: ${this.output}`);
       await pause(50);
     }
   }
@@ -55,10 +56,10 @@ function listChildren({ pid }: ChildProcessWithoutNullStreams): number[] {
     .flatMap(([id = 0, parent]) => (parent === pid ? [id] : []));
 }
 
-test("the leader is killed, clients go on, and the checker agrees", async () => {
+test("stays available and linearizable when the leader is killed", async () => {
   const terminal = new ClusterProcess("12");
   terminal.type("load 3", "wait 1", "kill leader");
-  await terminal.waitForOutput(/write all keys again, .* after the loss of n\d/);
+  await terminal.waitForOutput(/wrote every key again, .* after the loss of n\d/);
   terminal.type("kill all", "start all", "wait 1", "quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
@@ -66,32 +67,42 @@ test("the leader is killed, clients go on, and the checker agrees", async () => 
   );
 });
 
-test("replicas without a leader serve through every door while one is paused", async () => {
+test("a leaderless store keeps serving while one replica is paused", async () => {
   const terminal = new ClusterProcess("04");
-  terminal.type("pause n3", "load 3", "slow n1 5", "wait 1", "status", "go n3", "heal", "explode", "quit");
+  terminal.type(
+    "pause n3",
+    "load 3",
+    "slow n1 5",
+    "wait 1",
+    "status",
+    "resume n3",
+    "heal",
+    "explode",
+    "quit",
+  );
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
-    /n3 .* paused\n3 clients, [1-9]\d* answers? in the last second\nUntil you write mend: slow n1 5\n/,
+    /n3 .* paused\n3 clients, [1-9]\d* responses? in the last second\nNetwork faults \(type heal to clear\): slow n1 5\n/,
   );
   expect(terminal.output).toContain("Right: ");
-  expect(terminal.output).toContain('There is no "explode": write help to see what there is.');
+  expect(terminal.output).toContain('Unknown command "explode". Type help for a list of commands.');
 });
 
-test("the members of a cluster notice that one of them is gone, and that it is back", async () => {
+test("members detect that a node has failed, and that it has rejoined", async () => {
   const terminal = new ClusterProcess("17");
   terminal.type("kill n3");
   for (const id of ["n1", "n2"]) {
-    await terminal.waitForOutput(new RegExp(`${id} takes n3 for dead, [\\d.]+ s after "kill n3"`));
+    await terminal.waitForOutput(new RegExp(`${id} declares n3 dead, [\\d.]+ s after "kill n3"`));
   }
   terminal.type("start n3");
   for (const id of ["n1", "n2"])
-    await terminal.waitForOutput(new RegExp(`${id} hears all, .* after "start n3"`));
+    await terminal.waitForOutput(new RegExp(`${id} sees all members, .* after "start n3"`));
   terminal.type("load 5", "quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toContain("These nodes have no clients");
 });
 
-test("a transfer survives the loss of a node between BEGIN and COMMIT, with every cent", async () => {
+test("a transfer commits atomically when a node is killed between BEGIN and COMMIT", async () => {
   const terminal = new ClusterProcess("14");
   await terminal.waitForOutput(/Write help/);
   const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
@@ -119,7 +130,7 @@ test("a transfer survives the loss of a node between BEGIN and COMMIT, with ever
   expect(terminal.output).toContain("Each client that counted the money found all of it.");
 });
 
-test("the gateways move to the new store although one is killed, and then the old store can go", async () => {
+test("a migration survives a gateway crash, after which the old store can be shut down", async () => {
   const terminal = new ClusterProcess("18");
   await terminal.waitForOutput(/Write help/);
   const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
@@ -127,7 +138,7 @@ test("the gateways move to the new store although one is killed, and then the ol
   terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
   await terminal.waitForOutput(/"close alone" is confirmed/);
   terminal.type("kill n1");
-  await terminal.waitForOutput(/write all keys again, .* after the loss of n1/);
+  await terminal.waitForOutput(/wrote every key again, .* after the loss of n1/);
   expect((await (await fetch(url)).text()).trim()).toBe("7");
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
@@ -135,15 +146,15 @@ test("the gateways move to the new store although one is killed, and then the ol
 });
 
 test.skipIf(detectEtcdVersion() === undefined)(
-  "the same clients use etcd, whose nodes die in the same way",
+  "runs the same workload and failures against etcd",
   async () => {
     const terminal = new ClusterProcess("13", "--compare", "etcd");
     expect(await terminal.exitCode(), terminal.output).toBe(0);
-    expect(terminal.output).toMatch(/all clients are +linearizable +linearizable/);
+    expect(terminal.output).toMatch(/history +linearizable +linearizable/);
   },
 );
 
-// A paused process can't notice that its keeper is gone.
+// The test pauses n1 first, because a stopped process can't notice that its supervisor has exited.
 test.each(["SIGKILL", "SIGINT", "SIGTERM", "SIGHUP"] as const)(
   "%s leaves no process behind",
   async (signal) => {
@@ -156,7 +167,7 @@ test.each(["SIGKILL", "SIGINT", "SIGTERM", "SIGHUP"] as const)(
     terminal.child.kill(signal);
     await terminal.exitCode();
     while (children.some(isAlive)) await pause(50);
-    // The next run removes what SIGKILL has left.
+    // After SIGKILL, the temporary folder stays until the next run removes it.
     if (signal === "SIGKILL") return;
     const name = `workbook-real-${terminal.child.pid}-`;
     expect(readdirSync(tmpdir()).filter((folder) => folder.startsWith(name))).toEqual([]);

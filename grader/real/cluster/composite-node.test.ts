@@ -10,7 +10,7 @@ import { createCompositeNode, NodeComponent, type NodeStatus } from "./composite
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempDir, { recursive: true }));
 
-test("each part finds its own disk again, and many changes are summed up", async () => {
+test("each component recovers its own disk, and a long change log is compacted", async () => {
   const seen: unknown[] = [];
   const node: AnyNode = {
     onStart: ({ disk }) => void seen.push([disk.get("a"), disk.log.first, disk.log.end]),

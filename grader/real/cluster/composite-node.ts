@@ -11,36 +11,40 @@ import {
   type NodeId,
 } from "#lib/sim";
 
-/** From a part of one machine to a part of another one. */
+/** An envelope that addresses a message to one component of a composite node. */
 export interface ComponentMessage {
   readonly type: "ComponentMessage";
   readonly component: string;
-  /** The name by which that part knows the sender, if it isn't the name of the sender's machine. */
+  /** The sender as the receiving component should see it. The default is the ID of the sending node. */
   readonly sender?: NodeId;
   readonly message: unknown;
 }
 
-/** A timer of a part. */
+/** A component's timer, tagged with the component's name so that it can be routed back when it fires. */
 export interface ComponentTimer {
   readonly component: string;
   readonly timer: unknown;
 }
 
+/** The context of the composite node itself, as opposed to the ones that its components see. */
 export type CompositeContext = Context<unknown, ComponentTimer>;
 
+/** The configuration of a `NodeComponent`. */
 export interface ComponentOptions {
   readonly name: string;
   readonly self: NodeId;
-  /** The machines that have this part, too. */
+  /** The nodes that run the same component. Messages to them go over the network. */
   readonly peers: readonly NodeId[];
   readonly image: DiskImage;
-  /** What the part sends to anyone but its peers, when its handler has returned. */
+  /** Receives each message that the component sends to a non-peer, after the component's handler has returned. */
   readonly onOutput: (ctx: CompositeContext, message: unknown, to: NodeId) => void;
 }
 
 /**
- * A node inside of another node. This is how a chapter's class, which knows nothing of it, becomes a part of a larger program: it has its
- * own peers, timers and disk, while one machine runs all parts, and crashes with all of them.
+ * Embeds a node class in a composite node, so that code from several chapters can run unmodified in one process.
+ *
+ * Each component has its own peers, timers and disk, which are multiplexed over those of the enclosing node. All
+ * components of a node crash together.
  */
 export class NodeComponent {
   readonly name: string;
@@ -77,7 +81,7 @@ export class NodeComponent {
     this.#outer = outer;
     handler(this.#createContext(outer));
     const { onOutput } = this.#options;
-    // What is heard may call this part again, which then has more to say.
+    // `onOutput` may re-enter this component and add to the outbox, so loop until it is empty.
     for (let next = this.#outbox.shift(); next; next = this.#outbox.shift())
       onOutput(outer, next.message, next.to);
   }
@@ -102,7 +106,7 @@ export class NodeComponent {
   }
 }
 
-/** An entry of the machine's log: a change, or all that a part has, which takes the place of the changes before. */
+/** A record in the composite node's log: one disk write, or a snapshot that supersedes a component's earlier writes. */
 type DiskRecord = { readonly component: string } & (
   | { readonly change: DiskWrite }
   | {
@@ -112,12 +116,13 @@ type DiskRecord = { readonly component: string } & (
     }
 );
 
-/** When a machine starts with more changes than that, it sums them up. */
+/** A node compacts its log at startup if the log has more records than this. */
 const compactionThreshold = 5_000;
 
 /**
- * What the parts of a machine have on their disks. All changes stand in the log of the machine's disk, in their order, so a crash loses the
- * last ones, whichever part they belong to.
+ * Rebuilds each component's disk from the composite node's log, and returns a lookup function by component name.
+ *
+ * All components share that one log, so a crash loses a suffix of their combined writes.
  */
 export function recoverImages(disk: Disk): (component: string) => DiskImage {
   const { log } = disk;
@@ -136,7 +141,7 @@ export function recoverImages(disk: Disk): (component: string) => DiskImage {
   if (end - log.first > compactionThreshold) {
     for (const [component, { records: cells, entries, first }] of images)
       log.append({ component, cells: [...cells], entries, first });
-    // A crash before this leaves the changes, and the sums after them say the same.
+    // Sync the snapshots before dropping the records they replace, so that a crash in between loses nothing.
     disk.sync();
     log.dropHead(end);
     disk.sync();
@@ -156,27 +161,27 @@ function restoreImage({
   return image;
 }
 
-/** What one life of a machine runs. */
+/** The components of one incarnation of a composite node, and the glue code that connects them. */
 export interface CompositeProgram {
   readonly components: readonly NodeComponent[];
-  /** What the machine is to the others now. Its application hears of each change. */
+  /** The node's current role. Every change is reported to the application. */
   readonly status: NodeStatus;
-  /** A message from the application. */
+  /** Handles a message from the node's application, which is usually a client request. */
   onRequest(ctx: CompositeContext, message: unknown): void;
 }
 
-/** Machine → its application: what it is to the others now. */
+/** The message in which a composite node reports its current role to its application. */
 export interface NodeStatus {
   readonly type: "NodeStatus";
-  /** "leads, term 4" */
+  /** A description for the console, such as "leads, term 4". */
   readonly text: string;
-  /** The machine with the highest one is the leader; 0 for those that don't lead. */
+  /** Decides between nodes that claim to lead: the highest rank wins. It is 0 for non-leaders. */
   readonly rank: number;
-  /** Whether it knows all that it needs to serve clients. */
+  /** Whether the node can serve or redirect clients, which usually means that it knows a leader. */
   readonly isReady: boolean;
 }
 
-/** The node that a machine runs: it gives each event to the part that the event is for. */
+/** Creates a node that builds its program at startup, and routes each message and timer to the right component. */
 export function createCompositeNode(
   createProgram: (ctx: CompositeContext, getImage: (component: string) => DiskImage) => CompositeProgram,
 ): AnyNode {

@@ -4,27 +4,29 @@ import { helpLines, parseConsoleCommand } from "./console-commands.ts";
 const ids = ["n1", "n2", "n3"];
 const parse = (line: string) => parseConsoleCommand(line, ids, "n2");
 
-test("a line is read, and names the leader and all nodes", () => {
+test('parses commands, and expands "leader" and "all"', () => {
   expect(parse("kill leader")).toEqual({ type: "kill", nodes: ["n2"] });
   expect(parse("start all")).toEqual({ type: "start", nodes: ids });
-  expect(parse("  split n1|n2 n3 # a comment")).toEqual({ type: "cut", groups: [["n1"], ["n2", "n3"]] });
-  expect(parse("lose n1 10%")).toEqual({ type: "drop", nodes: ["n1"], amount: 10 });
+  expect(parse("  partition n1|n2 n3 # a comment")).toEqual({ type: "cut", groups: [["n1"], ["n2", "n3"]] });
+  expect(parse("drop n1 10%")).toEqual({ type: "drop", nodes: ["n1"], amount: 10 });
   expect(parse("# nothing")).toBeUndefined();
 });
 
-test("a line that can't be read gets one sentence that says what to write", () => {
-  expect(() => parse("kill")).toThrow('"kill" is written like this: kill n3');
-  expect(() => parse("resume")).toThrow('"resume" is written like this: go n3');
-  expect(() => parse("kill n9")).toThrow('There is no node "n9": there are n1, n2, n3.');
-  expect(() => parse("split n1 n2")).toThrow("split n1 n2 | n3 n4 n5");
-  expect(() => parse("split n1 | n1 n2")).toThrow("n1 can't be on both sides.");
-  expect(() => parse("lose n1 200%")).toThrow("lose n1 10%");
+test("explains how to fix an invalid command", () => {
+  expect(() => parse("kill")).toThrow('Invalid arguments for "kill". Example: kill n3');
+  expect(() => parse("resume")).toThrow('Invalid arguments for "resume". Example: resume n3');
+  expect(() => parse("kill n9")).toThrow('Unknown node "n9": expected one of n1, n2, n3.');
+  expect(() => parse("partition n1 n2")).toThrow("partition n1 | n2 n3");
+  expect(() => parse("partition n1 | n1 n2")).toThrow("n1 can't be on both sides.");
+  expect(() => parse("drop n1 200%")).toThrow("drop n1 10%");
   expect(() => parse("wait long")).toThrow("wait 3");
-  expect(() => parse("explode")).toThrow("write help");
-  expect(() => parseConsoleCommand("kill leader", ids, undefined)).toThrow("No node leads now: name a node.");
+  expect(() => parse("explode")).toThrow("Type help");
+  expect(() => parseConsoleCommand("kill leader", ids, undefined)).toThrow(
+    "There is no leader right now. Specify a node by ID.",
+  );
 });
 
-test("the help tells every deed in the form in which it can be written", () => {
+test("every example in the help text parses", () => {
   for (const line of helpLines)
     expect(parseConsoleCommand(line.slice(2, 26), ["n1", "n2", "n3", "n4", "n5"], "n1")).toBeDefined();
 });

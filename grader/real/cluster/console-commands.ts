@@ -1,44 +1,50 @@
 import { UsageError } from "../../course/chapters.ts";
 
-/** What a person may do to a cluster, or a script. Nodes are named by their ids. */
+/** A parsed line of console input. "leader" and "all" have been expanded to node IDs. */
 export type ConsoleCommand =
   | { readonly type: "kill" | "start" | "pause" | "resume"; readonly nodes: readonly string[] }
-  /** From each of the first to each of the others, and back. */
+  /** Drops all messages between the two groups, in both directions. */
   | { readonly type: "cut"; readonly groups: readonly (readonly string[])[] }
   | { readonly type: "slow" | "drop"; readonly nodes: readonly string[]; readonly amount: number }
   | { readonly type: "load" | "wait"; readonly amount: number }
-  /** For the operator of chapter 18: "enter bridge". */
+  /** A step of chapter 18's migration, such as "enter bridge". */
   | { readonly type: "step"; readonly step: string }
   | { readonly type: "heal" | "status" | "help" | "quit" };
 
 const commandHelp = [
-  ["kill n3", "kills the process of n3. Also: kill leader, kill all"],
-  ["start n3", "starts n3 again, with what is on its disk"],
-  ["pause n3", "stops n3, which doesn't notice. go n3 lets it go on"],
-  ["cut n1 n2", "loses all messages between n1 and n2"],
-  ["split n1 n2 | n3 n4 n5", "loses all messages between the two groups"],
-  ["slow n1 200", "delays each message from and to n1 by 200 ms"],
-  ["lose n1 10%", "loses one in ten messages from and to n1"],
-  ["heal", "ends cut, split, slow and lose"],
-  ["load 5", "lets 5 clients read and write. load 0 ends them"],
-  ["wait 3", "does nothing for 3 seconds, for scripts"],
-  ["status", "shows all nodes"],
-  ["quit", "ends all, and judges what the clients saw"],
+  ["kill n3", "kill n3 with SIGKILL (also: kill leader, kill all)"],
+  ["start n3", "restart n3 from its disk"],
+  ["pause n3", "suspend n3 with SIGSTOP (undo with resume n3)"],
+  ["cut n1 n2", "drop all messages between n1 and n2"],
+  ["partition n1 | n2 n3", "drop all messages between the two groups"],
+  ["slow n1 200", "delay all messages to and from n1 by 200 ms"],
+  ["drop n1 10%", "drop 10% of the messages to and from n1"],
+  ["heal", "clear all network faults (cut, partition, slow, drop)"],
+  ["load 5", "run 5 clients that read and write (load 0 stops them)"],
+  ["wait 3", "sleep for 3 seconds (useful in scripts)"],
+  ["status", "show the state of every node"],
+  ["quit", "stop the cluster and check the clients' history"],
 ] as const;
 
 const stepHelp = [
-  ["enter bridge", "lets all gateways enter a phase: old, bridge or new"],
-  ["fill", "lets the first gateway copy all rows to the new store"],
-  ["close pause", "lets all writes wait"],
-  ["close alone", "lets the writes go on, without the old store"],
+  ["enter bridge", "move all gateways to a phase: old, bridge or new"],
+  ["fill", "backfill the new store through the first gateway"],
+  ["close pause", "make the gateways hold all writes"],
+  ["close alone", "resume writes, without the old store"],
 ] as const;
 
 const formatHelpLine = ([usage, description]: readonly [string, string]) =>
   `  ${usage.padEnd(24)}${description}`;
+/** The help text for the commands that every cluster supports. */
 export const helpLines: readonly string[] = commandHelp.map(formatHelpLine);
+/** The help text for the steps of chapter 18's migration. */
 export const stepHelpLines: readonly string[] = stepHelp.map(formatHelpLine);
 
-/** Reads a line. Gives nothing for an empty line or a comment, and throws a Usage for what it can't read. */
+/**
+ * Parses one line of console input. Returns undefined for a blank line or a comment.
+ *
+ * @throws UsageError if the line isn't a valid command.
+ */
 export function parseConsoleCommand(
   line: string,
   ids: readonly string[],
@@ -81,10 +87,10 @@ export function parseConsoleCommand(
     case "status":
     case "help":
     case "quit":
-      if (rest.length > 0) throw new UsageError(`"${type}" stands alone: leave out "${rest.join(" ")}".`);
+      if (rest.length > 0) throw new UsageError(`"${type}" takes no arguments, but got "${rest.join(" ")}".`);
       return { type };
     default:
-      throw new UsageError(`There is no "${type}": write help to see what there is.`);
+      throw new UsageError(`Unknown command "${type}". Type help for a list of commands.`);
   }
 }
 
@@ -97,9 +103,10 @@ function resolveNodes(
   if (names.length === 0) throw syntaxError(type);
   return names.flatMap((name) => {
     if (name === "all") return ids;
-    if (name === "leader" && leader === undefined) throw new UsageError("No node leads now: name a node.");
+    if (name === "leader" && leader === undefined)
+      throw new UsageError("There is no leader right now. Specify a node by ID.");
     const id = name === "leader" ? leader! : name;
-    if (!ids.includes(id)) throw new UsageError(`There is no node "${name}": there are ${ids.join(", ")}.`);
+    if (!ids.includes(id)) throw new UsageError(`Unknown node "${name}": expected one of ${ids.join(", ")}.`);
     return [id];
   });
 }
@@ -124,5 +131,5 @@ function parseNumber(type: string, word: string | undefined, pattern: RegExp): n
 
 function syntaxError(type: string): UsageError {
   const [usage] = commandHelp.find(([usage]) => usage.startsWith(type)) ?? [`${type} n3`];
-  return new UsageError(`"${type}" is written like this: ${usage}`);
+  return new UsageError(`Invalid arguments for "${type}". Example: ${usage}`);
 }

@@ -7,12 +7,12 @@ import { migrationStore, placeStore } from "./stores/migration-store.ts";
 import { getStore } from "./stores/registry.ts";
 import type { StoreDefinition } from "./stores/store.ts";
 import { Supervisor, type SupervisorEvent, type SupervisorOptions } from "./supervisor.ts";
-import { LoadGenerator } from "./workload/generator.ts";
+import { WorkloadRunner } from "./workload/generator.ts";
 import { createWorkload } from "./workload/workloads.ts";
 
 const startupTimeoutMs = 30_000;
 const drainTimeoutMs = 3_000;
-/** What changes nothing for the nodes. */
+/** The commands that leave the nodes and the network unchanged. */
 const passiveCommands: ReadonlySet<ConsoleCommand["type"]> = new Set([
   "load",
   "wait",
@@ -21,25 +21,25 @@ const passiveCommands: ReadonlySet<ConsoleCommand["type"]> = new Set([
   "quit",
 ]);
 
-/** A cluster, its clients, and what is done to them, line by line. */
+/** The interactive session behind `npm run cluster`: it owns the processes and clients, and executes commands. */
 export class ClusterConsole {
   readonly supervisor: Supervisor;
-  load: LoadGenerator | undefined;
-  /** Why the learner's code can't go on, if it can't. */
+  load: WorkloadRunner | undefined;
+  /** The first error that brought a node down, if any. */
   fatalError: string | undefined;
-  /** What a client has found wrong before anyone has looked at all answers. */
+  /** The first invariant violation that a client detected while running, such as an audit with the wrong total. */
   violation: string | undefined;
   readonly #store: StoreDefinition;
-  /** Only a move has one. */
+  /** Drives chapter 18's migration. It is undefined for other chapters. */
   readonly #operator: MigrationOperator | undefined;
   readonly #canClose: boolean;
   #retryTimer: NodeJS.Timeout | undefined;
   readonly #print: (line: string) => void;
-  /** The leader that was killed or paused last, until a node leads again. */
+  /** The leader that was last killed or paused, and when. It is cleared once a new leader is elected. */
   #lostLeader: { readonly id: string; readonly ms: number } | undefined;
-  /** The last line that has changed something. */
+  /** The last command that affected the cluster, and when. Status changes are timed from it. */
   #lastAction: { readonly line: string; readonly ms: number } | undefined;
-  /** What is wrong on the network, as a person would write it. */
+  /** The active network faults, in command syntax. */
   readonly #activeFaults = new Set<string>();
   #wake = () => {};
 
@@ -52,13 +52,18 @@ export class ClusterConsole {
     this.#canClose = options.implemented.includes("18.6");
   }
 
-  /** When all nodes are up, and one leads if the store has leaders. If none ever does, a person may want to see why. */
+  /**
+   * Starts the nodes and waits until all are ready. On timeout it returns normally, so that the user can investigate at
+   * the prompt.
+   */
   async open(): Promise<void> {
     await this.supervisor.open();
     let timedOut = false;
     const timer = setTimeout(() => {
       timedOut = true;
-      this.#print(`After ${startupTimeoutMs / 1_000} s, no node leads: write status to see them all.`);
+      this.#print(
+        `No leader was elected within ${startupTimeoutMs / 1_000} s. Type status to see the state of each node.`,
+      );
       this.#wake();
     }, startupTimeoutMs);
     while (this.fatalError === undefined && !this.#isReady() && !timedOut) {
@@ -69,7 +74,7 @@ export class ClusterConsole {
     clearTimeout(timer);
   }
 
-  /** Does what a line says. False ends the session. */
+  /** Executes one line of input. Returns false if the session should end. */
   async execute(line: string): Promise<boolean> {
     try {
       const command = parseConsoleCommand(line, this.supervisor.ids, this.supervisor.leader);
@@ -84,24 +89,24 @@ export class ClusterConsole {
     }
   }
 
-  /** Ends all. Clients get some time for their last answers, but a database without a majority never gives them. */
+  /** Stops the clients and nodes. Requests in flight get a limited grace period, as they hang without a majority. */
   async close(): Promise<void> {
     clearInterval(this.#retryTimer);
     const drained = this.load?.stop();
     if (drained) await Promise.race([drained, pause(drainTimeoutMs, undefined, { ref: false })]);
     await this.supervisor.close();
     await drained;
-    if (this.#operator?.currentStep) this.#print(`The move isn't finished: ${this.#operator.status}`);
+    if (this.#operator?.currentStep) this.#print(`The migration is unfinished: ${this.#operator.status}`);
   }
 
-  /** A line for each node, for the clients and the operator if there are any, and for what is wrong on the network. */
+  /** Returns the dashboard's lines: one per node, then the clients, the migration and any network faults. */
   formatStatus(): string[] {
     const nodes = [...this.supervisor.nodes].map(([id, { state, status, metrics }]) => {
       const label = this.#store.language === "none" ? id : `${id}  port ${this.supervisor.clientPorts[id]}`;
       if (state !== "up" || !metrics || !status) return `${label}  ${state}`;
       const { syncs, messages, cpuMs } = metrics;
       const seconds = (cpuMs / 1_000).toFixed(1);
-      const usage = `${pluralize(syncs, "sync")}, ${pluralize(messages, "message")}, ${seconds} s busy`;
+      const usage = `${pluralize(syncs, "sync")}, ${pluralize(messages, "message")}, ${seconds} s CPU`;
       return `${label}  ${status.text.padEnd(18)}  ${usage}`;
     });
     const { clientCount = 0 } = this.load ?? {};
@@ -110,12 +115,12 @@ export class ClusterConsole {
       ...(clientCount === 0
         ? []
         : [
-            `${pluralize(clientCount, "client")}, ${pluralize(this.load!.countResponsesSince(performance.now() - 1_000), "answer")} in the last second`,
+            `${pluralize(clientCount, "client")}, ${pluralize(this.load!.countResponsesSince(performance.now() - 1_000), "response")} in the last second`,
           ]),
       ...(this.#operator ? [this.#operator.status] : []),
       ...(this.#activeFaults.size === 0
         ? []
-        : [`Until you write mend: ${[...this.#activeFaults].join(", ")}`]),
+        : [`Network faults (type heal to clear): ${[...this.#activeFaults].join(", ")}`]),
     ];
   }
 
@@ -133,7 +138,7 @@ export class ClusterConsole {
         const [one = [], other = []] = command.groups;
         const isPair = one.length === 1 && other.length === 1;
         this.#activeFaults.add(
-          isPair ? `cut ${one} ${other}` : `split ${one.join(" ")} | ${other.join(" ")}`,
+          isPair ? `cut ${one} ${other}` : `partition ${one.join(" ")} | ${other.join(" ")}`,
         );
         supervisor.injectLinkFault(one, other, { isCut: true });
         return supervisor.injectLinkFault(other, one, { isCut: true });
@@ -170,17 +175,20 @@ export class ClusterConsole {
     if (supervisor.leader !== undefined && ids.includes(supervisor.leader))
       this.#lostLeader = { id: supervisor.leader, ms };
     this.load?.onceAllKeysWritten(() =>
-      this.#print(`Clients write all keys again, ${formatElapsed(ms)} after the loss of ${ids.join(", ")}`),
+      this.#print(`Clients wrote every key again, ${formatElapsed(ms)} after the loss of ${ids.join(", ")}`),
     );
     await Promise.all(ids.map((id) => supervisor[action](id)));
   }
 
-  /** The prompt doesn't wait for the step, because the step may wait for a node that a person has to start. */
+  /** Queues a migration step and returns at once, because the step may be waiting for the user to restart a node. */
   #scheduleStep(step: string): void {
     const operator = this.#operator;
-    if (!operator) throw new UsageError(`"${step}" is for the gateways of chapter 18: npm run cluster 18.`);
+    if (!operator)
+      throw new UsageError(`"${step}" is a migration step, which only npm run cluster 18 supports.`);
     if (step.startsWith("close") && !this.#canClose)
-      throw new UsageError("To close the old store, write 18.6 first: see `npm run grade 18`.");
+      throw new UsageError(
+        "Closing the old store requires part 18.6. Implement it first: see `npm run grade 18`.",
+      );
     operator.schedule(step);
     this.#retryTimer ??= setInterval(() => {
       for (const id of operator.gateways) {
@@ -196,7 +204,7 @@ export class ClusterConsole {
         if (this.violation === undefined) this.#print(reason);
         this.violation ??= reason;
       };
-      this.load = new LoadGenerator(
+      this.load = new WorkloadRunner(
         await createWorkload(this.#store, this.supervisor.clientPorts, onViolation),
       );
     }
@@ -220,10 +228,10 @@ export class ClusterConsole {
     }
     if (event.type === "crashed" || event.type === "not started") {
       this.fatalError ??= event.text;
-      return this.#print(`${id} breaks down: ${event.text}`);
+      return this.#print(`${id} crashed: ${event.text}`);
     }
-    if (event.type === "printed") return this.#print(`${id} prints: ${event.text}`);
-    // Nodes without clients watch each other, so what is told is when they notice.
+    if (event.type === "printed") return this.#print(`${id} printed: ${event.text}`);
+    // A membership cluster exists to show failure detection, so print every status change with its delay.
     const { line, ms } = this.#lastAction ?? {};
     if (this.#store.language === "none" && ms !== undefined)
       return this.#print(`${id} ${event.text}, ${formatElapsed(ms)} after "${line}"`);

@@ -4,12 +4,12 @@ import { expect, test } from "vitest";
 import { Stream } from "#lib/random";
 import { Dashboard } from "./dashboard.ts";
 
-/** As much of a terminal as readline and the view use. */
+/** Emulates the terminal escape sequences that readline and the dashboard use. */
 class FakeTerminal extends Writable {
   readonly isTTY = true;
   readonly columns = 20;
   readonly rows = 12;
-  /** All lines so far. The last ones are on the screen. */
+  /** Every line written so far, including the scrollback. */
   readonly lines: string[] = [""];
   #row = 0;
   #column = 0;
@@ -28,7 +28,7 @@ class FakeTerminal extends Writable {
     resolve();
   }
 
-  /** What a person sees, without the spaces at the end of a line. */
+  /** Returns the lines without trailing spaces. */
   get visibleLines(): string[] {
     return this.lines.map((line) => line.trimEnd());
   }
@@ -57,14 +57,14 @@ class FakeTerminal extends Writable {
     else if (char === "J") {
       this.lines[this.#row] = line.slice(0, this.#column);
       for (let row = this.#row + 1; row < this.lines.length; row++) this.lines[row] = "";
-    } else throw new Error(`This terminal doesn't know ESC [ ${char}.`);
+    } else throw new Error(`Unsupported escape sequence: ESC [ ${char}.`);
   }
 }
 
-/** A text in rows of 20 columns. */
+/** Splits a string into rows as wide as the terminal. */
 const wrapRows = (text: string) => text.match(/.{1,20}/g) ?? [""];
 
-test("what a person writes stays whole while the state changes above", () => {
+test("preserves the input line while the status above it changes", () => {
   const random = new Stream(1, "view");
   for (let round = 0; round < 5; round++) {
     const [terminal, keys] = [new FakeTerminal(), new PassThrough()];

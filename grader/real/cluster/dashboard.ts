@@ -1,6 +1,6 @@
 import type { Interface } from "node:readline";
 
-/** A terminal, such as process.stdout. */
+/** The part of a terminal stream, such as `process.stdout`, that the dashboard uses. */
 export interface TerminalScreen {
   readonly columns: number;
   readonly rows: number;
@@ -8,12 +8,12 @@ export interface TerminalScreen {
 }
 
 const refreshMs = 500;
-/** For the line on which a person writes, and for the news above the view. */
+/** The number of rows kept free for the prompt and for log lines above the dashboard. */
 const reservedRows = 3;
 
 /**
- * The state of a cluster, right above the line on which a person writes. What is printed goes above the view, and stays there. The view
- * is written over in place, so the text that a person is writing never moves.
+ * A live status display directly above the readline prompt. Printed lines scroll by above it. The display is redrawn in
+ * place, so it never disturbs what the user is typing.
  */
 export class Dashboard {
   readonly #readline: Interface;
@@ -22,7 +22,7 @@ export class Dashboard {
   readonly #timer: NodeJS.Timeout;
   #drawn: readonly string[] = [];
 
-  /** `look` gives the lines to show. `lines` has a prompt, and writes to the same screen. */
+  /** `readline` must have a prompt and write to `screen`. `getStatus` is polled for the lines to display. */
   constructor(readline: Interface, screen: TerminalScreen, getStatus: () => readonly string[]) {
     this.#readline = readline;
     this.#screen = screen;
@@ -41,13 +41,13 @@ export class Dashboard {
     if (next.every((line, i) => line === this.#drawn[i])) return;
     this.#drawn = next;
     const rows = this.#rowsBelow();
-    // ESC 7 and ESC 8 save the cursor and bring it back.
+    // ESC 7 saves the cursor position, and ESC 8 restores it.
     this.#screen.write(
       `\x1b7${cursorUp(next.length + rows)}${next.map((line) => `${line}\x1b[K\n`).join("")}\x1b8`,
     );
   }
 
-  /** Leaves the screen as if there had been no view. */
+  /** Stops refreshing, and erases the dashboard and the prompt. */
   close(): void {
     clearInterval(this.#timer);
     this.#readline.off("line", this.#echoInput);
@@ -55,29 +55,29 @@ export class Dashboard {
     this.#drawn = [];
   }
 
-  /** A line that a person has ended stays on the screen as the news does. The cursor is in the row below this line. */
+  /** Moves a submitted input line into the scrollback. At this point, the cursor is on the row below that line. */
   readonly #echoInput = (line: string) => {
     const input = `${this.#readline.getPrompt()}${line}`;
     this.#draw(Math.floor(input.length / this.#screen.columns) + 1, `${input}\n`);
   };
 
-  /** Writes a text in the place of the view, and the view below it. The cursor is so many rows below the view. */
+  /** Erases the dashboard, writes `text`, and redraws below it. `rowsBelow` is the cursor's offset from the prompt. */
   #draw(rowsBelow: number, text: string): void {
     const before = this.#drawn.length;
     this.#drawn = this.#render();
     const dashboard = this.#drawn.map((line) => `${line}\n`).join("");
     this.#screen.write(`${cursorUp(before + rowsBelow)}\x1b[J${text}${dashboard}`);
-    // Otherwise readline goes up to where its line began before.
+    // Without this reset, readline would move the cursor up to where a wrapped input line used to start.
     Object.assign(this.#readline, { prevRows: 0 });
     this.#readline.prompt(true);
   }
 
-  /** How far the cursor is below the view. */
+  /** Returns the number of rows that the cursor is below the first row of the prompt. */
   #rowsBelow(): number {
     return this.#readline.getCursorPos().rows;
   }
 
-  /** As much as there is room for. */
+  /** Returns the dashboard's lines, clipped to the size of the terminal. */
   #render(): readonly string[] {
     const { columns, rows } = this.#screen;
     return ["─".repeat(columns), ...this.#getStatus()]
@@ -86,7 +86,7 @@ export class Dashboard {
   }
 }
 
-/** To the beginning of the line that is so many rows above. */
+/** Returns the escape sequence that moves the cursor up by `rows`, to the start of the line. */
 function cursorUp(rows: number): string {
   return rows > 0 ? `\r\x1b[${rows}A` : "\r";
 }

@@ -10,9 +10,9 @@ setInterval(() => {}, 60_000);
 process.stdout.write(String(process.pid));`;
 
 test.runIf(process.platform === "linux")(
-  "a command ends if npm gets SIGKILL, though npm's shell lives on",
+  "a command exits when npm is killed, even though npm's shell survives",
   async () => {
-    // The outer shell stands for npm. Each shell stays, because it has a second command to run.
+    // The outer shell plays npm. The trailing `exit` keeps each shell from replacing itself with its child.
     const script = '"$NODE" --import tsx --input-type=module -e "$PROGRAM"; exit';
     const npm = spawn("sh", ["-c", 'sh -c "$0"; exit', script], {
       cwd: import.meta.dirname,

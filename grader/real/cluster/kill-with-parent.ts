@@ -3,14 +3,16 @@ import { readFileSync } from "node:fs";
 import { isAlive } from "../../runner/is-alive.ts";
 
 /**
- * Ends a process as soon as this one is gone, even if this one gets SIGKILL. The process can't always see to that itself: it may stand
- * still, or run another program. So a shell waits for the end of a pipe whose other end is here.
+ * Ensures that `child` is killed when this process exits, even by SIGKILL.
+ *
+ * The child can't watch for that itself, because it may be suspended, or be a third-party program such as etcd.
+ * Instead, a helper shell blocks on a pipe from this process and kills the child when the pipe closes.
  */
 export function killWithParent(child: ChildProcess): void {
-  // Windows has no such shell, and can't make a process stand still either.
+  // Windows has no `sh`, and no SIGSTOP either.
   if (process.platform === "win32" || child.pid === undefined) return;
   const shell = spawn("sh", ["-c", 'read -r line; kill -9 "$0"', String(child.pid)], {
-    // A closed terminal must not end the shell first.
+    // Detach the shell so that closing the terminal doesn't kill it before it has done its job.
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
   });
@@ -22,20 +24,25 @@ export function killWithParent(child: ChildProcess): void {
 const pollMs = 500;
 
 /**
- * Ends this process when the program that started it is gone. npm puts a shell between the two. If npm gets SIGTERM, it passes the signal
- * on only to this shell. If npm gets SIGKILL, the shell lives on with another parent.
+ * Sends this process SIGTERM when the program that launched it exits.
+ *
+ * npm runs scripts through a shell and forwards SIGTERM only to that shell. If npm gets SIGKILL, the shell survives and
+ * is reparented. This function therefore polls both the parent and the shell's parent.
  */
 export function exitWithParent(): void {
   const parent = process.ppid;
   const launcher = findShellParent(parent);
   setInterval(() => {
-    // On Windows, a process keeps the number of a parent that has ended.
+    // Windows doesn't reparent orphans, so also check that the parent is still alive.
     const isOrphaned = process.ppid !== parent || !isAlive(parent) || findShellParent(parent) !== launcher;
     if (isOrphaned) process.kill(process.pid, "SIGTERM");
   }, pollMs).unref();
 }
 
-/** The parent of an `sh -c`, and undefined for any other process. Only Linux tells it, but on macOS the shell doesn't stay between. */
+/**
+ * Returns the parent PID of `pid` if that process is an `sh -c`, and undefined otherwise. This needs Linux's /proc; on
+ * macOS, the shell replaces itself with the command, so there is nothing to find.
+ */
 function findShellParent(pid: number): string | undefined {
   try {
     const [, flag] = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");

@@ -9,7 +9,7 @@ import { getStore } from "./stores/registry.ts";
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempDir, { recursive: true }));
 
-/** Work of chapter 13 in which only this is left to do. */
+/** Creates a chapter 13 submission whose server consists of the given expression, and returns its folder. */
 function createSubmission(expression: string): string {
   const folder = mkdtempSync(join(tempDir, "work-"));
   mkdirSync(join(folder, "13-replicated-kv"));
@@ -18,14 +18,14 @@ function createSubmission(expression: string): string {
   return folder;
 }
 
-test("a chapter that isn't written yet doesn't run, and a sentence says what comes first", async () => {
+test("rejects an unimplemented chapter, and names the first missing part", async () => {
   const folder = createSubmission('todo("13.2")');
   await expect(loadStoreChapters(projectRoot, getStore("13-replicated-kv"), folder)).rejects.toThrow(
-    "To run chapter 13 as processes, write 13.2 first: see `npm run grade 13`.",
+    "To run chapter 13 as a cluster, implement part 13.2 first: see `npm run grade 13`.",
   );
 });
 
-test("what a store can do without may be left to do", async () => {
+test("accepts a chapter whose optional parts are unimplemented", async () => {
   const { implemented } = await loadStoreChapters(
     projectRoot,
     getStore("13-replicated-kv"),
@@ -35,7 +35,7 @@ test("what a store can do without may be left to do", async () => {
   expect(implemented).not.toContain("13.5");
 });
 
-test("a given part stands in for a skipped chapter, although the solutions are there", async () => {
+test("replaces a skipped chapter with a built-in fallback, even if its solution is available", async () => {
   const folder = createSubmission("0");
   mkdirSync(join(folder, "12-raft"));
   writeFileSync(join(folder, "12-raft", "election.ts"), 'export const elect = () => todo("12.1");');
@@ -46,10 +46,12 @@ test("a given part stands in for a skipped chapter, although the solutions are t
   );
   expect(submissions.map(({ slug }) => slug)).toEqual(["13-replicated-kv"]);
   expect(implemented.filter((part) => part.startsWith("12"))).toEqual([]);
-  expect(fallbackNotices).toEqual(["You haven't written 12.1 yet, so a given log stands in for your Raft."]);
+  expect(fallbackNotices).toEqual([
+    "You haven't implemented 12.1 yet, so a built-in replicated log replaces your Raft.",
+  ]);
 });
 
-test("nothing stands in for a chapter that is written", async () => {
+test("uses no fallback for an implemented chapter", async () => {
   const { submissions, fallbackNotices } = await loadStoreChapters(
     projectRoot,
     getStore("13-replicated-kv"),

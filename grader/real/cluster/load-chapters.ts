@@ -7,26 +7,28 @@ import { resolveOverlay } from "../../compiler/resolve-target.ts";
 import { UsageError } from "../../course/chapters.ts";
 import type { StoreDefinition } from "./stores/store.ts";
 
-/** What the processes of a store run. */
+/** The compiled chapters that a store's processes run. */
 export interface StoreSubmissions {
   readonly submissions: readonly CompiledSubmission[];
   readonly protocols: { readonly [slug: string]: string };
-  /** The parts that are written: "12.1". */
+  /** The parts that are implemented, such as "12.1". */
   readonly implemented: readonly string[];
-  /** For each chapter that a given part stands in for, a sentence that tells the learner so. */
+  /** One message for the learner about each skipped chapter that a built-in fallback replaces. */
   readonly fallbackNotices: readonly string[];
 }
 
 const maxParts = 9;
 
 const fallbackDescriptions: { readonly [slug: string]: string } = {
-  "05-partitioning": "a fixed list of machines stands in for your ring",
-  "12-raft": "a given log stands in for your Raft",
+  "05-partitioning": "a fixed replica placement replaces your hash ring",
+  "12-raft": "a built-in replicated log replaces your Raft",
 };
 
 /**
- * The work that a store is made of: the learner's, or what `--against` names. If the learner has skipped one of the other chapters that the
- * store builds on, that chapter is left out, and the store uses a given part. Throws a Usage if the chapter itself isn't written.
+ * Compiles the chapters that a store requires, from the learner's files or from the target of `--against`. A
+ * prerequisite chapter that the learner skipped is left out, and the store uses a built-in fallback for it.
+ *
+ * @throws UsageError if a required part of the store's own chapter is unimplemented.
  */
 export async function loadStoreChapters(
   root: string,
@@ -38,13 +40,13 @@ export async function loadStoreChapters(
   const implemented: string[] = [];
   const fallbackNotices: string[] = [];
   for (const [needed, parts] of Object.entries(requires)) {
-    // A folder with the work of one chapter need not have that of the others.
+    // An `--against` folder may hold just one chapter. The prerequisites then come from the learner's files.
     const hasOwn = needed === slug || against === "solutions" || isFolder(join(against ?? "", needed));
     const overlay = resolveOverlay(root, needed, hasOwn ? against : undefined);
     const missing = parts.find((part) => !listImplementedParts(needed, overlay).includes(part));
     if (missing !== undefined) {
       if (needed === slug) throw notImplementedError(missing);
-      fallbackNotices.push(`You haven't written ${missing} yet, so ${fallbackDescriptions[needed]}.`);
+      fallbackNotices.push(`You haven't implemented ${missing} yet, so ${fallbackDescriptions[needed]}.`);
       continue;
     }
     submissions.push(compile(needed, overlay));
@@ -57,16 +59,16 @@ export async function loadStoreChapters(
 function notImplementedError(part: string): UsageError {
   const chapter = part.slice(0, 2);
   return new UsageError(
-    `To run chapter ${chapter} as processes, write ${part} first: see \`npm run grade ${chapter}\`.`,
+    `To run chapter ${chapter} as a cluster, implement part ${part} first: see \`npm run grade ${chapter}\`.`,
   );
 }
 
-/** The parts of a chapter that no `todo` is left of. */
+/** Returns the parts of a chapter that have no `todo()` call left. */
 function listImplementedParts(slug: string, overlay: Overlay): string[] {
   const sources = listOverlayFiles(overlay).map((file) => readFileSync(findFile(overlay, file)!, "utf8"));
   const number = slug.slice(0, 2);
   const parts = Array.from({ length: maxParts }, (_, i) => `${number}.${i + 1}`);
-  // A handout may lack the chapter.
+  // A handout may omit the chapter entirely.
   if (sources.length === 0) return [];
   return parts.filter((part) => !sources.some((source) => source.includes(`todo("${part}")`)));
 }

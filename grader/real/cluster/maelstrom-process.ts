@@ -5,7 +5,7 @@ import { createTempFolder, removeFolder } from "../temp-folders.ts";
 import { killWithParent } from "./kill-with-parent.ts";
 import type { MaelstromNodeConfig, NodeProcessMessage, StoreProcessConfig } from "./node-protocol.ts";
 
-/** Runs one node, which has this process's stdin and stdout, until Maelstrom closes them. Gives the exit status. */
+/** Runs one node on this process's stdin and stdout until Maelstrom closes them, and returns its exit code. */
 export async function runMaelstromNode(config: Omit<StoreProcessConfig, "folder">): Promise<number> {
   const program = await bundleProgram("cluster-node");
   const folder = createTempFolder();

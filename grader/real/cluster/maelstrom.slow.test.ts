@@ -6,7 +6,9 @@ import { History } from "#lib/history";
 import type { Json } from "#lib/sim";
 import { projectRoot } from "../../course/paths.ts";
 
-/* What Maelstrom does, as far as its protocol goes: it starts the nodes, is their network, and asks as its workload lin-kv does. */
+/*
+ * This test plays Maelstrom's role: it starts the nodes, routes their messages, and runs a lin-kv workload.
+ */
 
 interface Envelope {
   readonly src: string;
@@ -20,7 +22,7 @@ const waiting = new Map<number, (body: Envelope["body"]) => void>();
 afterAll(() => {
   for (const node of nodes.values()) node.kill("SIGKILL");
 });
-/** This node hears no other one, and no other one hears it. */
+/** The node that is currently partitioned from the others, or "" for none. */
 let isolated = "";
 let sentCount = 0;
 
@@ -31,7 +33,7 @@ function route(envelope: Envelope): void {
   nodes.get(dest)?.stdin?.write(`${JSON.stringify(envelope)}\n`);
 }
 
-/** Undefined if no answer came. */
+/** Sends a client request and returns the response, or undefined on timeout. */
 async function call(
   src: string,
   dest: string,
@@ -49,7 +51,7 @@ async function call(
   });
 }
 
-test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut off", async () => {
+test("nodes speak Maelstrom's protocol and stay linearizable under partitions", async () => {
   for (const id of ids) {
     const args = ["grader/cli.mjs", "cluster", "12", "--maelstrom", "--against", "solutions"];
     const node = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["pipe", "pipe", "inherit"] });
@@ -68,7 +70,7 @@ test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut o
   const isOver = () => Object.values(counts).every((count) => count >= 15);
   const runClient = async (name: string) => {
     for (let i = 0; !isOver(); i++) {
-      // A write, a read and a swap of the same key, so that some swaps find what they expect.
+      // Write, read and compare-and-set the same key in turn, so that some of the compare-and-sets succeed.
       const [key, value] = [Math.floor(i / 3) % 2, Math.floor(i / 3) % 3];
       const [input, body] = createOperation(i, key, value);
       const operation = history.invoke(name, input, performance.now());
@@ -81,7 +83,7 @@ test("nodes speak Maelstrom's protocol, and stay linearizable while one is cut o
         history.complete(operation, "ok", now, code === 20 ? null : (reply.value as Json));
       else if (input.type === "cas") history.complete(operation, "ok", now, reply.type === "cas_ok");
       else history.complete(operation, "ok", now);
-      // Another node each time, so that the leader is among them.
+      // Rotate the isolated node, so that the leader gets its turn.
       isolated = i % 20 < 10 ? ids[Math.floor(i / 20) % ids.length]! : "";
     }
   };

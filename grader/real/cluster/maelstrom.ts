@@ -7,8 +7,9 @@ import { type HostResponse, NodeHost } from "./node-host.ts";
 import type { MaelstromNodeConfig } from "./node-protocol.ts";
 
 /*
- * A node for Maelstrom, Jepsen's workbench: each message is a line of JSON on stdin or stdout, and Maelstrom is the network. The clients
- * are those of its workload lin-kv. See doc/protocol.md and doc/workloads.md of github.com/jepsen-io/maelstrom.
+ * An adapter for Maelstrom, Jepsen's workbench for distributed algorithms. Maelstrom acts as the network, exchanging
+ * one JSON message per line over stdin and stdout. Only its lin-kv workload is supported. See doc/protocol.md and
+ * doc/workloads.md in github.com/jepsen-io/maelstrom.
  */
 
 interface Body {
@@ -22,20 +23,21 @@ interface Envelope {
   readonly body: Body;
 }
 
-/** After `unknown`, Maelstrom takes it that the request may have been carried out, and after the others that it was not. */
+/** Maelstrom's error codes. `unknown` means that the request may have taken effect; the others mean it didn't. */
 const codes = { refused: 11, unknown: 13, noKey: 20, failed: 22, notSupported: 10 };
 
+/** Waits for Maelstrom's `init` message, starts the node, and serves requests until stdin closes. */
 export async function serveMaelstrom(
   config: MaelstromNodeConfig,
   onFault: (reason: string) => void,
 ): Promise<void> {
-  // Maelstrom reads stdout, and keeps what is on stderr in the node's log.
+  // stdout carries the protocol, so the submission's output goes to stderr, which Maelstrom saves as the node's log.
   setOutputListener((line) => console.error(line));
   const lines = createInterface({ input: process.stdin });
   lines.on("close", () => process.exit());
   let onEnvelope: (envelope: Envelope) => void = () => {};
   const first = new Promise<Envelope>((resolve) => {
-    // Another node may be quicker than Maelstrom. Its message is lost, as if this node were still down.
+    // A peer's message can arrive before `init`. Dropping it is safe: to the peer, this node is still down.
     onEnvelope = (envelope) => envelope.body.type === "init" && resolve(envelope);
   });
   lines.on("line", (line) => onEnvelope(JSON.parse(line) as Envelope));
@@ -63,7 +65,7 @@ export async function serveMaelstrom(
   send(src, { type: "init_ok", in_reply_to: body.msg_id });
 }
 
-/** A node that doesn't lead hands a request on, once, and the leader answers the client. */
+/** Serves a client request. A follower forwards it at most once, and the leader responds to the client directly. */
 async function handleRequest(
   host: NodeHost,
   send: (dest: string, payload: object) => void,
@@ -94,7 +96,7 @@ function toReply({ type }: KvInput, response: HostResponse): object {
   if ("leader" in response) return failure(codes.refused, "no leader is known");
   if (type === "put") return { type: "write_ok" };
   if (type === "cas")
-    return response.output ? { type: "cas_ok" } : failure(codes.failed, "the key has another value");
+    return response.output ? { type: "cas_ok" } : failure(codes.failed, "the current value doesn't match");
   return response.output === null
     ? failure(codes.noKey, "no such key")
     : { type: "read_ok", value: response.output };

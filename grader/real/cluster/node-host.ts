@@ -11,37 +11,42 @@ import type { NodeStatus } from "./composite-node.ts";
 import type { StoreProcessConfig } from "./node-protocol.ts";
 import type { GatewayConfirmation } from "./operator.ts";
 import { getStore } from "./stores/registry.ts";
-import type { ChapterModules, StoreReply } from "./stores/store.ts";
+import type { ChapterModules, StoreResponse } from "./stores/store.ts";
 
+/** The outcome of a request to the local node: a result, a redirect, or the reason why the outcome is unknown. */
 export type HostResponse =
   | { readonly output: Json }
-  /** Nothing has happened. Ask this node, or any if it is null. */
+  /** The request had no effect. Retry it on `leader`, or on any node if that is null. */
   | { readonly leader: NodeId | null }
   | { readonly unknown: string };
 
+/** The configuration of a `NodeHost`. */
 export interface NodeHostOptions {
   readonly config: StoreProcessConfig;
   readonly self: NodeId;
   readonly members: readonly NodeId[];
-  /** The file that is the node's disk. */
+  /** The path of the file that backs the node's disk. */
   readonly disk: string;
-  /** To another node. */
+  /** Sends a message to another node. */
   readonly send: (to: NodeId, message: unknown) => void;
   readonly onStatus: (status: NodeStatus) => void;
-  /** What a gateway of chapter 18 tells the operator. */
+  /** Called when a chapter 18 gateway confirms a migration step. */
   readonly onConfirmation?: (confirmation: GatewayConfirmation) => void;
-  /** The learner's code can't go on. */
+  /** Called when the submission throws. `isNotStarted` is true if it reached a `todo()`. */
   readonly onFault: (reason: string, isNotStarted: boolean) => void;
 }
 
 const timeoutMs = { keys: 2_000, SQL: 20_000, none: 0 };
 
-/** A node of a store in this process, with its clients. How messages get to it and away from it is up to its owner. */
+/**
+ * Runs one node of a store in this process, and matches its responses to local clients. The caller provides the
+ * transport between nodes.
+ */
 export class NodeHost {
   readonly runtime: NodeRuntime;
   readonly disk: FileDisk;
   readonly #timeoutMs: number;
-  readonly #waiting = new Map<string, (reply: StoreReply) => void>();
+  readonly #waiting = new Map<string, (reply: StoreResponse) => void>();
 
   private constructor(modules: ChapterModules, options: NodeHostOptions) {
     const { config, self, members, disk, send, onStatus, onConfirmation, onFault } = options;
@@ -59,7 +64,7 @@ export class NodeHost {
       groupCommit: true,
       send: (to, message) => {
         if (to !== app) return send(to, message);
-        const output = message as StoreReply | NodeStatus | GatewayConfirmation;
+        const output = message as StoreResponse | NodeStatus | GatewayConfirmation;
         if (output.type === "NodeStatus") onStatus(output);
         else if ("step" in output) onConfirmation?.(output);
         else this.#waiting.get(output.client)?.(output);
@@ -79,7 +84,10 @@ export class NodeHost {
     return host;
   }
 
-  /** One client. If it has given up on a request, it goes on under another name, because the answer may still come. */
+  /**
+   * Creates a client that has one request in flight at a time. After an unknown outcome it switches to a new client ID,
+   * so that a late response can't be mistaken for the next one.
+   */
   createClient(): (request: ClientRequest) => Promise<HostResponse> {
     const createClientId = () => randomBytes(6).toString("hex");
     let [client, seq] = [createClientId(), 0];
@@ -92,28 +100,28 @@ export class NodeHost {
           resolve(response);
         };
         const giveUp = (reason: string) =>
-          finish({ unknown: `${reason}: it may have happened, or may happen still` });
+          finish({ unknown: `${reason}: the request may or may not take effect` });
         const timer = setTimeout(
-          () => giveUp(`no answer within ${this.#timeoutMs / 1_000} s`),
+          () => giveUp(`no response within ${this.#timeoutMs / 1_000} s`),
           this.#timeoutMs,
         );
         this.#waiting.set(client, (reply) => {
           if (reply.type === "Done") finish({ output: reply.output });
           else if (reply.type === "Redirect") finish({ leader: reply.leader });
-          else giveUp("too few nodes have answered");
+          else giveUp("too few nodes responded");
         });
         this.runtime.receive(app, { type: "StoreRequest", client, seq: ++seq, input });
       });
   }
 }
 
-/** Brings the chapters to life, each with module variables of its own. */
+/** Loads a fresh module instance of each chapter, and returns the exports by chapter slug. */
 async function instantiateChapters({ submissions, protocols }: StoreProcessConfig): Promise<ChapterModules> {
   const exports: { [slug: string]: unknown } = {};
   for (const submission of submissions) {
     const protocol = loadBundle(protocols[submission.slug]!, (name) => libModules[name]);
     await loadSubmission(submission, { ...libModules, [`#protocol/${submission.slug}`]: protocol });
-    // A store can't import a protocol's functions, because a handout may lack the chapter.
+    // Merge in the protocol's exports. Stores can't import them directly, because a handout may omit the chapter.
     exports[submission.slug] = Object.assign({}, await instantiateSubmission(submission.slug), protocol);
   }
   return exports;

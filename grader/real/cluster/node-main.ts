@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { app } from "#lib/sim";
 import { setOutputListener } from "../../runner/worker/console.ts";
 import { listen } from "./api/listener.ts";
-import type { StoreClient } from "./api/store-client.ts";
+import type { RequestExecutor } from "./api/store-client.ts";
 import { serveMaelstrom } from "./maelstrom.ts";
 import { NodeHost } from "./node-host.ts";
 import type {
@@ -15,13 +15,13 @@ import { PeerLinks } from "./peer-links.ts";
 import { getStore } from "./stores/registry.ts";
 
 /*
- * What one process of a cluster runs: a node on real time, with a file for its disk, its links to the other processes, and a door for
- * clients. It knows nothing of what its keeper will do to it.
+ * The entry point of a node process. It runs one node with a file-backed disk, connects it to its peers over TCP,
+ * listens for clients, and reports to the supervisor over IPC.
  */
 
 const metricsIntervalMs = 500;
 
-// Ctrl-C goes to all processes of a terminal, and the keeper sees to the end of this one.
+// Ctrl-C signals the whole process group. Ignore it, and let the supervisor shut this process down.
 for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
 process.on("disconnect", () => process.exit());
 process.once("message", (config: NodeProcessConfig) => {
@@ -33,7 +33,7 @@ function sendToSupervisor(message: NodeProcessMessage): void {
   if (process.connected) process.send?.(message);
 }
 
-/** Says why, and ends when that is on its way. */
+/** Reports a fatal error to the supervisor, and exits once the message has been sent. */
 function exitWithError(reason: string, isNotStarted = false): void {
   process.send?.({ type: "fault", reason, isNotStarted } satisfies NodeProcessMessage, () => process.exit(1));
 }
@@ -55,7 +55,7 @@ async function run(config: ClusterNodeConfig): Promise<void> {
   const { runtime, disk } = host;
   await links.open((from, message) => runtime.receive(from, message));
   const { language } = getStore(config.slug);
-  const createClient = (): StoreClient => {
+  const createClient = (): RequestExecutor => {
     const execute = host.createClient();
     return async (request) => {
       const response = await execute(request);

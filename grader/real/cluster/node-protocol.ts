@@ -4,51 +4,55 @@ import type { NodeStatus } from "./composite-node.ts";
 import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
 import type { LinkFault, PortMap } from "./peer-links.ts";
 
-/** The store that a process runs a node of. */
+/** The configuration that all node processes of a store share. */
 export interface StoreProcessConfig {
   readonly slug: string;
   readonly submissions: readonly CompiledSubmission[];
-  /** For each of these chapters, the script of its protocol. */
+  /** The bundled source of each chapter's protocol module, by chapter slug. */
   readonly protocols: { readonly [slug: string]: string };
-  /** The parts that are written: "12.1". */
+  /** The parts that are implemented, such as "12.1". */
   readonly implemented: readonly string[];
   readonly electionMs: number;
-  /** Where the disks are. */
+  /** The folder that holds the nodes' disk files. */
   readonly folder: string;
 }
 
+/** The configuration of a node in a supervised cluster. */
 export interface ClusterNodeConfig extends StoreProcessConfig {
   readonly self: NodeId;
-  /** Where the processes hear each other, and where clients come in. */
+  /** The ports on which nodes listen for each other. */
   readonly peerPorts: PortMap;
+  /** The ports on which nodes listen for clients. */
   readonly clientPorts: PortMap;
 }
 
-/** Maelstrom tells the node the rest. */
+/** The configuration of a Maelstrom node. Its ID and peers arrive later, in Maelstrom's `init` message. */
 export interface MaelstromNodeConfig extends StoreProcessConfig {
   readonly maelstrom: true;
 }
 
-/** What a process is told first. */
+/** The first IPC message that a node process receives. */
 export type NodeProcessConfig = ClusterNodeConfig | MaelstromNodeConfig;
 
-/** Later, it is told what is wrong on its way to others, and what the operator wants of its gateway. */
+/** A later IPC message to a node process: the faults on its outgoing links, or an instruction for its gateway. */
 export type SupervisorMessage =
   | { readonly linkFaults: { readonly [to: NodeId]: LinkFault } }
   | OperatorInstruction;
 
+/** A node's resource usage since its process started. */
 export interface NodeMetrics {
   readonly syncs: number;
   readonly messages: number;
   readonly cpuMs: number;
 }
 
+/** An IPC message from a node process to its supervisor. */
 export type NodeProcessMessage =
   | { readonly type: "ready" }
   | { readonly type: "status"; readonly status: NodeStatus }
   | { readonly type: "confirmed"; readonly confirmation: GatewayConfirmation }
   | { readonly type: "metrics"; readonly metrics: NodeMetrics }
-  /** A line that the learner's code has printed. */
+  /** Carries one line of the submission's console output. */
   | { readonly type: "printed"; readonly line: string }
-  /** It ends, because of the learner's code unless that isn't written yet. */
+  /** The process is about to exit with an error. `isNotStarted` is true if the submission reached a `todo()`. */
   | { readonly type: "fault"; readonly reason: string; readonly isNotStarted: boolean };

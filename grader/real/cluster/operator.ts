@@ -2,7 +2,9 @@ import type { NodeId } from "#lib/sim";
 import type { Close, Enter, Entered, Fill, Filled } from "#protocol/18-from-one-node-to-many";
 import { UsageError } from "../../course/chapters.ts";
 
+/** A message from the operator that tells a gateway to perform a migration step. */
 export type OperatorInstruction = Enter | Fill | Close;
+/** A gateway's acknowledgment that it has completed a migration step. */
 export type GatewayConfirmation = Entered | Filled;
 
 const instructions = {
@@ -14,9 +16,10 @@ const instructions = {
   "close alone": { type: "Close", stage: "alone" },
 } as const;
 
-/** A step of a move, as a person writes it. */
+/** A step of chapter 18's migration, as typed at the console. */
 export type MigrationStep = keyof typeof instructions;
 
+/** The steps of a complete migration, in order. */
 export const fullMigration: readonly MigrationStep[] = [
   "enter bridge",
   "fill",
@@ -25,7 +28,7 @@ export const fullMigration: readonly MigrationStep[] = [
   "close alone",
 ];
 
-/** What may follow each step. In any other order, even right gateways could lose writes. */
+/** The steps that may follow each step: forward first, then rollback. Any other order can lose writes. */
 const allowedNext: { readonly [step in MigrationStep]: readonly MigrationStep[] } = {
   "enter old": ["enter bridge"],
   "enter bridge": ["fill", "enter old"],
@@ -35,15 +38,18 @@ const allowedNext: { readonly [step in MigrationStep]: readonly MigrationStep[] 
   "close alone": [],
 };
 
-/** An instruction is repeated so often, until the gateway confirms it. */
+/** The interval at which an instruction is resent until the gateway confirms it. */
 export const resendIntervalMs = 50;
 
-/** The operator of chapter 18. It begins a step when the step before is confirmed. Its owner carries its messages. */
+/**
+ * Drives chapter 18's migration, starting each step once the previous one is confirmed. It does no I/O: the caller
+ * sends `pendingInstruction()` to each gateway and passes the responses to `confirm()`.
+ */
 export class MigrationOperator {
   readonly gateways: readonly NodeId[];
   readonly #steps: MigrationStep[] = [];
   #doneCount = 0;
-  /** The gateways that have confirmed the step that is under way. */
+  /** The gateways that have confirmed the current step. */
   readonly #confirmed = new Set<NodeId>();
 
   constructor(gateways: readonly NodeId[]) {
@@ -54,27 +60,27 @@ export class MigrationOperator {
     return this.#steps[this.#doneCount];
   }
 
-  /** What the operator waits for, or what can come next. */
+  /** Describes which gateways the current step is waiting for or, if idle, which steps are allowed next. */
   get status(): string {
     return this.currentStep
-      ? `"${this.currentStep}" waits for ${this.#unconfirmed.join(", ")}.`
+      ? `"${this.currentStep}" is waiting for ${this.#unconfirmed.join(", ")}.`
       : this.#advice;
   }
 
-  /** Adds a step to those that are still to do. Throws a Usage if it can't come next. */
+  /** Appends a step to the queue. Throws a `UsageError` if it may not follow the last one. */
   schedule(input: string): void {
     const step = this.#allowedSteps.find((candidate) => candidate === input);
-    if (!step) throw new UsageError(`"${input}" can't come next. ${this.#advice}`);
+    if (!step) throw new UsageError(`"${input}" is not allowed now. ${this.#advice}`);
     this.#steps.push(step);
   }
 
-  /** What a gateway still has to confirm. */
+  /** Returns the instruction that a gateway has yet to confirm, if any. */
   pendingInstruction(gateway: NodeId): OperatorInstruction | undefined {
     if (!this.currentStep || !this.#unconfirmed.includes(gateway)) return undefined;
     return { ...instructions[this.currentStep], step: this.#doneCount + 1 };
   }
 
-  /** Gives the step that this confirmation completes, if there is one. */
+  /** Records a gateway's confirmation. Returns the current step if it is now complete. */
   confirm(gateway: NodeId, { step }: GatewayConfirmation): MigrationStep | undefined {
     if (step !== this.pendingInstruction(gateway)?.step) return undefined;
     this.#confirmed.add(gateway);
@@ -94,7 +100,7 @@ export class MigrationOperator {
 
   get #advice(): string {
     const [forward, back] = this.#allowedSteps;
-    if (!forward) return "The move has no more steps.";
-    return `Write "${forward}" to go on${back ? `, or "${back}" to go back` : ""}.`;
+    if (!forward) return "The migration has no more steps.";
+    return `Type "${forward}" to continue${back ? `, or "${back}" to roll back` : ""}.`;
   }
 }

@@ -2,29 +2,29 @@ import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 import type { NodeId } from "#lib/sim";
 
-/** Nothing here is for other machines. */
+/** The address that every listener binds to, so that a cluster is unreachable from other machines. */
 export const loopback = "127.0.0.1";
 
-/** The ports of all machines. */
+/** Maps each node's ID to a TCP port. */
 export interface PortMap {
   readonly [id: NodeId]: number;
 }
 
-/** What is wrong on the way to another machine. */
+/** The injected faults on the one-way link to a peer. */
 export interface LinkFault {
   readonly isCut?: boolean;
   readonly delayMs?: number;
-  /** The share of the messages that are lost, from 0 to 1. */
+  /** The probability that a message is dropped, from 0 to 1. */
   readonly lossRate?: number;
 }
 
-/** A machine that stands still must not fill the memory of the others. */
+/** The send buffer limit per peer. Further messages are dropped, so a paused peer can't exhaust the sender's memory. */
 const maxBufferedBytes = 4_000_000;
 const reconnectMs = 50;
 
 /**
- * The messages between machines: a line of JSON each, over a TCP connection for each direction. What can't be sent now is lost, as on any
- * network. Call `open` when the node is ready to hear.
+ * The transport between nodes: newline-delimited JSON over one TCP connection per direction. Delivery is best effort,
+ * and a message is dropped if its connection is down. Call `open` once the node is ready to receive.
  */
 export class PeerLinks {
   readonly #self: NodeId;
@@ -78,7 +78,7 @@ export class PeerLinks {
   }
 }
 
-/** Another program may have found the port. It gets no further. */
+/** Parses a `[sender, message]` line. Returns an empty tuple for anything else, such as traffic from a stray client. */
 function parseEnvelope(line: string): readonly [from?: NodeId, message?: unknown] {
   try {
     const envelope: unknown = JSON.parse(line);

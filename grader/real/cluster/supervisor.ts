@@ -17,13 +17,14 @@ import type {
 import type { GatewayConfirmation, OperatorInstruction } from "./operator.ts";
 import { type LinkFault, loopback, type PortMap } from "./peer-links.ts";
 
-/** How a process is. */
+/** The last known state of a node process. */
 export interface ProcessStatus {
   state: "down" | "starting" | "up" | "paused";
   status: NodeStatus | undefined;
   metrics: NodeMetrics | undefined;
 }
 
+/** A notification from the supervisor about one node. "not started" means that the submission reached a `todo()`. */
 export type SupervisorEvent =
   | {
       readonly type: "status" | "printed" | "crashed" | "not started";
@@ -33,6 +34,7 @@ export type SupervisorEvent =
   | { readonly type: "confirmed"; readonly id: NodeId; readonly confirmation: GatewayConfirmation }
   | { readonly type: "up"; readonly id: NodeId };
 
+/** The configuration of a `Supervisor`. `count` is the number of nodes. */
 export interface SupervisorOptions extends Omit<StoreProcessConfig, "folder"> {
   readonly count: number;
   readonly onEvent: (event: SupervisorEvent) => void;
@@ -41,7 +43,7 @@ export interface SupervisorOptions extends Omit<StoreProcessConfig, "folder"> {
 const firstPort = 7_201;
 const lastPort = 7_991;
 
-/** Keeps the processes of a cluster: it starts them, does to them what it is told, and leaves none behind. */
+/** Manages a cluster's node processes: starts, kills and pauses them, injects network faults, and cleans up. */
 export class Supervisor {
   readonly nodes = new Map<NodeId, ProcessStatus>();
   clientPorts: PortMap = {};
@@ -63,7 +65,7 @@ export class Supervisor {
     return [...this.nodes.keys()];
   }
 
-  /** Of the nodes that say that they lead, the one to believe. */
+  /** Returns the highest-ranked node that claims to lead. A deposed leader may not know yet that it was replaced. */
   get leader(): NodeId | undefined {
     const getRank = (id: NodeId) => this.nodes.get(id)?.status?.rank ?? 0;
     const best = this.ids.reduce((one, other) => (getRank(other) > getRank(one) ? other : one));
@@ -97,7 +99,11 @@ export class Supervisor {
       this.#processes.delete(id);
       if (node.state === "down") return;
       node.state = "down";
-      onEvent({ type: "crashed", id, text: stderrTail.trim().split("\n")[0] || "its process has ended" });
+      onEvent({
+        type: "crashed",
+        id,
+        text: stderrTail.trim().split("\n")[0] || "its process exited unexpectedly",
+      });
     });
     child.send({
       ...config,
@@ -109,7 +115,7 @@ export class Supervisor {
     this.#sendLinkFaults(id);
   }
 
-  /** SIGKILL: the process can do nothing about it. */
+  /** Kills a node with SIGKILL, so it has no chance to flush or clean up. */
   async kill(id: NodeId): Promise<void> {
     const child = this.#processes.get(id);
     this.#processes.delete(id);
@@ -119,7 +125,7 @@ export class Supervisor {
     await once(child, "exit");
   }
 
-  /** The process stands still, and doesn't know of it. */
+  /** Suspends a node with SIGSTOP, which resembles a long garbage collection pause. */
   pause(id: NodeId): void {
     this.#signal(id, "SIGSTOP", "up", "paused");
   }
@@ -128,7 +134,7 @@ export class Supervisor {
     this.#signal(id, "SIGCONT", "paused", "up");
   }
 
-  /** From now on, this is wrong on the way from each of some nodes to each of others. */
+  /** Adds a fault to every link from a node in `from` to a node in `to`, until `heal` is called. */
   injectLinkFault(from: readonly NodeId[], to: readonly NodeId[], fault: LinkFault): void {
     for (const sender of from) {
       const faults = this.#linkFaults.get(sender) ?? new Map<NodeId, LinkFault>();
@@ -143,7 +149,7 @@ export class Supervisor {
     for (const id of this.ids) this.#sendLinkFaults(id);
   }
 
-  /** From the operator to a gateway, which hears it only while it is up. */
+  /** Sends an operator instruction to a gateway. It is dropped unless the node is up. */
   instruct(id: NodeId, instruction: OperatorInstruction): void {
     if (this.nodes.get(id)!.state === "up") this.#send(id, instruction);
   }
@@ -196,13 +202,15 @@ export class Supervisor {
   }
 }
 
-/** The first of so many free ports in a row. The ports 1,000 higher are for the links. */
+/** Finds `count` consecutive free client ports and returns the first. The peer ports, 1,000 higher, are free too. */
 export async function findFreePorts(count: number): Promise<number> {
   for (let port = firstPort; port <= lastPort; port += 10) {
     const wanted = Array.from({ length: count }, (_, i) => [port + i, port + 1_000 + i]).flat();
     if ((await Promise.all(wanted.map(isFree))).every(Boolean)) return port;
   }
-  throw new UsageError(`All ports from ${firstPort} to ${lastPort} are in use: end another cluster first.`);
+  throw new UsageError(
+    `No free ports between ${firstPort} and ${lastPort}. Stop another cluster and try again.`,
+  );
 }
 
 async function isFree(port: number): Promise<boolean> {

@@ -5,7 +5,7 @@ interface Line {
   count: number;
 }
 
-/** What happened in a scene, a line each, and a way to wait until something has. */
+/** Records a scenario's events, one line each, and lets the harness wait for the next one. */
 export class EventLog {
   readonly #lines: Line[] = [];
   #wake = () => {};
@@ -17,7 +17,7 @@ export class EventLog {
     return line;
   }
 
-  /** A message that was told of when it was sent has arrived, or was lost. */
+  /** Updates a message's line once the message has been delivered or lost. */
   settle(line: Line, isLost: boolean): void {
     if (isLost) line.text += "   ✗ lost";
     this.#merge(line);
@@ -28,7 +28,7 @@ export class EventLog {
     return this.#lines.map(({ text, count }) => (count === 1 ? text : `${text}   (${count} times)`));
   }
 
-  /** Who says the same again and again should not drown the rest. */
+  /** Folds a line into an identical one up to two lines back, so that retries don't flood the log. */
   #merge(line: Line): void {
     const index = this.#lines.indexOf(line);
     const same = this.#lines.slice(Math.max(0, index - 2), index).find(({ text }) => text === line.text);
@@ -37,7 +37,7 @@ export class EventLog {
     same.count += line.count;
   }
 
-  /** When something happens; or soon, for what happens inside a server makes no sound. */
+  /** Waits for the next event, or 25 ms at most, because changes inside a database server aren't logged here. */
   async waitForEvent(): Promise<void> {
     const timeout = new AbortController();
     const happened = new Promise<void>((resolve) => {

@@ -8,10 +8,10 @@ import {
 } from "../../runner/worker/module-loader.ts";
 import type { ActivityListener } from "../node-runtime.ts";
 
-/** Gives, for each life, what makes a coordinator in files that were loaded for that life. */
+/** Loads a fresh module instance for one incarnation of the coordinator, and returns a factory for the node. */
 export type CoordinatorLoader = (config: CoordinatorConfig) => Promise<() => AnyNode>;
 
-/** Binds a piece of work as `npm run grade` does it with the same files, so that `realmOf` gives what it exports. */
+/** Loads a submission the way `npm run grade` does, so that `instantiateSubmission` can return its exports. */
 export async function loadForLab(
   submission: CompiledSubmission,
   onActivity: ActivityListener = () => {},
@@ -22,7 +22,7 @@ export async function loadForLab(
   await loadSubmission(submission, libraries);
 }
 
-/** The coordinator class of a piece of work. */
+/** Loads a chapter 10 submission, and returns the loader for its coordinator. */
 export async function createCoordinatorLoader(
   submission: CompiledSubmission,
   onActivity?: ActivityListener,

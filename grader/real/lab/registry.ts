@@ -26,18 +26,18 @@ import { pouchScenarios, runPouchLab } from "../pouchdb/scenarios.ts";
 import { createCoordinatorLoader, loadForLab } from "./load-submission.ts";
 import type { ScenarioResult } from "./result.ts";
 
-/** What `npm run real` plays of a chapter. */
+/** Describes one chapter's lab, which `npm run lab` runs against a real database. */
 export interface LabDefinition {
   readonly slug: string;
   readonly title: string;
-  /** The learner's files that the scenes use, and what they are to them. */
+  /** The learner's files that the lab exercises. The report lists them after the phrase in `role`. */
   readonly files: readonly string[];
   readonly role: string;
   readonly servers: readonly string[];
   readonly scenarios: readonly { readonly title: string }[];
-  /** `named` is what WORKBOOK_POSTGRES says. */
+  /** Creates the lab's servers without starting them. `setting` is the value of WORKBOOK_POSTGRES. */
   createServers(setting: string | undefined): LabServers;
-  /** `work` is the learner's, and `doing` hears what it is called for. */
+  /** Runs the scenarios in the worker process, and yields each result as it becomes available. */
   run(
     servers: LabServers,
     submission: CompiledSubmission,
@@ -45,12 +45,13 @@ export interface LabDefinition {
   ): AsyncGenerator<ScenarioResult>;
 }
 
+/** All labs that use PostgreSQL or PouchDB, in chapter order. */
 export const labs: readonly LabDefinition[] = [
   {
     slug: "03-leader-follower",
-    title: "03 Leader and followers on real servers",
+    title: "03 Leader-follower replication on PostgreSQL",
     files: ["waiting.ts", "fork.ts"],
-    role: "What is safe, and who leads next, is decided by",
+    role: "The acknowledgment and failover decisions come from",
     servers: replicaNames,
     scenarios: replicationScenarios,
     createServers: createReplicaServers,
@@ -65,9 +66,9 @@ export const labs: readonly LabDefinition[] = [
   },
   {
     slug: "06-cross-shard-queries",
-    title: "06 Cross-shard queries on four real databases",
+    title: "06 Cross-shard queries on four PostgreSQL servers",
     files: ["route.ts", "rows.ts", "router.ts", "groups.ts", "join.ts"],
-    role: "What each database is asked, and what becomes of its rows, is decided by",
+    role: "Queries are routed and merged by",
     servers: shardNames,
     scenarios: shardingScenarios,
     createServers: createShardServers,
@@ -84,7 +85,7 @@ export const labs: readonly LabDefinition[] = [
   },
   {
     slug: "10-two-phase-commit",
-    title: "10 Two-phase commit on a real database",
+    title: "10 Two-phase commit on PostgreSQL",
     files: ["coordinator.ts"],
     role: "The coordinator is",
     servers: participantNames,
@@ -96,9 +97,9 @@ export const labs: readonly LabDefinition[] = [
   },
   {
     slug: "15-htap",
-    title: "15 Columns that follow a real database",
+    title: "15 A column store that follows PostgreSQL",
     files: ["columns.ts", "scan.ts", "store.ts", "chunks.ts", "reader.ts"],
-    role: "What becomes of the changes of PostgreSQL, and when an answer is fresh, is decided by",
+    role: "Changes are applied and queries are served by",
     servers: rowStoreNames,
     scenarios: htapScenarios,
     createServers: createRowStoreServer,
@@ -113,9 +114,9 @@ export const labs: readonly LabDefinition[] = [
   },
   {
     slug: "16-nosql-models",
-    title: "16 NoSQL models with a real document database",
+    title: "16 Document replication with PouchDB",
     files: ["revisions.ts"],
-    role: "Which revisions stay, and which one wins, is decided by",
+    role: "Revisions are merged and winners are chosen by",
     servers: [],
     scenarios: pouchScenarios,
     createServers: choosePouch,
@@ -129,8 +130,9 @@ export const labs: readonly LabDefinition[] = [
   },
 ];
 
+/** Returns the lab for a chapter slug, and throws if the chapter has none. */
 export function getLab(slug: string): LabDefinition {
   const lab = labs.find((lab) => lab.slug === slug);
-  if (!lab) throw new Error(`Nothing is played on real servers for ${slug}.`);
+  if (!lab) throw new Error(`No lab is registered for ${slug}.`);
   return lab;
 }

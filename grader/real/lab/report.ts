@@ -6,7 +6,7 @@ import type { ScenarioResult } from "./result.ts";
 
 const maxEventLines = 40;
 
-/** A scene's line, its sentence, and, if it did not end as it should, what happened in it. */
+/** Formats a scenario's title and message, followed by its last events if it failed or `verbose` is set. */
 export function formatScenario(
   { title, status, message, events }: ScenarioResult,
   verbose: boolean,
@@ -21,11 +21,11 @@ export function formatScenario(
   if (status !== "failed" && !(verbose && status === "passed")) return lines;
   const shown = events.slice(-maxEventLines);
   const omitted = events.length - shown.length;
-  const before = omitted > 0 ? [`        … ${pluralize(omitted, "line")} before`] : [];
+  const before = omitted > 0 ? [`        … ${pluralize(omitted, "line")} omitted`] : [];
   return ["", ...lines, "", ...before, ...shown.map((line) => `        ${line}`), ""];
 }
 
-/** Prints lines, and never two empty ones after each other. */
+/** Creates a function that prints lines to the console, collapsing consecutive blank ones. */
 export function createPrinter(): (lines: readonly string[]) => void {
   let last = "";
   return (lines) => {
@@ -36,7 +36,7 @@ export function createPrinter(): (lines: readonly string[]) => void {
   };
 }
 
-/** The last lines: how many scenes ended as they should, and the one next thing to do. */
+/** Formats the end of a lab's report: the number of scenarios that passed, and what to do next. */
 export function formatSummary(
   { slug, scenarios }: Pick<LabDefinition, "slug" | "scenarios">,
   results: readonly ScenarioResult[],
@@ -45,14 +45,13 @@ export function formatSummary(
   const withStatus = (status: ScenarioResult["status"]) =>
     results.filter((result) => result.status === status);
   const next = (action: "write" | "fix") =>
-    wrap(`Next: ${action} ${files}, and see what npm run grade ${slug.slice(0, 2)} says.`, 0);
+    wrap(`Next: ${action} ${files}, then run npm run grade ${slug.slice(0, 2)}.`, 0);
   if (withStatus("not-started").length > 0) return ["", ...next("write")];
   const ranCount = results.length - withStatus("skipped").length;
   const syncs = results.reduce((total, { syncCount = 0 }) => total + syncCount, 0);
-  const ended = `${withStatus("passed").length} of ${pluralize(ranCount, "scene")} ended as they should`;
+  const ended = `${withStatus("passed").length} of ${pluralize(ranCount, "scenario")} passed`;
   const omitted = scenarios.length - results.length;
-  const syncNote =
-    syncs > 0 ? `; the coordinator forced its file to the disk ${pluralize(syncs, "time")}` : "";
-  const summary = omitted > 0 ? `${ended}; the other ${omitted} were not played.` : `${ended}${syncNote}.`;
+  const syncNote = syncs > 0 ? `; the coordinator called fsync ${pluralize(syncs, "time")}` : "";
+  const summary = omitted > 0 ? `${ended}; the other ${omitted} did not run.` : `${ended}${syncNote}.`;
   return ["", ...wrap(summary, 0), ...(withStatus("failed").length > 0 ? next("fix") : [])];
 }

@@ -1,22 +1,22 @@
 import { explainError, type SerializedError } from "../../runner/worker/explain-error.ts";
 
-/** How a scene ended. */
+/** The outcome of one lab scenario. */
 export interface ScenarioResult {
   readonly title: string;
   readonly status: "passed" | "failed" | "not-started" | "skipped";
   readonly message: string;
-  /** Whether something that should have come never did. */
+  /** Whether the scenario failed by timing out. */
   readonly timedOut: boolean;
-  /** What happened, a line each. */
+  /** The scenario's event log, one line per event. */
   readonly events: readonly string[];
-  /** How often a node of the learner's forced its file to the disk, if there is one. */
+  /** The number of times that the learner's node synced its disk, in labs that count them. */
   readonly syncCount?: number;
 }
 
-/** A scene did not end as it should; the message says what was found instead. */
+/** Thrown when the submission fails a lab scenario. The message is shown to the learner. */
 export class ScenarioFailure extends Error {
   override readonly name = "ScenarioFailure";
-  /** `todo`: a part is not written yet. `late`: something never came. */
+  /** The cause: incorrect behavior, a part that isn't implemented yet, or a wait that timed out. */
   readonly kind: "wrong" | "todo" | "timeout";
 
   constructor(message: string, kind: ScenarioFailure["kind"] = "wrong") {
@@ -24,7 +24,7 @@ export class ScenarioFailure extends Error {
     this.kind = kind;
   }
 
-  /** What the learner's code has thrown. */
+  /** Converts an error from the submission, using the same explanation as `npm run grade`. */
   static fromThrown(thrown: SerializedError): ScenarioFailure {
     const { message, where, status } = explainError(thrown);
     return new ScenarioFailure(

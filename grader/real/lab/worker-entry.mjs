@@ -1,4 +1,6 @@
-/* The door of the fork in which the scenes are played. */
+/*
+ * The entry point of the lab worker. It registers tsx so that the worker can load TypeScript.
+ */
 import { register } from "tsx/esm/api";
 
 register();

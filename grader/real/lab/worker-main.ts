@@ -5,14 +5,14 @@ import { getLab } from "./registry.ts";
 import type { LabParentMessage, LabTask, LabWorkerMessage, ServerControlRequest } from "./worker-protocol.ts";
 
 /*
- * Runs in a fork: plays the scenes with the learner's code, and says what comes of it. The servers belong to the process that started
- * this one, which ends the fork when the learner's code does not come back.
+ * The lab worker, which runs the scenarios with the learner's code and reports over IPC. The parent process owns the
+ * database servers, and kills this one if the learner's code hangs.
  */
 
 const heartbeatMs = 200;
 const pendingRequests = new Map<number, (reason: string | undefined) => void>();
 
-// Ctrl-C goes to all processes of a terminal, and the other one sees to the end of this one.
+// Ctrl-C signals the whole process group. Ignore it, and let the parent shut this process down.
 for (const signal of ["SIGINT", "SIGHUP"] as const) process.on(signal, () => {});
 process.on("disconnect", () => process.exit());
 process.on("message", (message: LabParentMessage) => {
@@ -43,7 +43,7 @@ async function perform(task: LabTask): Promise<void> {
   }
 }
 
-/** The servers as this process has them: it may use them, and ask for their death. */
+/** Creates the worker's view of the servers, which forwards kills and restarts to the parent process. */
 function createServerProxy({ folder, urls, canKill }: LabTask): LabServers {
   const controller: ServerController = {
     kill: (server) => requestControl("kill", server),

@@ -12,7 +12,10 @@ const chapter = "10-two-phase-commit";
 const tempDir = mkdtempSync(join(tmpdir(), "workbook-"));
 afterAll(() => rmSync(tempDir, { recursive: true }));
 
-/** The solution, with a line at the top of one of the coordinator's methods; or, without a method, at the end of the file. */
+/**
+ * Copies the solution and inserts a line at the top of a coordinator method, or at the end of the file if `method` is
+ * "". Returns the new folder.
+ */
 function createPatchedSolution(name: string, method: string, line: string): string {
   const folder = join(tempDir, name.replaceAll(" ", "-"));
   mkdirSync(folder);
@@ -25,7 +28,10 @@ function createPatchedSolution(name: string, method: string, line: string): stri
   return folder;
 }
 
-/** The command, and what is left of it when it has ended: interrupted, if that is wanted, so long after it made its folder. */
+/**
+ * Runs the chapter 10 lab, and returns its exit status, output, and any leaked processes or folders. With
+ * `interruptAfterMs`, sends SIGINT that long after the lab creates its folder.
+ */
 async function runLabCommand(folder: string, interruptAfterMs?: number) {
   const child = spawn(process.execPath, ["grader/cli.mjs", "lab", "10", "--against", folder], {
     cwd: projectRoot,
@@ -57,35 +63,35 @@ async function runLabCommand(folder: string, interruptAfterMs?: number) {
 
 const catastrophicRegex = '/^(a+)+$/.test("a".repeat(60) + "b")';
 
-describe.skipIf(explainMissingPostgres() !== undefined)("a coordinator that does not come back", () => {
+describe.skipIf(explainMissingPostgres() !== undefined)("a coordinator that hangs", () => {
   test.each([
     [
       "a regular expression",
       "#vote",
       `if (${catastrophicRegex}) return;`,
-      /onMessage with Vote from p[12] did not end within 4 s: does a regular .* The last line that ran was \S+coordinator\.ts:\d+\./,
+      /onMessage with Vote from p[12] did not finish within 4 s: is a regular .* The last line that ran was \S+coordinator\.ts:\d+\./,
     ],
     [
       "a file",
       "",
       `export const a = ${catastrophicRegex};`,
-      /Loading coordinator\.ts did not end within 4 s/,
+      /Loading coordinator\.ts did not finish within 4 s/,
     ],
     [
       "messages to itself",
       "#vote",
       'ctx.send(ctx.self, { type: "Vote", id, yes, result } as never);',
-      // Which of the two comes first depends on how fast the machine is.
-      /c was still busy after 4 s: does it send itself messages|memory.*: does a list or a map grow/,
+      // The machine's speed decides whether the time limit or the memory limit is hit first.
+      /c was still busy after 4 s: is it sending itself messages|memory.*: is an array or a map growing/,
     ],
-  ])("%s ends with a sentence, and leaves no server", async (name, method, line, expected) => {
+  ])("is stopped with an explanation, and leaks no server: %s", async (name, method, line, expected) => {
     const { status, output, leftovers } = await runLabCommand(createPatchedSolution(name, method, line));
     expect(output).toMatch(expected);
-    expect(output).toContain("0 of 1 scene ended as they should; the other");
+    expect(output).toContain("0 of 1 scenario passed; the other");
     expect([status, leftovers]).toEqual([1, []]);
   });
 
-  test("a loop has its count, and each scene says so", async () => {
+  test("is stopped by the step limit if it loops forever", async () => {
     const { status, output, leftovers } = await runLabCommand(
       createPatchedSolution("loop", "#vote", "for (;;) {}"),
     );
@@ -93,7 +99,7 @@ describe.skipIf(explainMissingPostgres() !== undefined)("a coordinator that does
     expect([status, leftovers]).toEqual([1, []]);
   });
 
-  test("Ctrl-C ends it", async () => {
+  test("can be interrupted with Ctrl-C", async () => {
     const folder = createPatchedSolution("ctrl-c", "#vote", `if (${catastrophicRegex}) return;`);
     const { status, leftovers } = await runLabCommand(folder, 4000);
     expect([status, leftovers]).toEqual([130, []]);
@@ -101,10 +107,10 @@ describe.skipIf(explainMissingPostgres() !== undefined)("a coordinator that does
 });
 
 test.skipIf(explainMissingPostgres() !== undefined)(
-  "Ctrl-C before the servers run leaves nothing either",
+  "Ctrl-C during server startup leaks nothing",
   async () => {
     const { status, output, leftovers } = await runLabCommand(join(projectRoot, "solutions"), 100);
-    expect(output).not.toMatch(/does not start|initdb failed/);
+    expect(output).not.toMatch(/failed to start|initdb failed/);
     expect([status, leftovers]).toEqual([130, []]);
   },
 );

@@ -9,16 +9,16 @@ import type { ScenarioResult } from "./result.ts";
 import type { LabParentMessage, LabTask, LabWorkerMessage, ServerControlRequest } from "./worker-protocol.ts";
 
 const limits = getDefaultLimits(defaultRuns);
-/** Only what no count of rounds can stop ever meets it. */
+/** The maximum time that the worker may block its event loop. The step limit catches ordinary infinite loops first. */
 const unresponsiveMs = limits.testMs[0] ?? 0;
 const heapMb = 512;
 const pollMs = 100;
-/** Code that is called so often, while nothing else gets a turn, doesn't hang in one of the calls. */
+/** With more calls than this since the last heartbeat, the worker is livelocked rather than stuck in one call. */
 const busyCallThreshold = 100;
 
 /**
- * The process in which the scenes are played. The learner's code runs in there, and may never come back, or use up all memory: the servers
- * must be stopped all the same.
+ * Runs a lab's scenarios in a child process, under a watchdog. The isolation ensures that this process can still shut
+ * down the database servers if the submission hangs or runs out of memory.
  */
 export class LabWorker {
   readonly #child: ChildProcess;
@@ -26,7 +26,7 @@ export class LabWorker {
   readonly #inbox: LabWorkerMessage[] = [];
   #wake = () => {};
   #activity: string | undefined;
-  /** Why it was killed, as a sentence about what it did. */
+  /** The message for the learner if the watchdog killed the worker. */
   #killReason: string | undefined;
   #stderrTail = "";
   #isEnded = false;
@@ -49,7 +49,9 @@ export class LabWorker {
     });
   }
 
-  /** Plays all scenes. If the learner's code ends the fork, that is the result of the scene that was played, and the last one. */
+  /**
+   * Runs all scenarios. If the submission brings the worker down, the current scenario fails and the rest don't run.
+   */
   async *run(task: LabTask, { controller }: LabServers): AsyncGenerator<ScenarioResult> {
     this.#send({ task });
     const watch = setInterval(this.#watchdog(task.folder), pollMs);
@@ -81,7 +83,7 @@ export class LabWorker {
     }
   }
 
-  /** Ends it at once; nothing more is heard from it. */
+  /** Kills the worker without reporting its exit as a scenario failure. */
   end(): void {
     this.#isAbandoned = true;
     this.#child.kill("SIGKILL");
@@ -94,7 +96,7 @@ export class LabWorker {
     this.#wake();
   }
 
-  /** What it says next; undefined when it has ended. */
+  /** Waits for the worker's next message. Returns undefined if the worker died. */
   async #next(): Promise<LabWorkerMessage | undefined> {
     for (;;) {
       const message = this.#inbox.shift();
@@ -122,7 +124,10 @@ export class LabWorker {
     }
   }
 
-  /** Time counts as the fork gets it, by its pulse. */
+  /**
+   * Creates the periodic check of the time and memory limits. Time is charged from the worker's heartbeat file, so a
+   * loaded machine doesn't cause a timeout.
+   */
   #watchdog(folder: string): () => void {
     const pid = this.#child.pid ?? 0;
     let [last, heartbeat, stalledMs, callCount] = [performance.now(), readHeartbeat(folder, pid), 0, 0];
@@ -134,7 +139,7 @@ export class LabWorker {
     return () => {
       const [now, before] = [performance.now(), heartbeat];
       heartbeat = readHeartbeat(folder, pid);
-      // Before its first beat it loads what is ours.
+      // Don't charge the submission for the time that the worker takes to start up.
       if (hasStarted || this.#activity !== undefined)
         stalledMs += computeChargedMs(now - last, before, heartbeat);
       last = now;
@@ -155,21 +160,19 @@ export class LabWorker {
     const locationNote = location === undefined ? "" : ` The last line that ran was ${location}.`;
     if (this.#killReason !== undefined) return `${this.#killReason}${locationNote}`;
     if (this.#activity === undefined && !/heap|memory/.test(this.#stderrTail)) {
-      throw new Error(
-        `The process that plays the scenes has ended: ${this.#stderrTail.trim() || "it did not say why"}`,
-      );
+      throw new Error(`The lab worker exited unexpectedly: ${this.#stderrTail.trim() || "no error output"}`);
     }
-    return `${this.#activity ?? "It"} ran out of memory (${heapMb} MB): does a list or a map grow without end?${locationNote}`;
+    return `${this.#activity ?? "Your code"} ran out of memory (${heapMb} MB): is an array or a map growing without bound?${locationNote}`;
   }
 }
 
 function describeMemoryLimit(activity = "c"): string {
-  return `${activity} was stopped when it used more than 1.2 GB of memory: does a list or a map grow without end?`;
+  return `${activity} was stopped after using more than 1.2 GB of memory: is an array or a map growing without bound?`;
 }
 
 function describeTimeout(activity: string | undefined): string {
   if (activity === undefined) {
-    return `c was still busy after ${formatSeconds(unresponsiveMs)}: does it send itself messages without end?`;
+    return `c was still busy after ${formatSeconds(unresponsiveMs)}: is it sending itself messages in an infinite loop?`;
   }
-  return `${activity} did not end within ${formatSeconds(unresponsiveMs)}: does a regular expression or a built-in function run forever?`;
+  return `${activity} did not finish within ${formatSeconds(unresponsiveMs)}: is a regular expression or a built-in function running forever?`;
 }

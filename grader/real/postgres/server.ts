@@ -11,16 +11,17 @@ import { type OsUser, type PostgresBinaries, ServerUnavailableError } from "./bi
 
 const startupTimeoutMs = 60_000;
 
+/** The configuration of a `PostgresServer`. */
 export interface PostgresServerOptions {
   readonly name: string;
-  /** Holds the data, the log, and the file with the password. */
+  /** The parent folder of the data directory, the server log and the password file. */
   readonly folder: string;
   readonly password: string;
   readonly binaries: PostgresBinaries;
   readonly osUser: OsUser | undefined;
 }
 
-/** One PostgreSQL server of our own, on a loopback port. */
+/** A throwaway PostgreSQL server that this process runs on a loopback port. */
 export class PostgresServer {
   readonly name: string;
   readonly #options: PostgresServerOptions;
@@ -45,7 +46,7 @@ export class PostgresServer {
     return this.#port;
   }
 
-  /** Makes an empty database, on disk only, in the place of the one before. */
+  /** Replaces the data directory with an empty one from `initdb`. The server isn't started. */
   async create(): Promise<void> {
     await this.#clear();
     const args = ["-D", this.#data, "-U", "workbook", "-E", "UTF8", "--no-locale", "--no-sync"];
@@ -56,7 +57,7 @@ export class PostgresServer {
     if (status !== 0) throw this.#startupError("initdb failed");
   }
 
-  /** Takes the database of another server that does not run yet. */
+  /** Replaces the data directory with a copy of another server's, which must not be running. */
   async copy(other: PostgresServer): Promise<void> {
     await this.#clear();
     await cp(other.#data, this.#data, { recursive: true });
@@ -64,7 +65,7 @@ export class PostgresServer {
     await this.#chown(this.#data, ...files.map(this.#path));
   }
 
-  /** From its next start on, it copies the log of another server that runs. */
+  /** Configures this server to start as a streaming standby of another one, which must already be running. */
   async follow({ port }: PostgresServer): Promise<void> {
     const source = `host=127.0.0.1 port=${port} user=workbook password=${this.#options.password} application_name=${this.name}`;
     await appendFile(this.#path("postgresql.auto.conf"), `primary_conninfo = '${source}'\n`);
@@ -72,7 +73,7 @@ export class PostgresServer {
     await this.#chown(this.#path("standby.signal"));
   }
 
-  /** When it takes connections: the first time, and after a kill, when it has recovered what its log says. */
+  /** Starts the server and waits until it accepts queries, which includes crash recovery after a kill. */
   async start(): Promise<void> {
     const isFirst = this.#port === 0;
     const deadline = performance.now() + startupTimeoutMs;
@@ -84,25 +85,25 @@ export class PostgresServer {
         if (await acceptsQueries(this.url)) return;
         await pause(20);
       }
-      // The port was taken meanwhile, or a process of the life before still holds the shared memory: it ends by itself.
+      // Retry if another process took the port, or a backend of the killed server still holds the shared memory.
       await pause(50);
       if (!/could not bind|still in use|already exists/.test(this.#lastLogError())) break;
     }
-    throw this.#startupError(`${this.name} does not start`);
+    throw this.#startupError(`${this.name} failed to start`);
   }
 
-  /** SIGKILL: nothing is flushed, nothing is said. Its helpers end when they notice. */
+  /** Simulates a crash by sending SIGKILL to the postmaster. Its backends exit once they notice. */
   async kill(): Promise<void> {
     await this.#stop("SIGKILL");
   }
 
-  /** Ends it for good. The data are thrown away, so nothing is flushed either. */
+  /** Stops the server permanently. The shutdown is immediate, because the data is about to be deleted. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#stop(process.platform === "win32" ? "SIGKILL" : "SIGQUIT");
   }
 
-  /** The command ends at once, and can wait for nothing. */
+  /** Kills the server without waiting, for use in an exit handler. */
   killNow(): void {
     this.#isClosed = true;
     this.#process?.kill("SIGKILL");
@@ -128,7 +129,7 @@ export class PostgresServer {
       wal_retrieve_retry_interval: "200ms",
       fsync: "on",
       synchronous_commit: "on",
-      // Chapter 15 reads the changes of a table from the log.
+      // Chapter 15 needs logical decoding.
       wal_level: "logical",
     };
     return [
@@ -145,7 +146,7 @@ export class PostgresServer {
     await removeFolder(this.#data);
   }
 
-  /** PostgreSQL wants its files to be its own. */
+  /** Gives files to the user that runs the server, because PostgreSQL requires it to own the data directory. */
   async #chown(...paths: readonly string[]): Promise<void> {
     const { osUser } = this.#options;
     if (osUser) for (const path of paths) await chown(path, osUser.uid, osUser.gid);
@@ -160,7 +161,7 @@ export class PostgresServer {
       stdio: ["ignore", log, log],
       ...(osUser ? { uid: osUser.uid, gid: osUser.gid } : {}),
     });
-    // Without a listener an error would end the command; `ended` and `start` see that it does not run.
+    // An unhandled spawn error would crash this process. `create` and `start` detect the failure themselves.
     child.on("error", () => {});
     return child;
   }
@@ -173,7 +174,8 @@ export class PostgresServer {
   #startupError(description: string): ServerUnavailableError {
     const { binaries, osUser } = this.#options;
     const userNote = osUser ? ` as ${osUser.name}` : "";
-    const reason = this.#lastLogError() || "it cannot be run; may that user read the folder?";
+    const reason =
+      this.#lastLogError() || "it could not be executed; check that this user can read the folder";
     return new ServerUnavailableError(`${description} (${binaries.folder}${userNote}): ${reason}`);
   }
 }

@@ -7,31 +7,37 @@ import { findBinaries, findUnprivilegedUser, ServerUnavailableError } from "./bi
 import { PostgresServer } from "./server.ts";
 import { BankDatabase } from "./two-phase-commit/bank.ts";
 
+/** The servers of the chapter 10 lab. */
 export const participantNames = ["p1", "p2"] as const;
+/** The name of a two-phase commit participant. */
 export type ParticipantName = (typeof participantNames)[number];
+/** The servers of the chapter 03 lab, leader first. */
 export const replicaNames = ["n1", "n2", "n3"] as const;
+/** The servers of the chapter 06 lab. */
 export const shardNames = ["s0", "s1", "s2", "s3"] as const;
+/** The single server of the chapter 15 lab. */
 export const rowStoreNames = ["db"] as const;
 
-/** The servers of a run, and the folder where its files are. */
+/** The database servers of one lab run, and the temporary folder for its files. */
 export interface LabServers {
   readonly folder: string;
-  /** Gives a sentence about what they are. Throws `NoServer`. */
+  /** Starts or connects to the servers, and returns a description of them. Throws a `ServerUnavailableError`. */
   open(): Promise<string>;
   getUrl(name: string): string;
-  /** Kills a server, starts it again, or begins anew with all of them; undefined for servers that are not ours. */
+  /** Present only if the lab started the servers itself. External servers are never killed. */
   readonly controller?: ServerController;
-  /** Stops what `open` started, however far it came. */
+  /** Releases everything, even if `open` failed halfway. */
   close(): Promise<void>;
 }
 
+/** Lets a scenario kill and restart a server, or recreate all servers with empty databases. */
 export interface ServerController {
   kill(server: string): Promise<void>;
   start(server: string): Promise<void>;
   recreate(): Promise<void>;
 }
 
-/** `named` is what WORKBOOK_POSTGRES says: two URLs, or the folder of PostgreSQL's programs. */
+/** Creates chapter 10's two servers. `setting` is WORKBOOK_POSTGRES: two database URLs, or a folder of binaries. */
 export function createParticipantServers(setting: string | undefined): LabServers {
   const tokens = setting?.trim().split(/[\s,]+/) ?? [];
   return containsUrl(tokens)
@@ -39,7 +45,7 @@ export function createParticipantServers(setting: string | undefined): LabServer
     : createManagedServers(setting, participantNames, startAll);
 }
 
-/** Three servers: n1 leads, and n2 and n3 copy its log. `named` may be the folder of PostgreSQL's programs. */
+/** Creates chapter 03's leader and two streaming followers. `setting` optionally names the folder of binaries. */
 export function createReplicaServers(setting: string | undefined): LabServers {
   rejectUrls("03", setting);
   return createManagedServers(setting, replicaNames, async ([leader, ...followers]) => {
@@ -51,7 +57,7 @@ export function createReplicaServers(setting: string | undefined): LabServers {
   });
 }
 
-/** Four servers that know nothing of each other. */
+/** Creates chapter 06's four independent servers. */
 export function createShardServers(setting: string | undefined): LabServers {
   rejectUrls("06", setting);
   return createManagedServers(setting, shardNames, async ([first, ...others]) => {
@@ -61,7 +67,7 @@ export function createShardServers(setting: string | undefined): LabServers {
   });
 }
 
-/** One server, whose log a column store follows. */
+/** Creates chapter 15's server, whose changes the column store consumes. */
 export function createRowStoreServer(setting: string | undefined): LabServers {
   rejectUrls("15", setting);
   return createManagedServers(setting, rowStoreNames, startAll);
@@ -70,7 +76,7 @@ export function createRowStoreServer(setting: string | undefined): LabServers {
 function rejectUrls(chapter: string, setting: string | undefined): void {
   if (!containsUrl(setting?.split(/[\s,]+/) ?? [])) return;
   throw new ServerUnavailableError(
-    `Chapter ${chapter} kills its servers, so it needs some of its own: let WORKBOOK_POSTGRES name the folder of PostgreSQL's programs, or leave it out.`,
+    `The chapter ${chapter} lab kills its servers, so it can't use existing ones. Set WORKBOOK_POSTGRES to the folder of PostgreSQL's binaries, or unset it.`,
   );
 }
 
@@ -85,7 +91,7 @@ function useExternalServers(urls: readonly string[]): LabServers {
   const [first, second, ...others] = urls;
   if (first === undefined || second === undefined || others.length > 0 || first === second) {
     throw new ServerUnavailableError(
-      'WORKBOOK_POSTGRES must name two databases: "postgres://… postgres://…".',
+      'WORKBOOK_POSTGRES must contain two different database URLs: "postgres://… postgres://…".',
     );
   }
   const folder = createTempFolder();
@@ -95,11 +101,11 @@ function useExternalServers(urls: readonly string[]): LabServers {
     open: async () => {
       const versions = await Promise.all([first, second].map(checkServer));
       isUsed = true;
-      return `PostgreSQL ${versions.join(" and ")}, the servers that WORKBOOK_POSTGRES names`;
+      return `PostgreSQL ${versions.join(" and ")}, on the servers from WORKBOOK_POSTGRES`;
     },
     getUrl: (name) => (name === "p1" ? first : second),
     close: async () => {
-      // What a scene that was broken off has left there.
+      // An interrupted scenario may have left tables and prepared transactions behind.
       if (isUsed) await Promise.all([clear("p1", first), clear("p2", second)]);
       await removeFolder(folder);
     },
@@ -112,7 +118,7 @@ async function clear(name: ParticipantName, url: string): Promise<void> {
   await bank.close();
 }
 
-/** Servers that this process starts, kills and throws away. `begin` gives each of them a new database, and starts it. */
+/** Creates servers that this process owns. `initialize` must give each a new data directory and start it. */
 function createManagedServers(
   setting: string | undefined,
   names: readonly string[],
@@ -127,7 +133,7 @@ function createManagedServers(
   if (osUser) for (const path of [folder, passwordFile]) chownSync(path, osUser.uid, osUser.gid);
   const all = names.map((name) => new PostgresServer({ name, folder, password, binaries, osUser }));
   const findServer = (wanted: string) => all.find(({ name }) => name === wanted) as PostgresServer;
-  // The output's reader has stopped, or the command fails. Either way, there is no time to wait.
+  // An exit handler can't await. It runs if the process exits without `close`, such as on a closed stdout pipe.
   const killNow = () => {
     for (const server of all) server.killNow();
     removeFolderSync(folder);
@@ -138,9 +144,9 @@ function createManagedServers(
     open: async () => {
       await initialize(all);
       const version = await checkServer(all[0]?.url ?? "");
-      const userNote = osUser ? `, run by ${osUser.name}` : "";
+      const userNote = osUser ? `, running as ${osUser.name}` : "";
       const where = all.map(({ name, port }) => `${name} on port ${port}`).join(", ");
-      return `PostgreSQL ${version} of ${binaries.folder}${userNote}: ${where}`;
+      return `PostgreSQL ${version} from ${binaries.folder}${userNote}: ${where}`;
     },
     getUrl: (name) => findServer(name).url,
     controller: {
@@ -156,7 +162,7 @@ function createManagedServers(
   };
 }
 
-/** The version; throws `NoServer` if the server cannot do what is asked of it. */
+/** Returns a server's version. Throws if it is unreachable or has prepared transactions disabled. */
 async function checkServer(url: string): Promise<string> {
   const { host, pathname } = new URL(url);
   const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: 10_000 });
@@ -170,13 +176,13 @@ async function checkServer(url: string): Promise<string> {
     found = rows[0];
   } catch (error) {
     throw new ServerUnavailableError(
-      `${host}${pathname} cannot be used: ${(error as Error).message || "no connection"}.`,
+      `${host}${pathname} is unusable: ${(error as Error).message || "no connection"}.`,
     );
   } finally {
     await client.end().catch(() => {});
   }
   if (found && found.maxPrepared > 0) return found.version.split(" ")[0] ?? found.version;
   throw new ServerUnavailableError(
-    `${host}${pathname} has max_prepared_transactions = 0: set it to 64, and start that server again.`,
+    `${host}${pathname} has max_prepared_transactions = 0. Set it to 64 and restart that server.`,
   );
 }

@@ -18,7 +18,7 @@ import { pouchScenarios, runPouchLab } from "./scenarios.ts";
 
 const chapter = "16-nosql-models";
 const missing = whyNoPouch();
-if (missing !== undefined) console.log(`Chapter 16 with PouchDB was skipped: ${missing}`);
+if (missing !== undefined) console.log(`Skipping the chapter 16 lab: ${missing}`);
 
 async function runLab(overlay: Overlay, scenarios = pouchScenarios): Promise<ScenarioResult[]> {
   await loadForLab(compile(chapter, overlay));
@@ -28,8 +28,8 @@ async function runLab(overlay: Overlay, scenarios = pouchScenarios): Promise<Sce
   return results;
 }
 
-describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
-  test("PouchDB chooses the winners of the solution, as the chapter shows", async () => {
+describe.skipIf(missing !== undefined)("the chapter 16 lab", () => {
+  test("the solution passes, with the output that the chapter shows", async () => {
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
@@ -46,10 +46,10 @@ describe.skipIf(missing !== undefined)("chapter 16 with PouchDB", () => {
     ["every-edit-is-a-conflict", 1],
     ["ids-compared-as-texts", 2],
     ["a-long-line-wins-deleted", 2],
-  ])("%s fails in scene %i", async (name, number) => {
+  ])("%s fails scenario %i", async (name, index) => {
     const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      pouchScenarios.slice(number, number + 1),
+      pouchScenarios.slice(index, index + 1),
     );
     expect(result).toMatchObject({ status: "failed", message: expect.stringContaining("(invariant") });
   });

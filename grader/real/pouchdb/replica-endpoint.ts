@@ -13,7 +13,7 @@ interface Reply {
 
 type Body = { readonly [field: string]: unknown };
 
-/** A revision as CouchDB writes it: the fields of the document, and names that begin with "_". */
+/** A revision in CouchDB's wire format: the document's own fields, plus metadata fields that start with "_". */
 interface CouchRevision extends Body {
   readonly _id: string;
   readonly _deleted?: boolean;
@@ -21,17 +21,17 @@ interface CouchRevision extends Body {
 }
 
 /**
- * A server that replicates as CouchDB does: https://docs.couchdb.org/en/stable/replication/protocol.html. The learner's `merge` and `winner`
- * decide what becomes of the documents.
+ * An HTTP server that implements enough of CouchDB's replication protocol for PouchDB to sync with it, using the
+ * learner's `merge` to maintain each revision tree. See https://docs.couchdb.org/en/stable/replication/protocol.html.
  */
 export class ReplicaEndpoint {
-  /** What the learner's code has thrown. PouchDB only hears that the server has failed. */
+  /** The first error that the submission threw. It is kept here because PouchDB sees only an HTTP 500. */
   fault: ScenarioFailure | undefined;
   readonly #submission: Exercise;
   readonly #events: EventLog;
   readonly #onActivity: ActivityListener;
   readonly #leaves = new Map<string, readonly Revision[]>();
-  /** The ids of the documents, in the order of their changes. */
+  /** The changes feed: one document ID per change, oldest first. */
   readonly #changed: string[] = [];
   readonly #checkpoints = new Map<string, Body>();
   readonly #server: Server;
@@ -61,7 +61,7 @@ export class ReplicaEndpoint {
     return this.#leaves.get(id) ?? [];
   }
 
-  /** Calls one of the learner's functions. */
+  /** Calls into the submission under the watchdog, and converts anything it throws to a `ScenarioFailure`. */
   callSubmission<Result>(name: string, call: (submission: Exercise) => Result): Result {
     this.#onActivity(name);
     try {
@@ -123,7 +123,7 @@ export class ReplicaEndpoint {
       const revision: Revision = { line, isDeleted: _deleted === true, body: body as Json };
       const leaves = this.callSubmission("merge", ({ merge }) => merge(this.leaves(id), revision));
       this.#events.add(
-        `${id}: ${line[0]} arrives, and the leaves are ${leaves.map((leaf) => leaf.line[0]).join(", ")}`,
+        `${id}: received ${line[0]}; the leaves are now ${leaves.map((leaf) => leaf.line[0]).join(", ")}`,
       );
       this.#leaves.set(id, leaves);
       this.#changed.push(id);

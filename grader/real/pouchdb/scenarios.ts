@@ -6,25 +6,25 @@ import type { ActivityListener } from "../node-runtime.ts";
 import { loadPouch, type Pouch, type PouchDocument } from "./optional-packages.ts";
 import { ReplicaEndpoint } from "./replica-endpoint.ts";
 
-/** Alice's two devices, and the server between them. */
+/** Alice's two PouchDB databases, and the server through which they replicate. */
 interface Devices {
   readonly desktop: Pouch;
   readonly laptop: Pouch;
   readonly endpoint: ReplicaEndpoint;
-  /** Both devices get everything. */
+  /** Pushes both devices' changes to the server, then pulls them to both devices. */
   sync(): Promise<void>;
 }
 
 interface LabScenario {
-  /** What should be so. */
+  /** The expected behavior, which is shown as the scenario's heading. */
   readonly title: string;
-  /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
+  /** Runs the scenario and returns a summary of what happened. Throws a `ScenarioFailure` if it fails. */
   run(devices: Devices): Promise<string>;
 }
 
 const formatCard = ({ email, phone }: { readonly [field: string]: unknown }) => `${email}, ${phone}`;
 
-/** The winner must be PouchDB's on both devices, and so must the conflicts. Gives PouchDB's. */
+/** Checks that the learner's winner and conflicts match PouchDB's on both devices, and returns PouchDB's document. */
 async function expectSameWinner(
   { desktop, laptop, endpoint }: Devices,
   id: string,
@@ -39,13 +39,13 @@ async function expectSameWinner(
     const expected = found ? [found._rev, ...[...(found._conflicts ?? [])].sort()] : [];
     if (actual.join() === expected.join()) continue;
     throw new ScenarioFailure(
-      `Your winner of ${id} is ${actual[0] ?? "a deletion"}, with the conflicts ${actual.slice(1).join(", ") || "none"}. PouchDB on the ${name} has ${expected[0] ?? "a deletion"}, with ${expected.slice(1).join(", ") || "none"} (invariants 3 to 5).`,
+      `Your winner for ${id} is ${actual[0] ?? "a deletion"} (conflicts: ${actual.slice(1).join(", ") || "none"}), but PouchDB on the ${name} chose ${expected[0] ?? "a deletion"} (conflicts: ${expected.slice(1).join(", ") || "none"}) (invariants 3 to 5).`,
     );
   }
   return found;
 }
 
-/** Bob's card is changed on both devices, and neither knows of the other's change. */
+/** Edits Bob's card concurrently on both devices, syncs them, and returns the winning revision. */
 async function createConflict(devices: Devices): Promise<PouchDocument> {
   const { desktop, laptop, sync } = devices;
   await desktop.put({ _id: "bob", email: "bob@old", phone: "555" });
@@ -55,21 +55,23 @@ async function createConflict(devices: Devices): Promise<PouchDocument> {
   await sync();
   const found = await expectSameWinner(devices, "bob");
   if (found?._conflicts?.length === 1) return found;
-  throw new ScenarioFailure("Both devices have changed Bob's card, and there is no conflict (invariant 4).");
+  throw new ScenarioFailure(
+    "Both devices edited Bob's card concurrently, but there is no conflict (invariant 4).",
+  );
 }
 
 const conflictKept: LabScenario = {
-  title: "what two devices have changed is there on both",
+  title: "both devices keep both of two concurrent edits",
   async run(devices) {
     const shown = await createConflict(devices);
     const [rev = ""] = shown._conflicts ?? [];
     const other = await devices.laptop.get("bob", { rev });
-    return `Your winner is PouchDB's: ${formatCard(shown)}. Both devices still have ${formatCard(other)}.`;
+    return `Your winner matches PouchDB's: ${formatCard(shown)}. Both devices also keep the conflicting revision: ${formatCard(other)}.`;
   },
 };
 
 const resolved: LabScenario = {
-  title: "when Alice has put both changes together, one card is left",
+  title: "merging the two edits resolves the conflict",
   async run(devices) {
     const { laptop, sync } = devices;
     const shown = await createConflict(devices);
@@ -78,16 +80,16 @@ const resolved: LabScenario = {
     await sync();
     const found = await expectSameWinner(devices, "bob");
     if (!found || found._conflicts)
-      throw new ScenarioFailure("Alice has resolved the conflict, and it's still there.");
-    return `Both devices show ${formatCard(found)}, without a conflict.`;
+      throw new ScenarioFailure("Alice resolved the conflict, but it is still there.");
+    return `Both devices show ${formatCard(found)}, with no conflicts.`;
   },
 };
 
 const [documentCount, roundCount] = [8, 6];
 
-/** Edits and deletions at random, with a sync now and then. */
+/** Applies random edits and deletions on both devices, and compares the winners after each sync. */
 const randomEdits: LabScenario = {
-  title: "you and PouchDB choose the same winners",
+  title: "your code and PouchDB choose the same winners",
   async run(devices) {
     const { desktop, laptop, sync } = devices;
     const random = new Stream(3, "edits");
@@ -105,13 +107,16 @@ const randomEdits: LabScenario = {
       for (let i = 0; i < documentCount; i++)
         conflictCount += (await expectSameWinner(devices, `document ${i}`))?._conflicts?.length ?? 0;
     }
-    return `After each of ${roundCount} syncs, ${documentCount} documents had the same winner and the same conflicts, ${conflictCount} in all.`;
+    return `After each of ${roundCount} syncs, all ${documentCount} documents had the same winners and conflicts (${conflictCount} conflicts in total).`;
   },
 };
 
+/** The scenarios of the chapter 16 lab, in order. */
 export const pouchScenarios: readonly LabScenario[] = [conflictKept, resolved, randomEdits];
 
-/** Plays the scenes one after another, each with new databases. What is not written yet is told once. */
+/**
+ * Runs the chapter 16 scenarios in order on new databases, stopping at the first one that reaches unimplemented code.
+ */
 export async function* runPouchLab(
   submission: Exercise,
   onActivity: ActivityListener = () => {},
@@ -127,7 +132,8 @@ export async function* runPouchLab(
       const rethrow = (error: unknown) => {
         throw endpoint.fault ?? error;
       };
-      // One after another, because the server keeps no revision that was replaced while a device asks for it.
+      // Replicate sequentially. The server keeps only leaves, so a push could remove a revision in the middle of a
+      // pull.
       for (const device of [desktop, laptop]) await device.replicate.to(url).catch(rethrow);
       for (const device of [desktop, laptop]) await device.replicate.from(url).catch(rethrow);
     };

@@ -1,34 +1,38 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { KvInput } from "#lib/check";
-import { type QueryLanguage, type StoreClient, sqlOnlyMessage } from "./store-client.ts";
+import { type QueryLanguage, type RequestExecutor, sqlOnlyMessage } from "./store-client.ts";
 
-/** `curl -L localhost:7201/x` reads x, and `curl -L -X PUT -d 7 localhost:7201/x` writes it. */
+/**
+ * Serves one HTTP request to a key-value store. `curl -L localhost:7201/x` reads x, and `curl -L -X PUT -d 7
+ * localhost:7201/x` writes it. A node that can't serve the key redirects the client.
+ */
 export async function serveHttp(
   request: IncomingMessage,
   response: ServerResponse,
   language: QueryLanguage,
-  execute: StoreClient,
+  execute: RequestExecutor,
 ): Promise<void> {
   const respond = (status: number, line: string, headers = {}) => {
     response.writeHead(status, { "content-type": "text/plain; charset=utf-8", ...headers }).end(`${line}\n`);
   };
   let value = "";
   for await (const chunk of request.setEncoding("utf8")) value += chunk;
-  // A page of another site may send requests here, too. Only browsers say so, and tools don't.
-  if (request.headers.origin !== undefined) return respond(403, "this door is for tools, not for web pages");
+  // Any web page can send requests to localhost. Browsers set Origin on cross-site writes; command-line tools don't.
+  if (request.headers.origin !== undefined)
+    return respond(403, "requests from web pages are not allowed: use curl or redis-cli");
   if (language === "SQL") return respond(400, sqlOnlyMessage);
   const input = toKvInput(request.method, parseKey(request.url ?? "/"), value);
-  if (!input) return respond(405, "GET, PUT or DELETE /key");
+  if (!input) return respond(405, "expected GET, PUT or DELETE /key");
   const result = await execute(input);
   if ("unknown" in result) return respond(504, result.unknown);
   if ("output" in result) {
     if (input.type !== "get") return respond(200, "ok");
-    return result.output === null
-      ? respond(404, "nothing is stored there")
-      : respond(200, String(result.output));
+    return result.output === null ? respond(404, "key not found") : respond(200, String(result.output));
   }
   if (result.port === null) return respond(503, "no leader is known");
-  respond(307, `ask port ${result.port}`, { location: `http://127.0.0.1:${result.port}${request.url}` });
+  respond(307, `redirecting to port ${result.port}`, {
+    location: `http://127.0.0.1:${result.port}${request.url}`,
+  });
 }
 
 function parseKey(url: string): string {

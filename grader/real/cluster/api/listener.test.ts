@@ -10,7 +10,7 @@ import { listen } from "./listener.ts";
 const values = new Map<string, Json>();
 const requests: unknown[] = [];
 
-/** A store in this process. It leads unless the key says that another node does. */
+/** Starts a listener backed by an in-memory store, and returns its port. The key "lost" never has a leader. */
 async function startListener(language: "keys" | "SQL", results: readonly Json[] = []): Promise<number> {
   const server = await listen(0, language, () => async (request) => {
     requests.push(request);
@@ -24,7 +24,7 @@ async function startListener(language: "keys" | "SQL", results: readonly Json[] 
   return (server.address() as AddressInfo).port;
 }
 
-test("redis-cli and curl find the same values at one port, in any alphabet", async () => {
+test("serves the same data over Redis and HTTP on one port, including non-ASCII keys", async () => {
   const port = await startListener("keys");
   const url = `http://127.0.0.1:${port}`;
   const redis = new RedisConnection([port]);
@@ -40,7 +40,7 @@ test("redis-cli and curl find the same values at one port, in any alphabet", asy
   redis.close();
 });
 
-test("web pages and tools for other databases are sent away with a sentence", async () => {
+test("rejects web pages, and clients that use the wrong query language", async () => {
   const keys = await startListener("keys");
   const fromPage = await fetch(`http://127.0.0.1:${keys}/x`, {
     method: "PUT",
@@ -55,7 +55,7 @@ test("web pages and tools for other databases are sent away with a sentence", as
   );
 });
 
-test("a driver for PostgreSQL runs a transaction, and gets rows and errors", async () => {
+test("returns rows and errors to a PostgreSQL driver that runs a transaction", async () => {
   const row = { id: "A", balance: 400, owner: null };
   const client = new pg.Client({
     host: "127.0.0.1",
@@ -72,7 +72,7 @@ test("a driver for PostgreSQL runs a transaction, and gets rows and errors", asy
   await client.end();
 });
 
-test("a driver sends values apart from the statement", async () => {
+test("binds the parameters of prepared statements", async () => {
   const row = { id: "O'Hara", balance: 400 };
   const client = new pg.Client({ host: "127.0.0.1", port: await startListener("SQL", [[row]]), user: "ann" });
   await client.connect();
@@ -89,14 +89,14 @@ test("a driver sends values apart from the statement", async () => {
     "UPDATE accounts SET balance = balance - -5 , note = '$1', owner =  NULL , open =  'true'  WHERE id =  7 ",
   ]);
   await expect(client.query("SELECT * FROM accounts WHERE id = $1", ["A", "B"])).rejects.toThrow(
-    "needs 1 values",
+    "expected 1 parameter values, got 2",
   );
   await expect(client.query("SELECT balance FROM accounts WHERE id = $1", ["A"])).rejects.toThrow(/come \*/);
   expect((await client.query(find.text, ["A"])).rows.length).toBe(1);
   await client.end();
 });
 
-test("clients of a bank that can't be opened don't wait for it forever", async () => {
+test("the bank workload times out if it can't create its accounts", async () => {
   const closed = await listen(0, "SQL", () => async () => ({ unknown: "no answer" }));
   const { port } = closed.address() as AddressInfo;
   await new Promise((resolve) => closed.close(resolve));

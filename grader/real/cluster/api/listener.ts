@@ -4,16 +4,16 @@ import { loopback } from "../peer-links.ts";
 import { serveHttp } from "./http.ts";
 import { servePostgres } from "./postgres.ts";
 import { RedisSession } from "./redis.ts";
-import type { QueryLanguage, StoreClient } from "./store-client.ts";
+import type { QueryLanguage, RequestExecutor } from "./store-client.ts";
 
 /**
- * One port for the tools that people have: redis-cli, curl and psql. The first bytes tell which of them is there. `newClient` is called for
- * each connection.
+ * Listens on one port for Redis, HTTP and PostgreSQL clients, and detects the protocol from the first bytes of each
+ * connection. `createClient` is called once per connection, or once per request for HTTP.
  */
 export async function listen(
   port: number,
   language: QueryLanguage,
-  createClient: () => StoreClient,
+  createClient: () => RequestExecutor,
 ): Promise<Server> {
   const http = createHttpServer(
     (request, response) => void serveHttp(request, response, language, createClient()),

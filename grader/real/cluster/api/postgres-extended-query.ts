@@ -14,7 +14,7 @@ interface Portal {
   found?: readonly BackendMessage[];
 }
 
-const asText = "this database sends and takes values as text only";
+const asText = "only the text format is supported for parameters and results";
 const numberTypes = [20, 21, 23, 700, 701, columnTypes.numeric];
 /** A quoted text, a comment, or the place of a value: $1. */
 const placePattern = /'(?:[^']|'')*'|--[^\n]*|\$(\d+)/g;
@@ -50,13 +50,14 @@ export class PreparedStatements {
       case "H":
         return [];
       default:
-        return [error("0A000", `this database doesn't understand messages of the type ${type}`)];
+        return [error("0A000", `unsupported frontend message type: ${type}`)];
     }
   }
 
   #parse(fields: Fields): readonly BackendMessage[] {
     const [name, sql, types] = [fields.text(), fields.text(), fields.list(() => fields.int32())];
-    if (statementsIn(sql).length > 1) return [error("42601", "only one statement can be prepared at a time")];
+    if (statementsIn(sql).length > 1)
+      return [error("42601", "cannot insert multiple commands into a prepared statement")];
     const places = Array.from(sql.matchAll(placePattern), ([, place = 0]) => Number(place));
     const count = Math.max(0, ...places);
     this.#statements.set(name, { sql, types: Array.from({ length: count }, (_, i) => types[i] ?? 0) });
@@ -68,12 +69,12 @@ export class PreparedStatements {
     const formats = fields.list(() => fields.int16());
     const values = fields.list(() => fields.value());
     const statement = this.#statements.get(name);
-    if (!statement) return [error("26000", `there is no prepared statement "${name}"`)];
+    if (!statement) return [error("26000", `prepared statement "${name}" does not exist`)];
     const { sql, types } = statement;
     if ([...formats, ...fields.list(() => fields.int16())].some((format) => format !== 0))
       return [error("0A000", asText)];
     if (values.length !== types.length)
-      return [error("08P01", `this statement needs ${types.length} values, and ${values.length} came`)];
+      return [error("08P01", `expected ${types.length} parameter values, got ${values.length}`)];
     const literals = values.map((value, i) => literalFor(value, types[i]!));
     // The spaces keep a minus sign before a negative value from being read as a comment.
     const bound = sql.replace(placePattern, (all, place) => (place ? ` ${literals[place - 1]} ` : all));
@@ -93,9 +94,9 @@ export class PreparedStatements {
 
   #values(name: string): readonly BackendMessage[] {
     const statement = this.#statements.get(name);
-    if (!statement) return [error("26000", `there is no prepared statement "${name}"`)];
+    if (!statement) return [error("26000", `prepared statement "${name}" does not exist`)];
     if (!isSelect(statement.sql)) return [{ says: "values", types: statement.types }, { says: "no columns" }];
-    const message = "no table has a list of its columns, so they are known only when a SELECT has its values";
+    const message = "cannot describe a SELECT before its parameters are bound, because tables have no schema";
     return [error("0A000", message)];
   }
 
@@ -108,7 +109,7 @@ export class PreparedStatements {
   }
 }
 
-const noPortal = (name: string) => error("34000", `there is no portal "${name}"`);
+const noPortal = (name: string) => error("34000", `portal "${name}" does not exist`);
 const isSelect = (sql: string) => /^SELECT\b/i.test(statementsIn(sql)[0] ?? "");
 
 /** A value as it's written in SQL. If its type is unknown, a text that a number would be written as is a number. */

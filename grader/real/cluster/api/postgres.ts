@@ -10,7 +10,7 @@ import {
   text,
 } from "./postgres-messages.ts";
 import { SqlSession } from "./sql-session.ts";
-import { keysOnlyMessage, type QueryLanguage, type StoreClient } from "./store-client.ts";
+import { keysOnlyMessage, type QueryLanguage, type RequestExecutor } from "./store-client.ts";
 
 /*
  * PostgreSQL's protocol, version 3.0, as much of it as psql and drivers need. See "Frontend/Backend Protocol" in PostgreSQL's manual.
@@ -23,7 +23,7 @@ export function servePostgres(
   socket: Socket,
   first: Buffer,
   language: QueryLanguage,
-  ask: StoreClient,
+  ask: RequestExecutor,
 ): void {
   const session = new SqlSession(ask);
   const prepared = new PreparedStatements(session);
@@ -43,8 +43,13 @@ export function servePostgres(
       return void socket.end();
     }
     const settings = { server_version: "15.0", client_encoding: "UTF8", standard_conforming_strings: "on" };
-    const told = Object.entries(settings).map(([name, value]) => packet("S", text(name), text(value)));
-    write(packet("R", int32(0)), ...told, packet("K", int32(process.pid), int32(0)), ready(session.state));
+    const parameters = Object.entries(settings).map(([name, value]) => packet("S", text(name), text(value)));
+    write(
+      packet("R", int32(0)),
+      ...parameters,
+      packet("K", int32(process.pid), int32(0)),
+      ready(session.state),
+    );
   };
 
   const serve = async (type: string, body: Buffer) => {

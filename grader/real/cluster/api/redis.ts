@@ -1,16 +1,24 @@
 import type { Socket } from "node:net";
 import type { KvInput } from "#lib/check";
-import { type ClientResponse, type QueryLanguage, type StoreClient, sqlOnlyMessage } from "./store-client.ts";
+import {
+  type ClientResponse,
+  type QueryLanguage,
+  type RequestExecutor,
+  sqlOnlyMessage,
+} from "./store-client.ts";
 
-/** The Redis protocol, as much of it as redis-cli and redis-benchmark need. Answers leave in the order of the commands. */
+/**
+ * Serves the subset of the Redis protocol (RESP) that redis-cli and redis-benchmark need. Pipelined commands run one at
+ * a time, so responses are written in request order.
+ */
 export class RedisSession {
   readonly #socket: Socket;
   readonly #language: QueryLanguage;
-  readonly #execute: StoreClient;
+  readonly #execute: RequestExecutor;
   #buffer = Buffer.alloc(0);
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(socket: Socket, language: QueryLanguage, execute: StoreClient) {
+  constructor(socket: Socket, language: QueryLanguage, execute: RequestExecutor) {
     this.#socket = socket;
     this.#language = language;
     this.#execute = execute;
@@ -31,7 +39,7 @@ export class RedisSession {
     if (/^PING$/i.test(name)) return "+PONG\r\n";
     if (this.#language === "SQL") return `-ERR ${sqlOnlyMessage}\r\n`;
     const input = toKvInput(name.toUpperCase(), key, value);
-    if (!input) return `-ERR this store knows GET, SET and DEL, and not ${name.replace(/\s/g, " ")}\r\n`;
+    if (!input) return `-ERR unknown command ${name.replace(/\s/g, " ")}: expected GET, SET or DEL\r\n`;
     return encodeReply(input, await this.#execute(input));
   }
 }
@@ -44,7 +52,7 @@ function toKvInput(name: string, key: string, value: string): KvInput | undefine
 
 function encodeReply(input: KvInput, response: ClientResponse): string {
   if ("unknown" in response) return `-UNKNOWN ${response.unknown}\r\n`;
-  // As Redis Cluster says it, so `redis-cli -c` follows.
+  // These are Redis Cluster's error replies, so `redis-cli -c` follows the redirect.
   if ("port" in response) {
     return response.port === null
       ? "-CLUSTERDOWN no leader is known\r\n"
@@ -56,7 +64,10 @@ function encodeReply(input: KvInput, response: ClientResponse): string {
   return `$${Buffer.byteLength(text)}\r\n${text}\r\n`;
 }
 
-/** The first whole command, and how many bytes it has: "*2 $3 GET $1 x", or a line that a person has typed. */
+/**
+ * Parses the first command in the buffer, either a RESP array or an inline command, and returns its arguments and its
+ * length in bytes. Returns undefined if the command is still incomplete.
+ */
 function parseCommand(
   bytes: Buffer,
 ): { readonly args: readonly string[]; readonly length: number } | undefined {

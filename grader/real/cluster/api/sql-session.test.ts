@@ -6,7 +6,7 @@ import type { ClientResponse } from "./store-client.ts";
 const debit = "UPDATE accounts SET balance = balance - 100 WHERE id = 'A'";
 const read = "SELECT * FROM accounts";
 
-/** A session whose database gives these answers, one after another. */
+/** Creates a session whose database returns the given responses in order. */
 function createSession(...responses: readonly (ClientResponse | readonly Json[])[]) {
   const requests: unknown[] = [];
   const session = new SqlSession(async (sql) => {
@@ -22,7 +22,7 @@ function createSession(...responses: readonly (ClientResponse | readonly Json[])
   return { requests, run, session };
 }
 
-test("between BEGIN and COMMIT, a client sees what the transaction would do, and nothing changes", async () => {
+test("statements between BEGIN and COMMIT return preview results and write nothing", async () => {
   const row = { id: "A", balance: 400 };
   const { requests, run, session } = createSession([1], [1, [row]], [1, [row]]);
   expect(await run("BEGIN;")).toEqual(["BEGIN"]);
@@ -34,13 +34,13 @@ test("between BEGIN and COMMIT, a client sees what the transaction would do, and
   expect(requests).toEqual([`${debit};ROLLBACK`, `${debit};${read};ROLLBACK`, `${debit};${read}`]);
 });
 
-test("if the COMMIT finds something else than the client has seen, the client is told so", async () => {
+test("warns if a statement's result at COMMIT differs from its preview", async () => {
   const { run } = createSession([[{ id: "A", balance: 500 }]], [[{ id: "A", balance: 7 }]]);
   await run(`BEGIN; ${read}`);
   expect(await run("COMMIT")).toEqual(["01000", "COMMIT"]);
 });
 
-test("a transaction that has failed changes nothing, and ends with ROLLBACK", async () => {
+test("a failed transaction writes nothing and ends with ROLLBACK", async () => {
   const { requests, run, session } = createSession([1], { port: null });
   await run(`BEGIN; ${debit};`);
   expect(await run(read)).toEqual(["57P03"]);
@@ -50,7 +50,7 @@ test("a transaction that has failed changes nothing, and ends with ROLLBACK", as
   expect([session.state, requests.length]).toEqual(["I", 2]);
 });
 
-test("if it is unknown how a transaction has ended, the client is told so", async () => {
+test("reports an error if the outcome of a commit is unknown", async () => {
   const { run, session } = createSession([1], { unknown: "no answer" });
   await run("BEGIN");
   await run(debit);

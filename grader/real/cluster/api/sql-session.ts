@@ -7,7 +7,7 @@ import {
   type ResultColumn,
   type TransactionStatus,
 } from "./postgres-messages.ts";
-import type { StoreClient } from "./store-client.ts";
+import type { RequestExecutor } from "./store-client.ts";
 
 /** One statement of a client, as it was written. A list of rows to insert is several statements for the database. */
 interface Written {
@@ -34,10 +34,10 @@ export function statementsIn(sql: string): string[] {
  */
 export class SqlSession {
   state: TransactionStatus = "I";
-  readonly #ask: StoreClient;
+  readonly #ask: RequestExecutor;
   #kept: Written[] = [];
 
-  constructor(ask: StoreClient) {
+  constructor(ask: RequestExecutor) {
     this.#ask = ask;
   }
 
@@ -57,7 +57,7 @@ export class SqlSession {
     if (["COMMIT", "END"].includes(verb)) return await this.#commit();
     if (["ROLLBACK", "ABORT"].includes(verb)) return this.#end("ROLLBACK");
     if (this.state === "E") {
-      return [error("25P02", "this transaction has failed: say ROLLBACK, and begin again")];
+      return [error("25P02", "current transaction is aborted: run ROLLBACK and start a new one")];
     }
     if (["BEGIN", "START"].includes(verb)) {
       // What stands before it in the same text is a transaction of its own.
@@ -99,7 +99,7 @@ export class SqlSession {
     if (this.#kept.every(({ told }) => told)) return [];
     const results = await this.#results([...this.#kept.map(({ sql }) => sql), "ROLLBACK"]);
     if ("says" in results)
-      return this.#fail(error("57P03", "too few nodes answer now: say ROLLBACK, and try again"));
+      return this.#fail(error("57P03", "too few nodes are reachable: run ROLLBACK and try again"));
     return withResults(this.#kept, results).flatMap(([statement, found]) => {
       if (statement.told) return [];
       statement.told = found;
@@ -116,7 +116,7 @@ export class SqlSession {
     return withResults(statements, results).flatMap(([statement, found]) => {
       if (!statement.told) return wordsFor(statement, found);
       if (isDeepStrictEqual(found, statement.told)) return [];
-      const message = `at the COMMIT, this had another result than before: ${statement.sql}`;
+      const message = `the result of this statement changed at COMMIT: ${statement.sql}`;
       return [{ says: "warning", code: "01000", message }];
     });
   }
@@ -124,7 +124,8 @@ export class SqlSession {
   async #results(statements: readonly string[]): Promise<readonly Json[] | BackendMessage> {
     const answer = await this.#ask(statements.join(";"));
     if ("unknown" in answer) return error("08007", answer.unknown);
-    if ("port" in answer) return error("57P03", "this node can't serve you now: try again");
+    if ("port" in answer)
+      return error("57P03", "this node is temporarily unable to serve requests: try again");
     return answer.output as readonly Json[];
   }
 }
@@ -155,7 +156,7 @@ function wordsFor({ verb, parsed }: Written, results: readonly Json[]): BackendM
   }
   const count = results.reduce<number>((sum, result) => sum + Number(result), 0);
   if (first?.type === "CreateTable") {
-    const message = `the table ${first.table} is there already`;
+    const message = `table ${first.table} already exists`;
     return [
       ...(count === 0 ? [{ says: "warning", code: "42P07", message } as const] : []),
       { says: "complete", tag: "CREATE TABLE" },

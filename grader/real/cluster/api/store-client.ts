@@ -1,20 +1,25 @@
 import type { KvInput } from "#lib/check";
 import type { Json } from "#lib/sim";
 
-/** What a tool wants of the store; a text is SQL. */
+/** A request from a protocol front end to the store: a key-value operation, or a string of SQL. */
 export type ClientRequest = KvInput | string;
 
+/** The store's response, which a front end translates into its own protocol. */
 export type ClientResponse =
   | { readonly output: Json }
-  /** Nothing has happened. `port` is the door of the node to ask instead, and null if no leader is known. */
+  /** The request had no effect. `port` belongs to the node to retry on, and is null if no leader is known. */
   | { readonly port: number | null }
-  /** It may have happened: why that isn't known. */
+  /** The request may or may not take effect. The string explains why the outcome is unknown. */
   | { readonly unknown: string };
 
-/** Asks for one client, which waits for each answer before it asks again. */
-export type StoreClient = (request: ClientRequest) => Promise<ClientResponse>;
+/** Executes a request on behalf of one client, which must wait for the response before sending another. */
+export type RequestExecutor = (request: ClientRequest) => Promise<ClientResponse>;
 
-/** What a store speaks, and the sentence for a tool that speaks something else. */
+/** The kind of requests that a store accepts: key-value operations or SQL. */
 export type QueryLanguage = "keys" | "SQL";
+
+/** The error for a key-value client that connects to a SQL store. */
 export const sqlOnlyMessage = "this database speaks SQL: connect with psql";
+
+/** The error for a SQL client that connects to a key-value store. */
 export const keysOnlyMessage = "this store has no SQL, only keys and values: connect with redis-cli or curl";

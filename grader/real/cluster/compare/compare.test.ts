@@ -23,22 +23,22 @@ function createTrial(title: string, last: Verdict): FailoverTrial {
   };
 }
 
-test("what was lost is told in the scene in which it was lost", () => {
+test("reports a lost write under the scenario in which it was lost", () => {
   const results = describeTrials(createTrial("chapter 13", lostWrite), createTrial("etcd 3", { ok: true }));
   expect(results.map(({ status }) => status)).toEqual(["passed", "passed", "failed"]);
   expect(results[1]?.message).toBe(
-    "n2 was killed. Another node led after 0.83 s, and a client could write after 0.91 s. etcd 3 took 0.83 s and 0.91 s.",
+    "n2 was killed. A new leader was elected after 0.83 s, and writes resumed after 0.91 s. etcd 3 took 0.83 s and 0.91 s.",
   );
-  expect(results[2]?.message).toBe("No linearizable store gives these answers: c1 read x = null.");
+  expect(results[2]?.message).toBe("The history is not linearizable: c1 read x = null.");
 });
 
-test("two stores stand in a table side by side", () => {
+test("formats two trials as aligned columns", () => {
   const lines = formatComparison([createTrial("chapter 12", { ok: true }), createTrial("etcd 3", lostWrite)]);
   expect(new Set(lines.map((connection) => connection.length)).size).toBe(1);
-  expect(lines.at(-1)).toMatch(/linearizable +wrong$/);
+  expect(lines.at(-1)).toMatch(/linearizable +not linearizable$/);
 });
 
-test("a client follows to the node that leads, and stays there", async () => {
+test("the HTTP client follows a redirect to the leader and sends later requests there", async () => {
   const values = new Map<string, Json>();
   let [servedCount, redirectCount] = [0, 0];
   const leader = await listen(0, "keys", () => async (request) => {

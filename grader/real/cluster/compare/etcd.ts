@@ -13,7 +13,7 @@ import type { StoreUnderTest } from "./failover-trial.ts";
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 
-/** The JSON that etcd takes besides gRPC. */
+/** The codec for etcd's JSON gateway to its gRPC API. Keys and values are base64-encoded. */
 const codec: HttpCodec = {
   encode(input) {
     const path = input.type === "get" ? "range" : input.type === "delete" ? "deleterange" : "put";
@@ -22,21 +22,22 @@ const codec: HttpCodec = {
   },
   async decode(input: KvInput, response) {
     const { kvs = [], error } = (await response.json()) as { kvs?: { value: string }[]; error?: string };
-    // A node that has lost its leader says so, and the request may still have been carried out.
+    // An error doesn't mean that the request failed: it may have committed just before the node lost its leader.
     if (error !== undefined) return "unknown";
     if (input.type !== "get") return {};
     return { answer: kvs[0] ? Buffer.from(kvs[0].value, "base64").toString() : null };
   },
 };
 
-/** etcd's version, or undefined if it isn't on the PATH. */
+/** Returns the version of the `etcd` on the PATH, or undefined if there is none. */
 export function detectEtcdVersion(): string | undefined {
   return /etcd Version: (\S+)/.exec(spawnSync("etcd", ["--version"], { encoding: "utf8" }).stdout ?? "")?.[1];
 }
 
-export const etcdInstallHint = "On Debian and Ubuntu, apt-get install etcd-server brings it.";
+/** The installation advice to show when etcd is missing. */
+export const etcdInstallHint = "On Debian or Ubuntu, install it with apt-get install etcd-server.";
 
-/** A cluster of etcd, with the same number of nodes and the same election timeout. */
+/** A local etcd cluster, configured with the same node count and election timeout as the learner's store. */
 export class EtcdCluster implements StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
@@ -47,7 +48,7 @@ export class EtcdCluster implements StoreUnderTest {
 
   constructor(count: number, electionMs: number) {
     const version = detectEtcdVersion();
-    if (version === undefined) throw new UsageError(`There is no etcd on this machine. ${etcdInstallHint}`);
+    if (version === undefined) throw new UsageError(`etcd was not found on the PATH. ${etcdInstallHint}`);
     this.title = `etcd ${version}`;
     this.ids = Array.from({ length: count }, (_, i) => `n${i + 1}`);
     this.#electionMs = electionMs;
@@ -73,7 +74,7 @@ export class EtcdCluster implements StoreUnderTest {
         leader?: string;
         header?: { member_id: string };
       };
-      if (leader === undefined || leader !== header?.member_id) throw new Error("it follows");
+      if (leader === undefined || leader !== header?.member_id) throw new Error("not the leader");
       return id;
     });
     return await Promise.any(probes).catch(() => undefined);

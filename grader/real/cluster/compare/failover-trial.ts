@@ -1,36 +1,37 @@
 import { setTimeout as pause } from "node:timers/promises";
 import { type KvInput, kv, linearizable, type Verdict } from "#lib/check";
 import { History, type LogRow } from "#lib/history";
-import { LoadGenerator, type OperationRecord, type StoreConnection } from "../workload/generator.ts";
+import { type OperationRecord, type StoreConnection, WorkloadRunner } from "../workload/generator.ts";
 import { createKvWorkload } from "../workload/redis-client.ts";
 
-/** A store whose processes can be killed and started again. */
+/** A replicated store that a failover trial can drive: either the learner's store or etcd. */
 export interface StoreUnderTest {
   readonly title: string;
   readonly ids: readonly string[];
   open(): Promise<void>;
   connect(): StoreConnection;
-  /** The node that leads, if there is one now. */
+  /** Returns the ID of the current leader, or undefined if there is none. */
   leader(): Promise<string | undefined>;
   kill(id: string): Promise<void>;
   start(id: string): void;
   close(): Promise<void>;
 }
 
-/** What became of a store when its nodes were killed. */
+/** The measurements and linearizability verdicts from one failover trial. */
 export interface FailoverTrial {
   readonly title: string;
   readonly clientCount: number;
-  /** Answers a second while nothing was wrong. */
+  /** The throughput before any node is killed, in requests per second. */
   readonly perSecond: number;
   readonly killed: string;
-  /** From the SIGKILL of the leader until another node led, and until a write was done that began after it. */
+  /** The time from killing the leader until another node became leader. */
   readonly electionTimeMs: number;
+  /** The time from killing the leader until the first write issued after that completed. */
   readonly failoverMs: number;
-  /** The same for a write, when all nodes were killed at once and started again. */
+  /** The time from killing all nodes until the first write issued after that completed. */
   readonly fullRestartMs: number;
   readonly completedCount: number;
-  /** On the answers until the leader was killed, on those until all were killed, and on all. */
+  /** The verdicts on the history up to the leader's kill, up to the kill of all nodes, and in full. */
   readonly verdicts: readonly [Verdict, Verdict, Verdict];
   readonly operations: readonly OperationRecord[];
 }
@@ -38,27 +39,32 @@ export interface FailoverTrial {
 const clientCount = 5;
 const steadyStateMs = 3_000;
 const pollMs = 10;
-/** What has not come by then never will. */
+/** The maximum time to wait for an election or a write before abandoning the trial. */
 const timeoutMs = 60_000;
 
-/** Lets clients use a store, kills its leader and then all of its nodes, and judges all answers. */
+/**
+ * Runs a client workload against a store, kills the leader, then kills and restarts every node. Measures the recovery
+ * times and checks the history for linearizability.
+ *
+ * @throws TrialTimeoutError if the store stops making progress.
+ */
 export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverTrial> {
   const { title, ids } = store;
   await store.open();
-  const load = new LoadGenerator(createKvWorkload(() => store.connect()));
+  const load = new WorkloadRunner(createKvWorkload(() => store.connect()));
   try {
-    await waitUntil(`${title} has a leader`, () => store.leader());
+    await waitUntil(`${title} to elect a leader`, () => store.leader());
     load.setClientCount(clientCount);
     await waitForWrite(load, performance.now(), title);
     const [before, startedMs] = [load.completedCount, performance.now()];
     await pause(steadyStateMs);
     const perSecond = ((load.completedCount - before) * 1_000) / (performance.now() - startedMs);
 
-    const killed = await waitUntil(`${title} has a leader`, () => store.leader());
+    const killed = await waitUntil(`${title} to elect a leader`, () => store.leader());
     const killedMs = performance.now();
     await store.kill(killed);
     const firstWrite = waitForWrite(load, killedMs, title);
-    await waitUntil(`${title} has another leader`, async () => {
+    await waitUntil(`${title} to elect a new leader`, async () => {
       const leader = await store.leader();
       return leader === killed ? undefined : leader;
     });
@@ -84,11 +90,11 @@ export async function runFailoverTrial(store: StoreUnderTest): Promise<FailoverT
   }
 }
 
-/** When the first write was done that began after this time. */
-async function waitForWrite(load: LoadGenerator, sinceMs: number, title: string): Promise<number> {
+/** Waits for the first write issued after `sinceMs` to complete, and returns its completion time. */
+async function waitForWrite(load: WorkloadRunner, sinceMs: number, title: string): Promise<number> {
   const isWrite = ({ input, from, to }: OperationRecord) =>
     from > sinceMs && to !== undefined && (input as KvInput).type !== "get";
-  const row = await waitUntil(`${title} carries out a write`, async () => load.operations.find(isWrite));
+  const row = await waitUntil(`${title} to complete a write`, async () => load.operations.find(isWrite));
   return row.to!;
 }
 
@@ -98,17 +104,17 @@ async function waitUntil<T>(description: string, probe: () => Promise<T | undefi
     const found = await probe();
     if (found !== undefined) return found;
     if (performance.now() > endMs)
-      throw new TrialTimeoutError(`After ${timeoutMs / 1_000} s it hasn't come to this: ${description}.`);
+      throw new TrialTimeoutError(`Timed out after ${timeoutMs / 1_000} s waiting for ${description}.`);
     await pause(pollMs);
   }
 }
 
-/** Something that should have come never did. */
+/** Thrown when a store under test fails to elect a leader or complete a write in time. */
 export class TrialTimeoutError extends Error {
   override readonly name = "TrialTimeoutError";
 }
 
-/** The verdict on what clients had seen at a time. What was open then may have happened, or not. */
+/** Checks the history up to `endMs`. Operations still in flight at that time may or may not have taken effect. */
 function checkLinearizable(
   operations: readonly OperationRecord[],
   endMs = Number.POSITIVE_INFINITY,

@@ -3,10 +3,10 @@ import type { StoreConnection } from "../workload/generator.ts";
 import { clusterCodec, HttpConnection } from "../workload/http-client.ts";
 import type { StoreUnderTest } from "./failover-trial.ts";
 
-/** The learner's store. */
+/** Runs the learner's store as real processes for a failover trial. */
 export class LearnerStore implements StoreUnderTest {
   readonly title: string;
-  /** Why the learner's code can't go on, if it can't. */
+  /** The first error that brought a node down, if any. */
   fatalError: string | undefined;
   readonly #supervisor: Supervisor;
 

@@ -4,36 +4,37 @@ import type { ScenarioResult } from "../../lab/result.ts";
 import type { FailoverTrial } from "./failover-trial.ts";
 import { formatSeconds } from "./table.ts";
 
-/** What should be so when a store's nodes are killed, and what is told of it. */
+/** The three phases of a failover trial, each with the messages that report its measurements. */
 const scenarios: readonly {
   readonly title: string;
   readonly describeOwn: (trial: FailoverTrial) => string;
   readonly describeOther: (trial: FailoverTrial) => string;
 }[] = [
   {
-    title: "while nothing is wrong, five clients get right answers",
-    describeOwn: ({ perSecond }) => `Your store answered ${perSecond.toFixed(0)} requests a second`,
-    describeOther: ({ title, perSecond }) => `${title} answered ${perSecond.toFixed(0)}`,
+    title: "five clients get linearizable results when there are no faults",
+    describeOwn: ({ perSecond }) => `Your store served ${perSecond.toFixed(0)} requests per second`,
+    describeOther: ({ title, perSecond }) => `${title} served ${perSecond.toFixed(0)}`,
   },
   {
-    title: "if the leader is killed, the clients go on",
-    describeOwn: ({ killed, electionTimeMs: leaderMs, failoverMs: writeMs }) =>
-      `${killed} was killed. Another node led after ${formatSeconds(leaderMs)}, and a client could write after ${formatSeconds(writeMs)}`,
-    describeOther: ({ title, electionTimeMs: leaderMs, failoverMs: writeMs }) =>
-      `${title} took ${formatSeconds(leaderMs)} and ${formatSeconds(writeMs)}`,
+    title: "the store stays available when the leader is killed",
+    describeOwn: ({ killed, electionTimeMs, failoverMs }) =>
+      `${killed} was killed. A new leader was elected after ${formatSeconds(electionTimeMs)}, and writes resumed after ${formatSeconds(failoverMs)}`,
+    describeOther: ({ title, electionTimeMs, failoverMs }) =>
+      `${title} took ${formatSeconds(electionTimeMs)} and ${formatSeconds(failoverMs)}`,
   },
   {
-    title: "if all nodes are killed at once, no acknowledged write is lost",
-    describeOwn: ({ fullRestartMs: allBackMs, completedCount }) =>
-      `A client could write again ${formatSeconds(allBackMs)} later. Your store gave ${pluralize(completedCount, "answer")} in all`,
-    describeOther: ({ title, fullRestartMs: allBackMs, completedCount }) =>
-      `${title} was back after ${formatSeconds(allBackMs)}, and gave ${pluralize(completedCount, "answer")}`,
+    title: "no acknowledged write is lost when all nodes are killed at once",
+    describeOwn: ({ fullRestartMs, completedCount }) =>
+      `Writes resumed after ${formatSeconds(fullRestartMs)}. Your store completed ${pluralize(completedCount, "request")} in total`,
+    describeOther: ({ title, fullRestartMs, completedCount }) =>
+      `${title} recovered after ${formatSeconds(fullRestartMs)} and completed ${pluralize(completedCount, "request")}`,
   },
 ];
 
+/** The titles of the scenarios that `describeTrials` reports on. */
 export const trialScenarios = scenarios.map(({ title }) => ({ title }));
 
-/** The learner's trial in three scenes, and beside it that of another store, if there is one. */
+/** Reports the learner's trial as three scenario results, adding the other store's measurements if there are any. */
 export function describeTrials(own: FailoverTrial, other: FailoverTrial | undefined): ScenarioResult[] {
   return scenarios.map((scenario, i) => {
     const verdict = own.verdicts[i] as Verdict;
@@ -41,8 +42,11 @@ export function describeTrials(own: FailoverTrial, other: FailoverTrial | undefi
       .map((message) => `${message}.`)
       .join(" ");
     const passed = verdict.ok === true;
-    const reason = verdict.ok === false ? verdict.witness.text : "There were too many answers to judge";
-    const message = passed ? summary : `No linearizable store gives these answers: ${reason}.`;
+    const problem =
+      verdict.ok === false
+        ? `The history is not linearizable: ${verdict.witness.text}.`
+        : "The history has too many operations to check for linearizability.";
+    const message = passed ? summary : problem;
     return {
       title: scenario.title,
       status: passed ? "passed" : "failed",

@@ -7,15 +7,15 @@ import {
   NodeComponent,
   type NodeStatus,
 } from "../composite-node.ts";
-import type { StoreConfig, StoreDefinition } from "./store.ts";
+import type { StoreDefinition, StoreNodeConfig } from "./store.ts";
 
-/** The Member of chapter 17, with what it says about the others. */
+/** Wraps chapter 17's `Member`, and tracks which peers it reports as suspected or dead. */
 class MemberComponent extends NodeComponent {
-  /** Nothing has come from them since the member has called them silent. */
+  /** The peers that were reported silent and have sent nothing since. */
   readonly silent = new Set<NodeId>();
   readonly down = new Set<NodeId>();
 
-  constructor({ modules, self, members, electionMs, isImplemented }: StoreConfig, image: DiskImage) {
+  constructor({ modules, self, members, electionMs, isImplemented }: StoreNodeConfig, image: DiskImage) {
     const exercise = modules["17-failures-and-rebalancing"] as Exercise;
     const config: MemberConfig = {
       members,
@@ -47,12 +47,12 @@ class MemberComponent extends NodeComponent {
   }
 }
 
-/** A cluster without data: its members only watch each other. */
+/** A cluster that stores no data and only runs failure detection. */
 class MembershipProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
   readonly #member: MemberComponent;
 
-  constructor(config: StoreConfig, image: DiskImage) {
+  constructor(config: StoreNodeConfig, image: DiskImage) {
     this.#member = new MemberComponent(config, image);
     this.components = [this.#member];
   }
@@ -62,14 +62,15 @@ class MembershipProgram implements CompositeProgram {
     const suspects = [...silent].filter((id) => !down.has(id));
     const remarks = [
       ...(suspects.length > 0 ? [`suspects ${suspects.sort().join(", ")}`] : []),
-      ...(down.size > 0 ? [`takes ${[...down].sort().join(", ")} for dead`] : []),
+      ...(down.size > 0 ? [`declares ${[...down].sort().join(", ")} dead`] : []),
     ];
-    return { type: "NodeStatus", text: remarks.join(", ") || "hears all", rank: 0, isReady: true };
+    return { type: "NodeStatus", text: remarks.join(", ") || "sees all members", rank: 0, isReady: true };
   }
 
   onRequest(): void {}
 }
 
+/** Chapter 17's membership protocol, which has no clients. */
 export const membershipStore: StoreDefinition = {
   slug: "17-failures-and-rebalancing",
   language: "none",

@@ -9,35 +9,35 @@ import {
   type NodeStatus,
 } from "../composite-node.ts";
 import type { OperatorInstruction } from "../operator.ts";
-import { type ReplicatedLog, raftParts } from "./raft-log.ts";
+import { type LogComponent, raftParts } from "./raft-log.ts";
 import { ShardReplica, sendToReplicas } from "./shard-replica.ts";
-import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 import { VersionedRowStore } from "./versioned-row-store.ts";
 
 const seqsPerIncarnation = 1e9;
 
-/** The first machine is the old store. Each of the others has a copy of the new store, and a gateway. */
+/** Returns the nodes that host a store: the first node hosts the old one, and all others replicate the new one. */
 export function placeStore(store: "old" | "new", members: readonly NodeId[]): readonly NodeId[] {
   return store === "old" ? members.slice(0, 1) : members.slice(1);
 }
 
 function createReplica(
   name: "old" | "new",
-  config: StoreConfig,
+  config: StoreNodeConfig,
   ctx: CompositeContext,
   image: DiskImage,
-): ReplicatedLog {
+): LogComponent {
   const rows = new VersionedRowStore();
   const members = placeStore(name, config.members);
   return new ShardReplica(ctx, { name, config, members, image }, (request: Question) => rows.handle(request));
 }
 
-/** It has no gateway, so that it can be switched off when the move is over. */
+/** The node that hosts the old store. It runs no gateway, so it can be shut down after the migration. */
 class OldStoreProgram implements CompositeProgram {
-  readonly components: readonly [ReplicatedLog];
+  readonly components: readonly [LogComponent];
   readonly #gateways: readonly NodeId[];
 
-  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
     this.components = [createReplica("old", config, ctx, getImage("old"))];
     this.#gateways = placeStore("new", config.members);
   }
@@ -48,20 +48,27 @@ class OldStoreProgram implements CompositeProgram {
 
   onRequest(ctx: CompositeContext, message: unknown): void {
     const { client } = message as StoreRequest;
-    ctx.send(app, { type: "Redirect", client, leader: ctx.random.pick(this.#gateways) } satisfies StoreReply);
+    ctx.send(app, {
+      type: "Redirect",
+      client,
+      leader: ctx.random.pick(this.#gateways),
+    } satisfies StoreResponse);
   }
 }
 
-/** A gateway of chapter 18, and a copy of the new store. The machine's application speaks for the clients and for the operator. */
+/**
+ * A node that runs a chapter 18 gateway and a replica of the new store. Client requests and operator instructions both
+ * arrive from its application.
+ */
 class GatewayProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
-  readonly #replica: ReplicatedLog;
+  readonly #replica: LogComponent;
   readonly #gateway: NodeComponent;
-  /** The client of each open request. */
+  /** The client of each pending request, by sequence number. */
   readonly #clients = new Map<number, string>();
   #seq: number;
 
-  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
     const { modules, self, members, electionMs } = config;
     const { Gateway } = modules["18-from-one-node-to-many"] as Exercise;
     const gatewayConfig = { old: "old", new: "new", operator: "operator", retryMs: electionMs / 2 };
@@ -78,7 +85,7 @@ class GatewayProgram implements CompositeProgram {
       },
     });
     this.components = [this.#replica, this.#gateway];
-    // The chapter promises a gateway that no number comes twice, not even after a crash.
+    // The chapter guarantees unique sequence numbers even across crashes, so each incarnation reserves a new range.
     this.#seq = ctx.disk.get<number>("unused") ?? 0;
     ctx.disk.set("unused", this.#seq + seqsPerIncarnation);
     ctx.disk.sync();
@@ -98,7 +105,7 @@ class GatewayProgram implements CompositeProgram {
   #reply(ctx: CompositeContext, { seq, value }: Done): void {
     const client = this.#clients.get(seq);
     this.#clients.delete(seq);
-    if (client !== undefined) ctx.send(app, { type: "Done", client, output: value } satisfies StoreReply);
+    if (client !== undefined) ctx.send(app, { type: "Done", client, output: value } satisfies StoreResponse);
   }
 }
 
@@ -107,6 +114,7 @@ function toRequest(seq: number, input: KvInput): Get | Put {
   return { type: "Put", seq, key: input.key, value: input.type === "put" ? String(input.value) : null };
 }
 
+/** Chapter 18's live migration from a single-node store to a replicated one. */
 export const migrationStore: StoreDefinition = {
   slug: "18-from-one-node-to-many",
   language: "keys",

@@ -8,20 +8,20 @@ import {
   NodeComponent,
   type NodeStatus,
 } from "../composite-node.ts";
-import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 
 const retryMs = 200;
 
-/** Every node has every key, and every node coordinates. So there is no leader, and each door serves every client. */
+/** A leaderless store in which every node replicates every key and can coordinate any request. */
 class QuorumProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
   readonly status: NodeStatus = { type: "NodeStatus", text: "serves", rank: 0, isReady: true };
   readonly #replica: NodeComponent;
-  /** The client of each open operation. */
+  /** The client of each pending operation, by operation ID. */
   readonly #clients = new Map<number, string>();
   #count = 0;
 
-  constructor({ modules, self, members, isImplemented }: StoreConfig, image: DiskImage) {
+  constructor({ modules, self, members, isImplemented }: StoreNodeConfig, image: DiskImage) {
     const { Replica } = modules["04-quorum-store"] as Exercise;
     const majority = Math.floor(members.length / 2) + 1;
     const replicaConfig: ReplicaConfig = {
@@ -60,7 +60,7 @@ class QuorumProgram implements CompositeProgram {
     if (client === undefined) return;
     this.#clients.delete(id);
     const output = type === "ReadReply" && "value" in rest ? rest.value : null;
-    const reply: StoreReply =
+    const reply: StoreResponse =
       outcome === "ok" ? { type: "Done", client, output } : { type: "Unknown", client };
     ctx.send(app, reply);
   }
@@ -77,6 +77,7 @@ function toRequest(id: number, input: KvInput): Request {
   }
 }
 
+/** Chapter 04's quorum store, with majority reads and writes. */
 export const quorumStore: StoreDefinition = {
   slug: "04-quorum-store",
   language: "keys",

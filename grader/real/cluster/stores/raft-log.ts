@@ -1,25 +1,26 @@
 import type { AnyNode, DiskImage, NodeId } from "#lib/sim";
 import type { Exercise, RaftMessage, Report } from "#protocol/12-raft";
 import { type CompositeContext, NodeComponent, type NodeStatus } from "../composite-node.ts";
-import type { StoreConfig } from "./store.ts";
+import type { StoreNodeConfig } from "./store.ts";
 import { type ViewMessage, ViewstampedLog } from "./viewstamped-log.ts";
 
-export interface ReplicatedLogOptions {
+/** The configuration of a `LogComponent`. */
+export interface LogComponentOptions {
   readonly name: string;
-  readonly config: StoreConfig;
-  /** The machines that have a copy. */
+  readonly config: StoreNodeConfig;
+  /** The nodes that replicate this log. */
   readonly members: readonly NodeId[];
   readonly image: DiskImage;
   readonly onReport: (ctx: CompositeContext, report: Report) => void;
 }
 
-/** What a log needs of chapter 12. */
+/** The parts of chapter 12 that must be implemented for the learner's Raft to serve as a log. */
 export const raftParts = ["12.1", "12.2", "12.3"];
 
-/** The Raft of chapter 12, or the given log if the learner has skipped that chapter. */
+/** Creates the learner's Raft node, or the built-in fallback if chapter 12 was skipped. */
 function createLogNode(
   members: readonly NodeId[],
-  { modules, electionMs, isImplemented }: StoreConfig,
+  { modules, electionMs, isImplemented }: StoreNodeConfig,
 ): AnyNode {
   const submission = modules["12-raft"] as Exercise | undefined;
   if (!submission) return new ViewstampedLog(members, electionMs);
@@ -33,14 +34,17 @@ function createLogNode(
   });
 }
 
-/** A log that all its members agree on, as a part. It also notes who leads, because only the leader is told. */
-export class ReplicatedLog extends NodeComponent {
-  /** The leader of the latest term that this machine has heard of. */
+/**
+ * A component that runs one member of a consensus group. Raft reports leadership only on the leader itself, so this
+ * class infers the current leader from incoming messages.
+ */
+export class LogComponent extends NodeComponent {
+  /** The leader of the highest term seen so far, or null if there has been none. */
   leader: NodeId | null = null;
   term = 0;
   readonly #self: NodeId;
 
-  constructor({ name, config, members, image, onReport }: ReplicatedLogOptions) {
+  constructor({ name, config, members, image, onReport }: LogComponentOptions) {
     const { self } = config;
     super(createLogNode(members, config), {
       name,

@@ -7,35 +7,35 @@ import {
   createCompositeNode,
   type NodeStatus,
 } from "../composite-node.ts";
-import { ReplicatedLog, raftParts } from "./raft-log.ts";
-import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import { LogComponent, raftParts } from "./raft-log.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 
-/** An entry of the log: what a client wants, and which life of which node has proposed it. */
+/** A log entry: a client's request, and the node incarnation that proposed it and therefore responds. */
 interface Command {
   readonly proposer: string;
   readonly client: string;
   readonly input: KvInput;
 }
 
-/** After so many entries, a server gives Raft its state, and Raft forgets them. */
+/** The number of log entries between snapshots. */
 const snapshotInterval = 10_000;
 
-/** Values by keys. Every request is an entry of the log, reads too, so all of them have one order. */
+/** A key-value state machine on top of Raft. Reads go through the log like writes, which makes them linearizable. */
 class RaftProgram implements CompositeProgram {
-  readonly components: readonly ReplicatedLog[];
-  readonly #log: ReplicatedLog;
+  readonly components: readonly LogComponent[];
+  readonly #log: LogComponent;
   readonly #incarnation: string;
   readonly #canCompact: boolean;
   #values = new Map<string, Json>();
-  /** The clients that wait for an entry that this node has proposed. */
+  /** The clients that are waiting for an entry that this node proposed. */
   readonly #waiting = new Set<string>();
 
-  constructor(config: StoreConfig, ctx: CompositeContext, image: DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: CompositeContext, image: DiskImage) {
     const { members, isImplemented } = config;
     this.#incarnation = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
     this.#canCompact = isImplemented("12.4");
     const onReport = (logCtx: CompositeContext, report: Report) => this.#onReport(logCtx, report);
-    this.#log = new ReplicatedLog({ name: "log", config, members, image, onReport });
+    this.#log = new LogComponent({ name: "log", config, members, image, onReport });
     this.components = [this.#log];
   }
 
@@ -82,11 +82,12 @@ class RaftProgram implements CompositeProgram {
     }
   }
 
-  #reply(ctx: CompositeContext, reply: StoreReply): void {
+  #reply(ctx: CompositeContext, reply: StoreResponse): void {
     if (this.#waiting.delete(reply.client)) ctx.send(app, reply);
   }
 }
 
+/** A built-in key-value store on top of chapter 12's Raft. */
 export const raftStore: StoreDefinition = {
   slug: "12-raft",
   language: "keys",

@@ -7,7 +7,7 @@ import { shardedStore } from "./sharded-store.ts";
 import { sqlStore } from "./sql-store.ts";
 import type { StoreDefinition } from "./store.ts";
 
-/** The chapters whose nodes can run as processes. */
+/** All stores that `npm run cluster` can run, in chapter order. */
 export const stores: readonly StoreDefinition[] = [
   quorumStore,
   shardedStore,
@@ -18,8 +18,9 @@ export const stores: readonly StoreDefinition[] = [
   migrationStore,
 ];
 
+/** Returns the store for a chapter slug, and throws if the chapter has none. */
 export function getStore(slug: string): StoreDefinition {
   const store = stores.find((candidate) => candidate.slug === slug);
-  if (!store) throw new Error(`No process runs ${slug}.`);
+  if (!store) throw new Error(`No cluster store is registered for ${slug}.`);
   return store;
 }

@@ -20,14 +20,14 @@ import {
 } from "../workload/bank.ts";
 import { OrderGenerator } from "../workload/orders.ts";
 import { migrationStore, placeStore } from "./migration-store.ts";
-import type { ChapterModules, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import type { ChapterModules, StoreDefinition, StoreRequest, StoreResponse } from "./store.ts";
 
 /*
- * The stores that processes run, in the simulator, with a client beside each node and all faults. A minute here has more crashes than a day
- * with real processes.
+ * Simulator scenarios for the stores that `npm run cluster` runs, with one client per node and every kind of fault.
+ * They cover far more crashes and interleavings than tests with real processes could.
  */
 
-/** A client that hears nothing for so long gives up. */
+/** The time after which a client gives up on a request, by query language. */
 const timeoutMs = { keys: 1_500, SQL: 4_000, none: 0 };
 const times = { faults: faultKinds, faultsMs: 2_000, healMs: 20_000 };
 
@@ -35,9 +35,9 @@ const createNodeIds = (count: number) => Array.from({ length: count }, (_, i) =>
 const isRead = ({ type }: BankTransaction[number]) => type === "read";
 
 interface ClientBehavior<Input, Output> {
-  readonly next: SequentialClientOptions<Input, Output, StoreRequest | StoreReply>["next"];
+  readonly next: SequentialClientOptions<Input, Output, StoreRequest | StoreResponse>["next"];
   toRequest(input: Input): StoreRequest["input"];
-  /** What the checker sees of an output. */
+  /** Converts the store's output to the value that the history records. */
   toOutput(input: Input, output: Json): Output | undefined;
 }
 
@@ -49,11 +49,11 @@ interface ClusterOptions<Input, Output> {
   readonly history: History<Input, Output>;
   readonly createWorkload: (self: NodeId) => ClientBehavior<Input, Output>;
   readonly invariants: readonly Invariant[];
-  /** The application of a node, if it is more than the client. */
+  /** Wraps each node's client in an application that does more, such as setup. */
   readonly wrapClient?: (client: AnyApplication) => AnyApplication;
 }
 
-/** Values by keys on three nodes. `has` says which parts of the chapters are written. */
+/** Creates a three-node scenario that checks a key-value store for linearizability. */
 export function createKvScenario(
   store: StoreDefinition,
   isImplemented: (part: string) => boolean,
@@ -80,7 +80,9 @@ export function createKvScenario(
   });
 }
 
-/** An old store, and three gateways with the new store. The clients begin before the first step, and go on after the last one. */
+/**
+ * Creates a migration scenario with one old store and three gateways. Clients run before, during and after the steps.
+ */
 export function createMigrationScenario(steps: readonly MigrationStep[]): Scenario<ChapterModules> {
   return scenario<ChapterModules>({
     name: "18/processes",
@@ -137,7 +139,10 @@ function linearizabilityInvariant(history: History<KvInput, Json>): Invariant {
   return historyInvariant("the store is linearizable", () => linearizable(history.operations, kv));
 }
 
-/** The whole database on five nodes: three shards and an oracle, with three copies each, and a gateway on every node. */
+/**
+ * Creates a five-node bank scenario for the SQL store: three shards and a timestamp oracle with three replicas each,
+ * and a gateway on every node.
+ */
 export function createBankScenario(store: StoreDefinition): Scenario<ChapterModules> {
   return scenario<ChapterModules>({
     name: `${store.slug.slice(0, 2)}/processes`,
@@ -147,7 +152,7 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
       let missing: string | undefined;
       const createWorkload = (self: NodeId): ClientBehavior<BankTransaction, BankTransaction> => ({
         next: (index, random) => (index < 8 ? nextTransaction(`${self}.${index + 1}`, random) : undefined),
-        // What only reads finds the same if nothing may change.
+        // Run n1's audits as previews. A read-only transaction must return the same rows whether or not it commits.
         toRequest: (steps) =>
           self === "n1" && steps.every(isRead) ? `${toSql(steps)};ROLLBACK` : toSql(steps),
         toOutput(steps, output) {
@@ -159,8 +164,8 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
         },
       });
       const invariants = [
-        { name: "every client that counts the money finds all of it", onEvent: () => missing },
-        historyInvariant("transactions could have run one at a time", () =>
+        { name: "every audit finds the correct total", onEvent: () => missing },
+        historyInvariant("transactions are strictly serializable", () =>
           registerTransactions(history.operations, "strict-serializable"),
         ),
       ];
@@ -179,7 +184,7 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
   });
 }
 
-/** The nodes, and beside each of them a client. */
+/** Builds a simulated cluster with one sequential client per node. */
 function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cluster<ChapterModules> {
   const {
     store,
@@ -194,7 +199,7 @@ function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cl
   const members = createNodeIds(count);
   const clients = members.map((self) => {
     const { next, toRequest, toOutput } = createWorkload(self);
-    const client = new SequentialClient<Input, Output, StoreRequest | StoreReply>({
+    const client = new SequentialClient<Input, Output, StoreRequest | StoreResponse>({
       process: self,
       history,
       random: setting.random(self),
@@ -218,7 +223,7 @@ function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cl
     });
     return [self, client] as const;
   });
-  // A database has four times as many heartbeats, so they may be rarer.
+  // The SQL store runs four consensus groups, so slow its heartbeats to keep the number of events down.
   const electionMs = store.language === "SQL" ? 300 : 150;
   const busy = () => clients.find(([, { isDone }]) => !isDone);
   return {
@@ -234,14 +239,14 @@ function buildCluster<Input, Output>(options: ClusterOptions<Input, Output>): Cl
     history: history as History<unknown, unknown>,
     invariants,
     eventually: {
-      "after the faults, every client gets its answers": () =>
-        busy() === undefined || `${busy()![0]} still waits.`,
+      "after the faults, every client completes its requests": () =>
+        busy() === undefined || `${busy()![0]} is still waiting.`,
     },
     completed: () => history.count("ok"),
   };
 }
 
-/** A client that also carries the messages between the operator and its node. */
+/** Wraps a client so that it also relays messages between the migration operator and the local gateway. */
 function withOperator(
   client: AnyApplication,
   operator: MigrationOperator,
@@ -266,7 +271,7 @@ function withOperator(
   };
 }
 
-/** A client that first asks something else, until that is done. It must make no difference when it comes again. */
+/** Retries a setup statement until the node responds, then starts the wrapped client. The SQL must be idempotent. */
 class SetupThenRun implements Application<unknown, unknown> {
   readonly #setupSql: string;
   readonly #client: AnyApplication;
@@ -286,12 +291,12 @@ class SetupThenRun implements Application<unknown, unknown> {
       input: this.#setupSql,
     };
     ctx.send(ctx.self, request);
-    // The node may have been down.
+    // Retry on a timer, because the request is lost if the node is down.
     ctx.setTimer("again", timeoutMs.SQL);
   }
 
   onMessage(ctx: Context<unknown, unknown>, from: NodeId, message: unknown): void {
-    if ((message as StoreReply).client !== `${ctx.self}/first`)
+    if ((message as StoreResponse).client !== `${ctx.self}/first`)
       return this.#client.onMessage(ctx, from, message);
     if (this.#isDone) return;
     this.#isDone = true;

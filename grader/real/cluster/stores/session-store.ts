@@ -10,27 +10,27 @@ import {
   NodeComponent,
   type NodeStatus,
 } from "../composite-node.ts";
-import { ReplicatedLog, raftParts } from "./raft-log.ts";
-import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import { LogComponent, raftParts } from "./raft-log.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 
-/** After so many entries, the server saves its state, and the log forgets them. */
+/** The number of log entries between snapshots. */
 const snapshotInterval = 10_000;
 
-/** The server of chapter 13, and its log. */
+/** Connects chapter 13's server to a replicated log, translating between the two chapters' messages. */
 class SessionProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
-  readonly #log: ReplicatedLog;
+  readonly #log: LogComponent;
   readonly #server: NodeComponent;
   readonly #canSave: boolean;
-  /** The latest term that the server has been told of. */
+  /** The latest term whose leader the server has been notified of. */
   #term = 0;
 
-  constructor(config: StoreConfig, getImage: (part: string) => DiskImage) {
+  constructor(config: StoreNodeConfig, getImage: (part: string) => DiskImage) {
     const { modules, self, members, isImplemented } = config;
     const { Server } = modules["13-replicated-kv"] as Exercise;
     this.#canSave = isImplemented("12.4");
     const onReport = (ctx: CompositeContext, report: Report) => this.#onReport(ctx, report);
-    this.#log = new ReplicatedLog({ name: "log", config, members, image: getImage("log"), onReport });
+    this.#log = new LogComponent({ name: "log", config, members, image: getImage("log"), onReport });
     this.#server = new NodeComponent(new Server({ reads: "log", driftPerMille: 0 }) as AnyNode, {
       name: "server",
       self,
@@ -41,7 +41,7 @@ class SessionProgram implements CompositeProgram {
         else forwardReply(ctx, to, message as ServerReply | NotLeader);
       },
     });
-    // The server comes first, because the log tells it things from the start.
+    // Start the server first, because the log may replay entries to it during its own startup.
     this.components = [this.#server, this.#log];
   }
 
@@ -61,7 +61,7 @@ class SessionProgram implements CompositeProgram {
     });
   }
 
-  /** Raft tells only the leader who leads, and the server must know. */
+  /** Notifies the server of a new leader. Chapter 13 expects this on every node, but Raft reports it only on one. */
   #notifyLeaderChange(ctx: CompositeContext): void {
     const { leader, term } = this.#log;
     if (leader === null || term <= this.#term) return;
@@ -105,7 +105,7 @@ class SessionProgram implements CompositeProgram {
 
 function forwardReply(ctx: CompositeContext, client: string, message: ServerReply | NotLeader): void {
   const { type } = message;
-  const storeReply: StoreReply | undefined =
+  const storeReply: StoreResponse | undefined =
     type === "Reply"
       ? { type: "Done", client, output: message.result }
       : type === "NotLeader"
@@ -114,6 +114,7 @@ function forwardReply(ctx: CompositeContext, client: string, message: ServerRepl
   if (storeReply) ctx.send(app, storeReply);
 }
 
+/** Chapter 13's replicated key-value server with client sessions. */
 export const sessionStore: StoreDefinition = {
   slug: "13-replicated-kv",
   language: "keys",

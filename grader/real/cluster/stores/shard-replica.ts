@@ -1,31 +1,31 @@
 import { app, type Json, type NodeId } from "#lib/sim";
 import type { Report } from "#protocol/12-raft";
 import type { ComponentMessage, CompositeContext } from "../composite-node.ts";
-import { ReplicatedLog, type ReplicatedLogOptions } from "./raft-log.ts";
+import { LogComponent, type LogComponentOptions } from "./raft-log.ts";
 
-/** Gateway → each copy of a group. */
+/** A gateway's request, which is sent to every replica of a group. */
 interface ShardRequest {
   readonly type: "ShardRequest";
   readonly request: unknown;
 }
 
-/** An entry of a group's log: what a gateway asks, its machine, and which life of which machine has proposed it. */
+/** A log entry: a gateway's request, the node it came from, and the incarnation that proposed it and will respond. */
 interface Entry<Request> {
   readonly proposer: string;
   readonly from: NodeId;
   readonly request: Request;
 }
 
-/** Says what a question is answered with. All copies of a group are asked the same, in the same order. */
+/** A deterministic state machine, which applies the request committed at `index` and returns the response. */
 export type ApplyRequest<Request> = (request: Request, index: number) => unknown;
 
-/** One of a group of copies, which a gateway takes for a single node. Their log keeps the copies equal. */
-export class ShardReplica<Request> extends ReplicatedLog {
+/** One replica of a replicated state machine. To a gateway, the whole group looks like a single node. */
+export class ShardReplica<Request> extends LogComponent {
   readonly #incarnation: string;
 
   constructor(
     ctx: CompositeContext,
-    options: Omit<ReplicatedLogOptions, "onReport">,
+    options: Omit<LogComponentOptions, "onReport">,
     apply: ApplyRequest<Request>,
   ) {
     const incarnation = `${ctx.self}/${ctx.random.int(2 ** 31)}`;
@@ -53,7 +53,7 @@ export class ShardReplica<Request> extends ReplicatedLog {
   }
 }
 
-/** A gateway asks all copies of a group, and only the leader's log takes an entry. */
+/** Sends a request to every replica of a group, so the gateway needn't track the leader. Followers ignore it. */
 export function sendToReplicas(
   ctx: CompositeContext,
   group: string,

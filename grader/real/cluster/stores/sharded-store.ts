@@ -8,11 +8,14 @@ import {
   NodeComponent,
   type NodeStatus,
 } from "../composite-node.ts";
-import type { StoreConfig, StoreDefinition, StoreReply, StoreRequest } from "./store.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreResponse } from "./store.ts";
 
 const shards: readonly ShardId[] = ["s0", "s1", "s2", "s3"];
 
-/** The servers of chapter 05. Each shard stays on one machine and has no copy. As in Redis Cluster, a client is sent to its key's machine. */
+/**
+ * Runs chapter 05's server with fixed, unreplicated shards. As in Redis Cluster, a node redirects clients to the owner
+ * of the key.
+ */
 class ShardedProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
   readonly status: NodeStatus;
@@ -20,7 +23,7 @@ class ShardedProgram implements CompositeProgram {
   readonly #members: readonly NodeId[];
   readonly #shardOf: typeof shardOf;
 
-  constructor({ modules, self, members, electionMs }: StoreConfig, image: DiskImage) {
+  constructor({ modules, self, members, electionMs }: StoreNodeConfig, image: DiskImage) {
     const submission = modules["05-partitioning"] as Exercise & { readonly shardOf: typeof shardOf };
     this.#members = members;
     this.#shardOf = submission.shardOf;
@@ -49,7 +52,7 @@ class ShardedProgram implements CompositeProgram {
     const { type: op, key } = input;
     const owner = this.#findOwner(this.#shardOf(key));
     if (owner !== ctx.self)
-      return ctx.send(app, { type: "Redirect", client, leader: owner } satisfies StoreReply);
+      return ctx.send(app, { type: "Redirect", client, leader: owner } satisfies StoreResponse);
     const value = input.type === "put" ? String(input.value) : null;
     const request: Request = { type: "Request", client, seq, op, key, value, version: 1 };
     this.#server.receive(ctx, client, request);
@@ -60,12 +63,13 @@ class ShardedProgram implements CompositeProgram {
   }
 }
 
-function toReply(client: string, reply: Done | WrongShard): StoreReply {
+function toReply(client: string, reply: Done | WrongShard): StoreResponse {
   return reply.type === "Done"
     ? { type: "Done", client, output: reply.value }
     : { type: "Redirect", client, leader: null };
 }
 
+/** Chapter 05's partitioned store. */
 export const shardedStore: StoreDefinition = {
   slug: "05-partitioning",
   language: "keys",

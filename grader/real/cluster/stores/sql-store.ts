@@ -19,10 +19,10 @@ import {
 } from "../composite-node.ts";
 import { raftParts } from "./raft-log.ts";
 import { type ApplyRequest, ShardReplica, sendToReplicas } from "./shard-replica.ts";
-import type { StoreConfig, StoreDefinition, StoreRequest, StoreSuccess } from "./store.ts";
+import type { StoreDefinition, StoreNodeConfig, StoreRequest, StoreSuccess } from "./store.ts";
 import { TransactionPreview } from "./transaction-preview.ts";
 
-/** Where each shard begins, as in chapter 14. */
+/** The first key of each shard, matching the layout in chapter 14. */
 const shards: GatewayConfig["shards"] = [
   ["", "s1"],
   ["accounts/B", "s2"],
@@ -35,10 +35,10 @@ const virtualNodes = 64;
 type ShardCommand = Command | GetTimestamp;
 
 /**
- * For each shard and for the oracle, the machines that keep a copy. The ring of chapter 05 decides. If the learner has skipped that
- * chapter, the first shard lies on n1 to n3, the second on n2 to n4, and so on.
+ * Chooses the replicas of each shard and of the oracle, using chapter 05's hash ring. If that chapter was skipped,
+ * placement is round-robin: n1 to n3 for the first shard, n2 to n4 for the second, and so on.
  */
-function placeReplicas({ modules, members }: StoreConfig): ReadonlyMap<string, readonly NodeId[]> {
+function placeReplicas({ modules, members }: StoreNodeConfig): ReadonlyMap<string, readonly NodeId[]> {
   const ring = (modules["05-partitioning"] as Partitioning | undefined)?.createRing(virtualNodes);
   for (const id of members) ring?.add(id);
   const roundRobin = (i: number) => [...members.slice(i), ...members.slice(0, i)].slice(0, replicationFactor);
@@ -49,18 +49,20 @@ function placeReplicas({ modules, members }: StoreConfig): ReadonlyMap<string, r
 }
 
 /**
- * A whole database. Each machine has a gateway, which takes SQL, and copies of some of the shards. A timestamp is the index of an entry in
- * the oracle's log: it is given out once, and is larger than all before, whichever machine leads.
+ * One node of the distributed SQL database: a gateway, plus replicas of some of the shards.
+ *
+ * The timestamp oracle is a replicated log too. It uses log indexes as timestamps, which keeps them unique and
+ * increasing across leader changes.
  */
 class SqlProgram implements CompositeProgram {
   readonly components: readonly NodeComponent[];
   readonly #replicas: readonly ShardReplica<ShardCommand>[];
   readonly #gateway: NodeComponent;
   readonly #exercise: Exercise;
-  /** What only asks what a transaction would find, by the names of the requests. */
+  /** The pending requests that only preview a transaction's results, by request ID. */
   readonly #previews = new Map<string, TransactionPreview>();
 
-  constructor(config: StoreConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
+  constructor(config: StoreNodeConfig, ctx: CompositeContext, getImage: (part: string) => DiskImage) {
     const { modules, self, electionMs } = config;
     this.#exercise = modules["14-distributed-sql"] as Exercise;
     const { Gateway, newShard } = this.#exercise;
@@ -118,6 +120,7 @@ function applyTo(shard: ReturnType<Exercise["newShard"]>): ApplyRequest<ShardCom
   };
 }
 
+/** Chapter 14's distributed SQL database. */
 export const sqlStore: StoreDefinition = {
   slug: "14-distributed-sql",
   language: "SQL",

@@ -1,60 +1,67 @@
 import type { KvInput } from "#lib/check";
 import type { AnyNode, Json, NodeId } from "#lib/sim";
 
-/** Client → store. A client has one request open at a time, and numbers its requests 1, 2, 3 and so on. */
+/** A client's request to a store. Each client has one request in flight at a time, and numbers them from 1. */
 export interface StoreRequest {
   readonly type: "StoreRequest";
   readonly client: string;
   readonly seq: number;
-  /** A text is SQL. If it ends with ROLLBACK, nothing changes, and the results are those that there would be. */
+  /** A key-value operation or SQL. SQL that ends in ROLLBACK returns its results without writing anything. */
   readonly input: KvInput | string;
 }
 
-/** Store → client: it is done. The output is that of `kv` in #lib/check, or for SQL the results of the statements. */
+/**
+ * The reply to a successful request. `output` follows the `kv` model in #lib/check, or has one result per statement.
+ */
 export interface StoreSuccess {
   readonly type: "Done";
   readonly client: string;
   readonly output: Json;
 }
 
-/** Store → client: nothing has happened. Ask this node, or any node if it is null. */
+/** The reply to a request that had no effect. The client should retry on `leader`, or on any node if that is null. */
 export interface StoreRedirect {
   readonly type: "Redirect";
   readonly client: string;
   readonly leader: NodeId | null;
 }
 
-/** Store → client: it may have happened, or may happen still. */
+/** The reply to a request that may or may not take effect. */
 export interface StoreUnknownOutcome {
   readonly type: "Unknown";
   readonly client: string;
 }
 
-export type StoreReply = StoreSuccess | StoreRedirect | StoreUnknownOutcome;
+/** A store's reply to a `StoreRequest`. */
+export type StoreResponse = StoreSuccess | StoreRedirect | StoreUnknownOutcome;
 
-/** What works and their protocols export, by their chapters: "12-raft". A chapter that the learner has skipped is missing. */
+/** The exports of each chapter's submission and protocol, by slug ("12-raft"). Skipped chapters are absent. */
 export interface ChapterModules {
   readonly [slug: string]: unknown;
 }
 
-export interface StoreConfig {
+/** The inputs for creating one node of a store. */
+export interface StoreNodeConfig {
   readonly modules: ChapterModules;
   readonly self: NodeId;
   readonly members: readonly NodeId[];
-  /** The shortest election timeout. The longest is twice as long, and there are five heartbeats in it. */
+  /** The minimum election timeout. The maximum is twice this, and the heartbeat interval is a fifth of it. */
   readonly electionMs: number;
-  /** Whether a part of a chapter is written: "12.7". A store does without what only makes it better. */
+  /** Reports whether a part such as "12.7" is implemented. Stores use this to switch on optional features. */
   isImplemented(part: string): boolean;
 }
 
-/** The database of a chapter: the node that each machine runs. Its application sends it an `Ask`, and gets a `Reply`. */
+/**
+ * Describes how to assemble a chapter's code into a runnable store. Each node takes a `StoreRequest` from its
+ * application and responds with a `StoreResponse`.
+ */
 export interface StoreDefinition {
   readonly slug: string;
-  /** What its clients speak. Some nodes have no clients. */
+  /** The query language that clients use, or "none" if the store has no clients. */
   readonly language: "keys" | "SQL" | "none";
-  /** How many machines it usually has, if not five. */
+  /** The default number of nodes, if it isn't five. */
   readonly nodeCount?: number;
-  /** The chapters whose work it runs, and the parts that it needs of each. It must have a stand-in for each chapter but its own. */
+  /** The parts that must be implemented, by chapter. Every chapter but the store's own needs a built-in fallback. */
   readonly requires: { readonly [slug: string]: readonly string[] };
-  createNode(config: StoreConfig): AnyNode;
+  createNode(config: StoreNodeConfig): AnyNode;
 }

@@ -26,10 +26,10 @@ function createScenario(store: StoreDefinition): Scenario<ChapterModules> {
 }
 
 test.each(stores.filter((store) => store.language === "keys" && store !== migrationStore))(
-  "the node that a process runs for $slug keeps what it has acknowledged, whatever goes wrong",
+  "the $slug store is linearizable under all faults",
   async (store) => {
     const modules = await loadModules(store);
-    // What is only better to have must be possible to leave out. Without 04.7, reads may go back in time.
+    // Every other run disables the optional parts, except for 04.7, without which reads aren't linearizable.
     const scenarios = [() => true, (part: string) => part === "04.7"].map((isImplemented) =>
       createKvScenario(store, isImplemented),
     );
@@ -43,7 +43,7 @@ test.each(stores.filter((store) => store.language === "keys" && store !== migrat
   },
 );
 
-test("the whole database loses no cent, whatever goes wrong", async () => {
+test("the SQL store preserves the bank's total under all faults", async () => {
   const store = getStore("14-distributed-sql");
   const modules = await loadModules(store);
   const bankRuns = inject("thorough") ? 200 : 4;
@@ -54,7 +54,7 @@ test("the whole database loses no cent, whatever goes wrong", async () => {
   }
 });
 
-test("clients see one store while the gateways move, whatever goes wrong", async () => {
+test("the migration store is linearizable under all faults", async () => {
   const modules = await loadModules(migrationStore);
   const withRollback = ["enter bridge", "fill", "enter new", "enter bridge", "enter old"] as const;
   for (let seed = 1; seed <= (inject("thorough") ? 40 : 4); seed++) {
@@ -69,7 +69,7 @@ test("clients see one store while the gateways move, whatever goes wrong", async
 });
 
 test.each(stores.filter(({ requires }) => Object.keys(requires).length > 1))(
-  "the store of $slug is as right with given parts in place of the other chapters",
+  "the $slug store is correct with built-in fallbacks for its prerequisites",
   async (store) => {
     const modules = { [store.slug]: await loadInProcess(resolveWorkAttribute(store.slug)) };
     const results = [1, 2, 3].map((seed) => run(createScenario(store), modules, { seed }));
@@ -78,7 +78,7 @@ test.each(stores.filter(({ requires }) => Object.keys(requires).length > 1))(
   },
 );
 
-test("a transaction that ends with ROLLBACK is told what it would find and change", async () => {
+test("previews the results of a transaction that ends in ROLLBACK", async () => {
   const exercise = (await loadInProcess(resolveWorkAttribute("14-distributed-sql"))) as Exercise;
   const insert = "INSERT INTO accounts (id, balance) VALUES ('A', 1), ('B', 2)";
   const raise = "UPDATE accounts SET balance = balance + 5 WHERE id = 'B'";
@@ -97,7 +97,7 @@ test.each([
   ["13-replicated-kv", "answers-when-proposed"],
   ["14-distributed-sql", "lock-removed-unasked"],
   ["18-from-one-node-to-many", "a-new-life-uses-old-ids"],
-])("the store of %s is found wrong if it has a mistake: %s", async (slug, name) => {
+])("the scenario for %s catches the wrong answer %s", async (slug, name) => {
   const store = getStore(slug);
   const modules = {
     ...(await loadModules(store)),

@@ -2,10 +2,13 @@ import type { Question, Reply, Row, Write } from "#protocol/18-from-one-node-to-
 
 const scanPageSize = 10;
 
-/** What a store of chapter 18 has, and how it answers. The chapter's suites have such a store, too, but a handout seals them. */
+/**
+ * The state machine behind chapter 18's old and new stores. It duplicates the one in the chapter's suite, which can't
+ * be imported because handouts seal the suites.
+ */
 export class VersionedRowStore {
   readonly #byKey = new Map<string, Row>();
-  /** What each Write has written, by its id. */
+  /** The result of each `Write` by request ID, which makes retries idempotent. */
   readonly #byWrite = new Map<string, Row>();
 
   handle(request: Question): Reply {

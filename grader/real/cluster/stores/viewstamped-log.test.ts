@@ -6,7 +6,7 @@ import { ViewstampedLog } from "./viewstamped-log.ts";
 
 const faultsMs = 1_500;
 
-/** Each member proposes all the time, and has little patience, so that views change while commands are under way. */
+/** Creates a scenario in which all members propose constantly, and short timeouts force view changes mid-commit. */
 function createScenario(count: number) {
   return scenario<null>({
     name: "12/given",
@@ -31,7 +31,7 @@ function createScenario(count: number) {
           const { index, command } = report;
           const first = applied.get(index) ?? command;
           applied.set(index, first);
-          if (first !== command) difference = `Command ${index} is ${first}, but ${command} at ${self}.`;
+          if (first !== command) difference = `Command ${index} is ${first}, but ${self} applied ${command}.`;
           if (Number.parseInt(String(command), 10) > faultsMs) waiting.delete(self);
         },
       };
@@ -41,7 +41,7 @@ function createScenario(count: number) {
         invariants: [{ name: "all members apply the same commands", onEvent: () => difference }],
         eventually: {
           "after the faults, each member applies a new command": () =>
-            waiting.size === 0 || `${[...waiting][0]} still waits.`,
+            waiting.size === 0 || `${[...waiting][0]} is still waiting.`,
         },
         completed: () => applied.size,
       };
@@ -54,7 +54,7 @@ test.each([
   [2, 5],
   [3, 40],
   [5, 10],
-])("a given log of %i agrees on each command and goes on, whatever goes wrong", (count, runs) => {
+])("a group of %i stays safe and live under all faults", (count, runs) => {
   for (let seed = 1; seed <= runs; seed++)
     expect(run(createScenario(count), null, { seed }).failure, `seed ${seed}`).toBeUndefined();
 });

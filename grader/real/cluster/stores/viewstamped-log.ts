@@ -2,46 +2,49 @@ import { app, type Context, type Json, type Node, type NodeId } from "#lib/sim";
 import type { Propose, Report } from "#protocol/12-raft";
 
 /*
- * The log of a learner who has skipped chapter 12. It tells its application what a Raft would, but
- * it follows Viewstamped Replication (Oki and Liskov, 1988), so it is no answer to that chapter.
+ * The built-in replicated log for learners who skipped chapter 12. It has the same interface as that chapter's Raft,
+ * but is based on Viewstamped Replication (Oki and Liskov, 1988), so it doesn't give away the solution.
  *
- * The members take turns. A turn is called a view, and its number says which member is its primary.
- * A primary first gathers the logs of a majority, and then it only adds commands. A command is
- * committed when a majority has it in one view, so each later primary finds the command.
+ * Time is divided into numbered views, whose primaries rotate round-robin. A new primary first collects the logs of a
+ * majority and adopts the most recent one; from then on, it only appends. A command is committed once a majority has
+ * stored it within one view, so every later primary will find it. There are no snapshots, and the log only grows.
  */
 
-/** The end of a log as the primary of `logView` once had it: all but the first `skip` commands. */
+/** The suffix of a log that starts at `offset`, as written by the primary of `logView`. */
 interface Tail {
   readonly logView: number;
   readonly offset: number;
   readonly commands: readonly Json[];
 }
 
-/** Each change is one record on the disk, so that a crash can't leave a log half replaced. */
+/** A log update. Each is stored as a single disk record, so a crash can't leave the log half replaced. */
 type Change = Tail & { readonly commitCount: number };
 
+/** A message between the members of a `ViewstampedLog` group. */
 export type ViewMessage = { readonly view: number } & (
-  | { readonly type: "GetLog"; readonly offset: number } // Primary → backup: show me your log.
-  | { readonly type: "LogTail"; readonly tail: Tail } // Backup → primary: here it is.
-  | { readonly type: "Prepare"; readonly change: Change } // Primary → backup: this is our log.
-  | { readonly type: "PrepareOk"; readonly count: number } // Backup → primary: so much is on my disk.
-  | { readonly type: "GetState"; readonly offset: number } // Backup → primary: I have missed a Share.
+  | { readonly type: "GetLog"; readonly offset: number } // Primary → backup: requests the log.
+  | { readonly type: "LogTail"; readonly tail: Tail } // Backup → primary: responds to GetLog.
+  | { readonly type: "Prepare"; readonly change: Change } // Primary → backup: replicates commands.
+  | { readonly type: "PrepareOk"; readonly count: number } // Backup → primary: `count` commands are durable.
+  | { readonly type: "GetState"; readonly offset: number } // Backup → primary: requests missed commands.
 );
 
 type Message = ViewMessage | Propose | Report;
 type Timer = "view change" | "heartbeat" | "state request";
 type LogContext = Context<Message, Timer>;
 
+/** One member of the built-in replicated log. It starts a view change if the primary is silent for `timeoutMs`. */
 export class ViewstampedLog implements Node<Message, Timer> {
   readonly #members: readonly NodeId[];
   readonly #timeoutMs: number;
   readonly #commands: Json[] = [];
   #role: "backup" | "view change" | "primary" = "backup";
-  /** The latest view that this member has joined, and the view that its log comes from. */
+  /** The latest view that this member has joined. */
   #view = 0;
+  /** The view whose primary last wrote this member's log. */
   #logView = 0;
   #commitCount = 0;
-  /** In this member's own view: the members that have answered, and how much of its log each holds. */
+  /** While this member leads a view: the members that have responded, and the log length that each has stored. */
   readonly #matchCounts = new Map<NodeId, number>();
   #mayRequestState = true;
 
@@ -83,13 +86,13 @@ export class ViewstampedLog implements Node<Message, Timer> {
     }
   }
 
-  /** The next member in the circle waits least. If it is down, too, the member after it goes on. */
+  /** Staggers the timeouts so that the next primary in the rotation fires first, and the one after it if it is down. */
   #resetViewChangeTimer(ctx: LogContext): void {
     const fraction = this.#viewsBefore(ctx.self) / this.#members.length;
     ctx.setTimer("view change", Math.round(this.#timeoutMs * (1 + fraction)));
   }
 
-  /** How many views of other members come before this member's next one. View 1 is the first member's. */
+  /** Returns the number of views before `member` is next the primary. The first member is the primary of view 1. */
   #viewsBefore(member: NodeId): number {
     const { length } = this.#members;
     return (this.#members.indexOf(member) + length - (this.#view % length)) % length;
@@ -156,19 +159,19 @@ export class ViewstampedLog implements Node<Message, Timer> {
       ctx.send(primary, { type: "PrepareOk", view: this.#view, count: this.#commands.length });
       this.#commit(ctx, change.commitCount);
     } else if (this.#mayRequestState) {
-      // The answer may be long, so a backup doesn't ask again for each Share that comes before it.
+      // State transfers can be large, so rate-limit the requests instead of sending one for every Prepare.
       this.#mayRequestState = false;
       ctx.setTimer("state request", this.#timeoutMs / 2);
       ctx.send(primary, { type: "GetState", view: this.#view, offset });
     }
   }
 
-  /** How much of this log is sure to be in the log of a view: a later view may have dropped the rest. */
+  /** Returns the length of the prefix known to match the log of `logView`. Across views, that is the committed part. */
   #commonPrefix(logView: number): number {
     return logView === this.#logView ? this.#commands.length : this.#commitCount;
   }
 
-  /** Saves what is news in a tail. The caller sees to it that no commands are missing before the tail. */
+  /** Durably appends the new commands in `tail`. The caller must ensure that there is no gap before it. */
   #merge(ctx: LogContext, tail: Tail): void {
     const { logView } = tail;
     if (logView < this.#logView) return;

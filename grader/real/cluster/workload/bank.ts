@@ -3,19 +3,23 @@ import type { Random } from "#lib/random";
 import type { Json } from "#lib/sim";
 import type { Row } from "#lib/sql";
 
-/** One transaction, as a checker sees it: which accounts it reads, and what name it leaves in those that it changes. */
+/** A transaction as the isolation checker sees it: reads and writes of each account's `ref` column. */
 export type BankTransaction = readonly RegisterStep[];
 
-/** The accounts are on all three shards, and don't get in the way of A and B, which people type. */
+/** The workload's accounts. They span all three shards, and avoid the IDs A and B that the chapter's examples use. */
 export const accounts: readonly string[] = ["A1", "A2", "B1", "C1", "D1", "E1"];
 const openingBalance = 100;
 
+/** The idempotent statements that create the table and the accounts. */
 export const bankSetupSql: readonly string[] = [
   "CREATE TABLE accounts (id TEXT PRIMARY KEY, balance DECIMAL, ref TEXT)",
   `INSERT INTO accounts (id, balance) VALUES ${accounts.map((id) => `('${id}', ${openingBalance})`).join(", ")}`,
 ];
 
-/** Counts all money; looks at two accounts and writes into one; or moves money between two. `ref` is a name for what it writes. */
+/**
+ * Generates a random transaction: an audit of all accounts (25%), two reads and one write (25%, which can expose write
+ * skew), or a transfer (50%). `ref` is the unique value that it writes.
+ */
 export function nextTransaction(ref: string, random: Pick<Random, "next" | "shuffle">): BankTransaction {
   const kind = random.next();
   if (kind < 0.25) return accounts.map((key) => ({ type: "read", key }));
@@ -25,7 +29,7 @@ export function nextTransaction(ref: string, random: Pick<Random, "next" | "shuf
   return [...reads, ...writes.map((key) => ({ type: "write", key, value: ref }) as const)];
 }
 
-/** A transaction as SQL. If it writes into two accounts, it moves money from the first to the second. */
+/** Renders a transaction as SQL. One that writes two accounts transfers money from the first to the second. */
 export function toSql(steps: BankTransaction): string {
   const writes = steps.filter(({ type }) => type === "write");
   if (writes.length === 0) return "SELECT * FROM accounts";
@@ -38,10 +42,10 @@ export function toSql(steps: BankTransaction): string {
   return `BEGIN; ${statements.join("; ")}; COMMIT`;
 }
 
-/** "c1.17" moves 18. */
+/** Derives a transfer amount from 1 to 30 from the sequence number in `ref`: "c1.17" gives 18. */
 const deriveAmount = (ref: string) => 1 + (Number(ref.split(".")[1]) % 30);
 
-/** The steps with what the reads have found. `rows` are those of all SELECTs. */
+/** Fills in the value of each read from `rows`, the combined results of the transaction's SELECTs. */
 export function withReadValues(steps: BankTransaction, rows: readonly Row[]): BankTransaction {
   const findRef = (key: string): Json => rows.find(({ id }) => id === key)?.ref ?? null;
   return steps.map((step) =>
@@ -49,7 +53,7 @@ export function withReadValues(steps: BankTransaction, rows: readonly Row[]): Ba
   ) as BankTransaction;
 }
 
-/** What is wrong with the money, if a transaction has seen all accounts. */
+/** Returns a failure message if the transaction is an audit and its total is wrong. */
 export function checkTotalBalance(steps: BankTransaction, rows: readonly Row[]): string | undefined {
   if (steps.some(({ type }) => type === "write")) return undefined;
   const bankRows = rows.filter(({ id }) => accounts.includes(String(id)));
@@ -59,5 +63,5 @@ export function checkTotalBalance(steps: BankTransaction, rows: readonly Row[]):
   ];
   if (found === total) return undefined;
   const balances = bankRows.map(({ id, balance }) => `${id} = ${balance}`).join(", ");
-  return `A client found ${found} in all accounts, and there should be ${total}: ${balances}.`;
+  return `An audit found the wrong total: expected ${total}, got ${found} (${balances}).`;
 }

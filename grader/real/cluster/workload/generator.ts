@@ -1,6 +1,9 @@
 import { setTimeout as pause } from "node:timers/promises";
 
-/** One operation of one client, as `npm run check:history` reads it from a line of a log. */
+/**
+ * One client operation, in the format that `npm run check:history` reads. `from` and `to` are its start and end times
+ * in milliseconds; `to` is absent if the outcome is unknown.
+ */
 export interface OperationRecord {
   readonly client: string;
   readonly input: unknown;
@@ -10,35 +13,35 @@ export interface OperationRecord {
   readonly failed?: true;
 }
 
-/** `refused`: nothing has happened. `unknown`: it may have happened, or may happen still. */
+/** The outcome of a request. "refused" means that it had no effect, and "unknown" that it may or may not have. */
 export type RequestOutcome = { readonly answer?: unknown } | "refused" | "unknown";
 
-/** One client's way to a store. */
+/** One client's connection to a store. */
 export interface StoreConnection {
   request(input: unknown): Promise<RequestOutcome>;
   close(): void;
 }
 
-/** What clients do. */
+/** Defines how clients connect to a store and which operations they issue. */
 export interface ClientWorkload {
   connect(): StoreConnection;
-  /** What a client asks next. `ref` is a value that no other operation writes. */
+  /** Generates the next operation. `ref` is a unique value for it to write. */
   next(ref: string): unknown;
-  /** The keys that clients write again and again. */
+  /** The hot keys, which clients write repeatedly. */
   readonly keys: readonly string[];
-  /** The keys that an operation changes. */
+  /** Returns the keys that an operation writes. */
   getWrittenKeys(input: unknown): readonly string[];
 }
 
 const retryDelayMs = 20;
 
-/** Clients that use a store, one operation at a time each, and write down what they saw. */
-export class LoadGenerator {
+/** Runs closed-loop clients, each with one operation in flight at a time, and records their history. */
+export class WorkloadRunner {
   readonly operations: OperationRecord[] = [];
   completedCount = 0;
   readonly #workload: ClientWorkload;
   readonly #running = new Map<number, Promise<void>>();
-  /** So many clients go on. */
+  /** The desired number of clients. Any client with a higher index exits after its current operation. */
   #targetCount = 0;
   #requestCount = 0;
   #watch: { readonly fromMs: number; readonly keys: Set<string>; readonly callback: () => void } | undefined;
@@ -51,25 +54,28 @@ export class LoadGenerator {
     return this.#running.size;
   }
 
-  /** How many answers have come since a time. */
+  /** Counts the operations that have succeeded since `ms`, a `performance.now()` timestamp. */
   countResponsesSince(ms: number): number {
     const first = this.operations.findLastIndex(({ to }) => to !== undefined && to < ms) + 1;
     return this.operations.slice(first).filter(({ to, failed }) => to !== undefined && !failed).length;
   }
 
-  /** Tells when each key has had a write that began after now. A write of just any key would hide a shard that is still gone. */
+  /**
+   * Calls back once every hot key has been written by an operation issued after this call. Waiting for a single write
+   * would report recovery while a shard was still down.
+   */
   onceAllKeysWritten(callback: () => void): void {
     if (this.#targetCount > 0)
       this.#watch = { fromMs: performance.now(), keys: new Set(this.#workload.keys), callback };
   }
 
-  /** From now on there are so many clients. */
+  /** Starts or retires clients until `count` are running. */
   setClientCount(count: number): void {
     this.#targetCount = count;
     for (let i = 0; i < count; i++) if (!this.#running.has(i)) this.#running.set(i, this.#runClient(i));
   }
 
-  /** When all clients have their last answer, or have given up. */
+  /** Stops all clients, and resolves once their pending operations have completed or timed out. */
   async stop(): Promise<void> {
     this.#targetCount = 0;
     this.#watch = undefined;
@@ -84,7 +90,7 @@ export class LoadGenerator {
       const input = next(`${client}.${++this.#requestCount}`);
       const from = performance.now();
       let outcome = await connection.request(input);
-      // It can't have happened, so it's still the same operation.
+      // A refused request had no effect, so the history can record all the attempts as one operation.
       while (outcome === "refused" && index < this.#targetCount) {
         await pause(retryDelayMs);
         outcome = await connection.request(input);
@@ -108,6 +114,7 @@ export class LoadGenerator {
   }
 }
 
+/** Serializes a history as JSON Lines, one operation per line. */
 export function formatJsonLines(operations: readonly OperationRecord[]): string {
   return operations.map((operation) => `${JSON.stringify(operation)}\n`).join("");
 }

@@ -4,14 +4,14 @@ import type { RequestOutcome, StoreConnection } from "./generator.ts";
 
 const timeoutMs = 2_500;
 
-/** How a store speaks HTTP. */
+/** Translates key-value operations to and from a store's HTTP API. */
 export interface HttpCodec {
-  /** The path and the rest of the request. */
+  /** Returns the URL path and `fetch` options for an operation. */
   encode(input: KvInput): readonly [path: string, rest: RequestInit];
   decode(input: KvInput, response: Response): Promise<RequestOutcome>;
 }
 
-/** A client that speaks HTTP, so that the same one can use the learner's store and others. It knows the ports of all nodes. */
+/** An HTTP client for either the learner's store or etcd. After a failure, it switches to a random node. */
 export class HttpConnection implements StoreConnection {
   readonly #codec: HttpCodec;
   readonly #ports: readonly number[];
@@ -37,11 +37,11 @@ export class HttpConnection implements StoreConnection {
     try {
       const signal = AbortSignal.timeout(timeoutMs);
       const response = await fetch(`http://${loopback}:${this.#port}${path}`, { ...init, signal });
-      // The node that leads has answered, and is asked first from now on.
+      // A redirect led to the leader, so send later requests there directly.
       if (response.redirected) this.#port = Number(new URL(response.url).port);
       return await this.#codec.decode(input, response);
     } catch (error) {
-      // The node was not there to hear it. After a redirect, the node before has done nothing either.
+      // A refused connection means that no node executed the request, even if it followed a redirect.
       const { code } = ((error as Error).cause ?? {}) as NodeJS.ErrnoException;
       return code === "ECONNREFUSED" ? "refused" : "unknown";
     }
@@ -52,7 +52,7 @@ export class HttpConnection implements StoreConnection {
   }
 }
 
-/** What the doors of a cluster understand. */
+/** The codec for the HTTP API of the learner's cluster (see `api/http.ts`). */
 export const clusterCodec: HttpCodec = {
   encode(input) {
     const path = `/${encodeURIComponent(input.key)}`;

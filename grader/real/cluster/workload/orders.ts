@@ -1,11 +1,14 @@
 import type { KvInput } from "#lib/check";
 import type { Random } from "#lib/random";
 
-/** The orders of a shop. An order is written once and hardly ever read, so only a copy of all rows is sure to bring it to a new store. */
+/**
+ * Generates cold keys for the migration workload. Each order is written once and rarely read, so it reaches the new
+ * store only if the backfill works.
+ */
 export class OrderGenerator {
   #orderCount = 0;
 
-  /** Now and then, a client asks this instead of what it usually asks. `ref` is a value that no other operation writes. */
+  /** Returns an operation on an order 30% of the time, and undefined otherwise. `ref` is a unique value to write. */
   next(ref: string, random: Pick<Random, "chance" | "int">): KvInput | undefined {
     if (random.chance(0.7)) return undefined;
     if (this.#orderCount === 0 || random.chance(0.5))

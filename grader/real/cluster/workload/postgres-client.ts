@@ -15,11 +15,11 @@ import {
 } from "./bank.ts";
 import type { ClientWorkload, RequestOutcome, StoreConnection } from "./generator.ts";
 
-/** Longer than the database itself is patient. */
+/** The query timeout. It exceeds the node's own 20 s timeout, so a live node always responds first. */
 const timeoutMs = 25_000;
 const retryDelayMs = 200;
 
-/** A client with PostgreSQL's own driver, which turns to another node when its node is gone. */
+/** A client that uses the `pg` driver, and reconnects to a random node after any error. */
 class PostgresConnection implements StoreConnection {
   readonly #ports: readonly number[];
   readonly #onViolation: (reason: string) => void;
@@ -39,7 +39,7 @@ class PostgresConnection implements StoreConnection {
     return { answer: withReadValues(steps, rows) };
   }
 
-  /** The rows of all statements. */
+  /** Runs SQL and returns the rows of all its statements, concatenated. */
   async query(sql: string): Promise<readonly Row[] | "refused" | "unknown"> {
     const client = await this.#open();
     if (!client) return "refused";
@@ -61,7 +61,7 @@ class PostgresConnection implements StoreConnection {
   async #open(): Promise<pg.Client | undefined> {
     if (this.#client) return this.#client;
     const port = this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
-    // Every command would wait for the driver if it loaded with the module, because the commands are one program.
+    // Import lazily. All commands share one bundle, so a static import would slow down every command's startup.
     const { Client } = (await import("pg")).default;
     const client = new Client({
       host: loopback,
@@ -82,8 +82,10 @@ class PostgresConnection implements StoreConnection {
 }
 
 /**
- * Transfers between accounts, and clients that count the money. `onMissing` hears if some is missing. Throws a Usage if the database can't
- * open the accounts within `openingMs`.
+ * Creates the accounts, and returns a workload of transfers and audits. `onViolation` is called whenever an audit finds
+ * the wrong total.
+ *
+ * @throws UsageError if the accounts can't be created within `setupTimeoutMs`.
  */
 export async function createBankWorkload(
   ports: readonly number[],
@@ -92,11 +94,13 @@ export async function createBankWorkload(
 ): Promise<ClientWorkload> {
   const connection = new PostgresConnection(ports, onViolation);
   const endMs = performance.now() + setupTimeoutMs;
-  // A table or an account that is there already stays as it is.
+  // Retrying is safe, because these statements leave an existing table or account unchanged.
   for (const sql of bankSetupSql) {
     while (typeof (await connection.query(sql)) === "string") {
       if (performance.now() >= endMs) {
-        throw new UsageError("The database doesn't answer, so no client can begin: start more nodes first.");
+        throw new UsageError(
+          "The database isn't responding, so the clients can't create their accounts: start more nodes first.",
+        );
       }
       await pause(retryDelayMs);
     }

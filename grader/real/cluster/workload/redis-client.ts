@@ -7,11 +7,11 @@ const timeoutMs = 2_500;
 
 type Reply = { readonly answer: string | null } | { readonly error: string } | undefined;
 
-/** A client that speaks the Redis protocol, and looks for the node that serves it. It knows the doors of all nodes. */
+/** A minimal Redis Cluster client, which follows MOVED redirects to the node that serves a key. */
 export class RedisConnection implements StoreConnection {
   readonly #ports: readonly number[];
   #port: number;
-  /** By their ports. With shards, a client changes doors all the time, so it keeps its connections. */
+  /** The open sockets by port. They are kept because a sharded store redirects most requests. */
   readonly #sockets = new Map<number, Socket>();
   #buffer = "";
   #settle: (reply: Reply) => void = () => {};
@@ -47,7 +47,7 @@ export class RedisConnection implements StoreConnection {
     return this.#sockets.get(this.#port);
   }
 
-  /** Tries another node next time. */
+  /** Closes all sockets and picks a random node for the next request. Returns `outcome` unchanged. */
   #switchNode(outcome: "refused" | "unknown"): RequestOutcome {
     this.close();
     this.#port = this.#randomPort();
@@ -58,7 +58,7 @@ export class RedisConnection implements StoreConnection {
     return this.#ports[Math.floor(Math.random() * this.#ports.length)]!;
   }
 
-  /** What was never sent hasn't happened, so a connection that is refused is no unknown outcome. */
+  /** Connects to the current node if necessary. Returns false on failure, in which case nothing has been sent. */
   async #open(): Promise<boolean> {
     if (this.#socket?.readyState === "open") return true;
     const socket = connect({ port: this.#port, host: loopback, noDelay: true });
@@ -105,10 +105,13 @@ function toCommand(input: KvInput): readonly string[] {
   return [input.type === "get" ? "GET" : "DEL", input.key];
 }
 
-/** The checker doesn't see what a person writes, so these aren't keys that a person would try. Each shard of chapter 05 has one. */
+/**
+ * The hot keys, one per shard of chapter 05. The prefix keeps them clear of keys that the user writes by hand, which
+ * the recorded history wouldn't include.
+ */
 const keys = ["load:1", "load:2", "load:3", "load:4"];
 
-/** Reads and writes of a few keys, so that clients meet each other. */
+/** Creates a workload of reads and writes on a few hot keys, so that clients contend. */
 export function createKvWorkload(openConnection: () => StoreConnection): ClientWorkload {
   return {
     connect: openConnection,

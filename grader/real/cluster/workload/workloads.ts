@@ -8,14 +8,14 @@ import { OrderGenerator } from "./orders.ts";
 import { createBankWorkload } from "./postgres-client.ts";
 import { createKvWorkload, RedisConnection } from "./redis-client.ts";
 
-/** What clients do with a store. `onWrong` hears what a client can tell by itself. */
+/** Creates the client workload that suits a store. `onViolation` receives any violation that a client detects. */
 export async function createWorkload(
   store: StoreDefinition,
   clientPorts: PortMap,
   onViolation: (reason: string) => void,
 ): Promise<ClientWorkload> {
   if (store.language === "none")
-    throw new UsageError("These nodes have no clients: they only watch each other.");
+    throw new UsageError("These nodes have no clients: they only run failure detection.");
   const ports = Object.values(clientPorts);
   if (store.language === "SQL") return await createBankWorkload(ports, onViolation);
   const base = createKvWorkload(() => new RedisConnection(ports));

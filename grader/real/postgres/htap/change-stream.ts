@@ -10,12 +10,14 @@ interface SlotRow {
 }
 
 /**
- * The changes of PostgreSQL's tables, as the log of a row store. A replication slot gives them in the order of the commits. It forgets
- * what is confirmed, and after a crash of the server it may give some of them again.
+ * Presents PostgreSQL's logical decoding output as the log of chapter 15's row store (change data capture).
+ *
+ * A replication slot returns transactions in commit order and discards them once they are confirmed. After a server
+ * crash, it may return some confirmed transactions again.
  */
 export class ChangeStream {
   readonly #client: pg.Client;
-  /** PostgreSQL knows each transaction by its place in the log, which is a number of bytes. We number them 1, 2, 3 … */
+  /** Maps each commit's LSN, a byte offset in the WAL, to the consecutive positions that the chapter uses. */
   readonly #positions: Map<string, number>;
 
   private constructor(client: pg.Client, positions: Map<string, number>) {
@@ -23,7 +25,7 @@ export class ChangeStream {
     this.#positions = positions;
   }
 
-  /** Begins with an empty log; after a crash of the server, with the one before it. */
+  /** Creates a new replication slot or, when reconnecting after a crash, continues the `previous` stream. */
   static async open(client: pg.Client, previous?: ChangeStream): Promise<ChangeStream> {
     if (previous) return new ChangeStream(client, previous.#positions);
     await client.query("select pg_drop_replication_slot(slot_name) from pg_replication_slots");
@@ -31,7 +33,7 @@ export class ChangeStream {
     return new ChangeStream(client, new Map());
   }
 
-  /** All transactions that the slot still has. */
+  /** Returns all transactions that the slot still retains, without consuming them. */
   async entries(): Promise<Entry[]> {
     const { rows } = await this.#client.query<SlotRow>(
       "select lsn::text, data from pg_logical_slot_peek_changes($1, null, null, 'include-xids', '0', 'skip-empty-xacts', '1')",
@@ -47,13 +49,13 @@ export class ChangeStream {
     return entries;
   }
 
-  /** The newest position. */
+  /** Returns the position of the latest committed transaction. */
   async end(): Promise<number> {
     await this.entries();
     return this.#positions.size;
   }
 
-  /** Everything up to this position is safe elsewhere. */
+  /** Advances the slot, allowing PostgreSQL to discard everything up to and including `position`. */
   async confirm(position: number): Promise<void> {
     const lsn = [...this.#positions.keys()][position - 1];
     if (lsn === undefined) return;
@@ -70,7 +72,7 @@ export class ChangeStream {
   }
 }
 
-/** `table public.accounts: UPDATE: id[text]:'ann' city[text]:'Z''rich' balance[integer]:5` */
+/** Parses a line of `test_decoding` output, such as `table public.accounts: DELETE: id[text]:'ann'`. */
 export function parseChange(line: string): Change {
   const [, operation, cells = ""] = /^table \S+: (\w+): (.*)$/s.exec(line) ?? [];
   const row: { [column: string]: Cell } = {};

@@ -19,28 +19,27 @@ type Message = StoreMessage | ReaderMessage;
 const queryTimeoutMs = 10_000;
 const batchSize = 20;
 
+/** The configuration of an `HtapHarness`. */
 export interface HtapHarnessOptions {
   readonly servers: LabServers;
-  /** The learner's work. */
   readonly submission: Exercise;
-  /** Hears which of the learner's functions is called. */
   readonly onActivity: ActivityListener;
 }
 
-/** A bank whose accounts are in PostgreSQL. The learner's column store follows its log, and the learner's reader answers the office. */
+/** Runs the learner's column store (col) and reader (r1) against PostgreSQL (db), which acts as the row store. */
 export class HtapHarness {
   readonly events = new EventLog();
   crashCount = 0;
-  /** How many entries have come to col after it had confirmed them. */
+  /** The number of entries that PostgreSQL delivered again after col had confirmed them. */
   redeliveredCount = 0;
-  /** Before this many more effects have happened, col crashes. */
+  /** A countdown of col's effects. col crashes just before the effect that takes it to zero. */
   effectsUntilCrash = Number.POSITIVE_INFINITY;
   readonly #options: HtapHarnessOptions;
   readonly #random = new Stream(15, "office");
   readonly #runtimes: { readonly [id: NodeId]: NodeRuntime };
   #client: pg.Client | undefined;
   #changes: ChangeStream | undefined;
-  /** What is asked of PostgreSQL, one thing after another. */
+  /** The tail of a promise chain that serves the nodes' requests to PostgreSQL one at a time. */
   #queue: Promise<void> = Promise.resolve();
   #confirmed = 0;
   #seq = 0;
@@ -58,7 +57,7 @@ export class HtapHarness {
     };
   }
 
-  /** Gives the server an empty table, and begins to follow its log. */
+  /** Creates the replication slot and an empty table, and starts both nodes. */
   async open(): Promise<void> {
     await this.connect();
     await this.sql("drop table if exists accounts");
@@ -69,15 +68,15 @@ export class HtapHarness {
   async connect(): Promise<void> {
     const client = new pg.Client({
       connectionString: this.#options.servers.getUrl("db"),
-      // A sum is a bigint, which pg would give as a text.
+      // Parse bigint (OID 20) as a number. By default, pg would return sums as strings.
       types: { getTypeParser: (id, format) => (id === 20 ? Number : pg.types.getTypeParser(id, format)) },
     });
-    // The server is killed here.
+    // Scenarios kill the server on purpose, and an unhandled error event would crash this process.
     client.on("error", () => {});
     await client.connect();
     this.#client = client;
     this.#changes = await ChangeStream.open(client, this.#changes);
-    // After a crash of the server, these may have come before.
+    // After a server crash, the slot may have moved back, so these can include confirmed entries.
     const entries = await this.#changes.entries();
     this.redeliveredCount += entries.filter(({ position }) => position <= this.#confirmed).length;
     this.#runtimes.col?.receive("db", { type: "Entries", entries });
@@ -94,7 +93,7 @@ export class HtapHarness {
     return (await this.#client!.query(statement, values)).rows;
   }
 
-  /** Moves money between two accounts. One transaction in five is rolled back. */
+  /** Runs a random transfer between two accounts. One in five is rolled back. */
   async transfer(): Promise<void> {
     const random = this.#random;
     const amount = random.int(50);
@@ -110,7 +109,7 @@ export class HtapHarness {
     await this.sql(random.int(5) === 0 ? "rollback" : "commit");
   }
 
-  /** Asks the learner's reader. Fails unless the answer is PostgreSQL's own. */
+  /** Runs a query through the learner's reader, and throws unless its rows and position match PostgreSQL's. */
   async query(query: Query, engine: Engine = "columns"): Promise<void> {
     const seq = ++this.#seq;
     this.events.add(`app → r1   ${toSql(query)}`);
@@ -119,7 +118,7 @@ export class HtapHarness {
     });
     this.#runtimes.r1?.receive(app, { type: "Ask", seq, query, engine });
     const timeout = new ScenarioFailure(
-      `r1 hasn't answered ${toSql(query)} in ${queryTimeoutMs / 1_000} s (invariant 7).`,
+      `r1 didn't respond to ${toSql(query)} within ${queryTimeoutMs / 1_000} s (invariant 7).`,
       "timeout",
     );
     const timer = setTimeout(() => this.#settle(timeout), queryTimeoutMs);
@@ -129,7 +128,7 @@ export class HtapHarness {
     const [expected, end] = [await this.sql(toSql(query)), await this.#changes!.end()];
     if (canonical(answer.rows) === canonical(expected) && answer.position === end) return;
     throw new ScenarioFailure(
-      `${toSql(query)} was answered ${formatValue(answer.rows, 200)} from the ${engine}, at position ${answer.position}. PostgreSQL is at position ${end}, and gives ${formatValue(expected, 200)} (invariants 4 and 6).`,
+      `${toSql(query)} returned ${formatValue(answer.rows, 200)} from the ${engine} at position ${answer.position}, but PostgreSQL is at position ${end} and returns ${formatValue(expected, 200)} (invariants 4 and 6).`,
     );
   }
 
@@ -166,11 +165,11 @@ export class HtapHarness {
       setImmediate(() => this.#runtimes[to]?.receive(from, message));
       return;
     }
-    // While the server is down, it is silent.
+    // Swallow errors, so that a request to a server that is down looks like a lost message.
     this.#queue = this.#queue.then(() => this.#serveRowStore(from, message)).catch(() => {});
   }
 
-  /** What the row store of the chapter does, by PostgreSQL. */
+  /** Implements the chapter's row store protocol on top of PostgreSQL. */
   async #serveRowStore(from: NodeId, message: Message): Promise<void> {
     const changes = this.#changes!;
     const reply = (response: Message) => this.#runtimes[from]?.receive("db", response);

@@ -20,15 +20,15 @@ import { htapScenarios, runHtapLab } from "./scenarios.ts";
 
 const chapter = "15-htap";
 const missing = explainMissingPostgres();
-if (missing !== undefined) console.log(`Chapter 15 on a real database was skipped: ${missing}`);
+if (missing !== undefined) console.log(`Skipping the chapter 15 lab: ${missing}`);
 
-test("a line of the change stream becomes a change", () => {
+test("parses a line of logical decoding output", () => {
   const line = "table public.accounts: UPDATE: id[text]:'Z''rich' city[text]:null balance[integer]:-5";
   expect(parseChange(line)).toEqual({ id: "Z'rich", row: { id: "Z'rich", city: null, balance: -5 } });
   expect(parseChange("table public.accounts: DELETE: id[text]:''")).toEqual({ id: "", row: null });
 });
 
-describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
+describe.skipIf(missing !== undefined)("the chapter 15 lab", () => {
   let servers: LabServers;
   beforeAll(async () => {
     servers = createRowStoreServer(undefined);
@@ -44,7 +44,7 @@ describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
     return results;
   }
 
-  test("PostgreSQL and the columns that follow it give the same answers, as the chapter shows", async () => {
+  test("the solution passes, with the output that the chapter shows", async () => {
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
@@ -58,12 +58,12 @@ describe.skipIf(missing !== undefined)("chapter 15 on a real database", () => {
 
   test.each([
     ["never-asks", 0, "PostgreSQL is at position"],
-    ["confirms-without-a-sync", 1, "r1 hasn't answered"],
+    ["confirms-without-a-sync", 1, "r1 didn't respond"],
     ["takes-entries-again", 2, "PostgreSQL is at position"],
-  ])("%s fails in scene %i", async (name, number, message) => {
+  ])("%s fails scenario %i", async (name, index, message) => {
     const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      htapScenarios.slice(number, number + 1),
+      htapScenarios.slice(index, index + 1),
     );
     expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });

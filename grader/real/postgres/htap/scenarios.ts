@@ -6,9 +6,9 @@ import type { LabServers } from "../servers.ts";
 import { HtapHarness } from "./harness.ts";
 
 interface LabScenario {
-  /** What should be so. */
+  /** The expected behavior, which is shown as the scenario's heading. */
   readonly title: string;
-  /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
+  /** Runs the scenario and returns a summary of what happened. Throws a `ScenarioFailure` if it fails. */
   run(harness: HtapHarness, servers: LabServers): Promise<string>;
 }
 
@@ -30,7 +30,7 @@ const queries: readonly Query[] = [
   },
 ];
 
-/** Transfers, and after every few of them a question. */
+/** Runs rounds of five transfers followed by one query, whose result is checked against PostgreSQL. */
 async function runWorkload(harness: HtapHarness, rounds: number, beforeRound?: () => void): Promise<void> {
   for (let round = 0; round < rounds; round++) {
     beforeRound?.();
@@ -39,43 +39,46 @@ async function runWorkload(harness: HtapHarness, rounds: number, beforeRound?: (
   }
 }
 
+/** The scenarios of the chapter 15 lab, in order. */
 export const htapScenarios: readonly LabScenario[] = [
   {
-    title: "right after a commit, the columns answer like PostgreSQL",
+    title: "queries on the column store see every committed transaction",
     async run(harness) {
       await runWorkload(harness, 40);
-      return "PostgreSQL was given 200 transactions. After every five of them came a question, and each of the 40 answers was PostgreSQL's own.";
+      return "PostgreSQL ran 200 transactions, with a query after every fifth. All 40 results matched PostgreSQL's.";
     },
   },
   {
-    title: "a column store that crashes loses nothing",
+    title: "the column store loses nothing when it crashes",
     async run(harness) {
       let effectCount = 0;
       await runWorkload(harness, 40, () => {
         effectCount = (effectCount % 17) + 1;
         harness.effectsUntilCrash = effectCount;
       });
-      if (harness.crashCount < 10) throw new Error(`col has crashed only ${harness.crashCount} times.`);
-      return "In another 200 transactions, col crashed again and again, at any moment. PostgreSQL had already forgotten what col had confirmed, and all 40 answers were right.";
+      if (harness.crashCount < 10)
+        throw new Error(`Expected col to crash at least 10 times, got ${harness.crashCount}.`);
+      return "During another 200 transactions, col crashed repeatedly at arbitrary points. PostgreSQL had discarded the changes that col had confirmed, yet all 40 results were correct.";
     },
   },
   {
-    title: "a change that comes again is made once",
+    title: "a redelivered change is applied only once",
     async run(harness, servers) {
       await runWorkload(harness, 5);
       await servers.controller?.kill("db");
       harness.events.add("db ✗ is killed");
       await servers.controller?.start("db");
       await harness.connect();
-      harness.events.add(`db has recovered, and sends ${harness.redeliveredCount} entries again`);
-      if (harness.redeliveredCount === 0) throw new Error("PostgreSQL has sent no entry again.");
+      harness.events.add(`db has recovered and redelivers ${harness.redeliveredCount} entries`);
+      if (harness.redeliveredCount === 0)
+        throw new Error("Expected PostgreSQL to redeliver entries, but it didn't.");
       await runWorkload(harness, 5);
-      return "PostgreSQL was killed. After its restart, it sent entries again that col had confirmed before, and the next answers were still right.";
+      return "PostgreSQL was killed. After restarting, it redelivered entries that col had already confirmed, and later results were still correct.";
     },
   },
 ];
 
-/** Plays the scenes one after another. What is not written yet is told once. */
+/** Runs the chapter 15 scenarios in order, stopping at the first one that reaches unimplemented code. */
 export async function* runHtapLab(
   servers: LabServers,
   exercise: Exercise,

@@ -7,25 +7,25 @@ import { ScenarioFailure } from "../../lab/result.ts";
 import type { ActivityListener } from "../../node-runtime.ts";
 import type { LabServers } from "../servers.ts";
 
-/** Long beside what a server takes: only what never comes meets it. */
+/** The maximum time to wait for a condition. It is generous, so that a slow machine doesn't cause a failure. */
 const timeoutMs = 60_000;
 
-/** The learner's functions that real servers can use. */
+/** The learner's functions that the lab checks against PostgreSQL's behavior. */
 export type ReplicationPolicy = Pick<Exercise, "isSafe" | "promiseOf" | "furthest">;
 
+/** The configuration of a `ReplicationHarness`. */
 export interface ReplicationHarnessOptions {
   readonly servers: LabServers;
   readonly policy: ReplicationPolicy;
-  /** Hears which of the learner's functions is called. */
   readonly onActivity: ActivityListener;
-  /** When n1 acknowledges an order. */
+  /** The condition under which the leader, n1, acknowledges a write. */
   readonly rule: Rule;
 }
 
-/** A shop that writes its orders to n1, while n2 and n3 copy them. What goes wrong, a scene decides. */
+/** Controls a PostgreSQL leader (n1) and two streaming followers (n2, n3), and writes orders to the leader. */
 export class ReplicationHarness {
   readonly events = new EventLog();
-  /** The orders that n1 has acknowledged. */
+  /** The IDs of the orders that n1 has acknowledged. */
   readonly acknowledged: number[] = [];
   readonly #options: ReplicationHarnessOptions;
 
@@ -33,14 +33,14 @@ export class ReplicationHarness {
     this.#options = options;
   }
 
-  /** Gives new servers their table and their rule. */
+  /** Creates the orders table, configures synchronous replication, and waits for both followers to connect. */
   async open(): Promise<void> {
     const { rule } = this.#options;
     await this.#query("n1", "create table orders (id int primary key)");
     const names = rule.wait === "none" ? "" : `${rule.wait} ${rule.count} (${rule.of.join(", ")})`;
     await this.#query("n1", `alter system set synchronous_standby_names = '${names}'`);
     await this.#query("n1", "select pg_reload_conf()");
-    await this.#waitUntil("n1 follows its new settings", async () => {
+    await this.#waitUntil("n1 to reload its configuration", async () => {
       const [row] = await this.#query<{ now: string }>(
         "n1",
         "select current_setting('synchronous_standby_names') as now",
@@ -48,13 +48,13 @@ export class ReplicationHarness {
       return row?.now === names;
     });
     await this.#waitUntil(
-      "n2 and n3 copy n1's log",
+      "n2 and n3 to start streaming from n1",
       async () => Object.keys(await this.#progress()).length === 2,
     );
     this.events.add(`n1 leads with synchronous_standby_names = '${names}'; n2 and n3 follow`);
   }
 
-  /** Writes orders, one after another, each when n1 has acknowledged the one before. */
+  /** Writes orders sequentially, then checks that the learner's `isSafe` agrees that they could be acknowledged. */
   async write(count: number): Promise<void> {
     const client = this.#client("n1");
     await client.connect();
@@ -65,36 +65,36 @@ export class ReplicationHarness {
     }
     await client.end();
     this.events.add(`n1 acknowledges ${count} more orders`);
-    await this.#waitUntil("isSafe says yes to an order that PostgreSQL has acknowledged", () =>
+    await this.#waitUntil("isSafe to return true for an order that PostgreSQL acknowledged", () =>
       this.#isSafe(),
     );
   }
 
-  /** Writes an order that n1 must not acknowledge, and looks that it does not. */
+  /** Starts a write that must block for lack of followers, and checks that the learner's `isSafe` agrees. */
   async writeUnacknowledged(): Promise<void> {
     const client = this.#client("n1");
     await client.connect();
     const id = this.acknowledged.length + 1;
-    // It ends with n1, and that is no acknowledgement.
+    // This query is expected to hang until n1 is killed, and then to fail.
     client.query("insert into orders values ($1)", [id]).then(
       () => this.acknowledged.push(id),
       () => {},
     );
-    await this.#waitUntil("n1 waits for a follower", async () => {
+    await this.#waitUntil("n1 to block on a synchronous follower", async () => {
       const waiting = await this.#query("n1", "select 1 from pg_stat_activity where wait_event = 'SyncRep'");
       return waiting.length > 0;
     });
-    this.events.add("n1 has one more order on its disk, and waits for a follower");
+    this.events.add("n1 has written one more order and is waiting for a follower");
     if (await this.#isSafe()) {
       throw new ScenarioFailure(
-        "No follower is connected, and PostgreSQL waits. Your isSafe says that n1 may acknowledge the order (03.2, invariant 4).",
+        "No follower is connected, so PostgreSQL is withholding the acknowledgment. Expected isSafe to return false, got true (03.2, invariant 4).",
       );
     }
   }
 
-  /** When both followers have all that n1 has. */
+  /** Waits until both followers have flushed the leader's entire log. */
   async waitForCatchUp(): Promise<void> {
-    await this.#waitUntil("n2 and n3 have every order", async () => {
+    await this.#waitUntil("n2 and n3 to catch up", async () => {
       const end = await this.#logEnd();
       return Object.values(await this.#progress()).every(({ flushed }) => flushed >= end);
     });
@@ -104,11 +104,11 @@ export class ReplicationHarness {
   async disconnect(follower: NodeId): Promise<void> {
     await this.#query(follower, "alter system set primary_conninfo = ''");
     await this.#query(follower, "select pg_reload_conf()");
-    await this.#waitUntil(`${follower} is disconnected`, async () => !(follower in (await this.#progress())));
+    await this.#waitUntil(`${follower} to disconnect`, async () => !(follower in (await this.#progress())));
     this.events.add(`${follower} ✗ can no longer reach n1`);
   }
 
-  /** Kills n1, promotes the server that the learner's `furthest` names, and gives its name, and the orders that it lacks. */
+  /** Kills n1 and promotes the follower that `furthest` picks. Returns it and the acknowledged orders that it lacks. */
   async failOver(): Promise<{ readonly leader: NodeId; readonly lost: readonly number[] }> {
     const { servers, policy } = this.#options;
     await servers.controller?.kill("n1");
@@ -117,18 +117,20 @@ export class ReplicationHarness {
     const leader = await this.#callSubmission("furthest", () => policy.furthest(logs));
     if (leader !== "n2" && leader !== "n3") {
       throw new ScenarioFailure(
-        `furthest was given the logs of n2 and n3, and says ${JSON.stringify(leader)} (03.6).`,
+        `furthest was given the logs of n2 and n3: expected one of those IDs, got ${JSON.stringify(leader)} (03.6).`,
       );
     }
     await this.#query(leader, "select pg_promote(true, 60)");
     const orders = await this.#query<{ id: number }>(leader, "select id from orders");
     const present = new Set(orders.map(({ id }) => id));
     const lost = this.acknowledged.filter((id) => !present.has(id));
-    this.events.add(`${leader} leads, and has ${this.acknowledged.length - lost.length} acknowledged orders`);
+    this.events.add(
+      `${leader} is the new leader, with ${this.acknowledged.length - lost.length} acknowledged orders`,
+    );
     return { leader, lost };
   }
 
-  /** Whether the rule promises that each acknowledged order outlives n1. */
+  /** Returns whether, according to the learner's `promiseOf`, acknowledged writes survive the loss of the leader. */
   async guaranteesDurability(): Promise<boolean> {
     const { policy, rule } = this.#options;
     return (await this.#callSubmission("promiseOf", () => policy.promiseOf(rule))).leaderLost;
@@ -152,7 +154,7 @@ export class ReplicationHarness {
     }
   }
 
-  /** Where n1's log ends, in bytes. */
+  /** Returns the end of n1's write-ahead log, as a byte offset. */
   async #logEnd(): Promise<Position> {
     const [row] = await this.#query<{ at: Position }>(
       "n1",
@@ -161,7 +163,7 @@ export class ReplicationHarness {
     return row?.at ?? 0;
   }
 
-  /** How far the connected followers are, as n1 knows it. */
+  /** Returns the replication progress of each connected follower, as seen by n1. */
   async #progress(): Promise<{ readonly [follower: NodeId]: Progress }> {
     const rows = await this.#query<Progress & { name: NodeId }>(
       "n1",
@@ -171,7 +173,7 @@ export class ReplicationHarness {
     return Object.fromEntries(rows.map(({ name, ...progress }) => [name, progress]));
   }
 
-  /** PostgreSQL calls an epoch *timeline*. */
+  /** Describes a follower's log in chapter 03's terms. PostgreSQL's timeline ID serves as the epoch. */
   async #readLog(follower: NodeId): Promise<Log> {
     const received = "greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())";
     const log = await this.#query<EpochEnd>(
@@ -187,7 +189,7 @@ export class ReplicationHarness {
     while (!(await probe())) {
       if (performance.now() > deadline)
         throw new ScenarioFailure(
-          `After ${timeoutMs / 1000} s it has not come to this: ${description}.`,
+          `Timed out after ${timeoutMs / 1000} s waiting for ${description}.`,
           "timeout",
         );
       await pause(25);
@@ -206,11 +208,11 @@ export class ReplicationHarness {
 
   #client(server: NodeId): pg.Client {
     const client = new pg.Client({ connectionString: this.#options.servers.getUrl(server) });
-    // Servers are killed here.
+    // Scenarios kill servers on purpose, and an unhandled error event would crash this process.
     client.on("error", () => {});
     return client;
   }
 }
 
-/** A place in PostgreSQL's log as a number. */
+/** Returns a SQL expression that converts a log sequence number (LSN) to a byte offset. */
 const lsnToBytes = (lsn: string) => `pg_wal_lsn_diff(${lsn}, '0/0')::float8`;

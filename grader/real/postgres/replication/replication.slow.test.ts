@@ -19,9 +19,9 @@ import { replicationScenarios, runReplicationLab } from "./scenarios.ts";
 
 const chapter = "03-leader-follower";
 const missing = explainMissingPostgres();
-if (missing !== undefined) console.log(`Chapter 03 on real servers was skipped: ${missing}`);
+if (missing !== undefined) console.log(`Skipping the chapter 03 lab: ${missing}`);
 
-describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
+describe.skipIf(missing !== undefined)("the chapter 03 lab", () => {
   let servers: LabServers;
   beforeAll(async () => {
     servers = createReplicaServers(undefined);
@@ -38,34 +38,34 @@ describe.skipIf(missing !== undefined)("chapter 03 on real servers", () => {
     return results;
   }
 
-  test("orders are lost without a synchronous follower, and none with one, as the chapter shows", async () => {
+  test("the solution passes, with the output that the chapter shows", async () => {
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     expect(results.map(({ message }) => message)).toEqual([
-      expect.stringMatching(/acknowledged 300 orders.* 200 orders are lost/),
-      expect.stringMatching(/acknowledged 300 orders.* no order is lost/),
+      expect.stringMatching(/acknowledged 300 orders.* 200 orders were lost/),
+      expect.stringMatching(/acknowledged 300 orders.* no orders were lost/),
       expect.stringMatching(/has all 100 acknowledged orders/),
     ]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
     const { fences } = parseMarkdown(
       text.slice(text.indexOf("## On real servers"), text.indexOf("## Break it")),
     );
-    // Which of two equal followers leads is up to the learner's function.
+    // When both followers have the same log, `furthest` may pick either.
     const plain = (line: string) =>
       stripVTControlCharacters(line)
-        .replace(/\bn[23] leads/, "a follower leads")
+        .replace(/\bn[23] was promoted/, "a follower was promoted")
         .trim();
     const shown = fences.flatMap((fence) => fence.text.trimEnd().split("\n")).map(plain);
     expect(shown).toEqual(results.flatMap((result) => formatScenario(result, false)).map(plain));
   });
 
   test.each([
-    ["shortest-log-wins", 1, "200 of 300 acknowledged orders are lost: your furthest chose n2"],
-    ["absent-ones-not-needed", 2, "Your isSafe says that n1 may acknowledge the order"],
-  ])("%s fails in scene %i", async (name, number, message) => {
+    ["shortest-log-wins", 1, "200 of 300 acknowledged orders were lost: your furthest chose n2"],
+    ["absent-ones-not-needed", 2, "Expected isSafe to return false, got true"],
+  ])("%s fails scenario %i", async (name, index, message) => {
     const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      replicationScenarios.slice(number, number + 1),
+      replicationScenarios.slice(index, index + 1),
     );
     expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });

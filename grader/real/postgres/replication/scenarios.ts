@@ -5,17 +5,17 @@ import type { LabServers } from "../servers.ts";
 import { ReplicationHarness, type ReplicationPolicy } from "./harness.ts";
 
 interface LabScenario {
-  /** What should be so. */
+  /** The expected behavior, which is shown as the scenario's heading. */
   readonly title: string;
   readonly rule: Rule;
-  /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
+  /** Runs the scenario and returns a summary of what happened. Throws a `ScenarioFailure` if it fails. */
   run(harness: ReplicationHarness): Promise<string>;
 }
 
 const anyOne: Rule = { wait: "any", count: 1, of: ["n2", "n3"], until: "flushed" };
 
 const asynchronous: LabScenario = {
-  title: "if n1 waits for no follower, acknowledged orders die with it",
+  title: "asynchronous replication loses acknowledged orders on failover",
   rule: { wait: "none" },
   async run(harness) {
     await harness.write(100);
@@ -26,15 +26,15 @@ const asynchronous: LabScenario = {
     const { leader, lost } = await harness.failOver();
     if (await harness.guaranteesDurability()) {
       throw new ScenarioFailure(
-        `${lost.length} acknowledged orders are lost. Your promiseOf says that none can be (03.2).`,
+        `${lost.length} acknowledged orders were lost, but your promiseOf guarantees that none can be (03.2).`,
       );
     }
-    return `n1 acknowledged ${harness.acknowledged.length} orders, the last 200 while no follower could reach it. ${leader} leads now, and ${lost.length} orders are lost.`;
+    return `n1 acknowledged ${harness.acknowledged.length} orders, the last 200 with both followers disconnected. ${leader} was promoted, and ${lost.length} orders were lost.`;
   },
 };
 
 const synchronous: LabScenario = {
-  title: "if n1 waits for one follower, no acknowledged order is lost",
+  title: "with one synchronous follower, no acknowledged order is lost",
   rule: anyOne,
   async run(harness) {
     await harness.write(100);
@@ -44,18 +44,20 @@ const synchronous: LabScenario = {
     const { leader, lost } = await harness.failOver();
     if (lost.length > 0) {
       throw new ScenarioFailure(
-        `${lost.length} of ${harness.acknowledged.length} acknowledged orders are lost: your furthest chose ${leader}, and the other follower has more of n1's log (03.6, invariant 11).`,
+        `${lost.length} of ${harness.acknowledged.length} acknowledged orders were lost: your furthest chose ${leader}, but the other follower has more of n1's log (03.6, invariant 11).`,
       );
     }
     if (!(await harness.guaranteesDurability())) {
-      throw new ScenarioFailure("No order is lost, and none could be. Your promiseOf says otherwise (03.2).");
+      throw new ScenarioFailure(
+        "This rule can't lose acknowledged orders, and none were lost, but your promiseOf says that it can (03.2).",
+      );
     }
-    return `n1 acknowledged ${harness.acknowledged.length} orders, the last 200 while n2 could not reach it. ${leader} leads now, and no order is lost.`;
+    return `n1 acknowledged ${harness.acknowledged.length} orders, the last 200 with n2 disconnected. ${leader} was promoted, and no orders were lost.`;
   },
 };
 
 const noFollowers: LabScenario = {
-  title: "if n1 waits for one follower and has none, it acknowledges nothing",
+  title: "a synchronous leader without followers acknowledges nothing",
   rule: anyOne,
   async run(harness) {
     await harness.write(100);
@@ -66,16 +68,19 @@ const noFollowers: LabScenario = {
     const { leader, lost } = await harness.failOver();
     if (harness.acknowledged.length > 100 || lost.length > 0) {
       throw new ScenarioFailure(
-        `n1 had no follower, and acknowledged ${harness.acknowledged.length - 100} orders; ${lost.length} are lost.`,
+        `n1 acknowledged ${harness.acknowledged.length - 100} orders without a follower, and ${lost.length} were lost.`,
       );
     }
-    return `The next order waited until n1 was killed. ${leader} leads now, and has all ${harness.acknowledged.length} acknowledged orders.`;
+    return `The next order blocked until n1 was killed. ${leader} was promoted, and has all ${harness.acknowledged.length} acknowledged orders.`;
   },
 };
 
+/** The scenarios of the chapter 03 lab, in order. */
 export const replicationScenarios: readonly LabScenario[] = [asynchronous, synchronous, noFollowers];
 
-/** Plays the scenes one after another, each on empty servers. What is not written yet is told once. */
+/**
+ * Runs the chapter 03 scenarios in order on fresh servers, stopping at the first one that reaches unimplemented code.
+ */
 export async function* runReplicationLab(
   servers: LabServers,
   policy: ReplicationPolicy,

@@ -16,20 +16,22 @@ type Answer = protocol.Answer | protocol.Failed;
 
 const deadlineMs = 5_000;
 
+/** The configuration of a `ShardingHarness`. */
 export interface ShardingHarnessOptions {
   readonly servers: LabServers;
-  /** The learner's work. */
   readonly submission: protocol.Exercise;
-  /** What the chapter gives. A course without this chapter has no such file, so no import can name it. */
+  /** The chapter's protocol module. It is passed in because a course may omit the chapter, breaking an import. */
   readonly helpers: typeof protocol;
-  /** Hears which of the learner's functions is called. */
   readonly onActivity: ActivityListener;
 }
 
-/** A shop with its orders on four databases. s0 also has one table with all of them, to compare. */
+/**
+ * Runs the learner's router against four PostgreSQL shards. For comparison, s0 also holds an unsharded copy of the data
+ * in the schema `whole`.
+ */
 export class ShardingHarness {
   readonly events = new EventLog();
-  /** How many rows the shards have sent to the router. */
+  /** The total number of rows that the shards have returned to the router. */
   sentCount = 0;
   readonly #options: ShardingHarnessOptions;
   readonly #router: NodeRuntime;
@@ -57,7 +59,7 @@ export class ShardingHarness {
     });
   }
 
-  /** Gives all servers their tables anew. */
+  /** Recreates and populates the tables on every shard, then starts the router. */
   async open(): Promise<void> {
     await Promise.all(shardNames.map((shard) => this.connect(shard)));
     const [orders, items] = [generateOrders(4_000), generateItems(40)];
@@ -96,10 +98,10 @@ export class ShardingHarness {
   async connect(shard: NodeId): Promise<void> {
     const client = new pg.Client({
       connectionString: this.#options.servers.getUrl(shard),
-      // A count is a bigint, which pg would give as a text.
+      // Parse bigint (OID 20) as a number. By default, pg would return counts as strings.
       types: { getTypeParser: (id, format) => (id === 20 ? Number : pg.types.getTypeParser(id, format)) },
     });
-    // Servers are killed here.
+    // Scenarios kill servers on purpose, and an unhandled error event would crash this process.
     client.on("error", () => {});
     await client.connect();
     this.#clients.set(shard, client);
@@ -109,12 +111,12 @@ export class ShardingHarness {
     return (await this.#clients.get(server)!.query(statement, values)).rows;
   }
 
-  /** The server of a key. */
+  /** Returns the shard that owns a key. */
   locate(key: Cell = null): NodeId {
     return this.#options.helpers.shardOf(key, shardNames);
   }
 
-  /** Asks the learner's router. */
+  /** Runs a query through the learner's router, and returns its response. */
   async query(query: Query): Promise<Answer> {
     const table = { name: "orders", shardKey: "customer" };
     const shards = this.callSubmission("shardsFor", () =>
@@ -128,7 +130,7 @@ export class ShardingHarness {
     const timer = setTimeout(
       () =>
         this.#settle(
-          new ScenarioFailure("The router has given neither Answer nor Failed (invariant 4).", "timeout"),
+          new ScenarioFailure("The router sent neither Answer nor Failed in time (invariant 4).", "timeout"),
         ),
       2 * deadlineMs,
     );
@@ -138,12 +140,12 @@ export class ShardingHarness {
     return answer;
   }
 
-  /** What one table with all the orders gives. */
+  /** Runs a query on the unsharded copy, to get the expected result. */
   async queryReference(query: Query): Promise<Row[]> {
     return await this.sql("s0", toSql({ ...query, from: "whole.orders" }));
   }
 
-  /** Calls one of the learner's functions. */
+  /** Calls into the submission under the watchdog, and converts anything it throws to a `ScenarioFailure`. */
   callSubmission<Result>(name: string, call: () => Result): Result {
     this.#options.onActivity(name);
     try {
@@ -167,9 +169,9 @@ export class ShardingHarness {
         this.#router.receive(to, { type: "Rows", seq, rows });
       },
       (error: Error & { readonly code?: string }) => {
-        // A database that is down is silent. One that refuses a query says why.
+        // SQLSTATE class 42 means that the router sent an invalid query. Treat any other error as a lost message.
         if (/^42/.test(error.code ?? ""))
-          this.#settle(new ScenarioFailure(`${to} refuses ${toSql(query)}: ${error.message}.`));
+          this.#settle(new ScenarioFailure(`${to} rejected ${toSql(query)}: ${error.message}.`));
         else this.events.settle(line, true);
       },
     );

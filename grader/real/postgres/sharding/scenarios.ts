@@ -9,16 +9,16 @@ import { type LabServers, shardNames } from "../servers.ts";
 import { ShardingHarness } from "./harness.ts";
 
 interface LabScenario {
-  /** What should be so. */
+  /** The expected behavior, which is shown as the scenario's heading. */
   readonly title: string;
-  /** Gives a sentence about what was found; throws `Broken` if that is not what should be. */
+  /** Runs the scenario and returns a summary of what happened. Throws a `ScenarioFailure` if it fails. */
   run(harness: ShardingHarness, submission: protocol.Exercise, servers: LabServers): Promise<string>;
 }
 
 const countAll: Query = { from: "orders", columns: [], aggregates: [{ take: "count", of: null, as: "n" }] };
 const queryCount = 100;
 
-/** What the office wants to know. */
+/** Generates a random reporting query with a random filter. */
 function generateQuery(random: Random): Query {
   const amount = { of: "amount", as: "result" } as const;
   const descending = [{ column: "result", descending: true }];
@@ -60,27 +60,27 @@ async function expectReferenceResult(harness: ShardingHarness, query: Query): Pr
   const [answer, expected] = [await harness.query(query), await harness.queryReference(query)];
   if (answer.type === "Failed") {
     throw new ScenarioFailure(
-      `${toSql(query)} has failed, because ${answer.missing.join(", ")} didn't reply in time.`,
+      `${toSql(query)} failed, because ${answer.missing.join(", ")} didn't respond in time.`,
       "timeout",
     );
   }
   if (canonical(answer.rows) === canonical(expected)) return expected;
   throw new ScenarioFailure(
-    `${toSql(query)} was answered ${formatValue(answer.rows, 200)}, but one table with all the orders gives ${formatValue(expected, 200)} (invariant 2).`,
+    `${toSql(query)} differs from the unsharded table: expected ${formatValue(expected, 200)}, got ${formatValue(answer.rows, 200)} (invariant 2).`,
   );
 }
 
 const matchesSingleDatabase: LabScenario = {
-  title: "four databases answer like one",
+  title: "four shards return the same results as one database",
   async run(harness) {
     const random = new Stream(2, "queries");
     for (let i = 0; i < queryCount; i++) await expectReferenceResult(harness, generateQuery(random));
-    return `${queryCount} queries had the answers of a single table with all 4,000 orders. For each of them, the databases sent ${Math.round(harness.sentCount / queryCount)} rows on average.`;
+    return `${queryCount} queries matched a single table with all 4,000 orders. The shards returned ${Math.round(harness.sentCount / queryCount)} rows per query on average.`;
   },
 };
 
 const shardDown: LabScenario = {
-  title: "if a database is down, its orders aren't left out silently",
+  title: "a query that needs a failed shard returns no partial result",
   async run(harness, _work, servers) {
     await servers.controller?.kill("s2");
     harness.events.add("s2 ✗ is killed");
@@ -88,16 +88,16 @@ const shardDown: LabScenario = {
     await harness.connect("s2");
     harness.events.add("s2 has recovered");
     const [all] = await expectReferenceResult(harness, countAll);
-    return `While s2 was down, COUNT(*) failed, and the ${orderCount} orders of customer c4 could be counted on ${harness.locate("c4")}. When s2 was back, there were ${pluralize(Number(all?.n), "order")} again.`;
+    return `While s2 was down, COUNT(*) failed, but ${harness.locate("c4")} could still count the ${orderCount} orders of customer c4. After s2 recovered, COUNT(*) found ${pluralize(Number(all?.n), "order")} again.`;
   },
 };
 
-/** The number of orders of one customer, who is on another server. */
+/** Checks that a full count fails while s2 is down, and returns the order count of a customer on another shard. */
 async function queryWithoutS2(harness: ShardingHarness): Promise<unknown> {
   const response = await harness.query(countAll);
   if (response.type === "Answer" || response.missing.join() !== "s2") {
     throw new ScenarioFailure(
-      `s2 is down, and the router has answered ${formatValue(response, 200)} (invariant 2).`,
+      `s2 is down: expected Failed with s2 missing, got ${formatValue(response, 200)} (invariant 2).`,
     );
   }
   const [row] = await expectReferenceResult(harness, {
@@ -111,7 +111,7 @@ const left: protocol.Side = { shardKey: "customer", joinOn: "item", rowCount: 4_
 const right: protocol.Side = { shardKey: "label", joinOn: "label", rowCount: 40 };
 
 const join: LabScenario = {
-  title: "a join finds what a single database finds",
+  title: "a distributed join matches a single database",
   async run(harness, submission) {
     const config = harness.callSubmission("planJoin", () =>
       submission.planJoin(left, right, shardNames.length),
@@ -142,16 +142,17 @@ const join: LabScenario = {
     const [expected] = await harness.sql("s0", statement);
     if (joined.length !== expected?.n || price !== expected.price) {
       throw new ScenarioFailure(
-        `The shards have joined ${joined.length} pairs, worth ${price}. PostgreSQL finds ${expected?.n}, worth ${expected?.price} (invariant 9).`,
+        `Wrong join result: expected ${expected?.n} rows worth ${expected?.price}, got ${joined.length} rows worth ${price} (invariant 9).`,
       );
     }
-    return `Each of ${pluralize(joined.length, "order")} has met the price of its item, and ${movedCount} rows went from one database to another.`;
+    return `All ${pluralize(joined.length, "order")} were joined with their items, and ${movedCount} rows moved between shards.`;
   },
 };
 
+/** The scenarios of the chapter 06 lab, in order. */
 export const shardingScenarios: readonly LabScenario[] = [matchesSingleDatabase, shardDown, join];
 
-/** Plays the scenes one after another. What is not written yet is told once. */
+/** Runs the chapter 06 scenarios in order, stopping at the first one that reaches unimplemented code. */
 export async function* runShardingLab(
   servers: LabServers,
   submission: protocol.Exercise,

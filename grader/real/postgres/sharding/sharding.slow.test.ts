@@ -19,9 +19,9 @@ import { runShardingLab, shardingScenarios } from "./scenarios.ts";
 
 const chapter = "06-cross-shard-queries";
 const missing = explainMissingPostgres();
-if (missing !== undefined) console.log(`Chapter 06 on real databases was skipped: ${missing}`);
+if (missing !== undefined) console.log(`Skipping the chapter 06 lab: ${missing}`);
 
-describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
+describe.skipIf(missing !== undefined)("the chapter 06 lab", () => {
   let servers: LabServers;
   beforeAll(async () => {
     servers = createShardServers(undefined);
@@ -38,7 +38,7 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
     return results;
   }
 
-  test("PostgreSQL answers as lib/query says, and four databases as one, as the chapter shows", async () => {
+  test("the solution passes, with the output that the chapter shows", async () => {
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"));
     expect(results.filter(({ status }) => status !== "passed")).toEqual([]);
     const text = readFileSync(join(projectRoot, "chapters", `${chapter}.md`), "utf8");
@@ -51,13 +51,13 @@ describe.skipIf(missing !== undefined)("chapter 06 on real databases", () => {
   });
 
   test.each([
-    ["limit-under-groups", 0, "but one table with all the orders gives"],
-    ["half-an-answer", 1, "s2 is down, and the router has answered"],
-    ["both-tables-to-all", 2, "PostgreSQL finds 4000"],
-  ])("%s fails in scene %i", async (name, number, message) => {
+    ["limit-under-groups", 0, "differs from the unsharded table"],
+    ["half-an-answer", 1, "s2 is down: expected Failed with s2 missing"],
+    ["both-tables-to-all", 2, "Wrong join result: expected 4000 rows"],
+  ])("%s fails scenario %i", async (name, index, message) => {
     const [result] = await runLab(
       buildVariantOverlay(projectRoot, chapter, name),
-      shardingScenarios.slice(number, number + 1),
+      shardingScenarios.slice(index, index + 1),
     );
     expect(result).toMatchObject({ status: "failed", message: expect.stringContaining(message) });
   });

@@ -1,23 +1,25 @@
 import pg from "pg";
 import type { ParticipantName } from "../servers.ts";
 
-/** The accounts of each server; each has `opening` at first. */
+/** The accounts that each participant holds. */
 export const accounts: { readonly [name in ParticipantName]: readonly string[] } = {
   p1: ["ann", "bob", "gus", "hal", "ida", "jan", "kim", "leo"],
   p2: ["cat", "dan", "mia", "ned", "oda", "pia", "ray", "sue"],
 };
+/** The initial balance of every account. */
 export const openingBalance = 100;
 
-/** Prepared transactions have names that all databases of a server share. */
+/** Prepared transaction IDs (GIDs) are server-wide, so the prefix separates participants that share a server. */
 const gidPrefix = (server: ParticipantName) => `workbook:${server}:`;
+/** Returns the GID under which a participant prepares a transaction. */
 export const toGid = (server: ParticipantName, id: string) => gidPrefix(server) + id;
 
-/** Whether PostgreSQL has refused a statement; otherwise the connection or the server is gone. */
+/** Reports whether PostgreSQL rejected a statement, as opposed to the connection or the server failing. */
 export function isStatementError(error: unknown): error is pg.DatabaseError {
   return error instanceof pg.DatabaseError && error.severity === "ERROR";
 }
 
-/** Sessions on one server. A broken session is no error, because servers are killed here. */
+/** Opens a connection pool that ignores dropped connections, because scenarios kill servers on purpose. */
 export function openPool(url: string, maxConnections: number): pg.Pool {
   const options = "-c search_path=workbook_real -c lock_timeout=2s";
   const pool = new pg.Pool({
@@ -31,7 +33,7 @@ export function openPool(url: string, maxConnections: number): pg.Pool {
   return pool;
 }
 
-/** The ids of what is prepared on a server and has no outcome. */
+/** Returns the IDs of a participant's prepared transactions, oldest first. */
 export async function listPreparedIds(pool: pg.Pool, server: ParticipantName): Promise<string[]> {
   const { rows } = await pool.query<{ gid: string }>(
     "select gid from pg_prepared_xacts where database = current_database() order by prepared",
@@ -40,7 +42,7 @@ export async function listPreparedIds(pool: pg.Pool, server: ParticipantName): P
   return ours.map((gid) => gid.slice(gidPrefix(server).length));
 }
 
-/** A server's accounts as an onlooker sees them, in sessions of its own. */
+/** Sets up and inspects one participant's tables, using connections separate from the participant's own. */
 export class BankDatabase {
   readonly server: ParticipantName;
   readonly #url: string;
@@ -51,7 +53,7 @@ export class BankDatabase {
     this.#url = url;
   }
 
-  /** Empty tables, the opening balances, and nothing prepared. */
+  /** Rolls back all prepared transactions, and recreates the tables with the opening balances. */
   async reset(): Promise<void> {
     await this.rollBackAll();
     const pool = this.#getPool();
@@ -85,15 +87,15 @@ export class BankDatabase {
     return Object.fromEntries(rows.map(({ name, balance }) => [name, balance]));
   }
 
-  /** What the server's sessions are doing just now, for a scene in which something never came. */
+  /** Lists the statements that the server is running, to help diagnose a timeout. */
   async listActivity(): Promise<string[]> {
     const { rows } = await this.#getPool().query<{ query: string; wait: string | null }>(
       "select query, wait_event as wait from pg_stat_activity where state <> 'idle' and pid <> pg_backend_pid()",
     );
-    return rows.map(({ query, wait }) => `${query}${wait === null ? "" : ` (waits for ${wait})`}`);
+    return rows.map(({ query, wait }) => `${query}${wait === null ? "" : ` (waiting for ${wait})`}`);
   }
 
-  /** Changes nothing in an account, in a session that waits 200 ms for its lock. Gives PostgreSQL's error; undefined if it may. */
+  /** Tries to lock an account for 200 ms. Returns PostgreSQL's error message, or undefined if it wasn't locked. */
   async probeLock(account: string): Promise<string | undefined> {
     const session = await this.#getPool().connect();
     try {
@@ -108,7 +110,7 @@ export class BankDatabase {
     }
   }
 
-  /** Leaves the server as it was found. */
+  /** Removes everything that the lab created on the server. */
   async clear(): Promise<void> {
     await this.rollBackAll();
     await this.#getPool().query("drop schema if exists workbook_real cascade");

@@ -14,13 +14,14 @@ import {
   waitUntilPrepared,
 } from "./scenario.ts";
 
+/** Kills the coordinator just before it announces a commit, to check that the decision was already logged. */
 export const decisionDurable: TwoPhaseScenario = {
-  title: "a decision is on the disk before any server hears of it",
+  title: "the decision is durable before it is announced",
   async run(harness) {
     harness.crashesBefore = announcesCommit;
     harness.submit("r1", transfer);
     await harness.waitUntil(
-      "c is about to say commit, to a participant or to its application",
+      "c to announce the commit to a participant or to the application",
       () => !harness.coordinator.isUp,
     );
     await waitUntilPrepared(harness, participantNames);
@@ -30,25 +31,25 @@ export const decisionDurable: TwoPhaseScenario = {
     const { ann, cat } = await harness.balances();
     if (ann === initialBalances.ann && cat === initialBalances.cat) {
       throw new ScenarioFailure(
-        "c had every vote and was about to say commit when it was killed. Then it started again, and both servers rolled back: the decision was not on its disk (invariant 5).",
+        "c had every vote and was killed just before announcing the commit. After it restarted, both servers rolled back: the decision was not durable (invariant 5).",
       );
     }
     await expectBalances(harness, finalBalances);
     harness.submit("r2", { from: "bob", to: "dan", amount: 1 });
     const { id, outcome } = await harness.waitForOutcome("r2");
     if (outcome === "abort") {
-      const lockError =
-        id === firstId ? `: its id is ${id}, as that of the one before the crash (invariant 9)` : "";
+      const cause = id === firstId ? `: it reused the ID ${id} from before the crash (invariant 9)` : "";
       throw new ScenarioFailure(
-        `After its restart c was asked for one more transfer, and it was aborted${lockError}.`,
+        `After c restarted, a new transfer should have committed, but it was aborted${cause}.`,
       );
     }
-    return "c was killed before its first word; its next life found the commit in the file, and both servers got it.";
+    return "c was killed just before announcing the commit. After restarting, it recovered the decision from its disk, and both servers committed.";
   },
 };
 
+/** Kills the coordinator after its first Commit message, to check that recovery delivers the second. */
 export const crashBetweenCommits: TwoPhaseScenario = {
-  title: "a coordinator that is killed between two Commits sends the other one later",
+  title: "a coordinator killed between two Commits sends the second on recovery",
   async run(harness) {
     let firstRecipient: string | undefined;
     harness.crashesBefore = (effect) => {
@@ -59,10 +60,10 @@ export const crashBetweenCommits: TwoPhaseScenario = {
       return false;
     };
     harness.submit("r1", transfer);
-    await harness.waitUntil("c has sent Commit to one participant", () => firstRecipient !== undefined);
-    await harness.waitUntil("c is about to send Commit to the other one", () => !harness.coordinator.isUp);
+    await harness.waitUntil("c to send Commit to one participant", () => firstRecipient !== undefined);
+    await harness.waitUntil("c to send Commit to the other participant", () => !harness.coordinator.isUp);
     const account = firstRecipient === "p1" ? transfer.from : transfer.to;
-    await harness.waitUntil(`${firstRecipient} has committed`, async () => {
+    await harness.waitUntil(`${firstRecipient} to commit`, async () => {
       const balances = await harness.balances();
       return balances[account] === (account === "ann" ? finalBalances.ann : finalBalances.cat);
     });
@@ -70,12 +71,13 @@ export const crashBetweenCommits: TwoPhaseScenario = {
     await harness.startCoordinator();
     await harness.waitUntilSettled();
     await expectBalances(harness, finalBalances);
-    return `only ${firstRecipient} had heard of it, and a client that read all accounts found ${interimTotal}; c came back with the same outcome for both.`;
+    return `Only ${firstRecipient} had committed, so the balances added up to ${interimTotal}. After c restarted, the other server committed too.`;
   },
 };
 
+/** Kills the coordinator before it decides, to show that prepared participants block while holding their locks. */
 export const blocked: TwoPhaseScenario = {
-  title: "while the coordinator is down before a decision, the servers wait and lock",
+  title: "prepared servers hold their locks while the coordinator is down",
   async run(harness) {
     const inquirers = new Set<string>();
     harness.intercept = async (from, to, { type }) => {
@@ -85,33 +87,37 @@ export const blocked: TwoPhaseScenario = {
     };
     harness.submit("r1", transfer);
     await waitUntilPrepared(harness, participantNames);
-    await harness.waitUntil("c is killed by the first vote", () => !harness.coordinator.isUp);
+    await harness.waitUntil("the first vote to reach c", () => !harness.coordinator.isUp);
     const lockError = await harness.banks.p1.probeLock(transfer.from);
     if (lockError === undefined || (await harness.banks.p2.probeLock(transfer.to)) === undefined) {
-      throw new ScenarioFailure("Both servers have voted yes, and an account is not locked.");
+      throw new ScenarioFailure("Both servers voted yes, but one of the accounts isn't locked.");
     }
-    await harness.waitUntil("both participants ask c, in vain", () => inquirers.size === 2);
+    await harness.waitUntil("both participants to send Inquire", () => inquirers.size === 2);
     harness.intercept = async () => false;
     await harness.startCoordinator();
     await harness.waitUntilSettled();
     await expectBalances(harness, initialBalances);
     for (const account of [transfer.from, transfer.to]) {
-      const still = await harness.banks[locateAccount(account)].probeLock(account);
-      if (still) throw new ScenarioFailure(`It is aborted, and ${account} is still locked: ${still}.`);
+      const stillLocked = await harness.banks[locateAccount(account)].probeLock(account);
+      if (stillLocked)
+        throw new ScenarioFailure(
+          `The transaction was aborted, but ${account} is still locked: ${stillLocked}.`,
+        );
     }
-    return `another client's update of ann ended with “${lockError}”; when c was back it answered Abort, and both were free.`;
+    return `Another client's update of ann failed with “${lockError}”. After restarting, c responded with Abort, which released both locks.`;
   },
 };
 
+/** Delays p2's vote until p1 has sent Inquire, to check that the coordinator doesn't presume abort too early. */
 export const earlyInquiry: TwoPhaseScenario = {
-  title: "a participant that asks before there is a decision is not told abort, and then commit",
+  title: "an Inquire before the decision doesn't lead to conflicting outcomes",
   async run(harness) {
     let hasInquired = false;
     harness.intercept = async (from, _to, { type }) => {
       if (from === "p1" && type === "Inquire") hasInquired = true;
       if (from === "p2" && type === "Vote") {
-        await harness.waitUntil("p1 asks while p2's vote is on its way", () => hasInquired);
-        // The question is delivered right after it was seen here, and so before this vote.
+        await harness.waitUntil("p1 to send Inquire while p2's vote is delayed", () => hasInquired);
+        // Yield once, so that the Inquire that was just intercepted is delivered before this vote.
         await turn();
       }
       return false;
@@ -120,7 +126,7 @@ export const earlyInquiry: TwoPhaseScenario = {
     const { outcome } = await harness.waitForOutcome("r1");
     await harness.waitUntilSettled();
     await expectBalances(harness, outcome === "commit" ? finalBalances : initialBalances);
-    return `p1 asked while p2's vote was on its way, and both servers ended with the same outcome, ${outcome}.`;
+    return `p1 sent Inquire while p2's vote was in flight, and both servers reached the same outcome: ${outcome}.`;
   },
 };
 

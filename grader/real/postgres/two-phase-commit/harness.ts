@@ -11,33 +11,36 @@ import { type LabServers, type ParticipantName, participantNames } from "../serv
 import { accounts, BankDatabase } from "./bank.ts";
 import { PostgresParticipant } from "./participant.ts";
 
-/** Long beside what a server takes, even on a disk that others keep busy: only what never comes meets it. */
+/** The coordinator's vote timeout. It is generous, so that a slow disk doesn't cause an abort. */
 const defaultVoteMs = 30_000;
 const longTimeoutMs = 40_000;
-/** What never came once is not waited for as long again. */
+/** The wait limit after a scenario has timed out, so that a stuck submission doesn't take 40 s in each one. */
 const shortTimeoutMs = 10_000;
 const retryMs = 100;
 
 type Message = CoordinatorMessage | ParticipantMessage;
 
-/** One transfer between two accounts. */
+/** A transfer of money between two accounts. */
 export interface BankTransfer {
   readonly from: string;
   readonly to: string;
   readonly amount: number;
 }
 
+/** The configuration of a `TwoPhaseHarness`. */
 export interface TwoPhaseHarnessOptions {
   readonly servers: LabServers;
   readonly loadCoordinator: CoordinatorLoader;
-  /** Hears what the coordinator is called for. */
   readonly onActivity?: ActivityListener | undefined;
   readonly useLongTimeout?: boolean;
-  /** How long the coordinator waits for votes. */
+  /** The time that the coordinator waits for votes before aborting. */
   readonly voteMs?: number | undefined;
 }
 
-/** A coordinator c, two participants on two servers, and the messages between them. What goes wrong, a scene decides. */
+/**
+ * Connects the learner's coordinator (c) to two PostgreSQL participants (p1, p2). Scenarios inject faults through the
+ * `intercept` and `crashesBefore` hooks.
+ */
 export class TwoPhaseHarness {
   readonly events = new EventLog();
   readonly coordinator: NodeRuntime;
@@ -45,15 +48,15 @@ export class TwoPhaseHarness {
   readonly banks: { readonly [name in ParticipantName]: BankDatabase };
   readonly servers: LabServers;
   readonly outcomes: Told[] = [];
-  /** Called before a message is delivered: what it does, happens first; true loses the message. */
+  /** Called and awaited before each message is delivered. Returning true drops the message. */
   intercept: (from: NodeId, to: NodeId, message: Message) => Promise<boolean> = async () => false;
-  /** Says where the coordinator crashes. */
+  /** Called before each of the coordinator's effects. Returning true crashes it at that point. */
   crashesBefore: (effect: Effect) => boolean = () => false;
   readonly disk: FileDisk;
   readonly #links = new Map<string, Promise<void>>();
   #fault: Error | undefined;
   #isClosed = false;
-  /** Servers that a scene has killed and not started again. */
+  /** The servers that the scenario has killed and not restarted. */
   readonly #down = new Set<ParticipantName>();
   readonly #timeoutMs: number;
 
@@ -99,7 +102,7 @@ export class TwoPhaseHarness {
     await this.coordinator.start();
   }
 
-  /** The application asks for a transfer. */
+  /** Submits a transfer to the coordinator on behalf of the application. */
   submit(request: string, { from, to, amount: sum }: BankTransfer): void {
     const actions: { [server: NodeId]: Action[] } = {};
     for (const [account, amount] of [
@@ -113,28 +116,31 @@ export class TwoPhaseHarness {
     this.coordinator.receive(app, { type: "Submit", request, submission: actions });
   }
 
-  /** When the application has been told how a request ended. */
+  /** Waits until the coordinator reports the outcome of a request to the application. */
   async waitForOutcome(request: string): Promise<Told> {
-    return await this.waitUntil(`the application is told how ${request} ended`, () =>
+    return await this.waitUntil(`c to report the outcome of ${request} to the application`, () =>
       this.outcomes.find((outcome) => outcome.request === request),
     );
   }
 
-  /** When no transaction is prepared on either server any more. */
+  /** Waits until neither server has a prepared transaction. */
   async waitUntilSettled(): Promise<void> {
-    await this.waitUntil("nothing is prepared on either server any more", async () => {
+    await this.waitUntil("all prepared transactions to be resolved", async () => {
       const found = await Promise.all(participantNames.map((name) => this.banks[name].prepared()));
       return found.flat().length === 0;
     });
   }
 
-  /** All balances of both servers. */
+  /** Returns the balances of all accounts on both servers. */
   async balances(): Promise<{ [account: string]: number }> {
     const [first, second] = await Promise.all(participantNames.map((name) => this.banks[name].balances()));
     return { ...first, ...second };
   }
 
-  /** When the probe finds something; `what` says in a sentence what should come. */
+  /**
+   * Polls until `probe` returns a value other than undefined or false. `description` completes the message "Timed out
+   * waiting for …".
+   */
   async waitUntil<T>(
     description: string,
     probe: () => T | undefined | false | Promise<T | undefined | false>,
@@ -150,11 +156,11 @@ export class TwoPhaseHarness {
     for (const name of participantNames) {
       const statements = await this.banks[name]
         .listActivity()
-        .catch((error: Error) => [`cannot be asked: ${error.message}`]);
-      for (const statement of statements) this.events.add(`${name} now: ${statement}`);
+        .catch((error: Error) => [`unreachable: ${error.message}`]);
+      for (const statement of statements) this.events.add(`${name} is running: ${statement}`);
     }
     throw new ScenarioFailure(
-      `After ${this.#timeoutMs / 1000} s it has not come to this: ${description}.`,
+      `Timed out after ${this.#timeoutMs / 1000} s waiting for ${description}.`,
       "timeout",
     );
   }
@@ -164,25 +170,25 @@ export class TwoPhaseHarness {
   }
 
   async killServer(name: ParticipantName): Promise<void> {
-    this.events.add(`${name} ✗ its server is killed`);
+    this.events.add(`${name} ✗ PostgreSQL is killed`);
     this.#down.add(name);
     await this.banks[name].close();
     await this.servers.controller?.kill(name);
     await this.participants[name].crash();
   }
 
-  /** The server recovers. Its participant does not know of it yet: `participants[name].start()`. */
+  /** Restarts a killed server. Its participant stays down until `participants[name].start()` is called. */
   async startServer(name: ParticipantName): Promise<void> {
     await this.servers.controller?.start(name);
     this.#down.delete(name);
-    this.events.add(`${name} its server has recovered`);
+    this.events.add(`${name} PostgreSQL has recovered`);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     this.coordinator.crash();
     await Promise.all(this.#links.values());
-    // A scene that broke off may have left a server down, and the next one needs both.
+    // A failed scenario may have left a server down, and the next scenario needs both.
     for (const name of this.#down) await this.servers.controller?.start(name);
     for (const name of participantNames) {
       await this.participants[name].crash();
@@ -202,7 +208,7 @@ export class TwoPhaseHarness {
     });
   }
 
-  /** Messages of one link arrive in order, and each waits for what a scene does before it. */
+  /** Queues a message on its link. Links are FIFO, so a message that `intercept` delays holds up later ones. */
   #send(from: NodeId, to: NodeId, message: Message): void {
     const link = `${from} → ${to}`;
     const previous = this.#links.get(link) ?? Promise.resolve();
@@ -231,7 +237,7 @@ export class TwoPhaseHarness {
   }
 }
 
-/** Which server keeps an account. */
+/** Returns the participant that holds an account. */
 export function locateAccount(account: string): ParticipantName {
   return accounts.p1.includes(account) ? "p1" : "p2";
 }

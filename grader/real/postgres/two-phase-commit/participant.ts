@@ -12,25 +12,27 @@ import type {
 import type { ParticipantName } from "../servers.ts";
 import { isStatementError, listPreparedIds, openPool, toGid } from "./bank.ts";
 
+/** The configuration of a `PostgresParticipant`. */
 export interface PostgresParticipantOptions {
   readonly self: ParticipantName;
   readonly coordinator: NodeId;
   readonly url: string;
-  /** How long to be in doubt before asking, and before asking again. */
+  /** The interval between Inquire messages for a transaction that is in doubt. */
   readonly retryMs: number;
   readonly send: (message: ParticipantMessage) => void;
-  /** Hears what PostgreSQL was told, and what it said. */
+  /** Records a statement or a PostgreSQL error in the scenario's event log. */
   readonly log: (line: string) => void;
 }
 
 /**
- * A participant that is a PostgreSQL server: Prepare becomes PREPARE TRANSACTION, Commit COMMIT PREPARED, Abort ROLLBACK PREPARED. All
- * that must survive a crash is kept by PostgreSQL. What concerns one transaction is done in the order in which it came.
+ * A two-phase commit participant backed by PostgreSQL. Prepare, Commit and Abort map to PREPARE TRANSACTION, COMMIT
+ * PREPARED and ROLLBACK PREPARED, so PostgreSQL holds all durable state. The messages of each transaction are handled
+ * in arrival order.
  */
 export class PostgresParticipant {
   readonly #options: PostgresParticipantOptions;
   readonly #queues = new Map<TransactionId, Promise<void>>();
-  /** Of each transaction in doubt, the timer of the next question, and the vote's result if this life has given it. */
+  /** The in-doubt transactions, each with its Inquire timer and, unless it predates a crash, its vote's result. */
   readonly #inDoubt = new Map<TransactionId, { timer: NodeJS.Timeout; result: Result | undefined }>();
   #pool: pg.Pool | undefined;
 
@@ -42,7 +44,7 @@ export class PostgresParticipant {
     return this.#pool !== undefined;
   }
 
-  /** What the server finds prepared after a crash is in doubt, and the coordinator is asked at once. */
+  /** Connects to the server, and immediately inquires about every transaction that was left prepared. */
   async start(): Promise<void> {
     const { self, url } = this.#options;
     const pool = openPool(url, 10);
@@ -50,11 +52,11 @@ export class PostgresParticipant {
     this.#pool = pool;
   }
 
-  /** The end of this life: what it did not keep in PostgreSQL is gone. */
+  /** Discards all in-memory state, as a crash would. */
   async crash(): Promise<void> {
     const pool = this.#pool;
     this.#pool = undefined;
-    // What is being done may still put something in doubt.
+    // Let running handlers finish first, because they may still start Inquire timers.
     await Promise.all(this.#queues.values());
     for (const { timer } of this.#inDoubt.values()) clearTimeout(timer);
     this.#inDoubt.clear();
@@ -65,7 +67,7 @@ export class PostgresParticipant {
     const previous = this.#queues.get(message.id) ?? Promise.resolve();
     const current = previous
       .then(() => this.#handle(message))
-      .catch((error: Error) => this.#options.log(`loses its server: ${error.message}`));
+      .catch((error: Error) => this.#options.log(`lost its connection: ${error.message}`));
     this.#queues.set(message.id, current);
     void current.then(() => {
       if (this.#queues.get(message.id) === current) this.#queues.delete(message.id);
@@ -87,7 +89,7 @@ export class PostgresParticipant {
 
   async #prepare(pool: pg.Pool, { id, work }: Prepare<Work>): Promise<void> {
     const previous = this.#inDoubt.get(id);
-    // A copy of it: the same vote, if we know what it found; otherwise silence, which may end in an abort and breaks no promise.
+    // For a duplicate Prepare, repeat the vote. If its result was lost in a crash, stay silent: at worst, c aborts.
     if (previous) return previous.result && this.#vote(id, previous.result);
     const session = await pool.connect();
     let isDisconnected = false;
@@ -102,7 +104,7 @@ export class PostgresParticipant {
     } catch (error) {
       isDisconnected = !isStatementError(error);
       if (isDisconnected) throw error;
-      this.#options.log(`refuses: ${(error as Error).message}`);
+      this.#options.log(`rejects the transaction: ${(error as Error).message}`);
       await session.query("rollback");
       this.#vote(id, null);
     } finally {
@@ -110,7 +112,7 @@ export class PostgresParticipant {
     }
   }
 
-  /** NOWAIT: two coordinators' work could wait for each other on two servers, and neither server would see the circle. */
+  /** Locks with NOWAIT, because a deadlock that spans two servers is invisible to each one's deadlock detector. */
   async #applyAction(session: pg.PoolClient, action: Action): Promise<Seen> {
     const { rows } = await session.query<Seen>(
       "select name as account, balance, ref from accounts where name = $1 for update nowait",
@@ -138,13 +140,15 @@ export class PostgresParticipant {
     await this.#finish(pool, `rollback prepared ${this.#gid(id)}`, id);
   }
 
-  /** Whether the transaction is prepared no more. That it was not prepared at all is as good: the message has come again. */
+  /**
+   * Commits or rolls back, and returns whether that succeeded. An unknown GID (42704) means a duplicate, so it counts.
+   */
   async #finish(pool: pg.Pool, statement: string, id: TransactionId): Promise<boolean> {
     try {
       await this.#logAndRun(pool, statement);
     } catch (error) {
       if (!isStatementError(error)) throw error;
-      this.#options.log(`is told: ${error.message}`);
+      this.#options.log(`gets an error: ${error.message}`);
       if (error.code !== "42704") return false;
     }
     clearTimeout(this.#inDoubt.get(id)?.timer);

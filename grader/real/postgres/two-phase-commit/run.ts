@@ -6,7 +6,7 @@ import { TwoPhaseHarness } from "./harness.ts";
 import type { TwoPhaseScenario } from "./scenario.ts";
 import { twoPhaseScenarios } from "./scenarios.ts";
 
-/** Plays the scenes one after another. What is not written yet is told once. */
+/** Runs the chapter 10 scenarios in order, stopping at the first one that reaches unimplemented code. */
 export async function* runTwoPhaseLab(
   servers: LabServers,
   loadCoordinator: CoordinatorLoader,
@@ -25,7 +25,7 @@ export async function* runTwoPhaseLab(
   }
 }
 
-/** One scene, from empty tables to empty tables. */
+/** Runs one scenario on fresh tables, and cleans up afterward. */
 export async function runScenario(
   scenario: TwoPhaseScenario,
   harness: TwoPhaseHarness,
@@ -36,7 +36,7 @@ export async function runScenario(
     return { title, status, message, timedOut, events: events.lines, syncCount: disk.syncCount };
   };
   if (killsServer && !harness.servers.controller) {
-    return result("skipped", "these servers are yours, and are not killed.");
+    return result("skipped", "This scenario kills a server, so it doesn't run on external ones.");
   }
   try {
     await harness.open();

@@ -21,40 +21,41 @@ const commits: TwoPhaseScenario = {
     harness.submit("r1", transfer);
     const { outcome, results } = await harness.waitForOutcome("r1");
     if (outcome !== "commit")
-      throw new ScenarioFailure("Both servers can do it, and the application is told abort.");
+      throw new ScenarioFailure(
+        "Both servers could commit the transfer, but the application was told abort.",
+      );
     const found = Object.values(results ?? {}).flat() as { account?: string; balance?: number }[];
     for (const account of [transfer.from, transfer.to]) {
       if (found.some((seen) => seen?.account === account && seen.balance === openingBalance)) continue;
       throw new ScenarioFailure(
-        `The votes said that ${account} held ${openingBalance}; the results that the application got do not: ${JSON.stringify(results)}.`,
+        `The votes reported a balance of ${openingBalance} for ${account}, but the results sent to the application don't: ${JSON.stringify(results)}.`,
       );
     }
     await harness.waitUntilSettled();
     await expectBalances(harness, finalBalances);
-    return `ann has ${finalBalances.ann} on p1, cat has ${finalBalances.cat} on p2, and nothing is left prepared.`;
+    return `ann has ${finalBalances.ann} on p1, cat has ${finalBalances.cat} on p2, and no transaction is left prepared.`;
   },
 };
 
 const noVote: TwoPhaseScenario = {
-  title: "what one server refuses is aborted on both",
+  title: "a no vote aborts the transaction on both servers",
   async run(harness) {
     harness.intercept = async (_from, to, { type }) => {
-      // p2 gets its part when p1 has prepared: there is something to roll back.
+      // Delay p2's Prepare until p1 has prepared, so that p1 has something to roll back.
       if (type === "Prepare" && to === "p2") await waitUntilPrepared(harness, ["p1"]);
       return false;
     };
     harness.submit("r1", { from: "cat", to: "ann", amount: openingBalance + 50 });
     const { outcome } = await harness.waitForOutcome("r1");
-    if (outcome !== "abort")
-      throw new ScenarioFailure("p2 has voted no, and the application is told commit.");
+    if (outcome !== "abort") throw new ScenarioFailure("p2 voted no, but the application was told commit.");
     await harness.waitUntilSettled();
     await expectBalances(harness, initialBalances);
-    return `cat has ${openingBalance} and cannot pay ${openingBalance + 50}: p2 broke its CHECK and voted no, and p1 rolled back what it had prepared.`;
+    return `cat has ${openingBalance} and can't pay ${openingBalance + 50}, so p2 hit its CHECK constraint and voted no. p1 rolled back its prepared transaction.`;
   },
 };
 
 const concurrent: TwoPhaseScenario = {
-  title: "many transfers at a time neither make nor lose money",
+  title: "concurrent transfers preserve the total balance",
   async run(harness) {
     const count = 40;
     const random = new Stream(1, "transfers");
@@ -81,11 +82,12 @@ const concurrent: TwoPhaseScenario = {
     await expectBalances(harness, expected);
     const aborted = count - committed;
     if (committed === 0)
-      throw new ScenarioFailure(`Of ${count} transfers, 4 at a time, not one was committed.`);
-    return `of ${count} transfers, 4 at a time, ${committed} committed and ${aborted} met a lock or an empty account; the total is ${sum(expected)} as before.`;
+      throw new ScenarioFailure(`None of the ${count} transfers committed, running 4 at a time.`);
+    return `Of ${count} transfers, running 4 at a time, ${committed} committed and ${aborted} aborted on a lock conflict or insufficient funds. The total is still ${sum(expected)}.`;
   },
 };
 
+/** The scenarios of the chapter 10 lab, in order. */
 export const twoPhaseScenarios: readonly TwoPhaseScenario[] = [
   commits,
   noVote,

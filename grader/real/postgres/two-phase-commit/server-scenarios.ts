@@ -7,8 +7,9 @@ import {
   transfer,
 } from "./scenario.ts";
 
+/** Kills p2's server after it has prepared, to check that it still commits after recovery. */
 export const serverKilled: TwoPhaseScenario = {
-  title: "a server that is killed between the phases gets the outcome when it has recovered",
+  title: "a server killed between the phases learns the outcome on recovery",
   killsServer: true,
   async run(harness) {
     let isDown = false;
@@ -20,23 +21,24 @@ export const serverKilled: TwoPhaseScenario = {
       return false;
     };
     harness.submit("r1", transfer);
-    await harness.waitUntil("c decides, and Commit is on its way to p2", () => isDown);
-    await harness.waitUntil("p1 has committed while p2 is down", async () => {
+    await harness.waitUntil("c to send Commit to p2", () => isDown);
+    await harness.waitUntil("p1 to commit while p2 is down", async () => {
       const { ann } = await harness.banks.p1.balances();
       return ann === finalBalances.ann;
     });
     await harness.startServer("p2");
     const [found] = await harness.banks.p2.prepared();
-    if (found === undefined) throw new ScenarioFailure("p2 has recovered, and nothing is prepared on it.");
+    if (found === undefined) throw new ScenarioFailure("p2 recovered without its prepared transaction.");
     await harness.participants.p2.start();
     await harness.waitUntilSettled();
     await expectBalances(harness, finalBalances);
-    return `after SIGKILL and recovery pg_prepared_xacts on p2 still had ${found}; then the commit reached it.`;
+    return `After SIGKILL and recovery, pg_prepared_xacts on p2 still listed ${found}, which then committed.`;
   },
 };
 
+/** Kills p2's server before it can vote, to check that the coordinator times out and aborts. */
 export const voteMissing: TwoPhaseScenario = {
-  title: "a vote that does not come is no yes",
+  title: "a missing vote doesn't count as yes",
   killsServer: true,
   voteMs: 1500,
   async run(harness) {
@@ -50,23 +52,24 @@ export const voteMissing: TwoPhaseScenario = {
     const { outcome } = await harness.waitForOutcome("r1");
     if (outcome === "commit") {
       throw new ScenarioFailure(
-        "p2's server was killed before Prepare got there. It has voted nothing, and the application is told commit (invariant 3).",
+        "p2's server was killed before Prepare arrived. It never voted, but the application was told commit (invariant 3).",
       );
     }
-    await harness.waitUntil("p1 votes", () => hasVoted);
+    await harness.waitUntil("p1 to vote", () => hasVoted);
     await harness.startServer("p2");
     await harness.participants.p2.start();
     await harness.waitUntilSettled();
     await expectBalances(harness, initialBalances);
-    return "p2's server was killed before Prepare got there; c gave up waiting, and p1 rolled back what it had prepared.";
+    return "p2's server was killed before Prepare arrived. c timed out, and p1 rolled back its prepared transaction.";
   },
 };
 
-/** So often p2 asks in vain, a tenth of a second apart, before c is said not to speak by itself. */
+/** The number of p2's inquiries, 100 ms apart, to drop before concluding that c won't resend Commit unprompted. */
 const maxInquiries = 30;
 
+/** Restarts the coordinator while p2 has yet to acknowledge a commit, to check that it resends Commit. */
 export const commitResent: TwoPhaseScenario = {
-  title: "a commit is remembered until the last server has it",
+  title: "a commit is remembered until every server has acknowledged it",
   killsServer: true,
   async run(harness) {
     let isDown = false;
@@ -80,8 +83,8 @@ export const commitResent: TwoPhaseScenario = {
       return false;
     };
     harness.submit("r1", transfer);
-    await harness.waitUntil("p1 has acknowledged the commit, and p2 is down", () => isDown && isAcknowledged);
-    // One more transaction, on p1 alone: its sync makes safe whatever c has written about the first one.
+    await harness.waitUntil("p1 to acknowledge the commit while p2 is down", () => isDown && isAcknowledged);
+    // Run a second transaction on p1 alone. Its sync makes anything that c wrote about the first one durable.
     harness.submit("r2", { from: "bob", to: "gus", amount: 1 });
     await harness.waitForOutcome("r2");
     harness.coordinator.crash();
@@ -98,7 +101,7 @@ export const commitResent: TwoPhaseScenario = {
     await harness.startCoordinator();
     await harness.participants.p2.start();
     await harness.waitUntil(
-      "c sends Commit, or p2 has asked in vain",
+      "c to resend Commit, or p2 to keep sending Inquire",
       () => commitSent || inquiries > maxInquiries,
     );
     const resentUnprompted = inquiries <= maxInquiries;
@@ -110,9 +113,9 @@ export const commitResent: TwoPhaseScenario = {
     });
     if (!resentUnprompted) {
       throw new ScenarioFailure(
-        `c was killed when p1 had acknowledged and p2 had not. Then it started again, and sent p2 no Commit while ${maxInquiries} questions of p2 were lost: ${found} stayed in pg_prepared_xacts, and cat locked.`,
+        `c was killed after p1 had acknowledged the commit, but before p2 had. After restarting, it didn't resend Commit while ${maxInquiries} inquiries from p2 were lost, so ${found} stayed in pg_prepared_xacts and cat stayed locked.`,
       );
     }
-    return `p1 had acknowledged and p2 was down when c was killed; in its next life it sent p2 the commit of ${found} without being asked.`;
+    return `c was killed after p1 had acknowledged and while p2 was down. After restarting, it resent Commit for ${found} to p2 unprompted.`;
   },
 };

@@ -28,14 +28,14 @@ const missing = explainMissingPostgres();
 
 if (missing !== undefined) {
   if (!process.env.CI) console.log(`skipped: ${missing}`);
-  test.skipIf(!process.env.CI)(`chapter 10 on a real database (${missing})`, () => {
+  test.skipIf(!process.env.CI)(`the chapter 10 lab (${missing})`, () => {
     throw new Error(missing);
   });
 }
 
 const compileChapter = (overlay: Overlay) => compile(chapter, overlay);
 
-/** The command in a process of its own. */
+/** Runs `npm run lab` in a child process and collects its output. */
 class LabProcess {
   readonly child: ChildProcess;
   output = "";
@@ -50,7 +50,7 @@ class LabProcess {
     }
   }
 
-  /** The folder of its servers, when both run. */
+  /** Waits until both servers are running, and returns their temporary folder. */
   async folder(): Promise<string> {
     await expect.poll(() => this.output, { timeout: 60_000 }).toMatch(/p2\s+on\s+port/);
     const name = readdirSync(tmpdir()).find((entry) => entry.startsWith(`workbook-real-${this.child.pid}-`));
@@ -63,13 +63,13 @@ class LabProcess {
   }
 }
 
-/** How many processes have this folder in their command. */
+/** Counts the PostgreSQL processes whose command line mentions a folder. */
 function countServers(folder: string): number {
   const all = spawnSync("ps", ["-eo", "args="], { encoding: "utf8" }).stdout.split("\n");
   return all.filter((line) => line.includes("postgres") && line.includes(folder)).length;
 }
 
-describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
+describe.skipIf(missing !== undefined)("the chapter 10 lab", () => {
   let servers: LabServers;
   beforeAll(async () => {
     servers = createParticipantServers(undefined);
@@ -88,23 +88,27 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ["the solution", resolveOverlay(projectRoot, chapter, "solutions")],
     ["a log with forced and unforced entries", buildVariantOverlay(projectRoot, chapter, "begin-logged")],
     ["one table", buildVariantOverlay(projectRoot, chapter, "one-table-and-batches")],
-  ])("all scenes end as they should: %s", async (_name, overlay) => {
+  ])("all scenarios pass for %s", async (_name, overlay) => {
     const reject = (await runLab(overlay)).filter(({ status }) => status !== "passed");
     expect(reject).toEqual([]);
   });
 
   test.each([
-    ["announced-before-logged", "a decision is on the disk", "rolled back: the decision was not on its disk"],
-    ["announced-before-logged", "between two Commits", "have 1540: one server committed what the other"],
-    ["told-before-logged", "a decision is on the disk", "the decision was not on its disk (invariant 5)"],
-    ["decision-not-synced", "between two Commits", "should have 160"],
-    ["id-reused-after-restart", "a decision is on the disk", "as that of the one before the crash"],
-    ["forgets-when-announced", "until the last server", "cat on p2 has 100 and should have 160"],
-    ["participants-not-logged", "until the last server", "no Commit while 30 questions of p2 were lost"],
-    ["abort-answered-while-open", "asks before", "ann on p1 has 100 and should have 40"],
-    ["missing-vote-is-yes", "is no yes", "It has voted nothing, and the application is told commit"],
-    ["forgets-at-first-ack", "a server that is killed", "cat on p2 has 100 and should have 160"],
-  ])("%s fails in: %s", async (name, title, message) => {
+    ["announced-before-logged", "the decision is durable", "rolled back: the decision was not durable"],
+    ["announced-before-logged", "between two Commits", "to 1540: one server committed what the other"],
+    ["told-before-logged", "the decision is durable", "the decision was not durable (invariant 5)"],
+    ["decision-not-synced", "between two Commits", "expected 160"],
+    ["id-reused-after-restart", "the decision is durable", "from before the crash"],
+    ["forgets-when-announced", "until every server", "cat on p2: expected 160, got 100"],
+    [
+      "participants-not-logged",
+      "until every server",
+      "didn't resend Commit while 30 inquiries from p2 were lost",
+    ],
+    ["abort-answered-while-open", "an Inquire before", "ann on p1: expected 40, got 100"],
+    ["missing-vote-is-yes", "a missing vote", "It never voted, but the application was told commit"],
+    ["forgets-at-first-ack", "a server killed", "cat on p2: expected 160, got 100"],
+  ])("%s fails the scenario: %s", async (name, title, message) => {
     const scenario = twoPhaseScenarios.find((candidate) => candidate.title.includes(title));
     const loadCoordinator = await createCoordinatorLoader(
       await compileChapter(buildVariantOverlay(projectRoot, chapter, name)),
@@ -138,7 +142,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     expect(shown.length).toBeGreaterThan(15);
   });
 
-  test("what is not written yet is told once", async () => {
+  test("stops after the first scenario if the coordinator is unimplemented", async () => {
     const stubs = join(servers.folder, "stubs");
     mkdirSync(stubs);
     for (const [file, text] of Object.entries(readPristineStubs(projectRoot, chapter)))
@@ -149,9 +153,9 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     ]);
   });
 
-  test("servers that somebody else runs are used, not killed, and left as they were", async () => {
+  test("uses external servers without killing them, and cleans up afterward", async () => {
     const others = createParticipantServers(participantNames.map((name) => servers.getUrl(name)).join(" "));
-    expect(await others.open()).toMatch(/WORKBOOK_POSTGRES names$/);
+    expect(await others.open()).toMatch(/from WORKBOOK_POSTGRES$/);
     const results = await runLab(resolveOverlay(projectRoot, chapter, "solutions"), others);
     const byStatus = (status: string) => results.filter((result) => result.status === status).length;
     expect([byStatus("passed"), byStatus("skipped")]).toEqual([twoPhaseScenarios.length - 3, 3]);
@@ -169,7 +173,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     expect([countServers(folder), existsSync(folder)]).toEqual([0, false]);
   });
 
-  test("a reader who has read enough ends the servers too", async () => {
+  test("a closed stdout pipe stops the servers", async () => {
     const session = new LabProcess(chapter, "--against", "solutions");
     const folder = await session.folder();
     session.child.stdout?.destroy();
@@ -178,7 +182,7 @@ describe.skipIf(missing !== undefined)("chapter 10 on a real database", () => {
     expect(existsSync(folder)).toBe(false);
   });
 
-  test("what a killed run leaves, the next one removes", async () => {
+  test("the next run cleans up after one that was killed", async () => {
     const session = new LabProcess(chapter, "--against", "solutions");
     const folder = await session.folder();
     session.child.kill("SIGKILL");
