@@ -54,7 +54,7 @@ test("crashes between two effects, and restarts with only the synced writes", as
 });
 
 test("a timer fires once, and setting an equal timer replaces it", async () => {
-  const { promise, done: notify } = createSignal();
+  const { promise, notify } = createSignal();
   const onTimer = (ctx: Ctx, timer: unknown) => {
     ctx.send("p1", timer);
     notify();
@@ -95,10 +95,10 @@ test("handles a long chain of messages to self without overflowing the stack", a
   runtime.crash();
 });
 
-function createSignal(): { promise: Promise<void>; done: () => void } {
+function createSignal(): { promise: Promise<void>; notify: () => void } {
   let notify = () => {};
   const promise = new Promise<void>((resolve) => {
     notify = resolve;
   });
-  return { promise, done: notify };
+  return { promise, notify };
 }

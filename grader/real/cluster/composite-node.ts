@@ -110,7 +110,7 @@ export class NodeComponent {
 type DiskRecord = { readonly component: string } & (
   | { readonly change: DiskWrite }
   | {
-      readonly cells: readonly (readonly [string, Json])[];
+      readonly records: readonly (readonly [string, Json])[];
       readonly entries: readonly Json[];
       readonly first: number;
     }
@@ -139,8 +139,8 @@ export function recoverImages(disk: Disk): (component: string) => DiskImage {
     else images.set(record.component, restoreImage(record));
   }
   if (end - log.first > compactionThreshold) {
-    for (const [component, { records: cells, entries, first }] of images)
-      log.append({ component, cells: [...cells], entries, first });
+    for (const [component, { records, entries, first }] of images)
+      log.append({ component, records: [...records], entries, first });
     // Sync the snapshots before dropping the records they replace, so that a crash in between loses nothing.
     disk.sync();
     log.dropHead(end);
@@ -150,12 +150,12 @@ export function recoverImages(disk: Disk): (component: string) => DiskImage {
 }
 
 function restoreImage({
-  cells,
+  records,
   entries,
   first,
 }: Exclude<DiskRecord, { readonly change: DiskWrite }>): DiskImage {
   const image = new DiskImage();
-  for (const [cell, value] of cells) image.records.set(cell, value);
+  for (const [key, value] of records) image.records.set(key, value);
   image.entries = [...entries];
   image.first = first;
   return image;

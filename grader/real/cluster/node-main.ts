@@ -39,13 +39,13 @@ function exitWithError(reason: string, isNotStarted = false): void {
 }
 
 async function run(config: ClusterNodeConfig): Promise<void> {
-  const { self, peerPorts: ports, clientPorts, folder } = config;
+  const { self, peerPorts, clientPorts, folder } = config;
   setOutputListener((line) => sendToSupervisor({ type: "printed", line }));
-  const links = new PeerLinks(self, ports);
+  const links = new PeerLinks(self, peerPorts);
   const host = await NodeHost.start({
     config,
     self,
-    members: Object.keys(ports),
+    members: Object.keys(peerPorts),
     disk: join(folder, `${self}.disk`),
     send: (to, message) => links.send(to, message),
     onStatus: (status) => sendToSupervisor({ type: "status", status }),

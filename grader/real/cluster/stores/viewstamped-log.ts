@@ -6,7 +6,7 @@ import type { Propose, Report } from "#protocol/12-raft";
  * but is based on Viewstamped Replication (Oki and Liskov, 1988), so it doesn't give away the solution.
  *
  * Time is divided into numbered views, whose primaries rotate round-robin. A new primary first collects the logs of a
- * majority and adopts the most recent one; from then on, it only appends. A command is committed once a majority has
+ * majority and adopts the most recent one; after that, it only appends. A command is committed once a majority has
  * stored it within one view, so every later primary will find it. There are no snapshots, and the log only grows.
  */
 

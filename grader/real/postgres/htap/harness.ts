@@ -113,7 +113,7 @@ export class HtapHarness {
   async query(query: Query, engine: Engine = "columns"): Promise<void> {
     const seq = ++this.#seq;
     this.events.add(`app → r1   ${toSql(query)}`);
-    const response = new Promise<Answer | Error>((resolve) => {
+    const pending = new Promise<Answer | Error>((resolve) => {
       this.#settle = resolve;
     });
     this.#runtimes.r1?.receive(app, { type: "Ask", seq, query, engine });
@@ -122,7 +122,7 @@ export class HtapHarness {
       "timeout",
     );
     const timer = setTimeout(() => this.#settle(timeout), queryTimeoutMs);
-    const answer = await response;
+    const answer = await pending;
     clearTimeout(timer);
     if (answer instanceof Error) throw answer;
     const [expected, end] = [await this.sql(toSql(query)), await this.#changes!.end()];

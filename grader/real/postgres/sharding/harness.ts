@@ -123,7 +123,7 @@ export class ShardingHarness {
       this.#options.submission.shardsFor(query, table, shardNames),
     );
     this.events.add(`app → r1   ${toSql(query)}`);
-    const response = new Promise<Answer | Error>((resolve) => {
+    const pending = new Promise<Answer | Error>((resolve) => {
       this.#settle = resolve;
     });
     this.#router.receive(app, { type: "Ask", seq: ++this.#seq, query, shards });
@@ -134,7 +134,7 @@ export class ShardingHarness {
         ),
       2 * deadlineMs,
     );
-    const answer = await response;
+    const answer = await pending;
     clearTimeout(timer);
     if (answer instanceof Error) throw answer;
     return answer;

@@ -113,7 +113,7 @@ const right: protocol.Side = { shardKey: "label", joinOn: "label", rowCount: 40 
 const join: LabScenario = {
   title: "a distributed join matches a single database",
   async run(harness, submission) {
-    const config = harness.callSubmission("planJoin", () =>
+    const plan = harness.callSubmission("planJoin", () =>
       submission.planJoin(left, right, shardNames.length),
     );
     const rowsByShard = new Map<string, { readonly orders: Row[]; readonly items: Row[] }>();
@@ -121,8 +121,8 @@ const join: LabScenario = {
     let movedCount = 0;
     for (const from of shardNames) {
       for (const [table, { joinOn }, move] of [
-        ["orders", left, config.left],
-        ["items", right, config.right],
+        ["orders", left, plan.left],
+        ["items", right, plan.right],
       ] as const) {
         for (const row of await harness.sql(from, `select * from ${table}`)) {
           const owner = move === "stay" ? from : harness.locate(row[joinOn]);

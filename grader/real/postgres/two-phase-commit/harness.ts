@@ -113,7 +113,7 @@ export class TwoPhaseHarness {
       actions[server] = [...(actions[server] ?? []), { op: "add", account, amount, ref: request }];
     }
     this.events.add(`app → c   Submit ${sum} from ${from} to ${to}`);
-    this.coordinator.receive(app, { type: "Submit", request, submission: actions });
+    this.coordinator.receive(app, { type: "Submit", request, work: actions });
   }
 
   /** Waits until the coordinator reports the outcome of a request to the application. */

@@ -89,8 +89,8 @@ describe.skipIf(missing !== undefined)("the chapter 10 lab", () => {
     ["a log with forced and unforced entries", buildVariantOverlay(projectRoot, chapter, "begin-logged")],
     ["one table", buildVariantOverlay(projectRoot, chapter, "one-table-and-batches")],
   ])("all scenarios pass for %s", async (_name, overlay) => {
-    const reject = (await runLab(overlay)).filter(({ status }) => status !== "passed");
-    expect(reject).toEqual([]);
+    const failed = (await runLab(overlay)).filter(({ status }) => status !== "passed");
+    expect(failed).toEqual([]);
   });
 
   test.each([
