@@ -1,7 +1,10 @@
-/** How many items come before the first for which this is false; it must be false for all that follow. */
-export function countBefore<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
+/**
+ * Returns the number of leading items that satisfy `isBefore`, using binary search. All items that satisfy it must
+ * precede all items that don't.
+ */
+export function partitionPoint<T>(items: readonly T[], isBefore: (item: T) => boolean): number {
   let [low, high] = [0, items.length];
-  // Most of what is asked for is at the end.
+  // Fast path: most lookups land at the end of the array.
   if (high === 0 || isBefore(items[high - 1]!)) return high;
   while (low < high) {
     const middle = (low + high) >> 1;

@@ -16,123 +16,128 @@ import {
   writesFollowReads,
 } from "#lib/check";
 import { randomSessions, randomTransactions } from "./random-histories.ts";
-import { canBeExplained, hasNoBadPattern } from "./sessions/brute-force.ts";
+import { hasNoBadPattern, satisfiesGuarantees } from "./sessions/brute-force.ts";
 import {
-  agreesWithItself,
   hasRegisterOrder,
   hasSerialOrder,
   hasVersionOrder,
-  readsAhead,
+  isInternallyConsistent,
+  readsOwnFutureAppend,
 } from "./transactions/brute-force.ts";
 
 const count = inject("thorough") ? 50_000 : 800;
 
-interface Trial {
+interface Comparison {
   readonly verdict: Verdict;
-  /** What the definition says. */
-  readonly isRight: boolean;
+  /** Whether the history is valid according to the brute-force checker. */
+  readonly isValid: boolean;
   readonly history: unknown;
 }
 
 /**
- * Holds a checker against a definition, on as many histories that are right as wrong, more or less.
+ * Asserts that a checker agrees with brute force on random histories. It also asserts that the fraction of invalid
+ * histories is between `minInvalidRatio` and 2/3, so that both verdicts are exercised.
  */
-function compare(attempt: (seed: number) => Trial, least = 1 / 3): void {
-  let wrong = 0;
+function compareWithBruteForce(runBoth: (seed: number) => Comparison, minInvalidRatio = 1 / 3): void {
+  let invalidCount = 0;
   for (let seed = 0; seed < count; seed++) {
-    const { verdict, isRight, history } = attempt(seed);
-    if (!isRight) wrong++;
-    if (verdict.ok === isRight) continue;
-    expect.fail(`history ${seed} is ${isRight ? "right" : "wrong"}: ${JSON.stringify({ verdict, history })}`);
+    const { verdict, isValid, history } = runBoth(seed);
+    if (!isValid) invalidCount++;
+    if (verdict.ok === isValid) continue;
+    expect.fail(
+      `history ${seed} is ${isValid ? "valid" : "invalid"}: ${JSON.stringify({ verdict, history })}`,
+    );
   }
-  expect(wrong / count).toBeGreaterThan(least);
-  expect(wrong / count).toBeLessThan(2 / 3);
+  expect(invalidCount / count).toBeGreaterThan(minInvalidRatio);
+  expect(invalidCount / count).toBeLessThan(2 / 3);
 }
 
-const serial = ["serializable", "session-serializable", "strict-serializable"] as const;
-const cyclic = ["read-committed", "consistent-view", "serializable"] as const;
+const serialLevels = ["serializable", "session-serializable", "strict-serializable"] as const;
+const adyaLevels = ["read-committed", "consistent-view", "serializable"] as const;
 
-test("lists that are all read in the end: refused exactly if no serial order explains the reads", () => {
-  compare((seed) => {
-    const level = serial[seed % 3] as IsolationLevel;
+test("lists with a final read: rejected if and only if no serial order explains the reads", () => {
+  compareWithBruteForce((seed) => {
+    const level = serialLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<ListStep>("append", seed, true);
-    const isRight = hasSerialOrder(operations, { kind: "append", level });
-    return { verdict: listTransactions(operations, level), isRight, history: operations };
+    const isValid = hasSerialOrder(operations, { kind: "append", level });
+    return { verdict: listTransactions(operations, level), isValid, history: operations };
   });
 });
 
-test("lists that nobody reads in the end: refused exactly if no serial order explains the reads", () => {
-  compare((seed) => {
-    const level = serial[seed % 3] as IsolationLevel;
+test("lists without a final read: rejected if and only if no serial order explains the reads", () => {
+  compareWithBruteForce((seed) => {
+    const level = serialLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<ListStep>("append", seed, false);
-    const isRight = hasSerialOrder(operations, { kind: "append", level });
-    return { verdict: listTransactions(operations, level), isRight, history: operations };
+    const isValid = hasSerialOrder(operations, { kind: "append", level });
+    return { verdict: listTransactions(operations, level), isValid, history: operations };
   });
 });
 
-test("lists: a level refuses exactly what makes a forbidden circle in each order of versions", () => {
-  compare((seed) => {
-    const level = cyclic[seed % 3] as IsolationLevel;
+test("lists: rejected if and only if every version order has a cycle that the level forbids", () => {
+  compareWithBruteForce((seed) => {
+    const level = adyaLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<ListStep>("append", seed, true);
     const verdict = listTransactions(operations, level);
-    const isRight =
+    const isValid =
       hasVersionOrder(operations, level) &&
-      !operations.some(readsAhead) &&
-      (level === "read-committed" || operations.every(agreesWithItself));
-    return { verdict, isRight, history: operations };
+      !operations.some(readsOwnFutureAppend) &&
+      (level === "read-committed" || operations.every(isInternallyConsistent));
+    return { verdict, isValid, history: operations };
   });
 });
 
-test("registers whose order is given: refused exactly if no serial order explains the reads", () => {
-  compare((seed) => {
-    const level = serial[seed % 3] as IsolationLevel;
+test("registers with a version order: rejected if and only if no serial order explains the reads", () => {
+  compareWithBruteForce((seed) => {
+    const level = serialLevels[seed % 3] as IsolationLevel;
     const { operations, versionOrder } = randomTransactions<RegisterStep>("write", seed, true);
-    const isRight = hasSerialOrder(operations, { kind: "write", level, versionOrder });
+    const isValid = hasSerialOrder(operations, { kind: "write", level, versionOrder });
     const verdict = registerTransactions(operations, level, { versionOrder });
-    return { verdict, isRight, history: { operations, versionOrder } };
+    return { verdict, isValid, history: { operations, versionOrder } };
   });
 });
 
-test("registers whose order nobody tells: refused exactly if no serial order explains the reads", () => {
-  compare((seed) => {
-    const level = serial[seed % 3] as IsolationLevel;
+test("registers without a version order: rejected if and only if no serial order explains the reads", () => {
+  compareWithBruteForce((seed) => {
+    const level = serialLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<RegisterStep>("write", seed, true);
-    const isRight = hasSerialOrder(operations, { kind: "write", level });
-    return { verdict: registerTransactions(operations, level), isRight, history: operations };
+    const isValid = hasSerialOrder(operations, { kind: "write", level });
+    return { verdict: registerTransactions(operations, level), isValid, history: operations };
   });
 });
 
-test("registers: a level refuses exactly what makes a forbidden circle in each order of versions", () => {
-  compare((seed) => {
-    const level = cyclic[seed % 3] as IsolationLevel;
+test("registers: rejected if and only if every version order has a cycle that the level forbids", () => {
+  compareWithBruteForce((seed) => {
+    const level = adyaLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<RegisterStep>("write", seed, true);
-    const isRight = hasRegisterOrder(operations, level);
-    return { verdict: registerTransactions(operations, level), isRight, history: operations };
+    const isValid = hasRegisterOrder(operations, level);
+    return { verdict: registerTransactions(operations, level), isValid, history: operations };
   }, 1 / 5);
 });
 
-test("registers: the transactions of a witness have no order, whatever the others did", () => {
+test("registers: a witness stays invalid when the outcomes of all other transactions are unknown", () => {
   let count = 0;
   for (let seed = 0; seed < 1000; seed++) {
-    const level = serial[seed % 3] as IsolationLevel;
+    const level = serialLevels[seed % 3] as IsolationLevel;
     const { operations } = randomTransactions<RegisterStep>("write", seed, true);
     const verdict = registerTransactions(operations, level);
     if (verdict.ok !== false) continue;
     count++;
     const { operations: ids, text } = verdict.witness;
-    const others = operations.map((it) => (ids.includes(it.id) || it.outcome === "fail" ? it : unknown(it)));
-    const isRight = hasSerialOrder(others, { kind: "write", level });
-    expect(isRight, `${text} ${JSON.stringify(operations)}`).toBe(false);
+    const weakened = operations.map((txn) =>
+      ids.includes(txn.id) || txn.outcome === "fail" ? txn : forgetOutcome(txn),
+    );
+    const isValid = hasSerialOrder(weakened, { kind: "write", level });
+    expect(isValid, `${text} ${JSON.stringify(operations)}`).toBe(false);
   }
   expect(count).toBeGreaterThan(300);
 });
 
-/** The same, if nobody had told whether it happened and what it read. */
-function unknown({ output, ...operation }: TransactionOperation<RegisterStep>): typeof operation {
+/** Returns a copy of the transaction whose outcome and reads are unknown. */
+function forgetOutcome({ output, ...operation }: TransactionOperation<RegisterStep>): typeof operation {
   return { ...operation, outcome: "info" };
 }
 
-const all: SessionGuarantee[] = [
+const allGuarantees: SessionGuarantee[] = [
   "read-your-writes",
   "monotonic-reads",
   "monotonic-writes",
@@ -144,35 +149,35 @@ test.each([
   ["monotonic reads", monotonicReads, 1, ["monotonic-reads"]],
   ["monotonic writes", monotonicWrites, 1, ["monotonic-reads", "monotonic-writes"]],
   ["writes follow reads", writesFollowReads, 1, ["monotonic-reads", "writes-follow-reads"]],
-  ["causal", causal, 0.3, all],
+  ["causal", causal, 0.3, allGuarantees],
 ] as const)(
-  "%s: refused exactly if no order of the puts explains the gets",
-  (_name, check, mess, promised) => {
-    compare((seed) => {
-      const operations = randomSessions(seed, mess);
+  "%s: rejected if and only if no order of the puts explains the gets",
+  (_name, check, staleness, guarantees) => {
+    compareWithBruteForce((seed) => {
+      const operations = randomSessions(seed, staleness);
       return {
         verdict: check(operations),
-        isRight: canBeExplained(operations, promised),
+        isValid: satisfiesGuarantees(operations, guarantees),
         history: operations,
       };
     });
   },
 );
 
-test("causal: refused exactly if it has a bad pattern of causal convergence", () => {
-  compare((seed) => {
+test("causal: rejected if and only if the history has a bad pattern for causal convergence", () => {
+  compareWithBruteForce((seed) => {
     const operations = randomSessions(seed, 0.3);
     const verdict = causal(operations);
-    const isThinAir = verdict.ok === false && verdict.witness.pattern === "thin air";
-    return { verdict, isRight: !isThinAir && hasNoBadPattern(operations), history: operations };
+    const isThinAir = verdict.ok === false && verdict.witness.pattern === "thin-air read";
+    return { verdict, isValid: !isThinAir && hasNoBadPattern(operations), history: operations };
   });
 });
 
-test("any of the guarantees together: refused exactly if no order of the puts explains the gets", () => {
-  compare((seed) => {
+test("any combination of guarantees: rejected if and only if no order of the puts explains the gets", () => {
+  compareWithBruteForce((seed) => {
     const operations = randomSessions(seed, 1);
-    const promised = all.filter((_, i) => (seed >> i) & 1);
-    const isRight = canBeExplained(operations, promised);
-    return { verdict: sessions(operations, promised), isRight, history: { operations, promised } };
+    const guarantees = allGuarantees.filter((_, i) => (seed >> i) & 1);
+    const isValid = satisfiesGuarantees(operations, guarantees);
+    return { verdict: sessions(operations, guarantees), isValid, history: { operations, guarantees } };
   });
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { converged } from "#lib/check";
 
-test("replicas agree if they hold the same values, in whatever order", () => {
+test("replicas with equal values have converged, regardless of property order", () => {
   const replicas = new Map([
     ["n1", { x: 1, y: { a: 1, b: 2 } }],
     ["n2", { y: { b: 2, a: 1 }, x: 1 }],
@@ -9,7 +9,7 @@ test("replicas agree if they hold the same values, in whatever order", () => {
   expect(converged(replicas)).toEqual({ ok: true });
 });
 
-test("the first key that differs is named, with both values", () => {
+test("the witness names the first key that differs, with both values", () => {
   const replicas = new Map<string, { [key: string]: number | null }>([
     ["n1", { a: 1, x: 7, z: 1 }],
     ["n2", { a: 1, x: 7, z: 2 }],
@@ -18,7 +18,7 @@ test("the first key that differs is named, with both values", () => {
   expect(converged(replicas)).toMatchObject({
     ok: false,
     witness: {
-      text: "n1 holds x = 7, and n3 holds no x: the replicas do not agree",
+      text: "Replicas diverged: n1 has x = 7, but n3 has no value for x.",
       key: "x",
       nodes: ["n1", "n3"],
     },
@@ -33,6 +33,6 @@ test("the first key that differs is named, with both values", () => {
   ).toMatchObject({ ok: false });
 });
 
-test("no replicas at all is a mistake of the caller", () => {
-  expect(() => converged(new Map())).toThrow("converged was given no replica: pass a Map from each node");
+test("throws if there are no replicas", () => {
+  expect(() => converged(new Map())).toThrow("converged() needs at least one replica. Pass a Map");
 });

@@ -1,16 +1,24 @@
 import type { SafetyProperty } from "./invariants.ts";
 
-/** A claim about a few calls of the work: what has to come of them. */
+/** An example-based property: it makes a few calls to the implementation and checks the results. */
 export interface ExampleProperty {
-  /** A sentence: "a server votes for only one candidate in each term". */
+  /** The property as a statement, such as "a server votes for only one candidate in each term". */
   readonly name: string;
-  /** Makes the calls, and says whether they did what they have to. */
+  /** Runs the example, and returns whether the implementation behaved correctly. */
   holds(): boolean;
 }
 
+/**
+ * Creates an example-based property.
+ *
+ * @example
+ * ```ts
+ * example("a majority of 5 is 3", () => majority(5) === 3);
+ * ```
+ */
 export function example(name: string, holds: () => boolean): ExampleProperty {
   return { name, holds };
 }
 
-/** What must hold for every right design of a chapter. */
+/** The properties that every correct implementation of a chapter must satisfy. */
 export type PropertyList = readonly (ExampleProperty | SafetyProperty)[];

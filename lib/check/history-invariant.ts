@@ -2,8 +2,15 @@ import type { Invariant } from "#lib/sim";
 import type { Verdict } from "./verdict.ts";
 
 /**
- * A claim about a whole run, which a checker judges when the run is over: `judged("what clients saw could have come from one
- * machine (invariant 3)", () => linearizable(history.operations, register))`. Unknown is not a pass: the run ends undecided.
+ * Creates a simulator invariant that runs a checker once, at the end of the run. If the verdict is `unknown`, the run
+ * is reported as undecided instead of passing.
+ *
+ * @param name The invariant as a statement.
+ * @param check Runs a checker on the history that the run recorded.
+ * @example
+ * ```ts
+ * historyInvariant("the history is linearizable (invariant 3)", () => linearizable(history.operations, register));
+ * ```
  */
 export function historyInvariant(name: string, check: () => Verdict): Invariant {
   return {

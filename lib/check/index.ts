@@ -1,5 +1,25 @@
 /**
- * Checkers: programs that look at what clients saw, or at what nodes did, and say whether a promise was kept.
+ * Consistency checkers for client histories, and safety properties over the actions of nodes.
+ *
+ * A *history* (see `#lib/history`) records the invocation and the response of every client operation. A checker decides
+ * whether a history satisfies a consistency model, and returns a {@link Verdict}. A negative verdict carries a
+ * *witness*: a few operations that demonstrate the violation, and an explanation with their values and times.
+ *
+ * - {@link linearizable} checks linearizability against a sequential {@link Model}, as Knossos and Porcupine do.
+ * - {@link sessions} and {@link causal} check the session guarantees of Terry et al. and causal consistency.
+ * - {@link listTransactions} and {@link registerTransactions} check isolation levels by searching for cycles in Adya's
+ *   dependency graph, as Elle does.
+ * - {@link converged} checks that replicas hold the same data.
+ *
+ * Several of these problems are NP-complete, so searches have a budget and may return `unknown`. Budgets count steps
+ * instead of time, which makes a verdict the same on every machine.
+ *
+ * A {@link SafetyProperty} looks inside the system instead, at the messages that nodes send and the writes that they
+ * make durable. Build one with {@link agreement}, {@link precedence} or {@link never}. The same property runs in the
+ * simulator (through {@link toInvariants}) and in the model checker (`#lib/explore`).
+ *
+ * This module doesn't generate workloads, inject faults or check liveness. The transaction checkers don't support
+ * predicate reads, and have no level for snapshot isolation.
  *
  * ```ts example
  * import { counter, type CounterInput, linearizable } from "#lib/check";
@@ -13,11 +33,13 @@
  *
  * const verdict = linearizable(history.operations, counter);
  * if (verdict.ok === false) for (const line of verdict.witness.text.split(", ")) console.log(line);
- * // → c2's read gave 0 at 30 ms
- * // → but in every order that fits the times it gives 2
+ * // → Not linearizable: c2's read returned 0 at 30 ms
+ * // → but every order consistent with real time gives 2
  * // → because of c1's add 2 (0 to 10 ms)
- * // → after which the counter holds 2
+ * // → after which the counter holds 2.
  * ```
+ *
+ * @module
  */
 
 export { ActionTracker, applyEffects, jsonEquals, type NodeAction, toDurableActions } from "./actions.ts";

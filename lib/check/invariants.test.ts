@@ -13,7 +13,7 @@ import { app, type Context, type Node, type NodeId, Simulation, type SimulationO
 type Message = { type: "Put"; value: number } | { type: "Stored"; value: number };
 type Ctx = Context<Message>;
 
-/** Stores a number, and says so to whoever asked and to its application. */
+/** Stores a number. It acknowledges to the client before syncing, and notifies its application afterward. */
 class Store implements Node<Message> {
   onMessage(ctx: Ctx, from: NodeId, message: Message): void {
     if (message.type !== "Put") return;
@@ -43,95 +43,97 @@ function run(options: Partial<SimulationOptions>, values: readonly number[] = [1
   return sim;
 }
 
-const calm = {
+const noFaults = {
   decideFate: () => undefined,
   decideDownMs: () => 0,
   decideSurvivingWrites: () => 0,
   decideCrash: () => undefined,
 };
 
-function deedsIn(options: Partial<SimulationOptions>): NodeAction[] {
-  const run1 = new ActionTracker();
-  const deeds: NodeAction[] = [];
+function recordActions(options: Partial<SimulationOptions>): NodeAction[] {
+  const tracker = new ActionTracker();
+  const actions: NodeAction[] = [];
   const onEvent: NonNullable<NonNullable<SimulationOptions["invariants"]>[number]["onEvent"]> = (
     event,
     sim,
   ) => {
-    deeds.push(...run1.track(event, sim));
+    actions.push(...tracker.track(event, sim));
     return undefined;
   };
-  run({ ...options, invariants: [{ name: "look", onEvent }] });
-  return deeds.filter(({ node }) => node === "n1");
+  run({ ...options, invariants: [{ name: "record actions", onEvent }] });
+  return actions.filter(({ node }) => node === "n1");
 }
 
-const asked = { kind: "request", node: "n1", message: { type: "Hello" } };
-const said = { kind: "send", node: "n1", to: "c1", message: { type: "Stored", value: 1 } };
-const cell = { kind: "persist", node: "n1", key: "value", value: 1 };
-const entry = { kind: "append", node: "n1", index: 0, entry: 1 };
+const request = { kind: "request", node: "n1", message: { type: "Hello" } };
+const send = { kind: "send", node: "n1", to: "c1", message: { type: "Stored", value: 1 } };
+const persist = { kind: "persist", node: "n1", key: "value", value: 1 };
+const append = { kind: "append", node: "n1", index: 0, entry: 1 };
 
-test("deeds are in order, and a write is one when it is safe", () => {
-  const told = { kind: "notify", node: "n1", message: { type: "Stored", value: 1 } };
-  expect(deedsIn({})).toEqual([asked, said, cell, entry, told]);
+test("actions are reported in order, and a write is reported when it becomes durable", () => {
+  const notify = { kind: "notify", node: "n1", message: { type: "Stored", value: 1 } };
+  expect(recordActions({})).toEqual([request, send, persist, append, notify]);
 });
 
-test("a write that a crash loses is none, and one that it leaves is one", () => {
+test("an unsynced write is reported only if it survives the crash", () => {
   const crashAfter3 = (_: NodeId, n: number) => (n === 2 ? 3 : undefined);
-  const adversary = { ...calm, crash: crashAfter3 };
-  expect(deedsIn({ adversary })).toEqual([asked, said]);
-  expect(deedsIn({ adversary: { ...adversary, decideSurvivingWrites: () => 2 } })).toEqual([
-    asked,
-    said,
-    entry,
+  const adversary = { ...noFaults, crash: crashAfter3 };
+  expect(recordActions({ adversary })).toEqual([request, send]);
+  expect(recordActions({ adversary: { ...adversary, decideSurvivingWrites: () => 2 } })).toEqual([
+    request,
+    send,
+    append,
   ]);
-  expect(deedsIn({ adversary: { ...adversary, decideSurvivingWrites: () => 3 } })).toEqual([
-    asked,
-    said,
-    cell,
-    entry,
+  expect(recordActions({ adversary: { ...adversary, decideSurvivingWrites: () => 3 } })).toEqual([
+    request,
+    send,
+    persist,
+    append,
   ]);
 });
 
-const isSaid = (deed: NodeAction<Message>) =>
-  deed.kind === "send" && deed.message.type === "Stored" && deed.message.value;
+const getAcknowledgedValue = (action: NodeAction<Message>) =>
+  action.kind === "send" && action.message.type === "Stored" && action.message.value;
 
-const saved = precedence<Message>("what is said to be stored is safe", (deed) => {
-  if (deed.kind === "persist") return { key: `${deed.value} is safe`, text: "" };
-  const value = isSaid(deed);
+const durability = precedence<Message>("an acknowledged value is durable", (action) => {
+  if (action.kind === "persist") return { key: `${action.value} is durable`, text: "" };
+  const value = getAcknowledgedValue(action);
   return value
-    ? { key: `${value} is said`, text: `n1 said ${value}`, after: [`${value} is safe`] }
+    ? { key: `${value} is acknowledged`, text: `n1 acknowledged ${value}`, after: [`${value} is durable`] }
     : undefined;
 });
 
-test("a fact before the one that it needs is objected to", () => {
-  const { failure } = run({ invariants: toInvariants([saved]) });
+test("precedence rejects a fact that is established before its prerequisite", () => {
+  const { failure } = run({ invariants: toInvariants([durability]) });
   expect(failure).toMatchObject({
-    invariant: "what is said to be stored is safe",
-    message: "n1 said 1, but it was not yet true that 1 is safe.",
+    invariant: "an acknowledged value is durable",
+    message: "n1 acknowledged 1, but it was not yet true that 1 is durable.",
   });
 });
 
-test("two facts with one key must agree", () => {
-  const one = agreement<Message>("one value", (deed) => {
-    const value = isSaid(deed);
-    return value ? { key: "value", value, text: `n1 said ${value}` } : undefined;
+test("agreement rejects two facts with the same key and different values", () => {
+  const oneValue = agreement<Message>("one value", (action) => {
+    const value = getAcknowledgedValue(action);
+    return value ? { key: "value", value, text: `n1 acknowledged ${value}` } : undefined;
   });
-  expect(run({ invariants: toInvariants([one]) }, [4, 4]).failure).toBeUndefined();
-  const { failure } = run({ invariants: toInvariants([one]) }, [4, 4, 5]);
-  expect(failure?.message).toBe("n1 said 5, and n1 said 4.");
-  // The events are three starts, and the arrivals of the two 4 and the 5.
+  expect(run({ invariants: toInvariants([oneValue]) }, [4, 4]).failure).toBeUndefined();
+  const { failure } = run({ invariants: toInvariants([oneValue]) }, [4, 4, 5]);
+  expect(failure?.message).toBe("n1 acknowledged 5, and n1 acknowledged 4.");
+  // The three start events come first. Event 4 acknowledged the first 4, and event 7 acknowledged the 5.
   expect([failure?.earlier, failure?.eventIndex]).toEqual([[4], 7]);
 });
 
-test("a deed may be wrong by itself", () => {
-  const no = never<Message>("no 7", (deed) => (isSaid(deed) === 7 ? "n1 said 7." : undefined));
-  expect(run({ invariants: toInvariants([no]) }, [6]).failure).toBeUndefined();
-  expect(run({ invariants: toInvariants([no]) }, [6, 7]).failure?.message).toBe("n1 said 7.");
+test("never rejects a forbidden action", () => {
+  const noSeven = never<Message>("no 7", (action) =>
+    getAcknowledgedValue(action) === 7 ? "n1 acknowledged 7." : undefined,
+  );
+  expect(run({ invariants: toInvariants([noSeven]) }, [6]).failure).toBeUndefined();
+  expect(run({ invariants: toInvariants([noSeven]) }, [6, 7]).failure?.message).toBe("n1 acknowledged 7.");
 });
 
-test("two values are the same if they have the same fields, in any order", () => {
+test("jsonEquals compares deeply and ignores property order", () => {
   expect(jsonEquals({ a: [1, { b: null }], c: "" }, { c: "", a: [1, { b: null }] })).toBe(true);
   const values = [undefined, null, 0, "0", false, "", [], {}, [0], { 0: 0 }, [0, 0], { a: 0 }, { b: 0 }];
-  const odd = [{ a: undefined }, { b: undefined }, { a: {} }, JSON.parse('{"__proto__":{}}')];
-  for (const a of [...values, ...odd])
-    expect([...values, ...odd].filter((b) => jsonEquals(structuredClone(a), b))).toEqual([a]);
+  const edgeCases = [{ a: undefined }, { b: undefined }, { a: {} }, JSON.parse('{"__proto__":{}}')];
+  for (const a of [...values, ...edgeCases])
+    expect([...values, ...edgeCases].filter((b) => jsonEquals(structuredClone(a), b))).toEqual([a]);
 });

@@ -1,52 +1,80 @@
 import type { Invariant } from "#lib/sim";
 import { ActionTracker, jsonEquals, type NodeAction } from "./actions.ts";
 
-/** Something that a deed establishes forever. */
+/** A statement that an action makes permanently true, such as "n2 was the leader of term 3". */
 export interface Fact {
-  /** What it is about: "the leader of term 3", or just 3 if all facts of the claim are about leaders of terms. */
+  /**
+   * The subject of the fact, such as "the leader of term 3". Keys are local to one property, so the term number alone
+   * is enough if all of the property's facts are about leaders.
+   */
   readonly key: string | number;
-  /** What is so, as JSON; null unless told. */
+  /** The JSON value that the fact assigns to its key, such as "n2". Omit it if the key says everything. */
   readonly value?: unknown;
-  /** The fact as a clause: "n2 leads term 3". If most messages bring one, give a function: the claim calls it only when it falls. */
+  /**
+   * The fact as a clause for failure messages, such as "n2 leads term 3". For facts that are derived often, pass a
+   * function, which is called only to report a violation.
+   */
   readonly text: string | (() => string);
 }
 
-/** The fact as a clause. */
+/** Returns the fact's `text`, calling it first if it is a function. */
 export function describeFact({ text }: Fact): string {
   return typeof text === "string" ? text : text();
 }
 
-/** A fact with the keys of those that must have been there before it. */
+/** A fact that may be established only after certain other facts. See {@link precedence}. */
 export interface DependentFact extends Fact {
+  /**
+   * The keys of the prerequisite facts. Failure messages quote them, so phrase each as a clause, such as "p1 voted
+   * yes".
+   *
+   * @default []
+   */
   readonly after?: readonly string[];
 }
 
-/** The facts about a key that were there before, in the order of their coming. */
+/** Returns the facts established so far for a key, oldest first. Facts with equal values are listed once. */
 export type KnownFacts = (key: Fact["key"]) => readonly Fact[];
 
 /**
- * A claim about a protocol, in terms of what nodes *do*: what they send, save, and tell their applications. Deeds establish facts,
- * and each new fact is held against those before it, so a check costs what changed. The simulator runs a claim as an
- * `Invariant`; the explorer counts the facts of a path to its state, so that two paths with different facts are never taken for one.
+ * A safety property of a protocol, stated in terms of node actions so that it doesn't depend on how an implementation
+ * represents its state.
  *
- * Both functions look at their arguments and nothing else.
+ * Each action establishes zero or more facts, and each new fact is checked against the earlier ones. The simulator runs
+ * a property as an `Invariant` (see {@link toInvariants}). The model checker treats the facts as part of the state,
+ * like history variables in TLA+, so it never merges two paths that established different facts.
+ *
+ * Both methods must be pure. Most properties can be built with {@link agreement}, {@link precedence} or {@link never}.
  */
 export interface SafetyProperty<Message = unknown> {
-  /** A sentence, with its number in the chapter: "at most one leader in a term (invariant 1)". */
+  /** The property as a statement, with its number in the chapter: "at most one leader in a term (invariant 1)". */
   readonly name: string;
-  deriveFacts(deed: NodeAction<Message>): Fact | readonly Fact[] | undefined;
-  /** Why the new fact must not be, as a sentence; undefined if it may be. */
+  /** Returns the facts that `action` establishes, or undefined if it is irrelevant to this property. */
+  deriveFacts(action: NodeAction<Message>): Fact | readonly Fact[] | undefined;
+  /** Returns a failure message if `fact` violates the property, given the `known` facts, and undefined otherwise. */
   check(fact: Fact, known: KnownFacts): string | undefined;
 }
 
-/** Two facts with the same key never differ: one leader in a term, one decision on a transaction, one entry at an index. */
+/**
+ * Creates a property that requires all facts with the same key to have the same value. Examples are one leader per
+ * term, one outcome per transaction, and one entry per log index.
+ *
+ * @example
+ * ```ts
+ * agreement<RaftMessage>("each term has at most one leader", (action) => {
+ *   if (action.kind !== "notify" || action.message.type !== "BecameLeader") return undefined;
+ *   const { term } = action.message;
+ *   return { key: term, value: action.node, text: `${action.node} leads term ${term}` };
+ * });
+ * ```
+ */
 export function agreement<Message = unknown>(
   name: string,
-  facts: SafetyProperty<Message>["deriveFacts"],
+  deriveFacts: SafetyProperty<Message>["deriveFacts"],
 ): SafetyProperty<Message> {
   return {
     name,
-    deriveFacts: facts,
+    deriveFacts,
     check(fact, known) {
       for (const other of known(fact.key)) {
         if (!jsonEquals(other.value, fact.value)) return `${describeFact(fact)}, and ${describeFact(other)}.`;
@@ -56,14 +84,27 @@ export function agreement<Message = unknown>(
   };
 }
 
-/** A fact comes only after those that it names in `after`: a decision is announced after it is safe and all have voted. */
+/**
+ * Creates a property that requires each fact to be established after the facts listed in its `after` field.
+ *
+ * @example
+ * ```ts
+ * precedence<Message>("a vote is durable before it is sent", (action) => {
+ *   const durable = `${action.node}'s vote is durable`;
+ *   if (action.kind === "persist" && action.key === "vote") return { key: durable, text: durable };
+ *   if (action.kind !== "send" || action.message.type !== "Vote") return undefined;
+ *   const sent = `${action.node} sent its vote`;
+ *   return { key: sent, text: sent, after: [durable] };
+ * });
+ * ```
+ */
 export function precedence<Message = unknown>(
   name: string,
-  facts: (deed: NodeAction<Message>) => DependentFact | readonly DependentFact[] | undefined,
+  deriveFacts: (action: NodeAction<Message>) => DependentFact | readonly DependentFact[] | undefined,
 ): SafetyProperty<Message> {
   return {
     name,
-    deriveFacts: facts,
+    deriveFacts,
     check(fact: DependentFact, known) {
       const missing = fact.after?.filter((key) => known(key).length === 0) ?? [];
       return missing.length === 0
@@ -73,27 +114,38 @@ export function precedence<Message = unknown>(
   };
 }
 
-/** A deed that is wrong by itself, told as a sentence. */
+/**
+ * Creates a property that forbids certain actions, regardless of what happened before them.
+ *
+ * @param name The property as a statement.
+ * @param describeViolation Returns a failure message for a forbidden action, and undefined for any other.
+ * @example
+ * ```ts
+ * never<Balance>("no balance is negative", (action) =>
+ *   action.kind === "notify" && action.message.amount < 0 ? `${action.node} reported an overdraft.` : undefined,
+ * );
+ * ```
+ */
 export function never<Message = unknown>(
   name: string,
-  wrong: (deed: NodeAction<Message>) => string | undefined,
+  describeViolation: (action: NodeAction<Message>) => string | undefined,
 ): SafetyProperty<Message> {
   return {
     name,
-    deriveFacts(deed) {
-      const text = wrong(deed);
+    deriveFacts(action) {
+      const text = describeViolation(action);
       return text === undefined ? undefined : { key: text, text };
     },
     check: describeFact,
   };
 }
 
-const none: readonly Fact[] = [];
+const noFacts: readonly Fact[] = [];
 
-/** The facts that a deed establishes, always as a list. */
-export function collectFacts(claim: SafetyProperty, deed: NodeAction): readonly Fact[] {
-  const facts = claim.deriveFacts(deed);
-  if (facts === undefined) return none;
+/** Returns the facts that `property` derives from `action`, normalized to an array. */
+export function collectFacts(property: SafetyProperty, action: NodeAction): readonly Fact[] {
+  const facts = property.deriveFacts(action);
+  if (facts === undefined) return noFacts;
   return isList(facts) ? facts : [facts];
 }
 
@@ -101,61 +153,73 @@ function isList(facts: ReturnType<SafetyProperty["deriveFacts"]>): facts is read
   return Array.isArray(facts);
 }
 
-/** Holds the deeds of one run, in their order, against one claim. */
+/** Checks the actions of one run against one safety property, accumulating facts as it goes. */
 export class PropertyMonitor {
-  readonly #claim: SafetyProperty;
+  readonly #property: SafetyProperty;
   readonly #facts = new Map<Fact["key"], Fact[]>();
-  readonly #known: KnownFacts = (key) => this.#facts.get(key) ?? none;
-  /** The event that brought each fact. */
-  readonly #events = new Map<Fact, number>();
-  /** When the claim fell: the events that brought the facts of which the objection speaks. */
+  readonly #known: KnownFacts = (key) => this.#facts.get(key) ?? noFacts;
+  /** The index of the event that established each fact. */
+  readonly #eventIndexes = new Map<Fact, number>();
+  /** After a violation, the indexes of the events that established the earlier facts quoted in its message. */
   earlierEvents: readonly number[] = [];
 
-  constructor(claim: SafetyProperty) {
-    this.#claim = claim;
+  /** Creates a monitor that knows no facts yet. */
+  constructor(property: SafetyProperty) {
+    this.#property = property;
   }
 
-  /** Why this deed, which belongs to an event, must not be after those before it; undefined if it may be. */
-  observe(deed: NodeAction, event = 0): string | undefined {
-    const facts = this.#claim.deriveFacts(deed);
-    if (!isList(facts)) return facts && this.#add(facts, event);
+  /**
+   * Records the next action of the run. Returns a failure message if it violates the property, and undefined otherwise.
+   *
+   * @param action The action to check.
+   * @param eventIndex The index of the event that produced the action, for {@link PropertyMonitor.earlierEvents}.
+   */
+  observe(action: NodeAction, eventIndex = 0): string | undefined {
+    const facts = this.#property.deriveFacts(action);
+    if (!isList(facts)) return facts && this.#addFact(facts, eventIndex);
     for (const fact of facts) {
-      const text = this.#add(fact, event);
+      const text = this.#addFact(fact, eventIndex);
       if (text !== undefined) return text;
     }
     return undefined;
   }
 
-  #add(fact: Fact, event: number): string | undefined {
-    const text = this.#claim.check(fact, this.#known);
+  #addFact(fact: Fact, eventIndex: number): string | undefined {
+    const text = this.#property.check(fact, this.#known);
     if (text !== undefined) {
-      const spokenOf = this.#known(fact.key).filter((it) => text.includes(describeFact(it)));
-      this.earlierEvents = spokenOf.map((it) => this.#events.get(it) as number);
+      const quoted = this.#known(fact.key).filter((other) => text.includes(describeFact(other)));
+      this.earlierEvents = quoted.map((other) => this.#eventIndexes.get(other) as number);
       return text;
     }
-    const before = this.#facts.get(fact.key);
-    if (before?.some(({ value }) => jsonEquals(value, fact.value))) return undefined;
-    if (before) before.push(fact);
+    const sameKey = this.#facts.get(fact.key);
+    if (sameKey?.some(({ value }) => jsonEquals(value, fact.value))) return undefined;
+    if (sameKey) sameKey.push(fact);
     else this.#facts.set(fact.key, [fact]);
-    this.#events.set(fact, event);
+    this.#eventIndexes.set(fact, eventIndex);
     return undefined;
   }
 }
 
-/** The claims as invariants of one run of the simulator. Claims that look at no disk are quicker with `messages`. */
+/**
+ * Converts safety properties into simulator invariants. The invariants are stateful, so create new ones for each run.
+ *
+ * @param properties The properties to check after every event.
+ * @param scope Pass `"messages"` if no property looks at `persist` or `append` actions, which makes checking faster.
+ *   The default is `"all"`.
+ */
 export function toInvariants(
-  claims: readonly SafetyProperty[],
-  which: "all" | "messages" = "all",
+  properties: readonly SafetyProperty[],
+  scope: "all" | "messages" = "all",
 ): Invariant[] {
-  const deeds = new ActionTracker(which);
-  return claims.map((claim) => {
-    const judge = new PropertyMonitor(claim);
+  const tracker = new ActionTracker(scope);
+  return properties.map((property) => {
+    const monitor = new PropertyMonitor(property);
     return {
-      name: claim.name,
+      name: property.name,
       onEvent(event, sim) {
-        for (const deed of deeds.track(event, sim)) {
-          const text = judge.observe(deed, event.index);
-          if (text !== undefined) return { text, earlier: judge.earlierEvents };
+        for (const action of tracker.track(event, sim)) {
+          const text = monitor.observe(action, event.index);
+          if (text !== undefined) return { text, earlier: monitor.earlierEvents };
         }
         return undefined;
       },

@@ -1,18 +1,18 @@
 import { canonical } from "#lib/sim";
 
 /**
- * What equal JSON values have in common, as the key of a Map: a primitive is its own, which costs nothing, and an object
- * has its canonical text, marked so that it is no string's.
+ * Returns a `Map` key that is identical for deeply equal JSON values. A primitive is its own key. An object maps to its
+ * canonical serialization, prefixed with NUL to keep it apart from ordinary strings.
  */
-export function identity(value: unknown): unknown {
+export function toMapKey(value: unknown): unknown {
   return typeof value === "object" && value !== null ? `\0${canonical(value)}` : value;
 }
 
-/** What a map has under a key; if it has nothing there, a new entry. */
-export function getOrAdd<K, V>(map: Map<K, V>, key: K, make: () => V): V {
-  const there = map.get(key);
-  if (there !== undefined) return there;
-  const made = make();
-  map.set(key, made);
-  return made;
+/** Returns the value stored under `key`, first inserting the result of `create` if there is none. */
+export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => V): V {
+  const existing = map.get(key);
+  if (existing !== undefined) return existing;
+  const created = create();
+  map.set(key, created);
+  return created;
 }

@@ -17,78 +17,81 @@ import type { Json } from "#lib/sim";
 import { randomHistory } from "./linearizable/random-history.ts";
 import { randomSessions, randomTransactions } from "./random-histories.ts";
 
-/** The same history with other numbers in the place of its places. */
-function timed<Input, Output>(
+/** Returns a copy of the history with `mapTime` applied to every invocation and response time. */
+function mapTimes<Input, Output>(
   operations: readonly Operation<Input, Output>[],
-  timeOf: (place: number) => number,
+  mapTime: (time: number) => number,
 ): Operation<Input, Output>[] {
   return operations.map((operation) => ({
     ...operation,
-    invokedAt: timeOf(operation.invokedAt),
-    ...(operation.returnedAt === undefined ? {} : { returnedAt: timeOf(operation.returnedAt) }),
+    invokedAt: mapTime(operation.invokedAt),
+    ...(operation.returnedAt === undefined ? {} : { returnedAt: mapTime(operation.returnedAt) }),
   }));
 }
 
-const registers = (seed: number) =>
+const randomRegisterHistory = (seed: number) =>
   randomHistory(
     register,
     {
       input: (random, index): RegisterInput =>
         random.chance(0.5) ? { type: "read" } : { type: "write", value: index },
-      otherOutput: (random: Random): Json => (random.chance(0.2) ? null : random.int(7)),
-      wrong: 0.4,
+      corruptOutput: (random: Random): Json => (random.chance(0.2) ? null : random.int(7)),
+      corruptionRate: 0.4,
     },
     new Stream(seed, "times"),
   );
-const queues = (seed: number) =>
+const randomQueueHistory = (seed: number) =>
   randomHistory(
     queue,
     {
       input: (random, index): QueueInput =>
         random.chance(0.5) ? { type: "dequeue" } : { type: "enqueue", value: index },
-      otherOutput: (random: Random): Json => random.int(4),
-      wrong: 0.4,
+      corruptOutput: (random: Random): Json => random.int(4),
+      corruptionRate: 0.4,
     },
     new Stream(seed, "times"),
   );
 
-type Judge = (seed: number, timeOf: (place: number) => number) => Verdict;
+type SeededCheck = (seed: number, mapTime: (time: number) => number) => Verdict;
 
-const checkers: [string, Judge][] = [
-  ["registers", (seed, timeOf) => linearizable(timed(registers(seed), timeOf), register)],
-  ["queues", (seed, timeOf) => linearizable(timed(queues(seed), timeOf), queue)],
-  ["sessions", (seed, timeOf) => causal(timed(randomSessions(seed, 0.3), timeOf))],
+const checkers: [string, SeededCheck][] = [
+  ["registers", (seed, mapTime) => linearizable(mapTimes(randomRegisterHistory(seed), mapTime), register)],
+  ["queues", (seed, mapTime) => linearizable(mapTimes(randomQueueHistory(seed), mapTime), queue)],
+  ["sessions", (seed, mapTime) => causal(mapTimes(randomSessions(seed, 0.3), mapTime))],
   [
     "lists",
-    (seed, timeOf) => {
+    (seed, mapTime) => {
       const { operations } = randomTransactions<ListStep>("append", seed, true);
-      return listTransactions(timed(operations, timeOf), "strict-serializable");
+      return listTransactions(mapTimes(operations, mapTime), "strict-serializable");
     },
   ],
   [
     "register transactions",
-    (seed, timeOf) => {
+    (seed, mapTime) => {
       const { operations } = randomTransactions<never>("write", seed, true);
-      return registerTransactions(timed(operations, timeOf), "strict-serializable");
+      return registerTransactions(mapTimes(operations, mapTime), "strict-serializable");
     },
   ],
 ];
 
 test.each(checkers)(
-  "%s: a verdict depends on the order of the times, and not on their unit",
-  (_name, judge) => {
+  "%s: the verdict depends only on the order of the timestamps, not on their scale",
+  (_name, check) => {
     for (let seed = 0; seed < 300; seed++) {
-      const { ok } = judge(seed, (place) => place);
-      expect(judge(seed, (place) => place / 1000 - 0.01).ok, `fractions, history ${seed}`).toBe(ok);
-      expect(judge(seed, (place) => place - 1000).ok, `numbers below 0, history ${seed}`).toBe(ok);
-      expect(judge(seed, (place) => 1.7e18 + 1e6 * place).ok, `nanoseconds, history ${seed}`).toBe(ok);
+      const { ok } = check(seed, (time) => time);
+      expect(check(seed, (time) => time / 1000 - 0.01).ok, `fractions, history ${seed}`).toBe(ok);
+      expect(check(seed, (time) => time - 1000).ok, `negative times, history ${seed}`).toBe(ok);
+      expect(check(seed, (time) => 1.7e18 + 1e6 * time).ok, `nanoseconds, history ${seed}`).toBe(ok);
     }
   },
 );
 
-test.each(checkers)("%s: what ends at the moment at which something begins overlaps it", (_name, judge) => {
-  for (let seed = 0; seed < 300; seed++) {
-    if (judge(seed, (place) => place).ok !== true) continue;
-    expect(judge(seed, (place) => Math.floor(place / 3)).ok, `history ${seed}`).toBe(true);
-  }
-});
+test.each(checkers)(
+  "%s: an operation that returns exactly when another is invoked is concurrent with it",
+  (_name, check) => {
+    for (let seed = 0; seed < 300; seed++) {
+      if (check(seed, (time) => time).ok !== true) continue;
+      expect(check(seed, (time) => Math.floor(time / 3)).ok, `history ${seed}`).toBe(true);
+    }
+  },
+);

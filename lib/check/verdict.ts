@@ -1,16 +1,21 @@
-/** Why a history is wrong: a sentence with real values, and the operations that it is about. */
+/** A counterexample: the operations that demonstrate a violation, with an explanation. */
 export interface Witness {
-  /** "n2 answered x = 1 at 40 ms although x = 2 was acknowledged at 31 ms". */
+  /**
+   * Names the anomaly and describes it in complete sentences, such as "Thin-air read: c2 read x = 9 at 40 ms, but no
+   * client wrote that value."
+   */
   readonly text: string;
-  /** The ids of the operations that show it. */
+  /** The IDs of the operations involved. */
   readonly operations: readonly number[];
 }
 
-/**
- * What a checker found. A history that it could not decide on within its budget is unknown, which is never a pass: ask
- * again with a smaller workload, or with a larger budget.
- */
+/** The result of a check. Compare `ok` with `true` explicitly, because `"unknown"` is truthy. */
 export type Verdict<W extends Witness = Witness> =
+  /** The history satisfies the consistency model. */
   | { readonly ok: true }
+  /** The history violates the consistency model, and `witness` shows how. */
   | { readonly ok: false; readonly witness: W }
+  /**
+   * The checker exhausted its budget, as `reason` explains. This isn't a pass: shorten the history or raise the budget.
+   */
   | { readonly ok: "unknown"; readonly reason: string };

@@ -67,10 +67,7 @@ test("transactions are held against the level that is asked for", async () => {
     [r("y", 1), w("x", 2)],
   ].map((answer, i) => ({ client: `c${i}`, input: answer, from: i, to: 9, answer }));
   const [status, text] = await checked(lines);
-  expect([status, text]).toEqual([
-    1,
-    expect.stringContaining("each misses the other's write (write skew, G2)"),
-  ]);
+  expect([status, text]).toEqual([1, expect.stringContaining("Write skew (G2): ")]);
   expect((await checked(lines, "--level", "consistent-view"))[0]).toBe(0);
   await expect(checked(lines, "--level", "perfect")).rejects.toThrow(
     'There is no level "perfect": there are read-com',

@@ -1,48 +1,54 @@
 import type { Operation } from "#lib/history";
-import { anyOutput, type Transitions } from "./transitions.ts";
+import { anyOutput, type TransitionCache } from "./transitions.ts";
 
 /**
- * The operations of one part of an object, as columns for the search. An operation's position is its place in the order
- * of the responses: first those that must be placed, then those that may be, or may not (`optional`).
+ * The operations of one partition, stored as parallel arrays for the search. A *call* is an index into these arrays.
+ * Required calls, which must be linearized, come first in response order. Optional calls, which may be left out,
+ * follow.
  */
-export interface Calls {
+export interface CallTable {
   readonly count: number;
-  /** The positions from here on are optional. */
-  readonly mustCount: number;
+  /** The number of required calls, which is also the index of the first optional one. */
+  readonly requiredCount: number;
+  /** The interned input of each call. */
   readonly inputs: Int32Array;
-  /** `anyOutput` if the answer is unknown. */
+  /** The interned output of each call, or `anyOutput` if it is unknown. */
   readonly outputs: Int32Array;
   readonly invoked: Float64Array;
-  /** Infinity for the optional ones. */
+  /** The response time of each call, or Infinity if the call is optional. */
   readonly returned: Float64Array;
   readonly readOnly: Uint8Array;
+  /** All calls, sorted by invocation time. */
   readonly byInvocation: Int32Array;
-  /** Two calls that overlap have different slots, so that a set of calls which are open at one time is a few bits. */
+  /**
+   * The bit that represents each call in a bit set. Concurrent calls get different slots and other calls reuse them, so
+   * a set of concurrent calls needs only `slotCount` bits.
+   */
   readonly slots: Int32Array;
-  /** How many calls overlap at most. */
+  /** The maximum number of concurrent calls. */
   readonly slotCount: number;
 }
 
-/** Which operation stands at which position: the must's by response, then the may's by invocation. */
-export function positions<Input, Output>(
-  must: readonly Operation<Input, Output>[],
-  may: readonly Operation<Input, Output>[],
+/** Returns the required operations sorted by response time, followed by the optional ones sorted by invocation time. */
+export function sortOperations<Input, Output>(
+  required: readonly Operation<Input, Output>[],
+  optional: readonly Operation<Input, Output>[],
 ): Operation<Input, Output>[] {
-  const byReturn = [...must].sort((a, b) => (a.returnedAt as number) - (b.returnedAt as number));
-  return byReturn.concat([...may].sort((a, b) => a.invokedAt - b.invokedAt));
+  const byReturn = [...required].sort((a, b) => (a.returnedAt as number) - (b.returnedAt as number));
+  return byReturn.concat([...optional].sort((a, b) => a.invokedAt - b.invokedAt));
 }
 
-/** Lays out operations that stand in the order of `positions`. */
-export function layOut<Input, Output, State>(
+/** Builds the call table for operations that have been sorted by `sortOperations`. */
+export function buildCallTable<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],
-  mustCount: number,
-  transitions: Transitions<Input, Output, State>,
-): Calls {
+  requiredCount: number,
+  transitions: TransitionCache<Input, Output, State>,
+): CallTable {
   const { model } = transitions;
   const count = operations.length;
   const columns = {
     count,
-    mustCount,
+    requiredCount,
     inputs: new Int32Array(count),
     outputs: new Int32Array(count).fill(anyOutput),
     invoked: new Float64Array(count),
@@ -53,29 +59,29 @@ export function layOut<Input, Output, State>(
   operations.forEach((operation, i) => {
     const isKnown = operation.outcome === "ok";
     const output = isKnown ? (operation.output as Output) : undefined;
-    columns.inputs[i] = transitions.numberOfInput(operation.input);
+    columns.inputs[i] = transitions.internInput(operation.input);
     columns.invoked[i] = operation.invokedAt;
     columns.byInvocation[i] = i;
     columns.readOnly[i] = model.isReadOnly?.(operation.input, output) ? 1 : 0;
-    if (isKnown) columns.outputs[i] = transitions.numberOfOutput(output as Output);
-    if (i < mustCount) columns.returned[i] = operation.returnedAt as number;
+    if (isKnown) columns.outputs[i] = transitions.internOutput(output as Output);
+    if (i < requiredCount) columns.returned[i] = operation.returnedAt as number;
   });
   const { invoked } = columns;
   columns.byInvocation.sort((a, b) => (invoked[a] as number) - (invoked[b] as number));
-  return { ...columns, ...slotsOf(columns) };
+  return { ...columns, ...assignSlots(columns) };
 }
 
-/** Gives each call the slot of one that has returned before, or a new one. */
-function slotsOf(calls: Pick<Calls, "count" | "invoked" | "returned" | "byInvocation">) {
+/** Assigns slots by greedy interval coloring: a call reuses the slot of one that has already returned, if possible. */
+function assignSlots(calls: Pick<CallTable, "count" | "invoked" | "returned" | "byInvocation">) {
   const slots = new Int32Array(calls.count);
   const free: number[] = [];
   let slotCount = 0;
   let returnedCount = 0;
-  for (const position of calls.byInvocation) {
-    while ((calls.returned[returnedCount] as number) < (calls.invoked[position] as number)) {
+  for (const call of calls.byInvocation) {
+    while ((calls.returned[returnedCount] as number) < (calls.invoked[call] as number)) {
       free.push(slots[returnedCount++] as number);
     }
-    slots[position] = free.pop() ?? slotCount++;
+    slots[call] = free.pop() ?? slotCount++;
   }
   return { slots, slotCount };
 }

@@ -1,31 +1,33 @@
 import { History, type Operation } from "#lib/history";
 
-/** One operation of a history that a test writes down: who, what, from when to when, and the answer. */
-export type Row<Input, Output> = readonly [
+/** One operation of a handwritten test history. */
+export type HistoryLiteralRow<Input, Output> = readonly [
   process: string,
   input: Input,
   fromMs: number,
   toMs: number,
-  /** A text in brackets is an outcome instead. */
+  /** The output of an `ok` operation, or another outcome in parentheses. */
   output?: Output | "(info)" | "(fail)" | "(open)",
 ];
 
-/** The history in which these operations begin and end at these times. Equal times: what began began first. */
-export function byHand<Input, Output>(...rows: Row<Input, Output>[]): Operation<Input, Output>[] {
+/** Builds a history from rows. At equal times, invocations are ordered before responses. */
+export function buildHistory<Input, Output>(
+  ...rows: HistoryLiteralRow<Input, Output>[]
+): Operation<Input, Output>[] {
   const history = new History<Input, Output>();
   const operations: Operation<Input, Output>[] = [];
   const events = rows.flatMap(([process, input, fromMs, toMs, output], i) => [
     {
       ms: fromMs,
       isEnd: 0,
-      happen: () => {
+      record: () => {
         operations[i] = history.invoke(process, input, fromMs);
       },
     },
     {
       ms: toMs,
       isEnd: 1,
-      happen() {
+      record() {
         const operation = operations[i] as Operation<Input, Output>;
         if (output === "(open)") return;
         if (output === "(info)" || output === "(fail)") {
@@ -34,6 +36,6 @@ export function byHand<Input, Output>(...rows: Row<Input, Output>[]): Operation<
       },
     },
   ]);
-  for (const event of events.sort((a, b) => a.ms - b.ms || a.isEnd - b.isEnd)) event.happen();
+  for (const event of events.sort((a, b) => a.ms - b.ms || a.isEnd - b.isEnd)) event.record();
   return history.operations;
 }

@@ -1,33 +1,47 @@
 import type { Operation } from "#lib/history";
 import { MisuseError } from "#lib/sim";
 import type { Verdict, Witness } from "../verdict.ts";
-import { layOut, positions } from "./calls.ts";
+import { buildCallTable, sortOperations } from "./calls.ts";
 import type { Model } from "./model.ts";
-import { Search } from "./search.ts";
+import { LinearizationSearch } from "./search.ts";
 import { WitnessSearch } from "./search-witness.ts";
-import { Transitions } from "./transitions.ts";
-import { zones } from "./zones.ts";
+import { TransitionCache } from "./transitions.ts";
+import { checkZones } from "./zones.ts";
 
+/** Options for {@link linearizable}. */
 export interface LinearizableOptions {
   /**
-   * How many steps the search may take over all parts of the object, 10,000,000 unless told: some seconds, and some
-   * hundred megabytes. A step tries one operation at one place.
+   * The maximum number of search steps, summed over all partitions. One step tries to linearize one operation.
+   * Exhausting the default takes a few seconds and a few hundred megabytes.
+   *
+   * @default 10_000_000
    */
   readonly budget?: number;
 }
 
 const defaultBudget = 10_000_000;
-const firstSlice = 1000;
+const initialStepsPerTurn = 1000;
 
 /**
- * Whether some order of the operations explains every answer: each operation happens at one moment between its
- * invocation and its response, and the object does what the model says (Herlihy and Wing, "Linearizability", 1990).
- * A failed operation didn't happen. One without an answer may have happened at any time after its invocation, or never.
+ * Checks whether a history is linearizable: whether each operation can be assigned an instant between its invocation
+ * and its response such that running `model` in that order produces the observed outputs (Herlihy and Wing,
+ * "Linearizability: A Correctness Condition for Concurrent Objects", TOPLAS 12(3), 1990).
  *
- * Takes n log n steps for a register whose written values all differ. For everything else the worst case is
- * exponential in how many operations overlap (Gibbons and Korach, 1997), so the search has a budget.
+ * An operation with the outcome `fail` never took effect. One with the outcome `info` or `open` may have taken effect
+ * at any time after its invocation, or never.
  *
- * Throws MisuseError if the operations or the model are no such thing.
+ * A register whose written values are all distinct is checked in O(n log n) time. The general problem is NP-complete
+ * (both results are from Gibbons and Korach, 1997), so other histories go to the backtracking search of Wing and Gong
+ * (1993) with the memoization of Lowe (2017). Its worst case is exponential in the number of concurrent operations, and
+ * the verdict is `unknown` if it exhausts the budget.
+ *
+ * @throws {MisuseError} If the budget is less than 1, an `ok` operation has no response time at or after its
+ *   invocation, or the model breaks the contract of {@link Model}.
+ * @example
+ * ```ts
+ * const verdict = linearizable(history.operations, kv);
+ * if (verdict.ok === false) console.log(verdict.witness.text);
+ * ```
  */
 export function linearizable<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],
@@ -35,110 +49,111 @@ export function linearizable<Input, Output, State>(
   { budget = defaultBudget }: LinearizableOptions = {},
 ): Verdict {
   if (!(budget >= 1))
-    throw new MisuseError(
-      `linearizable was given a budget of ${budget}: give the number of steps, at least 1`,
-    );
-  const searches: PartSearch<Input, Output, State>[] = [];
-  for (const [key, part] of partsOf(operations, model)) {
-    const verdict = zones(part, model, key, operations);
-    if (verdict === undefined) searches.push(new PartSearch(part, model, key));
+    throw new MisuseError(`Invalid budget for linearizable(): expected at least 1 step, got ${budget}.`);
+  const searches: PartitionSearch<Input, Output, State>[] = [];
+  for (const [key, partition] of partitionByKey(operations, model)) {
+    const verdict = checkZones(partition, model, key, operations);
+    if (verdict === undefined) searches.push(new PartitionSearch(partition, model, key));
     else if (verdict.ok === false) return verdict;
   }
   return searchAll(searches, budget);
 }
 
 /**
- * Gives each part a turn, the small ones first, and twice as long a turn the next time: one part that explodes must not
- * keep the others from being found wrong.
+ * Searches the partitions round-robin, smallest first, and doubles the steps per turn after each round. This keeps one
+ * intractable partition from using up the budget before a violation is found in another.
  */
 function searchAll<Input, Output, State>(
-  searches: PartSearch<Input, Output, State>[],
+  searches: PartitionSearch<Input, Output, State>[],
   budget: number,
 ): Verdict {
-  let open = searches.sort((a, b) => a.part.length - b.part.length);
-  let left = budget;
-  for (let slice = firstSlice; open.length > 0; slice *= 2) {
-    const undecided: PartSearch<Input, Output, State>[] = [];
-    for (const it of open) {
-      const before = it.search.steps;
-      const found = it.search.run(Math.min(slice, left));
-      left -= it.search.steps - before;
-      if (found === false) return { ok: false, witness: it.explain() };
-      if (found === true) continue;
-      if (left <= 0) return { ok: "unknown", reason: it.whyUnknown(budget) };
-      undecided.push(it);
+  let pending = searches.sort((a, b) => a.operations.length - b.operations.length);
+  let remaining = budget;
+  for (let stepsPerTurn = initialStepsPerTurn; pending.length > 0; stepsPerTurn *= 2) {
+    const undecided: PartitionSearch<Input, Output, State>[] = [];
+    for (const partition of pending) {
+      const stepsBefore = partition.search.steps;
+      const result = partition.search.run(Math.min(stepsPerTurn, remaining));
+      remaining -= partition.search.steps - stepsBefore;
+      if (result === false) return { ok: false, witness: partition.explain() };
+      if (result === true) continue;
+      if (remaining <= 0) return { ok: "unknown", reason: partition.explainUnknown(budget) };
+      undecided.push(partition);
     }
-    open = undecided;
+    pending = undecided;
   }
   return { ok: true };
 }
 
-class PartSearch<Input, Output, State> {
-  readonly part: readonly Operation<Input, Output>[];
-  readonly search: Search<Input, Output, State>;
+/** The resumable search of one partition. */
+class PartitionSearch<Input, Output, State> {
+  readonly operations: readonly Operation<Input, Output>[];
+  readonly search: LinearizationSearch<Input, Output, State>;
   readonly #key: string | undefined;
   readonly #slotCount: number;
-  readonly #transitions: Transitions<Input, Output, State>;
+  readonly #transitions: TransitionCache<Input, Output, State>;
 
   constructor(
-    part: readonly Operation<Input, Output>[],
+    operations: readonly Operation<Input, Output>[],
     model: Model<Input, Output, State>,
     key: string | undefined,
   ) {
-    const must = part.filter((it) => it.outcome === "ok");
-    const may = part.filter((it) => it.outcome !== "ok" && !model.isReadOnly?.(it.input, undefined));
-    this.part = positions(must, may);
+    const required = operations.filter((operation) => operation.outcome === "ok");
+    const optional = operations.filter(
+      (operation) => operation.outcome !== "ok" && !model.isReadOnly?.(operation.input, undefined),
+    );
+    this.operations = sortOperations(required, optional);
     this.#key = key;
-    this.#transitions = new Transitions(model);
-    const calls = layOut(this.part, must.length, this.#transitions);
+    this.#transitions = new TransitionCache(model);
+    const calls = buildCallTable(this.operations, required.length, this.#transitions);
     this.#slotCount = calls.slotCount;
-    this.search = new Search(calls, this.#transitions);
+    this.search = new LinearizationSearch(calls, this.#transitions);
   }
 
   explain(): Witness {
-    const culprit = this.part[this.search.stuckAt] as Operation<Input, Output>;
-    const asked = this.#transitions.numberOfInput(culprit.input);
-    const expected = this.#transitions.outputsIn(this.search.stuckIn, asked);
-    return new WitnessSearch(this.#transitions, this.#key).find(this.part, { culprit, expected });
+    const culprit = this.operations[this.search.stuckAt] as Operation<Input, Output>;
+    const inputId = this.#transitions.internInput(culprit.input);
+    const expected = this.#transitions.collectOutputs(this.search.stuckStates, inputId);
+    return new WitnessSearch(this.#transitions, this.#key).find(this.operations, { culprit, expected });
   }
 
-  whyUnknown(budget: number): string {
-    const where = this.#key === undefined ? "" : ` in key ${this.#key}`;
-    return `not decided after ${grouped(budget)} steps${where}, with ${grouped(this.part.length)} operations, of which up to ${grouped(this.#slotCount)} are open at once`;
+  explainUnknown(budget: number): string {
+    const where = this.#key === undefined ? "" : ` on key ${this.#key}`;
+    return `the search exhausted its budget of ${formatCount(budget)} steps${where} (${formatCount(this.operations.length)} operations, up to ${formatCount(this.#slotCount)} of them concurrent)`;
   }
 }
 
-function partsOf<Input, Output, State>(
+function partitionByKey<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],
   model: Model<Input, Output, State>,
 ): Map<string | undefined, Operation<Input, Output>[]> {
-  const parts = new Map<string | undefined, Operation<Input, Output>[]>();
+  const partitions = new Map<string | undefined, Operation<Input, Output>[]>();
   for (const operation of operations) {
-    refuseImpossible(operation);
+    assertValidTimes(operation);
     if (operation.outcome === "fail") continue;
     const key = model.partitionKey?.(operation.input);
     if (model.partitionKey && typeof key !== "string") {
       throw new MisuseError(
-        `The model "${model.name}" gave ${String(key)} as the key of operation ${operation.id}: keyOf gives a text for each input`,
+        `The model "${model.name}" returned ${String(key)} as the key of operation ${operation.id}. partitionKey() must return a string for every input.`,
       );
     }
-    const part = parts.get(key);
-    if (part) part.push(operation);
-    else parts.set(key, [operation]);
+    const partition = partitions.get(key);
+    if (partition) partition.push(operation);
+    else partitions.set(key, [operation]);
   }
-  return parts;
+  return partitions;
 }
 
-function refuseImpossible({ id, outcome, invokedAt, returnedAt }: Operation<unknown, unknown>): void {
+function assertValidTimes({ id, outcome, invokedAt, returnedAt }: Operation<unknown, unknown>): void {
   if (outcome !== "ok") return;
-  // Also false where a place is missing.
+  // The comparison is also false if either time is missing.
   if ((returnedAt as number) >= invokedAt) return;
   throw new MisuseError(
-    `Operation ${id} is ok, invoked at place ${invokedAt} and returned at place ${returnedAt}: a response comes after its invocation, so let a History number them`,
+    `Operation ${id} is ok, but has invokedAt = ${invokedAt} and returnedAt = ${returnedAt}. A response can't precede its invocation. Record operations with a History, which sets both fields.`,
   );
 }
 
-/** 10000000 as "10,000,000". */
-function grouped(count: number): string {
+/** Formats an integer with thousands separators, independently of the locale. */
+function formatCount(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }

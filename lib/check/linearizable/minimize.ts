@@ -1,26 +1,27 @@
 /**
- * Takes items away, many at once at first and one by one in the end, as long as `holds` is true of what is left: then
- * none of them can go. `holds` is true of all of them, and undefined when there shall be no more tries. After Zeller and
- * Hildebrandt's delta debugging (2002), without its complements.
+ * Returns a subset of `items` that satisfies `holds` and from which no single item can be removed. It removes chunks of
+ * halving size, in a simplified form of delta debugging (Zeller and Hildebrandt, 2002).
+ *
+ * `holds` must be true for `items`. It may return undefined to stop early with the smallest subset found so far.
  */
-export function minimal<T>(
+export function minimize<T>(
   items: readonly T[],
   holds: (kept: readonly T[]) => boolean | undefined,
 ): readonly T[] {
   let kept = items;
-  for (let size = items.length, isSmaller = true; size > 0; ) {
-    isSmaller = false;
+  for (let size = items.length, didShrink = true; size > 0; ) {
+    didShrink = false;
     for (let i = 0; i < kept.length; ) {
       const without = [...kept.slice(0, i), ...kept.slice(i + size)];
-      const found = holds(without);
-      if (found === undefined) return kept;
-      if (found) {
+      const result = holds(without);
+      if (result === undefined) return kept;
+      if (result) {
         kept = without;
-        isSmaller = true;
+        didShrink = true;
       } else i += size;
     }
-    // At the end, another round for those that only the ones taken away since had kept in.
-    size = size > 1 ? size >> 1 : isSmaller ? 1 : 0;
+    // Repeat the pass over single items until nothing changes, because one removal can enable another.
+    size = size > 1 ? size >> 1 : didShrink ? 1 : 0;
   }
   return kept;
 }

@@ -2,12 +2,12 @@ import { describe, expect, test } from "vitest";
 import { counter, type KvInput, kv, linearizable, type Model, queue } from "#lib/check";
 import type { Json } from "#lib/sim";
 import { MisuseError } from "#lib/sim";
-import { byHand } from "./history-literal.ts";
+import { buildHistory } from "./history-literal.ts";
 
-type Ask = { type: "lock"; client: string } | { type: "unlock"; client: string };
+type LockInput = { type: "lock"; client: string } | { type: "unlock"; client: string };
 
-/** The example of `Model`. */
-const lock: Model<Ask, boolean, string | null> = {
+/** A lock, equivalent to the example in the documentation of `Model`. */
+const lock: Model<LockInput, boolean, string | null> = {
   name: "lock",
   initial: null,
   step(holder, { type, client }) {
@@ -17,8 +17,8 @@ const lock: Model<Ask, boolean, string | null> = {
   },
 };
 
-test("a model of one's own", () => {
-  const history = byHand<Ask, boolean>(
+test("checks a custom model and formats its operations as JSON", () => {
+  const history = buildHistory<LockInput, boolean>(
     ["c1", { type: "lock", client: "c1" }, 0, 10, true],
     ["c2", { type: "lock", client: "c2" }, 20, 30, true],
     ["c1", { type: "unlock", client: "c1" }, 40, 50, true],
@@ -27,7 +27,7 @@ test("a model of one's own", () => {
     ok: false,
     witness: {
       operations: [0, 1],
-      text: `c2's {"type":"lock","client":"c2"} gave true at 30 ms, but in every order that fits the times it gives false, because of c1's {"type":"lock","client":"c1"} that gave true (0 to 10 ms), after which the lock holds "c1"`,
+      text: `Not linearizable: c2's {"type":"lock","client":"c2"} returned true at 30 ms, but every order consistent with real time gives false, because of c1's {"type":"lock","client":"c1"} that returned true (0 to 10 ms), after which the lock holds "c1".`,
     },
   });
   expect(linearizable(history.slice(0, 1), lock)).toEqual({ ok: true });
@@ -41,81 +41,95 @@ const remove: KvInput = { type: "delete", key: "x" };
 describe.each([
   ["zones", kv],
   ["search", { ...kv, asRegister: () => undefined }],
-])("outcomes, by %s", (_, model) => {
-  const isRight = (...rows: Parameters<typeof byHand<KvInput, Json>>) =>
-    linearizable(byHand(...rows), model).ok;
+])("outcomes, checked by %s", (_, model) => {
+  const isLinearizable = (...rows: Parameters<typeof buildHistory<KvInput, Json>>) =>
+    linearizable(buildHistory(...rows), model).ok;
 
-  test.each(["(info)", "(open)"] as const)("%s: it may happen late, and once, or never", (outcome) => {
-    const lost = ["c1", put(1), 0, 10, outcome] as const;
-    expect(isRight(lost, ["c2", get, 20, 30, null])).toBe(true);
-    expect(isRight(lost, ["c2", get, 20, 30, null], ["c2", get, 50, 60, 1])).toBe(true);
-    expect(isRight(lost, ["c2", get, 20, 30, 1], ["c2", get, 50, 60, null])).toBe(false);
-    expect(isRight(["c2", get, 20, 30, 1], ["c1", put(1), 40, 50, outcome])).toBe(false);
+  test.each(["(info)", "(open)"] as const)(
+    "%s: the operation takes effect at most once, possibly late",
+    (outcome) => {
+      const timedOut = ["c1", put(1), 0, 10, outcome] as const;
+      expect(isLinearizable(timedOut, ["c2", get, 20, 30, null])).toBe(true);
+      expect(isLinearizable(timedOut, ["c2", get, 20, 30, null], ["c2", get, 50, 60, 1])).toBe(true);
+      expect(isLinearizable(timedOut, ["c2", get, 20, 30, 1], ["c2", get, 50, 60, null])).toBe(false);
+      expect(isLinearizable(["c2", get, 20, 30, 1], ["c1", put(1), 40, 50, outcome])).toBe(false);
+    },
+  );
+
+  test("a failed operation never takes effect", () => {
+    expect(isLinearizable(["c1", put(1), 0, 10, "(fail)"], ["c2", get, 20, 30, null])).toBe(true);
+    expect(isLinearizable(["c1", put(1), 0, 10, "(fail)"], ["c2", get, 20, 30, 1])).toBe(false);
   });
 
-  test("what has failed did not happen", () => {
-    expect(isRight(["c1", put(1), 0, 10, "(fail)"], ["c2", get, 20, 30, null])).toBe(true);
-    expect(isRight(["c1", put(1), 0, 10, "(fail)"], ["c2", get, 20, 30, 1])).toBe(false);
+  test("a read with an unknown outcome imposes no constraint", () => {
+    expect(isLinearizable(["c1", put(1), 0, 10], ["c2", get, 20, 30, "(info)"])).toBe(true);
   });
 
-  test("a read without an answer says nothing", () => {
-    expect(isRight(["c1", put(1), 0, 10], ["c2", get, 20, 30, "(info)"])).toBe(true);
-  });
-
-  test("nothing is right, and so is one write", () => {
-    expect(isRight()).toBe(true);
-    expect(isRight(["c1", put(1), 0, 10])).toBe(true);
-    expect(isRight(["c1", put(1), 0, 10, "(open)"])).toBe(true);
+  test("an empty history and a single write are linearizable", () => {
+    expect(isLinearizable()).toBe(true);
+    expect(isLinearizable(["c1", put(1), 0, 10])).toBe(true);
+    expect(isLinearizable(["c1", put(1), 0, 10, "(open)"])).toBe(true);
   });
 });
 
-describe("the store", () => {
-  const isRight = (...rows: Parameters<typeof byHand<KvInput, Json>>) => linearizable(byHand(...rows), kv).ok;
+describe("the key-value model", () => {
+  const isLinearizable = (...rows: Parameters<typeof buildHistory<KvInput, Json>>) =>
+    linearizable(buildHistory(...rows), kv).ok;
 
-  test("a delete leaves null, and a swap compares values, not objects", () => {
+  test("a deleted key reads as null, and compare-and-swap uses deep equality", () => {
     const value = { tags: ["a"], n: 1 };
     const equal = { n: 1, tags: ["a"] };
     expect(
-      isRight(
+      isLinearizable(
         ["c1", put(value), 0, 10],
         ["c1", cas(equal, 2), 20, 30, true],
         ["c1", remove, 40, 50],
         ["c1", get, 60, 70, null],
       ),
     ).toBe(true);
-    expect(isRight(["c1", put(value), 0, 10], ["c1", remove, 40, 50], ["c1", get, 60, 70, equal])).toBe(
-      false,
-    );
-  });
-
-  test("equal values written twice are told apart by nothing", () => {
     expect(
-      isRight(["c1", put(1), 0, 10], ["c1", put(2), 20, 30], ["c2", put(1), 25, 50], ["c3", get, 60, 70, 1]),
-    ).toBe(true);
-    expect(
-      isRight(["c1", put(1), 0, 10], ["c2", put(1), 5, 15], ["c1", put(2), 20, 30], ["c3", get, 60, 70, 1]),
+      isLinearizable(["c1", put(value), 0, 10], ["c1", remove, 40, 50], ["c1", get, 60, 70, equal]),
     ).toBe(false);
   });
 
-  test("a refused swap tells what was not there", () => {
-    expect(isRight(["c1", put(1), 0, 10], ["c2", cas(1, 2), 20, 30, false])).toBe(false);
-    expect(isRight(["c1", put(1), 0, 50], ["c2", cas(1, 2), 20, 30, false])).toBe(true);
+  test("a read can be explained by either write of a repeated value", () => {
+    expect(
+      isLinearizable(
+        ["c1", put(1), 0, 10],
+        ["c1", put(2), 20, 30],
+        ["c2", put(1), 25, 50],
+        ["c3", get, 60, 70, 1],
+      ),
+    ).toBe(true);
+    expect(
+      isLinearizable(
+        ["c1", put(1), 0, 10],
+        ["c2", put(1), 5, 15],
+        ["c1", put(2), 20, 30],
+        ["c3", get, 60, 70, 1],
+      ),
+    ).toBe(false);
+  });
+
+  test("a failed compare-and-swap shows that the key had another value", () => {
+    expect(isLinearizable(["c1", put(1), 0, 10], ["c2", cas(1, 2), 20, 30, false])).toBe(false);
+    expect(isLinearizable(["c1", put(1), 0, 50], ["c2", cas(1, 2), 20, 30, false])).toBe(true);
   });
 });
 
 describe("misuse", () => {
-  test("a step that gives no state", () => {
+  test("throws if step returns no state", () => {
     const step = (sum: number) => sum as never;
-    const history = byHand(["c1", { type: "read" } as const, 0, 10, 5]);
+    const history = buildHistory(["c1", { type: "read" } as const, 0, 10, 5]);
     expect(() => linearizable(history, { ...counter, step })).toThrow(
       new MisuseError(
-        'The model "counter" gave 0 for {type:"read",}: a step returns { state, output }, and where nothing changes, the state that it was given',
+        'The model "counter" returned 0 for {type:"read",}. step() must return { state, output }, even if the state is unchanged.',
       ),
     );
   });
 
-  test("a read that changes something", () => {
-    const history = byHand(
+  test("throws if a read-only operation changes the state", () => {
+    const history = buildHistory(
       ["c1", { type: "enqueue", value: 1 } as const, 0, 10],
       ["c1", { type: "dequeue" } as const, 20, 30, 1],
     );
@@ -124,21 +138,23 @@ describe("misuse", () => {
         ...queue,
         isReadOnly: ({ type }) => type === "dequeue",
       }),
-    ).toThrow(/^The model "queue" says that {type:"dequeue",} is read-only, but its step changes \[1,\]/);
-  });
-
-  test("a key that is no text", () => {
-    const keyOf = () => undefined as never;
-    expect(() => linearizable(byHand(["c1", get, 0, 10, null]), { ...kv, partitionKey: keyOf })).toThrow(
-      /^The model "store" gave undefined as the key of operation 0: keyOf gives a text/,
+    ).toThrow(
+      /^The model "queue" reports {type:"dequeue",} as read-only, but step\(\) changes the state \[1,\]/,
     );
   });
 
-  test("an answer without a time, and a budget of nothing", () => {
-    const [operation] = byHand(["c1", get, 0, 10, null]);
+  test("throws if partitionKey returns a non-string", () => {
+    const partitionKey = () => undefined as never;
+    expect(() => linearizable(buildHistory(["c1", get, 0, 10, null]), { ...kv, partitionKey })).toThrow(
+      /^The model "store" returned undefined as the key of operation 0\. partitionKey\(\) must return a string/,
+    );
+  });
+
+  test("throws for a missing response time or a budget of 0", () => {
+    const [operation] = buildHistory(["c1", get, 0, 10, null]);
     const { returnedAt: _, ...rest } = operation as NonNullable<typeof operation>;
     expect(() => linearizable([rest], kv)).toThrow(
-      /^Operation 0 is ok, invoked at place 0 and returned at place undefined/,
+      /^Operation 0 is ok, but has invokedAt = 0 and returnedAt = undefined/,
     );
     expect(() => linearizable([], kv, { budget: 0 })).toThrow(/at least 1/);
   });

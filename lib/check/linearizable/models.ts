@@ -1,10 +1,15 @@
 import type { Json } from "#lib/sim";
-import { identity } from "../map-key.ts";
+import { toMapKey } from "../map-key.ts";
 import type { Model } from "./model.ts";
 
-export type RegisterInput = { readonly type: "read" } | { readonly type: "write"; readonly value: Json };
+/** An operation on a {@link register}. */
+export type RegisterInput =
+  /** Returns the current value. */
+  | { readonly type: "read" }
+  /** Replaces the current value with `value`. */
+  | { readonly type: "write"; readonly value: Json };
 
-/** One value, null at first, that is read and written. */
+/** The model of a read/write register, initially null. `read` returns the value, and `write` has no output. */
 export const register: Model<RegisterInput, Json, Json> = {
   name: "register",
   initial: null,
@@ -17,15 +22,20 @@ export const register: Model<RegisterInput, Json, Json> = {
   },
 };
 
+/** An operation on one `key` of a {@link kv} store. */
 export type KvInput =
+  /** Returns the key's value, or null if it is absent. */
   | { readonly type: "get"; readonly key: string }
+  /** Sets the key to `value`. */
   | { readonly type: "put"; readonly key: string; readonly value: Json }
+  /** Compare-and-swap: sets the key to `to` if its value is deeply equal to `from`, and returns whether it was. */
   | { readonly type: "cas"; readonly key: string; readonly from: Json; readonly to: Json }
+  /** Removes the key, so that it reads as null. */
   | { readonly type: "delete"; readonly key: string };
 
 /**
- * A store of values by keys, null where nothing is stored. `get` gives the value, `cas` whether the value was `from` (and
- * is `to` now), `put` and `delete` are only acknowledged.
+ * The model of a key-value store, partitioned by key. `get` returns the value, or null if the key is absent. `cas`
+ * returns whether it succeeded. `put` and `delete` have no output.
  */
 export const kv: Model<KvInput, Json, Json> = {
   name: "store",
@@ -39,7 +49,7 @@ export const kv: Model<KvInput, Json, Json> = {
       case "delete":
         return { state: null };
       case "cas":
-        return identity(state) === identity(input.from)
+        return toMapKey(state) === toMapKey(input.from)
           ? { state: input.to, output: true }
           : { state, output: false };
     }
@@ -55,15 +65,20 @@ export const kv: Model<KvInput, Json, Json> = {
       if (input.type === "put") return `write of ${input.key} = ${JSON.stringify(input.value)}`;
       if (input.type === "get") return `read of ${input.key}`;
       if (input.type === "delete") return `delete of ${input.key}`;
-      return `swap of ${input.key} from ${JSON.stringify(input.from)} to ${JSON.stringify(input.to)}`;
+      return `compare-and-swap of ${input.key} from ${JSON.stringify(input.from)} to ${JSON.stringify(input.to)}`;
     },
     state: (state, key) => `${key} = ${JSON.stringify(state)}`,
   },
 };
 
-export type QueueInput = { readonly type: "enqueue"; readonly value: Json } | { readonly type: "dequeue" };
+/** An operation on a {@link queue}. */
+export type QueueInput =
+  /** Adds `value` at the back. */
+  | { readonly type: "enqueue"; readonly value: Json }
+  /** Removes and returns the item at the front, or returns null if the queue is empty. */
+  | { readonly type: "dequeue" };
 
-/** First in, first out. `dequeue` takes the oldest item, and gives null when there is none. */
+/** The model of a FIFO queue. `dequeue` returns the oldest item, or null if there is none. `enqueue` has no output. */
 export const queue: Model<QueueInput, Json, readonly Json[]> = {
   name: "queue",
   initial: [],
@@ -78,13 +93,18 @@ export const queue: Model<QueueInput, Json, readonly Json[]> = {
     state: (items) =>
       items.length === 0
         ? "the queue is empty"
-        : `the queue holds ${items.map((it) => JSON.stringify(it)).join(", ")}`,
+        : `the queue holds ${items.map((item) => JSON.stringify(item)).join(", ")}`,
   },
 };
 
-export type CounterInput = { readonly type: "add"; readonly amount: number } | { readonly type: "read" };
+/** An operation on a {@link counter}. */
+export type CounterInput =
+  /** Adds `amount`, which may be negative, to the total. */
+  | { readonly type: "add"; readonly amount: number }
+  /** Returns the total. */
+  | { readonly type: "read" };
 
-/** A number, 0 at first. `add` is only acknowledged. */
+/** The model of a counter, initially 0. `read` returns the total, and `add` has no output. */
 export const counter: Model<CounterInput, number, number> = {
   name: "counter",
   initial: 0,

@@ -2,11 +2,11 @@ import type { Operation } from "#lib/history";
 import type { Witness } from "../verdict.ts";
 import type { Model } from "./model.ts";
 
-/** How many operations a sentence names. */
-export const toldAtMost = 5;
+/** The maximum number of operations that an explanation lists individually. */
+export const maxListedOperations = 5;
 
-/** Says why an operation has no place among others. */
-export class SearchSentences<Input, Output, State> {
+/** Writes the explanation for an operation that the search couldn't linearize. */
+export class SearchExplainer<Input, Output, State> {
   readonly #model: Model<Input, Output, State>;
   readonly #key: string | undefined;
 
@@ -16,64 +16,78 @@ export class SearchSentences<Input, Output, State> {
   }
 
   /**
-   * @param expected what the culprit could have answered
-   * @param causes operations with which what it did answer has no order
-   * @param state the object's after the causes, if the right answer follows from it
+   * Builds the witness.
+   *
+   * @param culprit The operation that can't be linearized.
+   * @param expected The outputs that the culprit could legally have returned.
+   * @param causes The operations that rule out its actual output.
+   * @param state The state after `causes`, if it determines the expected output.
    */
-  witness(
+  explain(
     culprit: Operation<Input, Output>,
     expected: readonly Output[],
     causes: readonly Operation<Input, Output>[],
     state?: State,
   ): Witness {
     const { process, input, output, returnedMs } = culprit;
-    const given = output === undefined ? "nothing" : this.#output(output);
-    const gave = `${process}'s ${this.#input(input)} gave ${given} at ${returnedMs} ms`;
-    const possible = either(expected.map((it) => this.#output(it)).sort());
-    const operations = [culprit, ...causes].map((it) => it.id).sort((a, b) => a - b);
-    const text = `${gave}, but in every order that fits the times it gives ${possible}`;
-    if (causes.length === 0) return { text, operations };
-    const why = this.#list(causes);
-    if (state !== undefined) return { text: `${text}, because of ${why}${this.#after(state)}`, operations };
-    return { text: `${text}; that it cannot give ${given} is clear from ${why} alone`, operations };
+    const actual = output === undefined ? "nothing" : this.#formatOutput(output);
+    const observation = `${process}'s ${this.#formatInput(input)} returned ${actual} at ${returnedMs} ms`;
+    const possible = joinWithOr(expected.map((value) => this.#formatOutput(value)).sort());
+    const operations = [culprit, ...causes].map((operation) => operation.id).sort((a, b) => a - b);
+    const text = `Not linearizable: ${observation}, but every order consistent with real time gives ${possible}`;
+    if (causes.length === 0) return { text: `${text}.`, operations };
+    const causeList = this.#formatCauses(causes);
+    if (state !== undefined)
+      return { text: `${text}, because of ${causeList}${this.#formatState(state)}.`, operations };
+    return { text: `${text}. Returning ${actual} is ruled out by ${causeList} alone.`, operations };
   }
 
-  #list(causes: readonly Operation<Input, Output>[]): string {
+  #formatCauses(causes: readonly Operation<Input, Output>[]): string {
     const inOrder = [...causes].sort((a, b) => a.invokedAt - b.invokedAt);
-    const texts = inOrder.slice(-toldAtMost).map((it) => this.#operation(it));
-    const left = inOrder.length - texts.length;
-    if (left > 0) texts.unshift(left === 1 ? "one earlier operation" : `${left} earlier operations`);
-    return list(texts);
+    const texts = inOrder.slice(-maxListedOperations).map((cause) => this.#formatOperation(cause));
+    const omitted = inOrder.length - texts.length;
+    if (omitted > 0) texts.unshift(omitted === 1 ? "one earlier operation" : `${omitted} earlier operations`);
+    return joinWithAnd(texts);
   }
 
-  #after(state: State): string {
-    const { format: words, name } = this.#model;
-    const text = words?.state?.(state, this.#key ?? "") ?? `the ${name} holds ${JSON.stringify(state)}`;
+  #formatState(state: State): string {
+    const { format, name } = this.#model;
+    const text = format?.state?.(state, this.#key ?? "") ?? `the ${name} holds ${JSON.stringify(state)}`;
     return `, after which ${text}`;
   }
 
-  #operation({ process, input, output, outcome, invokedMs, returnedMs }: Operation<Input, Output>): string {
-    const asked = `${process}'s ${this.#input(input)}`;
-    if (outcome !== "ok") return `${asked} (asked at ${invokedMs} ms, its outcome unknown)`;
+  #formatOperation({
+    process,
+    input,
+    output,
+    outcome,
+    invokedMs,
+    returnedMs,
+  }: Operation<Input, Output>): string {
+    const subject = `${process}'s ${this.#formatInput(input)}`;
+    if (outcome !== "ok") return `${subject} (invoked at ${invokedMs} ms, outcome unknown)`;
     const times = `(${invokedMs} to ${returnedMs} ms)`;
-    const tells = output !== undefined && this.#model.step(this.#model.initial, input).output !== undefined;
-    return tells ? `${asked} that gave ${this.#output(output)} ${times}` : `${asked} ${times}`;
+    const hasOutput =
+      output !== undefined && this.#model.step(this.#model.initial, input).output !== undefined;
+    return hasOutput
+      ? `${subject} that returned ${this.#formatOutput(output)} ${times}`
+      : `${subject} ${times}`;
   }
 
-  #input(input: Input): string {
+  #formatInput(input: Input): string {
     return this.#model.format?.input?.(input) ?? JSON.stringify(input);
   }
 
-  #output(output: Output): string {
+  #formatOutput(output: Output): string {
     return this.#model.format?.output?.(output) ?? JSON.stringify(output);
   }
 }
 
-function list(texts: readonly string[]): string {
+function joinWithAnd(texts: readonly string[]): string {
   return texts.length < 2 ? texts.join("") : `${texts.slice(0, -1).join(", ")} and ${texts.at(-1)}`;
 }
 
-function either(texts: readonly string[]): string {
-  const shown = texts.length > 4 ? [...texts.slice(0, 3), `one of ${texts.length - 3} other answers`] : texts;
+function joinWithOr(texts: readonly string[]): string {
+  const shown = texts.length > 4 ? [...texts.slice(0, 3), `one of ${texts.length - 3} other values`] : texts;
   return shown.length < 2 ? shown.join("") : `${shown.slice(0, -1).join(", ")} or ${shown.at(-1)}`;
 }

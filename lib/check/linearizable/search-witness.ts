@@ -1,115 +1,133 @@
 import type { Operation } from "#lib/history";
-import { identity } from "../map-key.ts";
+import { toMapKey } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
-import { layOut, positions } from "./calls.ts";
-import { minimal } from "./minimize.ts";
-import { Search } from "./search.ts";
-import { SearchSentences, toldAtMost } from "./search-explanation.ts";
-import type { Transitions } from "./transitions.ts";
+import { buildCallTable, sortOperations } from "./calls.ts";
+import { minimize } from "./minimize.ts";
+import { LinearizationSearch } from "./search.ts";
+import { maxListedOperations, SearchExplainer } from "./search-explanation.ts";
+import type { TransitionCache } from "./transitions.ts";
 
-/** What the search found about the first operation, by response, that has no place. */
-export interface Stuck<Input, Output> {
+/** The point at which a search failed. */
+export interface SearchFailure<Input, Output> {
+  /** The first operation, in response order, that can't be linearized. */
   readonly culprit: Operation<Input, Output>;
-  /** What it could have answered, in all orders of those that had returned before. */
+  /** The outputs that the culprit could legally have returned, over all linearizations of the earlier operations. */
   readonly expected: readonly Output[];
 }
 
-const stepsInAll = 200_000;
-const stepsForOne = 10_000;
+const maxTotalSteps = 200_000;
+const maxStepsPerSearch = 10_000;
 
 /**
- * Finds a few operations that already have no order, and says what is wrong with them. They stay refused whatever the
- * others did: of those, the ones that changed nothing may be left out, and the rest may happen at any time after their
- * invocation, or never. With less freedom there are fewer orders, not more.
+ * Shrinks a non-linearizable partition to a small witness.
+ *
+ * Simply deleting a write could create a violation that the real history doesn't have. So only read-only operations are
+ * deleted, and the others are made optional: they may take effect at any time after their invocation, or never. This
+ * only adds possible orders, so if the relaxed history is still not linearizable, the remaining operations are to
+ * blame.
  */
 export class WitnessSearch<Input, Output, State> {
-  readonly #transitions: Transitions<Input, Output, State>;
+  readonly #transitions: TransitionCache<Input, Output, State>;
   readonly #key: string | undefined;
-  #stepsLeft = stepsInAll;
+  #stepsLeft = maxTotalSteps;
 
-  constructor(transitions: Transitions<Input, Output, State>, key: string | undefined) {
+  constructor(transitions: TransitionCache<Input, Output, State>, key: string | undefined) {
     this.#transitions = transitions;
     this.#key = key;
   }
 
-  find(part: readonly Operation<Input, Output>[], { culprit, expected }: Stuck<Input, Output>): Witness {
+  find(
+    operations: readonly Operation<Input, Output>[],
+    { culprit, expected }: SearchFailure<Input, Output>,
+  ): Witness {
     const end = culprit.returnedAt as number;
-    // What was invoked later cannot have come before, and what returned later was under way.
-    const begun = part.filter((it) => it.invokedAt <= end);
-    const isDone = ({ outcome, returnedAt }: Operation<Input, Output>) =>
+    // Operations invoked after the culprit's response can't precede it, and those that returned later were still
+    // pending.
+    const invoked = operations.filter((operation) => operation.invokedAt <= end);
+    const isCompleted = ({ outcome, returnedAt }: Operation<Input, Output>) =>
       outcome === "ok" && (returnedAt as number) <= end;
-    const done = begun.filter((it) => isDone(it) && it !== culprit);
-    const underWay = begun.filter((it) => !isDone(it) && !this.#changesNothing(it));
-    const effects = done.filter((it) => !this.#changesNothing(it));
-    const reads = minimal(
-      done.filter((it) => this.#changesNothing(it)),
-      (kept) => this.#tried([...kept, ...effects, culprit], underWay, false),
+    const completed = invoked.filter((operation) => isCompleted(operation) && operation !== culprit);
+    const pending = invoked.filter((operation) => !isCompleted(operation) && !this.#isReadOnly(operation));
+    const writes = completed.filter((operation) => !this.#isReadOnly(operation));
+    const reads = minimize(
+      completed.filter((operation) => this.#isReadOnly(operation)),
+      (kept) => this.#searchYields([...kept, ...writes, culprit], pending, false),
     );
-    const kept = minimal(effects, (kept) =>
-      this.#tried([...reads, ...kept, culprit], [...underWay, ...others(effects, kept)], false),
+    const kept = minimize(writes, (kept) =>
+      this.#searchYields([...reads, ...kept, culprit], [...pending, ...without(writes, kept)], false),
     );
     const needed = [...reads, ...kept];
-    const causes = [...needed, ...this.#sources(needed, [...underWay, ...others(effects, kept)])];
-    const sentences = new SearchSentences(this.#transitions.model, this.#key);
-    // A state from which the right answer follows says most; where there are few operations, all may be told for it.
-    const all = [...causes, ...others(effects, causes)];
-    for (const told of all.length > toldAtMost ? [causes] : [causes, all]) {
-      const state = this.#stateAfter(told);
-      if (state !== undefined && this.#follows(expected, state, culprit)) {
-        return sentences.witness(culprit, expected, told, state);
+    const causes = [...needed, ...this.#findSources(needed, [...pending, ...without(writes, kept)])];
+    const explainer = new SearchExplainer(this.#transitions.model, this.#key);
+    // The clearest explanation names a state that determines the expected output. If the causes alone don't lead to
+    // one, try including all completed writes, provided that they are few enough to list.
+    const all = [...causes, ...without(writes, causes)];
+    for (const listed of all.length > maxListedOperations ? [causes] : [causes, all]) {
+      const state = this.#stateAfter(listed);
+      if (state !== undefined && this.#determinesOutput(expected, state, culprit)) {
+        return explainer.explain(culprit, expected, listed, state);
       }
     }
-    return sentences.witness(culprit, expected, causes);
+    return explainer.explain(culprit, expected, causes);
   }
 
-  /** The fewest of the others without which those that are needed have no order even without the culprit. */
-  #sources(
+  /**
+   * Returns a minimal subset of `candidates` that makes `needed` linearizable, such as the writes that its reads
+   * observed.
+   */
+  #findSources(
     needed: readonly Operation<Input, Output>[],
-    among: readonly Operation<Input, Output>[],
+    candidates: readonly Operation<Input, Output>[],
   ): readonly Operation<Input, Output>[] {
-    const sources = minimal(among, (kept) => this.#tried(needed, kept, true));
+    const sources = minimize(candidates, (kept) => this.#searchYields(needed, kept, true));
     return this.#stepsLeft > 0 ? sources : [];
   }
 
   #stateAfter(operations: readonly Operation<Input, Output>[]): State | undefined {
-    const must = operations.filter((it) => it.outcome === "ok");
-    const search = this.#search(must, others(operations, must));
-    const isFound = search.run(stepsForOne + 4 * operations.length);
+    const required = operations.filter((operation) => operation.outcome === "ok");
+    const search = this.#createSearch(required, without(operations, required));
+    const isFound = search.run(maxStepsPerSearch + 4 * operations.length);
     return isFound ? this.#transitions.state(search.state) : undefined;
   }
 
-  /** Whether the culprit's one right answer is the one that the model gives in this state. */
-  #follows(expected: readonly Output[], state: State, { input }: Operation<Input, Output>): boolean {
+  /** Returns whether the culprit has only one legal output, and the model produces it in `state`. */
+  #determinesOutput(expected: readonly Output[], state: State, { input }: Operation<Input, Output>): boolean {
     const { output } = this.#transitions.model.step(state, input);
-    return expected.length === 1 && identity(output) === identity(expected[0]);
+    return expected.length === 1 && toMapKey(output) === toMapKey(expected[0]);
   }
 
-  /** Whether this is what a search finds. One that takes long is no; undefined when there are no steps left. */
-  #tried(
-    must: readonly Operation<Input, Output>[],
-    may: readonly Operation<Input, Output>[],
+  /**
+   * Returns whether a search ends with the result `wanted`. A search that hits its own step limit counts as false.
+   * Returns undefined once the total budget for shrinking is exhausted.
+   */
+  #searchYields(
+    required: readonly Operation<Input, Output>[],
+    optional: readonly Operation<Input, Output>[],
     wanted: boolean,
   ): boolean | undefined {
     if (this.#stepsLeft <= 0) return undefined;
-    const count = must.length + may.length;
-    const search = this.#search(must, may);
-    const found = search.run(stepsForOne + 4 * count);
-    // Laying the operations out costs something too.
+    const count = required.length + optional.length;
+    const search = this.#createSearch(required, optional);
+    const found = search.run(maxStepsPerSearch + 4 * count);
+    // Also charge for building the call table.
     this.#stepsLeft -= search.steps + count;
     return found === wanted;
   }
 
-  #search(must: readonly Operation<Input, Output>[], may: readonly Operation<Input, Output>[]) {
-    const calls = layOut(positions(must, may), must.length, this.#transitions);
-    return new Search(calls, this.#transitions);
+  #createSearch(
+    required: readonly Operation<Input, Output>[],
+    optional: readonly Operation<Input, Output>[],
+  ) {
+    const calls = buildCallTable(sortOperations(required, optional), required.length, this.#transitions);
+    return new LinearizationSearch(calls, this.#transitions);
   }
 
-  #changesNothing({ input, outcome, output }: Operation<Input, Output>): boolean {
+  #isReadOnly({ input, outcome, output }: Operation<Input, Output>): boolean {
     return this.#transitions.model.isReadOnly?.(input, outcome === "ok" ? output : undefined) ?? false;
   }
 }
 
-function others<T>(all: readonly T[], kept: readonly T[]): T[] {
+function without<T>(all: readonly T[], kept: readonly T[]): T[] {
   const set = new Set(kept);
-  return all.filter((it) => !set.has(it));
+  return all.filter((item) => !set.has(item));
 }

@@ -9,19 +9,21 @@ import {
   queue,
 } from "#lib/check";
 import type { Json } from "#lib/sim";
-import { byHand, type Row } from "./history-literal.ts";
+import { buildHistory, type HistoryLiteralRow } from "./history-literal.ts";
 import { KeySet } from "./key-set.ts";
-import { minimal } from "./minimize.ts";
+import { minimize } from "./minimize.ts";
 
-const rows = <Input, Output>(count: number, row: (i: number) => Row<Input, Output>) =>
-  byHand(...Array.from({ length: count }, (_, i) => row(i)));
+const generateHistory = <Input, Output>(
+  count: number,
+  row: (i: number) => HistoryLiteralRow<Input, Output>,
+) => buildHistory(...Array.from({ length: count }, (_, i) => row(i)));
 const cas = (from: Json, to: Json, key = "x"): KvInput => ({ type: "cas", key, from, to });
 const get = (key = "x"): KvInput => ({ type: "get", key });
 
 describe("hard histories", () => {
-  test("many swaps at once, of which each needs the one before", () => {
+  test("accepts 40 concurrent compare-and-swaps that form a chain", () => {
     const chain = (last: number) =>
-      rows<KvInput, Json>(40, (i) => [
+      generateHistory<KvInput, Json>(40, (i) => [
         `c${i}`,
         cas(i === 0 ? null : 40 - i + 1, i === 39 ? last : 40 - i),
         0,
@@ -31,8 +33,8 @@ describe("hard histories", () => {
     expect(linearizable(chain(1), kv).ok).toBe(true);
   });
 
-  test("many swaps at once, of which one did not happen", () => {
-    const history = rows<KvInput, Json>(40, (i) => [
+  test("rejects a concurrent chain of compare-and-swaps in which one link failed", () => {
+    const history = generateHistory<KvInput, Json>(40, (i) => [
       `c${i}`,
       cas(i === 0 ? null : i, i + 1),
       0,
@@ -42,47 +44,55 @@ describe("hard histories", () => {
     expect(linearizable(history, kv, { budget: 100_000 }).ok).toBe(false);
   });
 
-  test("nothing but operations that nobody answered", () => {
+  test("accepts a history in which every outcome is unknown", () => {
     expect(
       linearizable(
-        rows<KvInput, Json>(1000, (i) => [`c${i}`, cas(i, i + 1), i, i + 1, "(info)"]),
+        generateHistory<KvInput, Json>(1000, (i) => [`c${i}`, cas(i, i + 1), i, i + 1, "(info)"]),
         kv,
       ).ok,
     ).toBe(true);
   });
 
-  test("writes that may have happened, and were not seen, cost nothing", () => {
-    const lost = Array.from(
+  test("unobserved writes with unknown outcomes don't blow up the search", () => {
+    const timedOut = Array.from(
       { length: 60 },
-      (_, i): Row<KvInput, Json> => [`c${i}`, { type: "put", key: "x", value: i }, i, i + 1, "(info)"],
+      (_, i): HistoryLiteralRow<KvInput, Json> => [
+        `c${i}`,
+        { type: "put", key: "x", value: i },
+        i,
+        i + 1,
+        "(info)",
+      ],
     );
-    const wrong: Row<KvInput, Json>[] = [
+    const staleRead: HistoryLiteralRow<KvInput, Json>[] = [
       ["d1", { type: "put", key: "x", value: "a" }, 100, 110],
       ["d1", cas("a", "b"), 120, 130, true],
       ["d2", get(), 140, 150, "a"],
     ];
-    expect(linearizable(byHand(...lost, ...wrong), kv, { budget: 100_000 })).toMatchObject({ ok: false });
+    expect(linearizable(buildHistory(...timedOut, ...staleRead), kv, { budget: 100_000 })).toMatchObject({
+      ok: false,
+    });
   });
 
-  test("five thousand swaps, of which the last did not happen", () => {
-    const wrong = 4999;
-    const history = rows<KvInput, Json>(5000, (i) => [
+  test("finds an impossible compare-and-swap at the end of 5,000", () => {
+    const invalidIndex = 4999;
+    const history = generateHistory<KvInput, Json>(5000, (i) => [
       "c1",
-      cas(i === 0 ? null : i === wrong ? -1 : i, i + 1),
+      cas(i === 0 ? null : i === invalidIndex ? -1 : i, i + 1),
       i,
       i,
       true,
     ]);
     const verdict = linearizable(history, kv);
     expect(verdict.ok === false && verdict.witness.text).toMatch(
-      /^c1's swap of x from -1 to 5000 gave true at 4999 ms, but in every order that fits the times it gives false, because of/,
+      /^Not linearizable: c1's compare-and-swap of x from -1 to 5000 returned true at 4999 ms, but every order consistent with real time gives false, because of/,
     );
   });
 
-  test("equal operations at once stand for each other", () => {
+  test("identical concurrent operations are tried in only one order", () => {
     const add: CounterInput = { type: "add", amount: 1 };
     const history = (sum: number) =>
-      byHand<CounterInput, number>(
+      buildHistory<CounterInput, number>(
         ...Array.from({ length: 200 }, (_, i) => [`c${i}`, add, 0, 100] as const),
         ["d", { type: "read" }, 110, 120, sum],
       );
@@ -90,51 +100,59 @@ describe("hard histories", () => {
     expect(linearizable(history(199), counter, { budget: 100_000 }).ok).toBe(false);
   });
 
-  test("a part that explodes does not hide one that is wrong", () => {
-    const puzzle = (key: string) =>
-      Array.from({ length: 30 }, (_, i): Row<KvInput, Json>[] => [
+  test("an intractable partition doesn't hide a violation in another", () => {
+    const intractableRows = (key: string) =>
+      Array.from({ length: 30 }, (_, i): HistoryLiteralRow<KvInput, Json>[] => [
         [`c${i}`, { type: "put", key, value: i }, 0, 100],
         [`d${i}`, cas(i, i + 100, key), 0, 100, i % 2 === 0],
         [`e${i}`, cas(i + 100, (i + 1) % 30, key), 0, 100, i % 3 === 0],
       ]).flat();
-    // More operations than the puzzle has, so that the puzzle has the first turn.
-    const reads = Array.from({ length: 100 }, (_, i): Row<KvInput, Json> => ["g", get("y"), i, i, null]);
-    const stale: Row<KvInput, Json>[] = [
+    // Make y the larger partition, so that the intractable one is searched first.
+    const reads = Array.from(
+      { length: 100 },
+      (_, i): HistoryLiteralRow<KvInput, Json> => ["g", get("y"), i, i, null],
+    );
+    const stale: HistoryLiteralRow<KvInput, Json>[] = [
       ["f", cas(null, 1, "y"), 110, 120, true],
       ["f", get("y"), 130, 140, null],
     ];
-    const unsolved: Row<KvInput, Json>[] = [...puzzle("x"), ["h", get("x"), 110, 120, -1]];
-    expect(linearizable(byHand(...unsolved), kv, { budget: 50_000 }).ok).toBe("unknown");
-    const verdict = linearizable(byHand(...unsolved, ...reads, ...stale), kv, { budget: 50_000 });
-    expect(verdict.ok === false && verdict.witness.text).toMatch(/^f's read of y gave null at 140 ms/);
+    const intractable: HistoryLiteralRow<KvInput, Json>[] = [
+      ...intractableRows("x"),
+      ["h", get("x"), 110, 120, -1],
+    ];
+    expect(linearizable(buildHistory(...intractable), kv, { budget: 50_000 }).ok).toBe("unknown");
+    const verdict = linearizable(buildHistory(...intractable, ...reads, ...stale), kv, { budget: 50_000 });
+    expect(verdict.ok === false && verdict.witness.text).toMatch(
+      /^Not linearizable: f's read of y returned null at 140 ms/,
+    );
   });
 });
 
 describe("budget", () => {
-  const enqueues = rows<QueueInput, Json>(24, (i) =>
+  const enqueues = generateHistory<QueueInput, Json>(24, (i) =>
     i < 12
       ? [`c${i}`, { type: "enqueue", value: i }, 0, 100]
       : [`c${i}`, { type: "dequeue" }, 200 + 10 * i, 205 + 10 * i, i === 23 ? -1 : i - 12],
   );
 
-  test("what is not decided is unknown, and says where it was hard", () => {
+  test("an exhausted budget gives an unknown verdict that describes the partition", () => {
     expect(linearizable(enqueues, queue, { budget: 20_000 })).toEqual({
       ok: "unknown",
-      reason: "not decided after 20,000 steps, with 24 operations, of which up to 12 are open at once",
+      reason: "the search exhausted its budget of 20,000 steps (24 operations, up to 12 of them concurrent)",
     });
   });
 
-  test("the same budget gives the same verdict, and a larger one no other", () => {
+  test("verdicts are deterministic, and a larger budget never reverses one", () => {
     const history = enqueues.slice(0, 18);
     const verdicts = [1, 10, 100, 1000, 10_000].map((budget) => linearizable(history, queue, { budget }).ok);
     expect(verdicts).toEqual(
       [1, 10, 100, 1000, 10_000].map((budget) => linearizable(history, queue, { budget }).ok),
     );
-    expect(new Set(verdicts.filter((it) => it !== "unknown")).size).toBe(1);
+    expect(new Set(verdicts.filter((ok) => ok !== "unknown")).size).toBe(1);
   });
 });
 
-test("a set of keys keeps each once, however many there are", () => {
+test("KeySet stores each key once as it grows", () => {
   const set = new KeySet(3);
   const add = (i: number) => {
     set.key.set([i % 7, i >> 4, i]);
@@ -145,9 +163,9 @@ test("a set of keys keeps each once, however many there are", () => {
   expect(set.size).toBe(5000);
 });
 
-test("the fewest items are found, in few tries", () => {
+test("minimize finds a minimal subset in few attempts", () => {
   let tries = 0;
-  const kept = minimal(
+  const kept = minimize(
     Array.from({ length: 1000 }, (_, i) => i),
     (items) => {
       tries++;
@@ -158,8 +176,8 @@ test("the fewest items are found, in few tries", () => {
   expect(tries).toBeLessThan(100);
 });
 
-test("where there are no more tries, what is left is as small as it got", () => {
+test("minimize returns the smallest subset so far when stopped early", () => {
   let tries = 0;
-  const kept = minimal([1, 2, 3, 4, 5, 6, 7, 8], (items) => (++tries > 3 ? undefined : items.includes(8)));
+  const kept = minimize([1, 2, 3, 4, 5, 6, 7, 8], (items) => (++tries > 3 ? undefined : items.includes(8)));
   expect(kept).toEqual([5, 6, 7, 8]);
 });

@@ -1,88 +1,95 @@
 import { canonical, MisuseError } from "#lib/sim";
-import { getOrAdd, identity } from "../map-key.ts";
+import { getOrAdd, toMapKey } from "../map-key.ts";
 import type { Model } from "./model.ts";
 
-/** The output of a step without a specific answer, and of an operation whose answer is unknown. */
+/**
+ * The output ID that matches any output. It stands for a step without an output, or an operation with an unknown
+ * outcome.
+ */
 export const anyOutput = -1;
 
-/** The output of a step that no operation got. */
-const otherOutput = -2;
+/** The output ID for a model output that no operation in the history returned. */
+const unobservedOutput = -2;
 
 /**
- * The steps of a model, each computed once. States, inputs and outputs are numbered as they appear, equal ones equally,
- * so that a search compares and keeps nothing but numbers.
+ * Memoizes a model's `step` function. States, inputs and outputs are interned as integer IDs, so that the search only
+ * has to compare and store numbers.
  */
-export class Transitions<Input, Output, State> {
+export class TransitionCache<Input, Output, State> {
   readonly model: Model<Input, Output, State>;
   readonly #states: State[] = [];
   readonly #inputs: Input[] = [];
-  readonly #stateNumbers = new Map<unknown, number>();
-  readonly #inputNumbers = new Map<unknown, number>();
-  readonly #outputNumbers = new Map<unknown, number>();
-  // An open-addressing table from states and inputs to next states and outputs. It begins small: most parts are.
-  #fromStates = new Int32Array(8).fill(-1);
-  #ofInputs = new Int32Array(8);
-  #nexts = new Int32Array(8);
-  #answers = new Int32Array(8);
+  readonly #stateIds = new Map<unknown, number>();
+  readonly #inputIds = new Map<unknown, number>();
+  readonly #outputIds = new Map<unknown, number>();
+  // These arrays form an open-addressing hash table from (state, input) to (next state, output). It starts small
+  // because most partitions are.
+  #keyStates = new Int32Array(8).fill(-1);
+  #keyInputs = new Int32Array(8);
+  #nextStates = new Int32Array(8);
+  #outputs = new Int32Array(8);
   #mask = 7;
   #size = 0;
 
   constructor(model: Model<Input, Output, State>) {
     this.model = model;
-    this.#state(model.initial);
+    this.#internState(model.initial);
   }
 
-  /** The initial state is number 0. */
-  state(number: number): State {
-    return this.#states[number] as State;
+  /** Returns the state with the given ID. The initial state has ID 0. */
+  state(id: number): State {
+    return this.#states[id] as State;
   }
 
-  /** What the model answers to an input in each of these states, equal answers once. */
-  outputsIn(states: Iterable<number>, input: number): Output[] {
+  /** Returns the distinct outputs that the model produces for `input` in the given states. */
+  collectOutputs(states: Iterable<number>, input: number): Output[] {
     const outputs = new Map<unknown, Output>();
     for (const state of states) {
       const { output } = this.model.step(this.#states[state] as State, this.#inputs[input] as Input);
-      if (output !== undefined) outputs.set(identity(output), output);
+      if (output !== undefined) outputs.set(toMapKey(output), output);
     }
     return [...outputs.values()];
   }
 
-  textOfState(number: number): string {
-    return canonical(this.#states[number]);
+  formatState(id: number): string {
+    return canonical(this.#states[id]);
   }
 
-  textOfInput(number: number): string {
-    return canonical(this.#inputs[number]);
+  formatInput(id: number): string {
+    return canonical(this.#inputs[id]);
   }
 
-  numberOfInput(input: Input): number {
-    return numbered(this.#inputNumbers, identity(input), this.#inputs, input);
+  internInput(input: Input): number {
+    return intern(this.#inputIds, toMapKey(input), this.#inputs, input);
   }
 
-  /** To be asked for all answers that operations got, before the first step. */
-  numberOfOutput(output: Output): number {
-    return getOrAdd(this.#outputNumbers, identity(output), () => this.#outputNumbers.size);
+  /**
+   * Returns the ID of an observed output. All observed outputs must be interned before the first transition is
+   * computed.
+   */
+  internOutput(output: Output): number {
+    return getOrAdd(this.#outputIds, toMapKey(output), () => this.#outputIds.size);
   }
 
-  /** The state after an input. */
+  /** Returns the ID of the state that `input` leads to. */
   next(state: number, input: number): number {
-    const found = this.#find(state, input);
-    return this.#nexts[found] as number;
+    const bucket = this.#findBucket(state, input);
+    return this.#nextStates[bucket] as number;
   }
 
-  /** What the model answers to an input: the number of an output, `anyOutput`, or one that no operation got. */
+  /** Returns the ID of the model's output for `input`, which may be `anyOutput` or `unobservedOutput`. */
   output(state: number, input: number): number {
-    const found = this.#find(state, input);
-    return this.#answers[found] as number;
+    const bucket = this.#findBucket(state, input);
+    return this.#outputs[bucket] as number;
   }
 
-  #find(state: number, input: number): number {
-    let place = hashed(state, input) & this.#mask;
+  #findBucket(state: number, input: number): number {
+    let bucket = hashPair(state, input) & this.#mask;
     for (;;) {
-      const from = this.#fromStates[place];
-      if (from === state && this.#ofInputs[place] === input) return place;
+      const from = this.#keyStates[bucket];
+      if (from === state && this.#keyInputs[bucket] === input) return bucket;
       if (from === -1) return this.#compute(state, input);
-      place = (place + 1) & this.#mask;
+      bucket = (bucket + 1) & this.#mask;
     }
   }
 
@@ -92,65 +99,67 @@ export class Transitions<Input, Output, State> {
     const step = model.step(before, this.#inputs[input] as Input);
     if (typeof step !== "object" || step === null || !("state" in step)) {
       throw new MisuseError(
-        `The model "${model.name}" gave ${canonical(step)} for ${this.textOfInput(input)}: a step returns { state, output }, and where nothing changes, the state that it was given`,
+        `The model "${model.name}" returned ${canonical(step)} for ${this.formatInput(input)}. step() must return { state, output }, even if the state is unchanged.`,
       );
     }
     if (++this.#size * 2 > this.#mask) this.#grow();
-    const place = this.#place(state, input);
-    this.#fromStates[place] = state;
-    this.#ofInputs[place] = input;
-    this.#nexts[place] = step.state === before ? state : this.#state(step.state);
-    // Most answers belong to no operation. Numbering them all would cost as much as the states.
-    this.#answers[place] =
-      step.output === undefined ? anyOutput : (this.#outputNumbers.get(identity(step.output)) ?? otherOutput);
-    return place;
+    const bucket = this.#findEmptyBucket(state, input);
+    this.#keyStates[bucket] = state;
+    this.#keyInputs[bucket] = input;
+    this.#nextStates[bucket] = step.state === before ? state : this.#internState(step.state);
+    // Most model outputs never appear in the history, and interning them all would take as much memory as the states.
+    this.#outputs[bucket] =
+      step.output === undefined
+        ? anyOutput
+        : (this.#outputIds.get(toMapKey(step.output)) ?? unobservedOutput);
+    return bucket;
   }
 
-  #state(state: State): number {
-    return numbered(this.#stateNumbers, this.model.stateKey?.(state) ?? identity(state), this.#states, state);
+  #internState(state: State): number {
+    return intern(this.#stateIds, this.model.stateKey?.(state) ?? toMapKey(state), this.#states, state);
   }
 
-  #place(state: number, input: number): number {
-    let place = hashed(state, input) & this.#mask;
-    while (this.#fromStates[place] !== -1) place = (place + 1) & this.#mask;
-    return place;
+  #findEmptyBucket(state: number, input: number): number {
+    let bucket = hashPair(state, input) & this.#mask;
+    while (this.#keyStates[bucket] !== -1) bucket = (bucket + 1) & this.#mask;
+    return bucket;
   }
 
   #grow(): void {
     const old = {
-      states: this.#fromStates,
-      inputs: this.#ofInputs,
-      nexts: this.#nexts,
-      answers: this.#answers,
+      states: this.#keyStates,
+      inputs: this.#keyInputs,
+      nextStates: this.#nextStates,
+      outputs: this.#outputs,
     };
     const capacity = (this.#mask + 1) * 2;
     this.#mask = capacity - 1;
-    this.#fromStates = new Int32Array(capacity).fill(-1);
-    this.#ofInputs = new Int32Array(capacity);
-    this.#nexts = new Int32Array(capacity);
-    this.#answers = new Int32Array(capacity);
+    this.#keyStates = new Int32Array(capacity).fill(-1);
+    this.#keyInputs = new Int32Array(capacity);
+    this.#nextStates = new Int32Array(capacity);
+    this.#outputs = new Int32Array(capacity);
     for (let i = 0; i < old.states.length; i++) {
       const state = old.states[i] as number;
       if (state === -1) continue;
-      const place = this.#place(state, old.inputs[i] as number);
-      this.#fromStates[place] = state;
-      this.#ofInputs[place] = old.inputs[i] as number;
-      this.#nexts[place] = old.nexts[i] as number;
-      this.#answers[place] = old.answers[i] as number;
+      const bucket = this.#findEmptyBucket(state, old.inputs[i] as number);
+      this.#keyStates[bucket] = state;
+      this.#keyInputs[bucket] = old.inputs[i] as number;
+      this.#nextStates[bucket] = old.nextStates[i] as number;
+      this.#outputs[bucket] = old.outputs[i] as number;
     }
   }
 }
 
-function numbered<T>(numbers: Map<unknown, number>, id: unknown, items: T[], item: T): number {
-  let number = numbers.get(id);
-  if (number === undefined) {
-    number = items.push(item) - 1;
-    numbers.set(id, number);
+function intern<T>(ids: Map<unknown, number>, key: unknown, items: T[], item: T): number {
+  let id = ids.get(key);
+  if (id === undefined) {
+    id = items.push(item) - 1;
+    ids.set(key, id);
   }
-  return number;
+  return id;
 }
 
-function hashed(state: number, input: number): number {
+function hashPair(state: number, input: number): number {
   const hash = Math.imul(state, 0x9e3779b1) ^ Math.imul(input, 0x85ebca6b);
   return hash ^ (hash >>> 15);
 }

@@ -1,17 +1,20 @@
 import type { Operation } from "#lib/history";
-import { identity } from "../map-key.ts";
+import { toMapKey } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 import type { Model } from "./model.ts";
 
-/** A value, the operation that showed first that it was there, and the one that asked last and got it, or wrote it. */
-export interface Sighting {
+/** A value and the two operations that bound its zone, given as indexes into the partition. */
+export interface ValueZone {
   readonly value: number;
-  readonly seenBy: number;
-  readonly askedBy: number;
+  readonly firstResponseBy: number;
+  readonly lastInvocationBy: number;
 }
 
-/** Says what is wrong with a register's history. Operations are named by their index; -1 is what was there at first. */
-export class ZoneSentences<Input, Output, State> {
+/**
+ * Writes the explanations for violations that `checkZones` finds. The index -1 stands for the write of the initial
+ * value.
+ */
+export class ZoneExplainer<Input, Output, State> {
   readonly #operations: readonly Operation<Input, Output>[];
   readonly #model: Model<Input, Output, State>;
   readonly #key: string | undefined;
@@ -29,95 +32,112 @@ export class ZoneSentences<Input, Output, State> {
     this.#writes = writes;
   }
 
-  /** A failed write among all operations explains where the value came from, though not why it is there. */
-  unwritten(read: number, all: readonly Operation<Input, Output>[]): Witness {
-    const id = identity(this.#at(read).output);
+  /** Explains a read of a value that no write could have produced, pointing to a failed write of it if there is one. */
+  explainUnwrittenValue(read: number, all: readonly Operation<Input, Output>[]): Witness {
+    const id = toMapKey(this.#operationAt(read).output);
     const failed = all.find(({ input, outcome }) => {
       const access = outcome === "fail" ? this.#model.asRegister?.(input) : undefined;
       return (
         typeof access === "object" &&
-        identity(access.write) === id &&
+        toMapKey(access.write) === id &&
         this.#model.partitionKey?.(input) === this.#key
       );
     });
-    const origin = failed
-      ? `though ${failed.process} was told that its write of it had failed`
-      : "which no client wrote";
-    return this.#witness(`${this.#did(read)} ${this.#returned(read)}, ${origin}`, [read]);
+    const text = failed
+      ? `Read of a failed write: ${this.#formatResponse(read)}, but ${failed.process} was told that its write of that value had failed.`
+      : `Thin-air read: ${this.#formatResponse(read)}, but no client wrote that value.`;
+    return this.#createWitness(text, [read]);
   }
 
-  early(value: number, read: number): Witness {
+  /** Explains a read that returned before the write of its value was invoked. */
+  explainFutureRead(value: number, read: number): Witness {
     const write = this.#writes[value] as number;
-    const asked = `${this.#at(write).process} asked to write it only at ${this.#at(write).invokedMs} ms`;
-    return this.#witness(`${this.#did(read)} ${this.#returned(read)}, and ${asked}`, [read, write]);
+    const invocation = `${this.#operationAt(write).process}'s write of that value was only invoked at ${this.#operationAt(write).invokedMs} ms`;
+    return this.#createWitness(`Future read: ${this.#formatResponse(read)}, but ${invocation}.`, [
+      read,
+      write,
+    ]);
   }
 
-  /** Each of the two was seen before the last operation of the other was asked. */
-  clash(one: Sighting, two: Sighting): Witness {
-    const [older, newer] = this.#isKnownOlder(two, one) ? [two, one] : [one, two];
-    const ids = [older, newer].flatMap((it) => [this.#writes[it.value] as number, it.seenBy, it.askedBy]);
-    const isStale = `${this.#did(older.askedBy)} ${this.#returned(older.askedBy)} although ${this.#wasThere(newer)}`;
-    if (older.value === 0) return this.#witness(`${isStale}, and no client wrote ${this.#text(older)}`, ids);
+  /** Explains two conflicting zones, as a stale read if real time shows which value is older. */
+  explainConflict(zoneA: ValueZone, zoneB: ValueZone): Witness {
+    const [older, newer] = this.#isKnownOlder(zoneB, zoneA) ? [zoneB, zoneA] : [zoneA, zoneB];
+    const indices = [older, newer].flatMap((zone) => [
+      this.#writes[zone.value] as number,
+      zone.firstResponseBy,
+      zone.lastInvocationBy,
+    ]);
+    const staleRead = `Stale read: ${this.#formatResponse(older.lastInvocationBy)} although ${this.#formatFirstResponse(newer)}, before that read began.`;
+    if (older.value === 0)
+      return this.#createWitness(
+        `${staleRead} No client wrote ${this.#formatZoneValue(older)}, which is the initial value.`,
+        indices,
+      );
     if (this.#isKnownOlder(older, newer)) {
-      return this.#witness(
-        `${isStale}, and ${this.#wasThere(older)}, before ${this.#text(newer)} was asked for`,
-        ids,
+      return this.#createWitness(
+        `${staleRead} ${this.#formatZoneValue(older)} is the older value: ${this.#formatFirstResponse(older)}, before the write of ${this.#formatZoneValue(newer)} was invoked.`,
+        indices,
       );
     }
-    const back = this.#oneAfterAnother(newer, older);
-    const forth = this.#oneAfterAnother(older, newer);
-    return this.#witness(`${back}; but ${forth}; ${this.#text(older)} was written only once`, ids);
+    const newerFirst = this.#formatSequence(newer, older);
+    const olderFirst = this.#formatSequence(older, newer);
+    return this.#createWitness(
+      `Conflicting write order: ${newerFirst}. But ${olderFirst}. Both orders can't hold, because ${this.#formatZoneValue(older)} was written only once.`,
+      indices,
+    );
   }
 
-  /** Whether the older value was there before the write of the newer was asked for, and a read shows it afterwards. */
-  #isKnownOlder(older: Sighting, newer: Sighting): boolean {
+  /**
+   * Returns whether `older` was in the register before the write of `newer` was invoked, and its zone ends with a read.
+   */
+  #isKnownOlder(older: ValueZone, newer: ValueZone): boolean {
     if (older.value === 0) return true;
-    if (newer.value === 0 || older.askedBy === this.#writes[older.value]) return false;
-    const seenAt = this.#at(older.seenBy).returnedAt as number;
-    return seenAt < this.#at(this.#writes[newer.value] as number).invokedAt;
+    if (newer.value === 0 || older.lastInvocationBy === this.#writes[older.value]) return false;
+    const firstResponseAt = this.#operationAt(older.firstResponseBy).returnedAt as number;
+    return firstResponseAt < this.#operationAt(this.#writes[newer.value] as number).invokedAt;
   }
 
-  /** "c3 read x = 2 at 20 ms, and afterwards, from 25 ms on, c4 read x = 1". */
-  #oneAfterAnother(first: Sighting, second: Sighting): string {
-    const [seen, asked] = [first.seenBy, second.askedBy];
-    return `${this.#did(seen)} ${this.#returned(seen)}, and afterwards, from ${this.#at(asked).invokedMs} ms on, ${this.#did(asked)}`;
+  /** Formats the order of two values: "c3 read x = 2 at 20 ms, and then c4 read x = 1 (invoked at 25 ms)". */
+  #formatSequence(first: ValueZone, second: ValueZone): string {
+    const [earlier, later] = [first.firstResponseBy, second.lastInvocationBy];
+    return `${this.#formatResponse(earlier)}, and then ${this.#formatAccess(later)} (invoked at ${this.#operationAt(later).invokedMs} ms)`;
   }
 
-  #wasThere({ value, seenBy }: Sighting): string {
-    if (seenBy !== this.#writes[value]) return `${this.#did(seenBy)} ${this.#returned(seenBy)}`;
-    const { process, returnedMs } = this.#at(seenBy);
-    return `${process}'s write of ${this.#text({ value })} was acknowledged at ${returnedMs} ms`;
+  #formatFirstResponse({ value, firstResponseBy }: ValueZone): string {
+    if (firstResponseBy !== this.#writes[value]) return this.#formatResponse(firstResponseBy);
+    const { process, returnedMs } = this.#operationAt(firstResponseBy);
+    return `${process}'s write of ${this.#formatZoneValue({ value })} was acknowledged at ${returnedMs} ms`;
   }
 
-  #did(index: number): string {
-    const { process, input, output } = this.#at(index);
+  #formatAccess(index: number): string {
+    const { process, input, output } = this.#operationAt(index);
     const access = this.#model.asRegister?.(input);
     const [verb, value] = typeof access === "object" ? ["wrote", access.write] : ["read", output];
-    return `${process} ${verb} ${this.#say(value)}`;
+    return `${process} ${verb} ${this.#formatValue(value)}`;
   }
 
-  #returned(index: number): string {
-    return `at ${this.#at(index).returnedMs} ms`;
+  #formatResponse(index: number): string {
+    return `${this.#formatAccess(index)} at ${this.#operationAt(index).returnedMs} ms`;
   }
 
-  #text({ value }: Pick<Sighting, "value">): string {
+  #formatZoneValue({ value }: Pick<ValueZone, "value">): string {
     const write = this.#writes[value] as number;
-    if (write < 0) return this.#say(this.#model.initial);
-    const access = this.#model.asRegister?.(this.#at(write).input);
-    return this.#say(typeof access === "object" ? access.write : undefined);
+    if (write < 0) return this.#formatValue(this.#model.initial);
+    const access = this.#model.asRegister?.(this.#operationAt(write).input);
+    return this.#formatValue(typeof access === "object" ? access.write : undefined);
   }
 
-  #say(value: unknown): string {
+  #formatValue(value: unknown): string {
     const text = value === undefined ? "nothing" : JSON.stringify(value);
     return this.#key === undefined ? text : `${this.#key} = ${text}`;
   }
 
-  #at(index: number): Operation<Input, Output> {
+  #operationAt(index: number): Operation<Input, Output> {
     return this.#operations[index] as Operation<Input, Output>;
   }
 
-  #witness(text: string, indices: readonly number[]): Witness {
-    const ids = new Set(indices.filter((it) => it >= 0).map((it) => this.#at(it).id));
+  #createWitness(text: string, indices: readonly number[]): Witness {
+    const ids = new Set(indices.filter((index) => index >= 0).map((index) => this.#operationAt(index).id));
     return { text, operations: [...ids].sort((a, b) => a - b) };
   }
 }

@@ -1,75 +1,81 @@
 import type { Operation } from "#lib/history";
-import { identity } from "../map-key.ts";
+import { toMapKey } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
 import type { Model } from "./model.ts";
-import { type Sighting, ZoneSentences } from "./zone-explanation.ts";
+import { type ValueZone, ZoneExplainer } from "./zone-explanation.ts";
 
 /**
- * Decides in n log n steps whether a register is linearizable, if each value was written once, so that every read tells
- * which write it saw. Gives undefined if that is not so, or if there was anything but reads and writes: then it takes a
- * search. `operations` are those of the register that did not fail, and `all` those that a sentence may speak of.
+ * Checks a register for linearizability in O(n log n) time (Gibbons and Korach, "Testing Shared Memories", 1997,
+ * section 4). This requires that there are only reads and writes, and that all written values are distinct, so that
+ * each read identifies its write. Otherwise it returns undefined, and the caller must fall back to a search.
  *
- * All that matters of a value is its *zone*, between the first response and the last invocation among its write and its
- * reads. If the response comes first, the value was surely there from then to the last invocation (a *forward* zone).
- * Otherwise all its operations overlap, and it need have been there for a moment only, somewhere in its zone (a
- * *backward* one). So the register is linearizable if and only if no value is read before its write is invoked, no two
- * forward zones overlap, and no backward zone lies inside a forward one.
- * After Gibbons and Korach, "Testing Shared Memories" (1997), section 4.
+ * A write and the reads of its value form a *cluster*, whose *zone* is the interval between its first response and its
+ * last invocation. If the response comes first, the register must have held the value throughout the interval (a
+ * *forward* zone). Otherwise all operations in the cluster overlap, and the register only needs to hold the value at
+ * some instant in the interval (a *backward* zone). The history is linearizable if and only if no read returns before
+ * its write is invoked, no two forward zones overlap, and no backward zone lies inside a forward zone.
+ *
+ * `operations` are the register's operations that didn't fail. `all` is the whole history, used only for explanations.
  */
-export function zones<Input, Output, State>(
+export function checkZones<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],
   model: Model<Input, Output, State>,
   key: string | undefined,
   all: readonly Operation<Input, Output>[] = operations,
 ): Verdict | undefined {
-  const written = writtenValues(operations, model);
-  if (written === undefined) return undefined;
-  const sentences = new ZoneSentences(operations, model, key, written.writes);
-  const unwritten = addReads(operations, written);
-  if (unwritten !== undefined) return { ok: false, witness: sentences.unwritten(unwritten, all) };
-  const early = firstEarly(operations, written);
-  if (early > 0) return { ok: false, witness: sentences.early(early, written.seenBy[early] as number) };
-  const clash = firstClash(written);
-  if (!clash) return { ok: true };
-  const sighting = (value: number): Sighting => ({
+  const clusters = createClusters(operations, model);
+  if (clusters === undefined) return undefined;
+  const explainer = new ZoneExplainer(operations, model, key, clusters.writes);
+  const unwritten = addReads(operations, clusters);
+  if (unwritten !== undefined) return { ok: false, witness: explainer.explainUnwrittenValue(unwritten, all) };
+  const futureValue = findFutureRead(operations, clusters);
+  if (futureValue > 0)
+    return {
+      ok: false,
+      witness: explainer.explainFutureRead(futureValue, clusters.firstResponseBy[futureValue] as number),
+    };
+  const conflict = findZoneConflict(clusters);
+  if (!conflict) return { ok: true };
+  const getZone = (value: number): ValueZone => ({
     value,
-    seenBy: written.seenBy[value] as number,
-    askedBy: written.askedBy[value] as number,
+    firstResponseBy: clusters.firstResponseBy[value] as number,
+    lastInvocationBy: clusters.lastInvocationBy[value] as number,
   });
-  return { ok: false, witness: sentences.clash(sighting(clash[0]), sighting(clash[1])) };
+  return { ok: false, witness: explainer.explainConflict(getZone(conflict[0]), getZone(conflict[1])) };
 }
 
 /**
- * What was written, and the zones. Operations are named by their index; values are numbered by their writes, from 1. Value
- * 0 is the one that was there before everything.
+ * The cluster of each value, as parallel arrays. Operations are identified by their index in the partition. Value 0 is
+ * the initial value, and written values are numbered from 1.
  */
-interface Written {
-  /** How many values there are, value 0 too. */
+interface Clusters {
+  /** The number of values, including the initial one. */
   readonly count: number;
-  /** The write of each value; -1 for value 0. */
+  /** The operation that wrote each value, or -1 for the initial value. */
   readonly writes: Int32Array;
-  /** The first response of its operations, and whose that is. */
-  readonly seenAt: Float64Array;
-  readonly seenBy: Int32Array;
-  /** The last invocation, and whose that is. */
-  readonly askedAt: Float64Array;
-  readonly askedBy: Int32Array;
-  /** What tells which value was read. */
-  readonly numbers: Map<unknown, number>;
+  /** The time of the first response in each cluster. `firstResponseBy` holds the operation that it belongs to. */
+  readonly firstResponseAt: Float64Array;
+  readonly firstResponseBy: Int32Array;
+  /** The time of the last invocation in each cluster. `lastInvocationBy` holds the operation that it belongs to. */
+  readonly lastInvocationAt: Float64Array;
+  readonly lastInvocationBy: Int32Array;
+  /** The number of each value, keyed by `toMapKey`. */
+  readonly valueNumbers: Map<unknown, number>;
+  /** The reads that completed successfully. */
   readonly reads: Int32Array;
 }
 
-function writtenValues<Input, Output, State>(
+function createClusters<Input, Output, State>(
   operations: readonly Operation<Input, Output>[],
   model: Model<Input, Output, State>,
-): Written | undefined {
+): Clusters | undefined {
   if (!model.asRegister) return undefined;
-  const most = operations.length + 1;
-  const writes = new Int32Array(most).fill(-1);
-  const seenAt = new Float64Array(most).fill(Number.NEGATIVE_INFINITY);
-  const askedAt = new Float64Array(most).fill(Number.NEGATIVE_INFINITY);
-  const reads = new Int32Array(most);
-  const numbers = new Map([[identity(model.initial), 0]]);
+  const capacity = operations.length + 1;
+  const writes = new Int32Array(capacity).fill(-1);
+  const firstResponseAt = new Float64Array(capacity).fill(Number.NEGATIVE_INFINITY);
+  const lastInvocationAt = new Float64Array(capacity).fill(Number.NEGATIVE_INFINITY);
+  const reads = new Int32Array(capacity);
+  const valueNumbers = new Map([[toMapKey(model.initial), 0]]);
   let readCount = 0;
   let count = 1;
   for (let i = 0; i < operations.length; i++) {
@@ -81,101 +87,116 @@ function writtenValues<Input, Output, State>(
       continue;
     }
     writes[count] = i;
-    seenAt[count] = outcome === "ok" ? (returnedAt as number) : Number.POSITIVE_INFINITY;
-    askedAt[count] = invokedAt;
-    numbers.set(identity(access.write), count++);
-    // The same value was written twice, so a read doesn't tell which write it saw.
-    if (numbers.size < count) return undefined;
+    firstResponseAt[count] = outcome === "ok" ? (returnedAt as number) : Number.POSITIVE_INFINITY;
+    lastInvocationAt[count] = invokedAt;
+    valueNumbers.set(toMapKey(access.write), count++);
+    // A value was written twice, so reads no longer identify their writes.
+    if (valueNumbers.size < count) return undefined;
   }
   return {
     count,
     writes,
-    seenAt,
-    seenBy: writes.slice(),
-    askedAt,
-    askedBy: writes.slice(),
-    numbers,
+    firstResponseAt,
+    firstResponseBy: writes.slice(),
+    lastInvocationAt,
+    lastInvocationBy: writes.slice(),
+    valueNumbers,
     reads: reads.subarray(0, readCount),
   };
 }
 
-/** Widens the zones by the reads. Gives the first read of a value that was not written. */
+/** Adds each read to its cluster. Returns the first read of a value that was never written, if there is one. */
 function addReads<Output>(
   operations: readonly Operation<unknown, Output>[],
-  { numbers, reads, seenAt, seenBy, askedAt, askedBy }: Written,
+  { valueNumbers, reads, firstResponseAt, firstResponseBy, lastInvocationAt, lastInvocationBy }: Clusters,
 ): number | undefined {
   for (const read of reads) {
     const { output, invokedAt, returnedAt } = operations[read] as Operation<unknown, Output>;
-    const value = numbers.get(identity(output));
+    const value = valueNumbers.get(toMapKey(output));
     if (value === undefined) return read;
-    if ((returnedAt as number) < (seenAt[value] as number)) {
-      seenAt[value] = returnedAt as number;
-      seenBy[value] = read;
+    if ((returnedAt as number) < (firstResponseAt[value] as number)) {
+      firstResponseAt[value] = returnedAt as number;
+      firstResponseBy[value] = read;
     }
-    if (invokedAt > (askedAt[value] as number)) {
-      askedAt[value] = invokedAt;
-      askedBy[value] = read;
+    if (invokedAt > (lastInvocationAt[value] as number)) {
+      lastInvocationAt[value] = invokedAt;
+      lastInvocationBy[value] = read;
     }
   }
   return undefined;
 }
 
-/** The first value that was seen before its write was invoked, or 0. */
-function firstEarly(
+/** Returns the first value that was read before its write was invoked, or 0 if there is none. */
+function findFutureRead(
   operations: readonly Operation<unknown, unknown>[],
-  { count, seenAt, writes }: Written,
+  { count, firstResponseAt, writes }: Clusters,
 ): number {
   for (let value = 1; value < count; value++) {
     const write = operations[writes[value] as number] as Operation<unknown, unknown>;
-    if ((seenAt[value] as number) < write.invokedAt) return value;
+    if ((firstResponseAt[value] as number) < write.invokedAt) return value;
   }
   return 0;
 }
 
-/** The first pair of values for which each one was seen before a client asked for, and got, the other one. */
-function firstClash({ count, seenAt, askedAt }: Written): [number, number] | undefined {
-  const isForward = (value: number) => (seenAt[value] as number) < (askedAt[value] as number);
-  const forward = sortedBy(seenAt, count, isForward);
+/** Returns two values whose zones conflict: each cluster has a response that precedes an invocation in the other. */
+function findZoneConflict({
+  count,
+  firstResponseAt,
+  lastInvocationAt,
+}: Clusters): [number, number] | undefined {
+  const isForward = (value: number) =>
+    (firstResponseAt[value] as number) < (lastInvocationAt[value] as number);
+  const forward = sortValues(firstResponseAt, count, isForward);
   for (let i = 1; i < forward.length; i++) {
     const [earlier, later] = [forward[i - 1] as number, forward[i] as number];
-    if ((seenAt[later] as number) < (askedAt[earlier] as number)) return [earlier, later];
+    if ((firstResponseAt[later] as number) < (lastInvocationAt[earlier] as number)) return [earlier, later];
   }
-  // The forward zones lie side by side now, so only one of them can hold a given backward zone.
-  const backward = sortedBy(askedAt, count, (value) => !isForward(value));
+  // The forward zones are now known to be disjoint, so only one of them can contain a given backward zone.
+  const backward = sortValues(lastInvocationAt, count, (value) => !isForward(value));
   let next = 0;
   for (const value of backward) {
-    while (next < forward.length && (seenAt[forward[next] as number] as number) < (askedAt[value] as number))
+    while (
+      next < forward.length &&
+      (firstResponseAt[forward[next] as number] as number) < (lastInvocationAt[value] as number)
+    )
       next++;
-    const around = forward[next - 1];
-    if (around !== undefined && (seenAt[value] as number) < (askedAt[around] as number))
-      return [around, value];
+    const enclosing = forward[next - 1];
+    if (
+      enclosing !== undefined &&
+      (firstResponseAt[value] as number) < (lastInvocationAt[enclosing] as number)
+    )
+      return [enclosing, value];
   }
   return undefined;
 }
 
 /**
- * The values that are wanted, in the order of a column. Values are numbered by their writes, so they stand nearly in that
- * order already, and each has to move by a few places only.
+ * Returns the values that satisfy `isWanted`, sorted by `column`. It uses insertion sort because values are numbered in
+ * the order of their writes, and so are usually almost sorted already.
  */
-function sortedBy(column: Float64Array, count: number, isWanted: (value: number) => boolean): Int32Array {
+function sortValues(column: Float64Array, count: number, isWanted: (value: number) => boolean): Int32Array {
   const all = new Int32Array(count);
   let length = 0;
   let moves = 0;
   for (let value = 0; value < count; value++) {
     if (!isWanted(value)) continue;
     const key = column[value] as number;
-    let place = length++;
-    for (; place > 0 && (column[all[place - 1] as number] as number) > key; place--, moves++) {
-      all[place] = all[place - 1] as number;
+    let position = length++;
+    for (; position > 0 && (column[all[position - 1] as number] as number) > key; position--, moves++) {
+      all[position] = all[position - 1] as number;
     }
-    all[place] = value;
-    // Operations in no order at all: then a general sort is quicker.
-    if (moves > 32 * count) return sortedAnew(column, count, isWanted);
+    all[position] = value;
+    // The input is far from sorted, so fall back to an O(n log n) sort.
+    if (moves > 32 * count) return sortValuesFromScratch(column, count, isWanted);
   }
   return all.subarray(0, length);
 }
 
-function sortedAnew(column: Float64Array, count: number, isWanted: (value: number) => boolean): Int32Array {
+function sortValuesFromScratch(
+  column: Float64Array,
+  count: number,
+  isWanted: (value: number) => boolean,
+): Int32Array {
   const values = Int32Array.from({ length: count }, (_, value) => value).filter(isWanted);
   return values.sort((a, b) => (column[a] as number) - (column[b] as number));
 }

@@ -2,72 +2,79 @@ import type { SessionOperation } from "./session-history.ts";
 import type { SessionGuarantee } from "./sessions.ts";
 
 /**
- * The definition of lib/check's session guarantees, tried out case by case, for histories of a few operations: is there
- * a choice of which unsure puts happened, an order of all puts, and for each get a set of puts that the replica knew,
- * such that each get returned the newest put of its key that was known, and the guarantees hold?
+ * Checks the session guarantees directly from their definition, as a test oracle for tiny histories. It tries every
+ * subset of the puts with unknown outcomes, every order of the puts, and every set of puts visible to each get. Returns
+ * whether some combination satisfies the guarantees and makes each get return the newest visible put to its key.
  */
-export function canBeExplained(
+export function satisfiesGuarantees(
   operations: readonly SessionOperation[],
-  promised: readonly SessionGuarantee[],
+  guarantees: readonly SessionGuarantee[],
 ): boolean {
   const gets = operations.filter(({ input, outcome }) => input.type === "get" && outcome === "ok");
-  const sure = operations.filter(({ input, outcome }) => input.type === "put" && outcome === "ok");
-  const unsure = operations.filter(({ input, outcome }) => input.type === "put" && outcome === "info");
-  return subsetsOf(unsure).some((subset) => {
-    const puts = [...sure, ...subset];
-    const needs = new Map(puts.map((put) => [put, mustBeKnownWith(put, puts, gets, promised)]));
-    const knowable = subsetsOf(puts).filter((known) => known.every((put) => isIn(known, needs.get(put))));
-    const choices = gets.map((get) =>
-      knowable.filter((known) => mayAnswer(known, get, puts, gets, promised)),
+  const certain = operations.filter(({ input, outcome }) => input.type === "put" && outcome === "ok");
+  const uncertain = operations.filter(({ input, outcome }) => input.type === "put" && outcome === "info");
+  return subsets(uncertain).some((subset) => {
+    const puts = [...certain, ...subset];
+    const dependencies = new Map(puts.map((put) => [put, findDependencies(put, puts, gets, guarantees)]));
+    const closedSets = subsets(puts).filter((visible) =>
+      visible.every((put) => includesAll(visible, dependencies.get(put))),
     );
-    return ordersOf(puts).some((order) => {
-      const place = (put: SessionOperation) => order.indexOf(put);
-      const isInOrder = puts.every((put) => needs.get(put)?.every((older) => place(older) < place(put)));
-      const newest = (known: readonly SessionOperation[], key: string) =>
-        order.findLast((put) => put.input.key === key && known.includes(put));
+    const choices = gets.map((get) =>
+      closedSets.filter((visible) => mayServe(visible, get, puts, gets, guarantees)),
+    );
+    return permutations(puts).some((order) => {
+      const position = (put: SessionOperation) => order.indexOf(put);
+      const isInOrder = puts.every((put) =>
+        dependencies.get(put)?.every((older) => position(older) < position(put)),
+      );
+      const newest = (visible: readonly SessionOperation[], key: string) =>
+        order.findLast((put) => put.input.key === key && visible.includes(put));
       return (
         isInOrder &&
         gets.every((get, i) =>
-          choices[i]?.some((known) => valueOfPut(newest(known, get.input.key)) === (get.output ?? null)),
+          choices[i]?.some((visible) => getPutValue(newest(visible, get.input.key)) === (get.output ?? null)),
         )
       );
     });
   });
 }
 
-/** Whether a replica that knew these puts was allowed to answer this get. */
-function mayAnswer(
-  known: readonly SessionOperation[],
+/** Returns whether the guarantees allow `get` to be served by a replica that has applied exactly the `visible` puts. */
+function mayServe(
+  visible: readonly SessionOperation[],
   get: SessionOperation,
   puts: readonly SessionOperation[],
   gets: readonly SessionOperation[],
-  promised: readonly SessionGuarantee[],
+  guarantees: readonly SessionGuarantee[],
 ): boolean {
-  if (known.some((put) => put.invokedAt > (get.returnedAt as number))) return false;
-  if (promised.includes("read-your-writes") && !isIn(known, earlierOf(get, puts))) return false;
-  const seen = earlierOf(get, gets).flatMap((earlier) => sourceOf(earlier, puts));
-  return !promised.includes("monotonic-reads") || isIn(known, seen);
+  if (visible.some((put) => put.invokedAt > (get.returnedAt as number))) return false;
+  if (guarantees.includes("read-your-writes") && !includesAll(visible, findEarlier(get, puts))) return false;
+  const seen = findEarlier(get, gets).flatMap((earlier) => findSource(earlier, puts));
+  return !guarantees.includes("monotonic-reads") || includesAll(visible, seen);
 }
 
-function isIn(known: readonly SessionOperation[], needed: readonly SessionOperation[] = []): boolean {
-  return needed.every((put) => known.includes(put));
+function includesAll(
+  visible: readonly SessionOperation[],
+  needed: readonly SessionOperation[] = [],
+): boolean {
+  return needed.every((put) => visible.includes(put));
 }
 
-function mustBeKnownWith(
+function findDependencies(
   put: SessionOperation,
   puts: readonly SessionOperation[],
   gets: readonly SessionOperation[],
-  promised: readonly SessionGuarantee[],
+  guarantees: readonly SessionGuarantee[],
 ): SessionOperation[] {
-  const own = promised.includes("monotonic-writes") ? earlierOf(put, puts) : [];
-  const seen = promised.includes("writes-follow-reads")
-    ? earlierOf(put, gets).flatMap((get) => sourceOf(get, puts))
+  const own = guarantees.includes("monotonic-writes") ? findEarlier(put, puts) : [];
+  const seen = guarantees.includes("writes-follow-reads")
+    ? findEarlier(put, gets).flatMap((get) => findSource(get, puts))
     : [];
   return [...own, ...seen];
 }
 
-/** What the same session had done before. An operation that is unsure comes before nothing. */
-function earlierOf(operation: SessionOperation, others: readonly SessionOperation[]): SessionOperation[] {
+/** Returns the `ok` operations among `others` that precede `operation` in its session. */
+function findEarlier(operation: SessionOperation, others: readonly SessionOperation[]): SessionOperation[] {
   return others.filter(
     (other) =>
       other.process === operation.process &&
@@ -76,44 +83,47 @@ function earlierOf(operation: SessionOperation, others: readonly SessionOperatio
   );
 }
 
-function sourceOf(get: SessionOperation, puts: readonly SessionOperation[]): SessionOperation[] {
-  return puts.filter((put) => put.input.key === get.input.key && valueOfPut(put) === get.output);
+function findSource(get: SessionOperation, puts: readonly SessionOperation[]): SessionOperation[] {
+  return puts.filter((put) => put.input.key === get.input.key && getPutValue(put) === get.output);
 }
 
-function valueOfPut(put: SessionOperation | undefined): unknown {
+function getPutValue(put: SessionOperation | undefined): unknown {
   return put?.input.type === "put" ? put.input.value : null;
 }
 
-function subsetsOf<T>(items: readonly T[]): T[][] {
+function subsets<T>(items: readonly T[]): T[][] {
   const [first, ...others] = items;
   if (first === undefined) return [[]];
-  return subsetsOf(others).flatMap((subset) => [subset, [first, ...subset]]);
+  return subsets(others).flatMap((subset) => [subset, [first, ...subset]]);
 }
 
-function ordersOf<T>(items: readonly T[]): T[][] {
+function permutations<T>(items: readonly T[]): T[][] {
   if (items.length === 0) return [[]];
-  return items.flatMap((item, i) => ordersOf(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
+  return items.flatMap((item, i) => permutations(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
 }
 
 /**
- * Whether none of the patterns is there that no causally convergent store shows (Bouajjani et al., POPL 2017, table 2): for
- * histories in which each value that was read had been written, and before.
+ * Returns whether a history is free of the bad patterns for causal convergence (Bouajjani et al., POPL 2017, table 2).
+ * The history must have no thin-air reads.
  */
 export function hasNoBadPattern(operations: readonly SessionOperation[]): boolean {
   const gets = operations.filter(({ input, outcome }) => input.type === "get" && outcome === "ok");
   const puts = operations.filter(({ input, outcome }) => input.type === "put" && outcome !== "fail");
-  const source = new Map(gets.map((get) => [get, sourceOf(get, puts)[0]]));
+  const source = new Map(gets.map((get) => [get, findSource(get, puts)[0]]));
   const all = [...gets, ...puts];
   const causes = new Map(
-    all.map((it) => [it, new Set([...earlierOf(it, all), ...(source.get(it) ? [source.get(it)] : [])])]),
+    all.map((operation) => [
+      operation,
+      new Set([...findEarlier(operation, all), ...(source.get(operation) ? [source.get(operation)] : [])]),
+    ]),
   );
   for (const middle of all) {
-    for (const known of causes.values())
-      if (known.has(middle)) for (const it of causes.get(middle) ?? []) known.add(it);
+    for (const visible of causes.values())
+      if (visible.has(middle)) for (const cause of causes.get(middle) ?? []) visible.add(cause);
   }
   const isCause = (a: SessionOperation, b: SessionOperation) => causes.get(b)?.has(a) === true;
   const sameKey = (put: SessionOperation, get: SessionOperation) => put.input.key === get.input.key;
-  // Conflicts: a replica that knew one put and returned another one takes the returned one for newer.
+  // The conflict relation: if a put is visible to a get that returns another put, the returned one must be newer.
   const older = new Map(puts.map((put) => [put, new Set<SessionOperation | undefined>(causes.get(put))]));
   for (const get of gets) {
     const returned = source.get(get);
@@ -125,8 +135,8 @@ export function hasNoBadPattern(operations: readonly SessionOperation[]): boolea
     }
   }
   for (const middle of puts) {
-    for (const known of older.values())
-      if (known.has(middle)) for (const it of older.get(middle) ?? []) known.add(it);
+    for (const visible of older.values())
+      if (visible.has(middle)) for (const cause of older.get(middle) ?? []) visible.add(cause);
   }
   return puts.every((put) => !older.get(put)?.has(put));
 }

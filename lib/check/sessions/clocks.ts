@@ -1,11 +1,12 @@
-import { countBefore } from "../binary-search.ts";
+import { partitionPoint } from "../binary-search.ts";
 import { getOrAdd } from "../map-key.ts";
 import type { SessionEvent } from "./session-history.ts";
 import type { SessionGuarantee } from "./sessions.ts";
 
 /**
- * The puts that a replica must know, in two numbers for each session: all that it put before one event, and, so many places
- * further on, all that it saw before another. Whatever is promised, what must be known has this form.
+ * A vector clock that represents a set of puts, with two entries for each of the n sessions. Entry s covers the puts
+ * that session s made before that event index, and entry n + s covers the puts that it read before that event index.
+ * This form can express the requirements of any combination of guarantees.
  */
 type Clock = Int32Array;
 
@@ -13,103 +14,104 @@ function merge(clock: Clock, other: Clock): void {
   for (let i = 0; i < other.length; i++) if (other[i]! > clock[i]!) clock[i] = other[i]!;
 }
 
-/** Events of one key, by their sessions: earliest first. */
+/** The events on one key, indexed by session, each list in history order. */
 type BySession = (SessionEvent[] | undefined)[];
 
-/** Follows a history event by event, and tells of which puts a replica had to know when it answered a get. */
+/** Replays a history with vector clocks, to compute which puts had to be visible to each get. */
 export class SessionClocks {
   readonly #readYourWrites: boolean;
   readonly #monotonicReads: boolean;
   readonly #monotonicWrites: boolean;
   readonly #writesFollowReads: boolean;
-  /** For each session, what a replica must know to answer its next get. */
-  readonly #forGets: Clock[];
-  /** For each session, what a replica must know if it knows the next put. */
-  readonly #forPuts: Clock[];
-  /** What each put rests on, by its index. */
-  readonly #ofPut: Clock[] = [];
+  /** For each session, the puts that must be visible to its next get. */
+  readonly #nextGetClocks: Clock[];
+  /** For each session, the puts that its next put will depend on. */
+  readonly #nextPutClocks: Clock[];
+  /** The dependencies of each put, by event index. */
+  readonly #putClocks: Clock[] = [];
   readonly #sessionCount: number;
   readonly #puts = new Map<string, BySession>();
-  /** Gets that returned something. */
+  /** The gets that returned a non-null value, by key. */
   readonly #gets = new Map<string, BySession>();
 
-  constructor(sessionCount: number, promised: readonly SessionGuarantee[]) {
-    this.#readYourWrites = promised.includes("read-your-writes");
-    this.#monotonicReads = promised.includes("monotonic-reads");
-    this.#monotonicWrites = promised.includes("monotonic-writes");
-    this.#writesFollowReads = promised.includes("writes-follow-reads");
+  constructor(sessionCount: number, guarantees: readonly SessionGuarantee[]) {
+    this.#readYourWrites = guarantees.includes("read-your-writes");
+    this.#monotonicReads = guarantees.includes("monotonic-reads");
+    this.#monotonicWrites = guarantees.includes("monotonic-writes");
+    this.#writesFollowReads = guarantees.includes("writes-follow-reads");
     this.#sessionCount = sessionCount;
-    this.#forGets = Array.from({ length: sessionCount }, () => new Int32Array(2 * sessionCount));
-    this.#forPuts = Array.from({ length: sessionCount }, () => new Int32Array(2 * sessionCount));
+    this.#nextGetClocks = Array.from({ length: sessionCount }, () => new Int32Array(2 * sessionCount));
+    this.#nextPutClocks = Array.from({ length: sessionCount }, () => new Int32Array(2 * sessionCount));
   }
 
-  /** Notes a put. */
-  put(event: SessionEvent): void {
-    const { session, index, isDone } = event;
-    const forPuts = this.#forPuts[session]!;
-    const clock = forPuts.slice();
-    this.#ofPut[index] = clock;
-    if (!isDone) return;
-    if (this.#readYourWrites) merge(this.#forGets[session]!, clock);
-    // Without this promise, of a session's puts only its own gets know: see OwnPuts.
+  /** Advances the session's clocks past a put. */
+  recordPut(event: SessionEvent): void {
+    const { session, index, isAcknowledged } = event;
+    const nextPutClock = this.#nextPutClocks[session]!;
+    const clock = nextPutClock.slice();
+    this.#putClocks[index] = clock;
+    if (!isAcknowledged) return;
+    if (this.#readYourWrites) merge(this.#nextGetClocks[session]!, clock);
+    // Without monotonic writes, a session's puts are unordered and constrain only its own gets, which OwnPuts handles.
     if (!this.#monotonicWrites) return;
-    note(this.#puts, event);
-    forPuts[session] = index + 1;
-    if (this.#readYourWrites) this.#forGets[session]![session] = index + 1;
+    indexEvent(this.#puts, event);
+    nextPutClock[session] = index + 1;
+    if (this.#readYourWrites) this.#nextGetClocks[session]![session] = index + 1;
   }
 
   /**
-   * Notes a get, and returns the puts of its key that the answering replica had to know: of a chain only the last, and not
-   * those that the put which was returned rests on itself.
+   * Advances the session's clocks past a get, and returns the puts to the same key that had to be visible to it. Puts
+   * whose order is already implied are omitted: all but the last in a session, and the dependencies of the put that the
+   * get returned.
    */
-  get(event: SessionEvent): SessionEvent[] {
+  recordGet(event: SessionEvent): SessionEvent[] {
     const { session, index, key, source } = event;
-    const before = this.#forGets[session]!;
-    const known = this.#monotonicReads ? before : before.slice();
-    if (source) this.#learn(known, source);
-    const puts = this.#putsKnown(known, key, source && this.#ofPut[source.index]);
+    const sessionClock = this.#nextGetClocks[session]!;
+    const visible = this.#monotonicReads ? sessionClock : sessionClock.slice();
+    if (source) this.#addPut(visible, source);
+    const puts = this.#findVisiblePuts(visible, key, source && this.#putClocks[source.index]);
     if (!source) return puts;
-    if (this.#monotonicReads || this.#writesFollowReads) note(this.#gets, event);
-    if (this.#monotonicReads) known[this.#sessionCount + session] = index + 1;
+    if (this.#monotonicReads || this.#writesFollowReads) indexEvent(this.#gets, event);
+    if (this.#monotonicReads) visible[this.#sessionCount + session] = index + 1;
     if (!this.#writesFollowReads) return puts;
-    this.#learn(this.#forPuts[session]!, source);
-    this.#forPuts[session]![this.#sessionCount + session] = index + 1;
+    this.#addPut(this.#nextPutClocks[session]!, source);
+    this.#nextPutClocks[session]![this.#sessionCount + session] = index + 1;
     return puts;
   }
 
-  /** A replica that knows a put also knows what the put rests on. */
-  #learn(clock: Clock, put: SessionEvent): void {
-    merge(clock, this.#ofPut[put.index]!);
-    if (!this.#monotonicWrites || !put.isDone) return;
+  /** Adds a put and its dependencies to a clock. */
+  #addPut(clock: Clock, put: SessionEvent): void {
+    merge(clock, this.#putClocks[put.index]!);
+    if (!this.#monotonicWrites || !put.isAcknowledged) return;
     clock[put.session] = Math.max(clock[put.session]!, put.index + 1);
   }
 
-  #putsKnown(clock: Clock, key: string, older: Clock | undefined): SessionEvent[] {
-    const known: SessionEvent[] = [];
+  #findVisiblePuts(clock: Clock, key: string, implied: Clock | undefined): SessionEvent[] {
+    const visible: SessionEvent[] = [];
     this.#puts.get(key)?.forEach((events = [], session) => {
-      const last = countBefore(events, ({ index }) => index < clock[session]!) - 1;
-      if (last >= 0 && events[last]!.index >= (older?.[session] ?? 0)) known.push(events[last]!);
+      const last = partitionPoint(events, ({ index }) => index < clock[session]!) - 1;
+      if (last >= 0 && events[last]!.index >= (implied?.[session] ?? 0)) visible.push(events[last]!);
     });
     this.#gets.get(key)?.forEach((events = [], session) => {
-      const place = this.#sessionCount + session;
-      const from = older?.[place] ?? 0;
+      const entry = this.#sessionCount + session;
+      const from = implied?.[entry] ?? 0;
       for (
-        let i = countBefore(events, ({ index }) => index < clock[place]!) - 1;
+        let i = partitionPoint(events, ({ index }) => index < clock[entry]!) - 1;
         i >= 0 && events[i]!.index >= from;
         i--
       ) {
-        known.push(events[i]!.source!);
-        // What a session saw is in order only if this is promised.
+        visible.push(events[i]!.source!);
+        // With monotonic reads, the last value that a session read is the newest, so the earlier ones add nothing.
         if (this.#monotonicReads) break;
       }
     });
-    return known;
+    return visible;
   }
 }
 
-function note(events: Map<string, BySession>, event: SessionEvent): void {
-  const ofKey = getOrAdd(events, event.key, (): BySession => []);
-  const ofSession = ofKey[event.session];
-  if (ofSession) ofSession.push(event);
-  else ofKey[event.session] = [event];
+function indexEvent(events: Map<string, BySession>, event: SessionEvent): void {
+  const bySession = getOrAdd(events, event.key, (): BySession => []);
+  const sessionEvents = bySession[event.session];
+  if (sessionEvents) sessionEvents.push(event);
+  else bySession[event.session] = [event];
 }

@@ -1,60 +1,66 @@
 import { getOrAdd } from "../map-key.ts";
 import type { SessionEvent } from "./session-history.ts";
-import type { Order } from "./sessions.ts";
+import type { PutOrderEdge } from "./sessions.ts";
 
-interface OfKey {
+/** One session's puts to one key. */
+interface KeyPuts {
   readonly puts: SessionEvent[];
-  /** What the last get of an own put returned, and how many puts there were then. */
-  winner?: SessionEvent;
+  /** The put that the session read most recently among its own. `count` is the length of `puts` at that time. */
+  lastRead?: SessionEvent;
   count?: number;
 }
 
 /**
- * What reading one's own writes demands by itself: all that a session has put into a key is older than what it gets, in
- * whatever order these puts replaced each other. A node for each put stands for it and all before it, so that a get
- * needs one edge and not as many as there were puts.
+ * Generates the constraints for read your writes without monotonic writes. A session's puts to a key are then unordered
+ * among themselves, but none may be newer than the put that the session reads next.
+ *
+ * Each put gets an auxiliary node that stands for it and all of the session's earlier puts to the key, so a get needs
+ * one edge instead of one per put.
  */
 export class OwnPuts {
-  readonly #orders: Order[];
+  readonly #edges: PutOrderEdge[];
   readonly #eventCount: number;
-  readonly #ofSession = new Map<number, Map<string, OfKey>>();
+  readonly #bySession = new Map<number, Map<string, KeyPuts>>();
 
-  /** Adds to `orders`. The nodes from `eventCount` to twice as many are its own. */
-  constructor(orders: Order[], eventCount: number) {
-    this.#orders = orders;
+  /** Appends to `edges`, using the node numbers from `eventCount` to `2 * eventCount - 1` for auxiliary nodes. */
+  constructor(edges: PutOrderEdge[], eventCount: number) {
+    this.#edges = edges;
     this.#eventCount = eventCount;
   }
 
-  put(event: SessionEvent): void {
-    if (!event.isDone) return;
-    const { puts } = this.#ofKey(event);
+  recordPut(event: SessionEvent): void {
+    if (!event.isAcknowledged) return;
+    const { puts } = this.#getKeyPuts(event);
     const last = puts.at(-1);
     const node = this.#eventCount + event.index;
     puts.push(event);
-    this.#orders.push({ from: event.index, to: node, isFree: true });
-    if (last) this.#orders.push({ from: this.#eventCount + last.index, to: node, isFree: true });
+    this.#edges.push({ from: event.index, to: node, isZeroLength: true });
+    if (last) this.#edges.push({ from: this.#eventCount + last.index, to: node, isZeroLength: true });
   }
 
-  /** Notes a get; if it should have returned something and did not, what it missed. */
-  get(event: SessionEvent): SessionEvent | undefined {
+  /**
+   * Adds the constraints for a get. If it returned null after the session's own put, returns the put that it missed.
+   */
+  recordGet(event: SessionEvent): SessionEvent | undefined {
     const { source } = event;
-    const ofKey = this.#ofKey(event);
-    const { puts } = ofKey;
+    const keyPuts = this.#getKeyPuts(event);
+    const { puts } = keyPuts;
     if (!source) return puts.at(-1);
-    const place = puts.lastIndexOf(source);
-    // Of its own puts it got one: those before it are a chain, and those after it stand alone.
-    const last = place < 0 ? puts.at(-1) : puts[place - 1];
-    if (last) this.#orders.push({ from: this.#eventCount + last.index, to: source.index, get: event });
-    if (place < 0) return undefined;
-    const start = ofKey.winner === source ? ofKey.count! : place + 1;
-    for (const put of puts.slice(start)) this.#orders.push({ from: put.index, to: source.index, get: event });
-    ofKey.winner = source;
-    ofKey.count = puts.length;
+    const position = puts.lastIndexOf(source);
+    // If the get read one of the session's own puts, an auxiliary node covers the earlier ones, and each later one
+    // needs its own edge.
+    const last = position < 0 ? puts.at(-1) : puts[position - 1];
+    if (last) this.#edges.push({ from: this.#eventCount + last.index, to: source.index, get: event });
+    if (position < 0) return undefined;
+    const start = keyPuts.lastRead === source ? keyPuts.count! : position + 1;
+    for (const put of puts.slice(start)) this.#edges.push({ from: put.index, to: source.index, get: event });
+    keyPuts.lastRead = source;
+    keyPuts.count = puts.length;
     return undefined;
   }
 
-  #ofKey({ session, key }: SessionEvent): OfKey {
-    const ofSession = getOrAdd(this.#ofSession, session, () => new Map<string, OfKey>());
-    return getOrAdd(ofSession, key, (): OfKey => ({ puts: [] }));
+  #getKeyPuts({ session, key }: SessionEvent): KeyPuts {
+    const byKey = getOrAdd(this.#bySession, session, () => new Map<string, KeyPuts>());
+    return getOrAdd(byKey, key, (): KeyPuts => ({ puts: [] }));
   }
 }

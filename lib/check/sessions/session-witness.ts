@@ -1,143 +1,162 @@
 import type { Witness } from "../verdict.ts";
-import { type SessionEvent, type SessionHistory, told, toldDeed } from "./session-history.ts";
-import type { Order, SessionGuarantee } from "./sessions.ts";
+import { formatAccess, formatOperation, type SessionEvent, type SessionHistory } from "./session-history.ts";
+import type { PutOrderEdge, SessionGuarantee } from "./sessions.ts";
 
 /**
- * What the answers show.
+ * The kind of anomaly in a session history. These resemble the *bad patterns* of Bouajjani et al. (POPL 2017).
  *
- * - `thin air`: a value that no session had written.
- * - `initial read`: nothing was read, where something had to be known.
- * - `stale read`: an old value was read, where a newer one had to be known.
- * - `no order`: of two puts, each has to be older than the other.
+ * - `thin-air read`: a get returned a value that was never written, whose put failed, or whose put came after the get.
+ * - `initial read`: a get returned null although a put to its key had to be visible.
+ * - `stale read`: a get returned a value although a newer one had to be visible.
+ * - `conflicting orders`: several gets require the puts to be in contradictory orders.
  */
-export type SessionPattern = "thin air" | "initial read" | "stale read" | "no order";
+export type SessionPattern = "thin-air read" | "initial read" | "stale read" | "conflicting orders";
 
+/** A counterexample to one or more session guarantees. */
 export interface SessionWitness extends Witness {
+  /** The kind of anomaly. */
   readonly pattern: SessionPattern;
-  /** The fewest of the promised guarantees that cannot all have been kept; none if no store could give this answer. */
+  /**
+   * A minimal subset of the checked guarantees that can't all hold. It is empty for a thin-air read, which is invalid
+   * under any guarantees.
+   */
   readonly violated: readonly SessionGuarantee[];
 }
 
-/** A get of nothing that missed a put, or orders that make a circle. */
-export type Flaw =
+/** Either a get that returned null and missed a put, or a cycle in the constraints on the order of puts. */
+export type SessionViolation =
   | { readonly missed: SessionEvent; readonly get: SessionEvent }
-  | { readonly cycle: readonly Order[] };
+  | { readonly cycle: readonly PutOrderEdge[] };
 
-export function tell(
-  flaw: Flaw,
-  broken: readonly SessionGuarantee[],
+/** Builds the witness for a violation of the guarantees in `violated`. */
+export function explainViolation(
+  violation: SessionViolation,
+  violated: readonly SessionGuarantee[],
   history: SessionHistory,
 ): SessionWitness {
-  const names = `(${broken.map((name) => name.replaceAll("-", " ")).join(", ")})`;
-  if ("missed" in flaw) {
-    const path = pathBetween(flaw.missed, flaw.get, broken, history);
-    const text = `${toldPath(path)}: it had to see ${stored(flaw.missed)}, or something newer ${names}`;
-    return { text, operations: idsOf(path), pattern: "initial read", violated: broken };
+  const names = violated.map((name) => name.replaceAll("-", " ")).join(" or ");
+  const title = `${names.charAt(0).toUpperCase()}${names.slice(1)} violated`;
+  if ("missed" in violation) {
+    const path = findVisibilityPath(violation.missed, violation.get, violated, history);
+    const text = `${title}: ${formatPath(path)}. Expected ${formatAssignment(violation.missed)} or a newer value.`;
+    return { text, operations: collectIds(path), pattern: "initial read", violated };
   }
-  const steps = stepsOf(flaw.cycle, history);
-  const paths = steps.map(({ from, to, get, between }) => {
-    const path = get ? pathBetween(from, get, broken, history) : [from, ...between.slice(0, 1), to];
+  const constraints = toPutConstraints(violation.cycle, history);
+  const paths = constraints.map(({ from, to, get, between }) => {
+    const path = get ? findVisibilityPath(from, get, violated, history) : [from, ...between.slice(0, 1), to];
     return { from, to, path };
   });
   const reasons = paths.map(
-    ({ from, to, path }) => `${stored(to)} must be newer than ${stored(from)}, as ${toldPath(path)}`,
+    ({ from, to, path }) =>
+      `${formatAssignment(to)} must be newer than ${formatAssignment(from)}, because ${formatPath(path)}`,
   );
-  const pattern = steps.filter(({ get }) => get).length > 1 ? "no order" : "stale read";
-  const end = paths.length > 2 ? "These cannot all be" : "Both cannot be";
-  const operations = idsOf(paths.flatMap(({ path }) => path));
-  return { text: `${reasons.join("; and ")}. ${end} ${names}`, operations, pattern, violated: broken };
+  const pattern = constraints.filter(({ get }) => get).length > 1 ? "conflicting orders" : "stale read";
+  const quantifier = paths.length > 2 ? "all of these" : "both";
+  const operations = collectIds(paths.flatMap(({ path }) => path));
+  return {
+    text: `${title}: ${reasons.join("; and ")}. No order of the writes satisfies ${quantifier}.`,
+    operations,
+    pattern,
+    violated,
+  };
 }
 
-interface Step {
+/** A constraint that the put `from` is ordered before the put `to`. */
+interface PutConstraint {
   readonly from: SessionEvent;
   readonly to: SessionEvent;
-  /** The get that demands it; without one, a session's own order does. */
+  /** The get that forces this order, or undefined if it comes from session order. */
   readonly get: SessionEvent | undefined;
-  /** The gets through which the order of a session leads: the first one saw `from`. */
+  /** The gets on the path between the two puts. The first of them read `from`. */
   readonly between: readonly SessionEvent[];
 }
 
-/** A circle from put to put: what leads over gets is one step. */
-function stepsOf(cycle: readonly Order[], { events }: SessionHistory): Step[] {
+/** Collapses a cycle into constraints between puts, skipping over gets and auxiliary nodes. */
+function toPutConstraints(cycle: readonly PutOrderEdge[], { events }: SessionHistory): PutConstraint[] {
   const start = cycle.findIndex(({ from }) => events[from]?.isPut);
-  const steps: Step[] = [];
+  const constraints: PutConstraint[] = [];
   let from: SessionEvent | undefined;
   let between: SessionEvent[] = [];
-  for (const order of [...cycle.slice(start), ...cycle.slice(0, start)]) {
-    from ??= events[order.from]!;
-    const to = events[order.to];
+  for (const edge of [...cycle.slice(start), ...cycle.slice(0, start)]) {
+    from ??= events[edge.from]!;
+    const to = events[edge.to];
     if (!to?.isPut) {
       if (to) between.push(to);
       continue;
     }
-    steps.push({ from, to, get: order.get, between });
+    constraints.push({ from, to, get: edge.get, between });
     from = undefined;
     between = [];
   }
-  // The story begins with what was to be seen first.
-  const moments = steps.map(({ to, get }) => (get ?? to).index);
-  const first = moments.indexOf(moments.reduce((a, b) => Math.min(a, b)));
-  return [...steps.slice(first), ...steps.slice(0, first)];
+  // Start the explanation with the constraint that arose first.
+  const indexes = constraints.map(({ to, get }) => (get ?? to).index);
+  const first = indexes.indexOf(indexes.reduce((a, b) => Math.min(a, b)));
+  return [...constraints.slice(first), ...constraints.slice(0, first)];
 }
 
-/** The shortest way on which a put reached the replica that answered a get. */
-function pathBetween(
+/**
+ * Returns the shortest chain of events that shows why `put` had to be visible to `get`, searching backward from `get`.
+ */
+function findVisibilityPath(
   put: SessionEvent,
   get: SessionEvent,
-  promised: readonly SessionGuarantee[],
+  guarantees: readonly SessionGuarantee[],
   { events, sessionCount }: SessionHistory,
 ): SessionEvent[] {
-  const ofSession: SessionEvent[][] = Array.from({ length: sessionCount }, () => []);
-  for (const event of events) ofSession[event.session]!.push(event);
-  // How far into each session the way back from puts has led: to walk there again would find nothing shorter.
-  const walked = new Array<number>(sessionCount).fill(0);
-  const cameFrom = new Map<SessionEvent, SessionEvent>();
+  const eventsBySession: SessionEvent[][] = Array.from({ length: sessionCount }, () => []);
+  for (const event of events) eventsBySession[event.session]!.push(event);
+  // The length of the prefix of each session that has been scanned. Scanning it again can't yield a shorter path.
+  const scanned = new Array<number>(sessionCount).fill(0);
+  const successors = new Map<SessionEvent, SessionEvent>();
   const queue = [get];
   const visit = (event: SessionEvent | undefined, next: SessionEvent) => {
-    if (!event || event === get || cameFrom.has(event)) return;
-    cameFrom.set(event, next);
+    if (!event || event === get || successors.has(event)) return;
+    successors.set(event, next);
     queue.push(event);
   };
-  for (let i = 0; i < queue.length && !cameFrom.has(put); i++) {
+  for (let i = 0; i < queue.length && !successors.has(put); i++) {
     const event = queue[i]!;
     visit(event.source, event);
-    // A get on the way only passes on what it saw; what its own session knew besides is not told to others.
+    // An intermediate get contributes only the put that it read, not the rest of its session's past.
     if (!event.isPut && event !== get) continue;
-    const passesPuts = promised.includes(event.isPut ? "monotonic-writes" : "read-your-writes");
-    const passesGets = promised.includes(event.isPut ? "writes-follow-reads" : "monotonic-reads");
-    const session = ofSession[event.session]!;
-    let at = event === get ? 0 : walked[event.session]!;
+    const followsPuts = guarantees.includes(event.isPut ? "monotonic-writes" : "read-your-writes");
+    const followsGets = guarantees.includes(event.isPut ? "writes-follow-reads" : "monotonic-reads");
+    const session = eventsBySession[event.session]!;
+    let at = event === get ? 0 : scanned[event.session]!;
     for (; session[at]!.index < event.index; at++) {
       const earlier = session[at]!;
-      if (earlier.isPut ? passesPuts && earlier.isDone : passesGets && earlier.source) visit(earlier, event);
+      if (earlier.isPut ? followsPuts && earlier.isAcknowledged : followsGets && earlier.source)
+        visit(earlier, event);
     }
-    if (event !== get) walked[event.session] = Math.max(walked[event.session]!, at);
+    if (event !== get) scanned[event.session] = Math.max(scanned[event.session]!, at);
   }
   const path = [put];
-  while (path.at(-1) !== get) path.push(cameFrom.get(path.at(-1)!)!);
+  while (path.at(-1) !== get) path.push(successors.get(path.at(-1)!)!);
   return path;
 }
 
-/** "c1 wrote x = 1 at 3 ms and then y = 1 at 9 ms; c2 read y = 1 at 12 ms". */
-function toldPath(path: readonly SessionEvent[]): string {
+/** Formats a chain of events: "c1 wrote x = 1 at 3 ms and then wrote y = 1 at 9 ms; c2 read y = 1 at 12 ms". */
+function formatPath(path: readonly SessionEvent[]): string {
   const groups: SessionEvent[][] = [];
   path.forEach((event, i) => {
     const last = groups.at(-1);
     if (last?.[0]?.session === event.session) last.push(event);
-    // Who read a value says by itself that it was written.
+    // Omit a put that another session reads next, because the read implies it.
     else if (path[i + 1]?.source !== event || path[i + 1]?.session === event.session) groups.push([event]);
   });
   return groups
     .map(([first, ...others]) =>
-      [told(first!.operation), ...others.map(({ operation }) => toldDeed(operation))].join(" and then "),
+      [formatOperation(first!.operation), ...others.map(({ operation }) => formatAccess(operation))].join(
+        " and then ",
+      ),
     )
     .join("; ");
 }
 
-function stored({ key, value }: SessionEvent): string {
+function formatAssignment({ key, value }: SessionEvent): string {
   return `${key} = ${JSON.stringify(value)}`;
 }
 
-function idsOf(events: readonly SessionEvent[]): number[] {
+function collectIds(events: readonly SessionEvent[]): number[] {
   return [...new Set(events.map(({ operation }) => operation.id))].sort((a, b) => a - b);
 }

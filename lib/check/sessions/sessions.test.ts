@@ -13,7 +13,10 @@ import {
 import { History, type OperationOutcome } from "#lib/history";
 import type { Json } from "#lib/sim";
 
-/** "c1 x=1" puts, "c1 x? 1" gets 1, one after another, 10 ms each. `!fail` or `!info` at the end is the outcome. */
+/**
+ * Builds a sequential history in which operations start 10 ms apart. "c1 x=1" is a put, and "c1 x? 1" is a get that
+ * returns 1. The suffix `!fail` or `!info` sets the outcome.
+ */
 function history(...lines: string[]): SessionOperation[] {
   const record = new History<SessionInput, Json>();
   lines.forEach((line, i) => {
@@ -27,59 +30,59 @@ function history(...lines: string[]): SessionOperation[] {
   return record.operations;
 }
 
-function told(verdict: Verdict): string {
+function explain(verdict: Verdict): string {
   return verdict.ok === false ? verdict.witness.text : String(verdict.ok);
 }
 
-test("read your writes: what a session has put is there when it looks", () => {
-  expect(told(readYourWrites(history("c1 x=1", "c1 x? null")))).toBe(
-    "c1 wrote x = 1 at 5 ms and then read x = null at 15 ms: it had to see x = 1, or something newer (read your writes)",
+test("read your writes: a session observes its own puts", () => {
+  expect(explain(readYourWrites(history("c1 x=1", "c1 x? null")))).toBe(
+    "Read your writes violated: c1 wrote x = 1 at 5 ms and then read x = null at 15 ms. Expected x = 1 or a newer value.",
   );
-  expect(told(readYourWrites(history("c2 x=2", "c1 x=1", "c1 x? 2", "c2 x? 1")))).toBe(
-    "x = 2 must be newer than x = 1, as c1 wrote x = 1 at 15 ms and then read x = 2 at 25 ms; and x = 1 must be newer " +
-      "than x = 2, as c2 wrote x = 2 at 5 ms and then read x = 1 at 35 ms. Both cannot be (read your writes)",
+  expect(explain(readYourWrites(history("c2 x=2", "c1 x=1", "c1 x? 2", "c2 x? 1")))).toBe(
+    "Read your writes violated: x = 2 must be newer than x = 1, because c1 wrote x = 1 at 15 ms and then read x = 2 at 25 ms; and x = 1 must be newer than x = 2, because c2 wrote x = 2 at 5 ms and then read x = 1 at 35 ms. No order of the writes satisfies both.",
   );
-  expect(told(readYourWrites(history("c2 x=2", "c1 x=1", "c1 x? 2", "c2 x? 2")))).toBe("true");
+  expect(explain(readYourWrites(history("c2 x=2", "c1 x=1", "c1 x? 2", "c2 x? 2")))).toBe("true");
 });
 
-test("a store that holds a session's first put for the newer one breaks monotonic writes, not read your writes", () => {
+test("reordering a session's own puts violates monotonic writes, but not read your writes alone", () => {
   const operations = history("c1 x=1", "c1 x=2", "c1 x? 1");
-  expect(told(readYourWrites(operations))).toBe("true");
-  expect(told(sessions(operations, ["read-your-writes", "monotonic-writes"]))).toBe(
-    "x = 2 must be newer than x = 1, as c1 wrote x = 1 at 5 ms and then wrote x = 2 at 15 ms; and x = 1 must be newer " +
-      "than x = 2, as c1 wrote x = 2 at 15 ms and then read x = 1 at 25 ms. Both cannot be (read your writes, monotonic writes)",
+  expect(explain(readYourWrites(operations))).toBe("true");
+  expect(explain(sessions(operations, ["read-your-writes", "monotonic-writes"]))).toBe(
+    "Read your writes or monotonic writes violated: x = 2 must be newer than x = 1, because c1 wrote x = 1 at 5 ms and then wrote x = 2 at 15 ms; and x = 1 must be newer than x = 2, because c1 wrote x = 2 at 15 ms and then read x = 1 at 25 ms. No order of the writes satisfies both.",
   );
 });
 
-test("monotonic reads: what a session has seen does not go away", () => {
-  expect(told(monotonicReads(history("c1 x=1", "c2 x? 1", "c2 x? null")))).toBe(
-    "c2 read x = 1 at 15 ms and then read x = null at 25 ms: it had to see x = 1, or something newer (monotonic reads)",
+test("monotonic reads: a session never goes back to an older value", () => {
+  expect(explain(monotonicReads(history("c1 x=1", "c2 x? 1", "c2 x? null")))).toBe(
+    "Monotonic reads violated: c2 read x = 1 at 15 ms and then read x = null at 25 ms. Expected x = 1 or a newer value.",
   );
   const backAndForth = history("c1 x=1", "c2 x=2", "c3 x? 1", "c3 x? 2", "c3 x? 1");
-  expect(told(monotonicReads(backAndForth))).toContain("Both cannot be (monotonic reads)");
-  expect(told(monotonicReads(history("c1 x=1", "c2 x=2", "c3 x? 2", "c3 x? 1")))).toBe("true");
-  expect(told(monotonicReads(history("c1 x=1", "c2 x? 1", "c3 x? null")))).toBe("true");
+  expect(explain(monotonicReads(backAndForth))).toMatch(/^Monotonic reads violated: .* satisfies both\.$/);
+  expect(explain(monotonicReads(history("c1 x=1", "c2 x=2", "c3 x? 2", "c3 x? 1")))).toBe("true");
+  expect(explain(monotonicReads(history("c1 x=1", "c2 x? 1", "c3 x? null")))).toBe("true");
 });
 
-test("monotonic writes: who sees a put sees what its session had put before", () => {
+test("monotonic writes: observing a put implies observing the writer's earlier puts", () => {
   const operations = history("c1 x=1", "c1 y=1", "c2 y? 1", "c2 x? null");
   const verdict = monotonicWrites(operations);
-  expect(told(verdict)).toBe(
-    "c1 wrote x = 1 at 5 ms and then wrote y = 1 at 15 ms; c2 read y = 1 at 25 ms and then read x = null at 35 ms: it " +
-      "had to see x = 1, or something newer (monotonic reads, monotonic writes)",
+  expect(explain(verdict)).toBe(
+    "Monotonic reads or monotonic writes violated: c1 wrote x = 1 at 5 ms and then wrote y = 1 at 15 ms; c2 read y = 1 at 25 ms and then read x = null at 35 ms. Expected x = 1 or a newer value.",
   );
   expect(verdict).toMatchObject({
     ok: false,
     witness: { pattern: "initial read", operations: [0, 1, 2, 3] },
   });
-  expect([told(monotonicReads(operations)), told(writesFollowReads(operations))]).toEqual(["true", "true"]);
-  expect(told(monotonicWrites(history("c1 x=1", "c1 x=2", "c2 x? 2", "c2 x? 1")))).toContain(
-    "Both cannot be",
+  expect([explain(monotonicReads(operations)), explain(writesFollowReads(operations))]).toEqual([
+    "true",
+    "true",
+  ]);
+  expect(explain(monotonicWrites(history("c1 x=1", "c1 x=2", "c2 x? 2", "c2 x? 1")))).toContain(
+    "No order of the writes satisfies both",
   );
-  expect(told(monotonicWrites(history("c1 x=1", "c1 y=1", "c2 x? null", "c2 y? 1")))).toBe("true");
+  expect(explain(monotonicWrites(history("c1 x=1", "c1 y=1", "c2 x? null", "c2 y? 1")))).toBe("true");
 });
 
-test("writes follow reads: nobody meets the answer without its question (Terry et al., 1994)", () => {
+test("writes follow reads: an answer is never visible without its question (Terry et al., 1994)", () => {
   const operations = history(
     "c1 question=1",
     "c2 question? 1",
@@ -87,68 +90,74 @@ test("writes follow reads: nobody meets the answer without its question (Terry e
     "c3 answer? 2",
     "c3 question? null",
   );
-  expect(told(writesFollowReads(operations))).toBe(
-    "c2 read question = 1 at 15 ms and then wrote answer = 2 at 25 ms; c3 read answer = 2 at 35 ms and then read " +
-      "question = null at 45 ms: it had to see question = 1, or something newer (monotonic reads, writes follow reads)",
+  expect(explain(writesFollowReads(operations))).toBe(
+    "Monotonic reads or writes follow reads violated: c2 read question = 1 at 15 ms and then wrote answer = 2 at 25 ms; c3 read answer = 2 at 35 ms and then read question = null at 45 ms. Expected question = 1 or a newer value.",
   );
-  expect([told(monotonicWrites(operations)), told(readYourWrites(operations))]).toEqual(["true", "true"]);
+  expect([explain(monotonicWrites(operations)), explain(readYourWrites(operations))]).toEqual([
+    "true",
+    "true",
+  ]);
 });
 
-test("causal: an old value, where a newer one is known", () => {
+test("causal: rejects a read of a causally overwritten value", () => {
   const operations = history("c1 x=1", "c2 x? 1", "c2 x=2", "c3 x? 2", "c3 x? 1");
   const verdict = causal(operations);
   expect(verdict).toMatchObject({ ok: false, witness: { pattern: "stale read" } });
-  expect(told(verdict)).toBe(
-    "x = 2 must be newer than x = 1, as c2 read x = 1 at 15 ms and then wrote x = 2 at 25 ms; and x = 1 must be newer " +
-      "than x = 2, as c3 read x = 2 at 35 ms and then read x = 1 at 45 ms. Both cannot be (monotonic reads, writes follow reads)",
+  expect(explain(verdict)).toBe(
+    "Monotonic reads or writes follow reads violated: x = 2 must be newer than x = 1, because c2 read x = 1 at 15 ms and then wrote x = 2 at 25 ms; and x = 1 must be newer than x = 2, because c3 read x = 2 at 35 ms and then read x = 1 at 45 ms. No order of the writes satisfies both.",
   );
 });
 
-test("causal: two readers who see two puts in two orders do not converge", () => {
+test("causal: rejects two sessions that order two puts differently", () => {
   const operations = history("a x=1", "b x=2", "a x? 2", "b x? 1");
   const verdict = causal(operations);
   expect(verdict).toMatchObject({
     ok: false,
-    witness: { pattern: "no order", violated: ["read-your-writes"] },
+    witness: { pattern: "conflicting orders", violated: ["read-your-writes"] },
   });
-  expect(told(causal(history("a x=1", "b x=2", "a x? 2", "b x? 2")))).toBe("true");
+  expect(explain(causal(history("a x=1", "b x=2", "a x? 2", "b x? 2")))).toBe("true");
 });
 
-test("causal: what is not known may be seen late, and in any order", () => {
-  expect(told(causal(history("a x=1", "b y=1", "c x? 1", "c y? null", "d y? 1", "d x? null")))).toBe("true");
-});
-
-test("a value that no store could have returned", () => {
-  expect(told(causal(history("a x? 1")))).toBe("a read x = 1 at 5 ms, but no client ever wrote that");
-  expect(told(causal(history("b x=1 !fail", "a x? 1")))).toBe(
-    "a read x = 1 at 15 ms, but b's write of it at 0 ms failed",
-  );
-  expect(told(causal(history("a x? 1", "b x=1")))).toBe(
-    "a read x = 1 at 5 ms, but b began to write that only at 10 ms",
+test("causal: concurrent puts to different keys may become visible in any order", () => {
+  expect(explain(causal(history("a x=1", "b y=1", "c x? 1", "c y? null", "d y? 1", "d x? null")))).toBe(
+    "true",
   );
 });
 
-test("a put that is info comes before nothing, and after what its session did before", () => {
-  expect(told(causal(history("a x=1 !info", "a x? null", "a x? 1")))).toBe("true");
-  expect(told(causal(history("a x=1", "a y=1 !info", "b y? 1", "b x? null")))).toContain(
-    "it had to see x = 1",
+test("thin-air reads: a value that was never written, a failed write, and a later write", () => {
+  expect(explain(causal(history("a x? 1")))).toBe(
+    "Thin-air read: a read x = 1 at 5 ms, but no client wrote that value.",
+  );
+  expect(explain(causal(history("b x=1 !fail", "a x? 1")))).toBe(
+    "Thin-air read: a read x = 1 at 15 ms, but b's write of that value at 0 ms failed.",
+  );
+  expect(explain(causal(history("a x? 1", "b x=1")))).toBe(
+    "Thin-air read: a read x = 1 at 5 ms, but b's write of that value was only invoked at 10 ms.",
   );
 });
 
-test("a budget that runs out leaves the question open", () => {
+test("a put with an unknown outcome follows its session's earlier operations, but may take effect late", () => {
+  expect(explain(causal(history("a x=1 !info", "a x? null", "a x? 1")))).toBe("true");
+  expect(explain(causal(history("a x=1", "a y=1 !info", "b y? 1", "b x? null")))).toContain(
+    "Expected x = 1 or a newer value",
+  );
+});
+
+test("an exhausted budget gives an unknown verdict", () => {
   const operations = history("a x=1", "b x=2", "b x? 1", "b x? 1");
   expect(causal(operations, { budget: 1 })).toEqual({
     ok: "unknown",
-    reason: "the history has more than 1 dependencies: check fewer operations at once, or raise the budget",
+    reason:
+      "the history has more than 1 ordering constraints (check fewer operations at once, or raise the budget)",
   });
 });
 
-test("a misuse says what to do", () => {
+test("throws for duplicate values, null values and overlapping operations", () => {
   expect(() => causal(history("a x=1", "b x=1"))).toThrow(
-    "a and b both put 1 into x: put each value into a key once",
+    "a and b both put 1 into x. Values must be unique per key",
   );
   expect(() => causal(history("a x=null"))).toThrow(
-    "a puts null into x: null is what a key holds before the first put",
+    "a put null into x, but null is reserved for the initial value",
   );
   const record = new History<SessionInput, Json>();
   const [first, second] = [
@@ -157,5 +166,5 @@ test("a misuse says what to do", () => {
   ];
   record.complete(first, "ok", 2, null);
   record.complete(second, "ok", 3, null);
-  expect(() => causal(record.operations)).toThrow("a began operation 1 before its operation 0 had ended");
+  expect(() => causal(record.operations)).toThrow("a invoked operation 1 before its operation 0 returned");
 });

@@ -1,19 +1,22 @@
-import { Budget, type Edge, Graph } from "../graph.ts";
+import { Graph, type GraphEdge, StepBudget } from "../graph.ts";
 import type { Verdict } from "../verdict.ts";
 import { SessionClocks } from "./clocks.ts";
 import { OwnPuts } from "./own-puts.ts";
 import { type SessionEvent, SessionHistory, type SessionOperation } from "./session-history.ts";
-import { type Flaw, type SessionWitness, tell } from "./session-witness.ts";
+import { explainViolation, type SessionViolation, type SessionWitness } from "./session-witness.ts";
 
 /**
- * What a replicated store can promise to each session, though its replicas lag behind each other (Terry et al., "Session
- * Guarantees for Weakly Consistent Replicated Data", PDIS 1994). A replica that answers a get of x knows some puts, and
- * returns the newest put of x among them; in which order puts replace each other is the same on all replicas.
+ * One of the four session guarantees of Terry et al. ("Session Guarantees for Weakly Consistent Replicated Data", PDIS
+ * 1994).
  *
- * - `read-your-writes`: who answers a session knows all that it has put.
- * - `monotonic-reads`: who answers a session knows each put that it has seen.
- * - `monotonic-writes`: who knows a put knows all that its session had put before, and holds these for older.
- * - `writes-follow-reads`: who knows a put knows all that its session had seen before it, and holds this for older.
+ * They are defined for a store in which each replica has applied some subset of the puts, and all replicas agree on one
+ * total order of puts. A get returns the latest put to its key that the serving replica has applied.
+ *
+ * - `read-your-writes`: a replica that serves a get has applied all of the session's earlier puts.
+ * - `monotonic-reads`: a replica that serves a get has applied all puts that the session's earlier gets returned.
+ * - `monotonic-writes`: a put is ordered after its session's earlier puts, and no replica applies it without them.
+ * - `writes-follow-reads`: a put is ordered after the puts that its session had read, and no replica applies it without
+ *   them.
  */
 export type SessionGuarantee = (typeof allGuarantees)[number];
 
@@ -24,48 +27,67 @@ const allGuarantees = [
   "writes-follow-reads",
 ] as const;
 
+/** Options for {@link sessions} and the checkers built on it. */
 export interface SessionOptions {
-  /** How many dependencies may be noted. Only `writes-follow-reads` without `monotonic-reads` can ever need many. */
+  /**
+   * The maximum number of ordering constraints between puts, beyond which the verdict is `unknown`. In practice, only
+   * `writes-follow-reads` without `monotonic-reads` generates that many.
+   *
+   * @default 5_000_000
+   */
   readonly budget?: number;
 }
 
 /**
- * Whether a store that promises these guarantees, all of them together, could have given these answers. Nothing is
- * assumed of how many replicas there are and who answered whom. A history is refused exactly if no order of all puts and
- * no choice of what each replica knew explains it, so what is accused is never innocent; the witness names the fewest of
- * the promised guarantees that cannot have been kept.
+ * Checks whether a history satisfies all of the given session guarantees together. Each process is one session.
  *
- * Two of the four speak of what *others* see, and one look shows no order: `monotonic-writes` and `writes-follow-reads`
- * forbid nothing to a store that may show each session the past after the present. Promise `monotonic-reads` with them.
+ * The check assumes nothing about the number of replicas or which one served a request. It rejects a history if and
+ * only if no order of the puts, and no choice of the puts that each replica had applied, explains every get. The
+ * witness names a minimal subset of the guarantees that can't all hold.
  *
- * Each value is put into a key once, and never null, which stands for nothing. A put that failed never happened; one
- * that is `info` comes after what its session did before, and before nothing. Time grows with operations times sessions.
+ * `monotonic-writes` and `writes-follow-reads` constrain what *other* sessions observe, which only shows across several
+ * gets. Combine them with `monotonic-reads`, or a stale replica can explain away any violation.
+ *
+ * A put with the outcome `fail` never took effect. One with the outcome `info` follows its session's earlier
+ * operations, but needn't precede the later ones. The running time is proportional to operations × sessions.
+ *
+ * @param operations The history. Values must be unique per key, so that each get identifies its put, and can't be null.
+ * @param guarantees The guarantees to check. The default is all four.
+ * @throws {MisuseError} If a put writes null or a duplicate value, or a session has overlapping operations.
+ * @example
+ * ```ts
+ * const verdict = sessions(history.operations, ["read-your-writes", "monotonic-reads"]);
+ * if (verdict.ok === false) console.log(verdict.witness.violated, verdict.witness.text);
+ * ```
  */
 export function sessions(
   operations: readonly SessionOperation[],
-  promised: readonly SessionGuarantee[] = allGuarantees,
+  guarantees: readonly SessionGuarantee[] = allGuarantees,
   { budget = 5_000_000 }: SessionOptions = {},
 ): Verdict<SessionWitness> {
   const history = new SessionHistory(operations);
   if (history.thinAir)
-    return { ok: false, witness: { ...history.thinAir, pattern: "thin air", violated: [] } };
-  const found = flawOf(history, promised, budget);
-  if (found === "unknown") return unknown(budget);
+    return { ok: false, witness: { ...history.thinAir, pattern: "thin-air read", violated: [] } };
+  const found = findViolation(history, guarantees, budget);
+  if (found === "unknown") return unknownVerdict(budget);
   if (!found) return { ok: true };
-  // Leave out, one after another, what is not needed to show that something is wrong.
-  let broken = promised;
-  let flaw: Flaw = found;
-  for (const guarantee of promised) {
-    const fewer = broken.filter((other) => other !== guarantee);
-    const still = flawOf(history, fewer, budget);
-    if (!still || still === "unknown") continue;
-    broken = fewer;
-    flaw = still;
+  // Drop each guarantee that the violation doesn't depend on, so that the witness names a minimal set.
+  let violated = guarantees;
+  let violation: SessionViolation = found;
+  for (const guarantee of guarantees) {
+    const fewer = violated.filter((other) => other !== guarantee);
+    const remainingViolation = findViolation(history, fewer, budget);
+    if (!remainingViolation || remainingViolation === "unknown") continue;
+    violated = fewer;
+    violation = remainingViolation;
   }
-  return { ok: false, witness: tell(flaw, broken, history) };
+  return { ok: false, witness: explainViolation(violation, violated, history) };
 }
 
-/** A get after a put of the same session returns that put's value or a newer one. */
+/**
+ * Checks *read your writes*: after a session puts a value, its gets of that key return that value or a newer one. See
+ * {@link sessions} for the requirements on the history.
+ */
 export function readYourWrites(
   operations: readonly SessionOperation[],
   options?: SessionOptions,
@@ -73,7 +95,10 @@ export function readYourWrites(
   return sessions(operations, ["read-your-writes"], options);
 }
 
-/** A get returns what the same session has got before, or something newer. */
+/**
+ * Checks *monotonic reads*: a get never returns an older value than an earlier get of that key in the same session. See
+ * {@link sessions} for the requirements on the history.
+ */
 export function monotonicReads(
   operations: readonly SessionOperation[],
   options?: SessionOptions,
@@ -82,8 +107,8 @@ export function monotonicReads(
 }
 
 /**
- * Who sees a put sees later what its session had put before it, or something newer. Of a store that promises monotonic
- * reads as well: see `sessions`.
+ * Checks *monotonic writes*: a session that has observed a put also observes the writer's earlier puts, or newer
+ * values. Monotonic reads are checked too, for the reason given at {@link sessions}.
  */
 export function monotonicWrites(
   operations: readonly SessionOperation[],
@@ -93,8 +118,9 @@ export function monotonicWrites(
 }
 
 /**
- * A session that sees a put later sees what the put's session had seen before it, or something newer. So no session meets an answer without its
- * question. Of a store that promises monotonic reads as well: see `sessions`.
+ * Checks *writes follow reads*: a session that has observed a put also observes the values that the writer had read, or
+ * newer ones. For example, nobody sees a reply without the post that it replies to. Monotonic reads are checked too,
+ * for the reason given at {@link sessions}.
  */
 export function writesFollowReads(
   operations: readonly SessionOperation[],
@@ -104,14 +130,15 @@ export function writesFollowReads(
 }
 
 /**
- * Causal consistency: a session that sees an operation sees all that led to it (Ahamad et al., "Causal Memory", Distributed
- * Computing 9, 1995). Of its variants this is causal *convergence*, where all replicas agree in the end on which put of
- * a key is the last (CCv in Bouajjani et al., "On Verifying Causal Consistency", POPL 2017): that is what replicated
- * stores promise who settle conflicts by one rule, and it is the same as all four session guarantees together
- * (Brzezinski, Sobaniec and Wawrzyniak, PDP 2004).
+ * Checks causal consistency: a session that observes an operation also observes everything that causally precedes it
+ * (Ahamad et al., "Causal Memory", Distributed Computing 9, 1995).
  *
- * The method is that of Møldrup and Pavlogiannis ("AWDIT", PLDI 2025): time and memory grow with operations times
- * sessions. For what is assumed of values and of outcomes see `sessions`.
+ * The variant checked is causal *convergence* (CCv in Bouajjani et al., "On Verifying Causal Consistency", POPL 2017),
+ * in which all replicas resolve conflicting puts in the same order, as with last-writer-wins. Here it is equivalent to
+ * all four session guarantees together (compare Brzezinski, Sobaniec and Wawrzyniak, PDP 2004).
+ *
+ * The algorithm follows Møldrup and Pavlogiannis ("AWDIT", PLDI 2025), and takes time and memory proportional to
+ * operations × sessions. See {@link sessions} for the requirements on the history.
  */
 export function causal(
   operations: readonly SessionOperation[],
@@ -120,59 +147,65 @@ export function causal(
   return sessions(operations, allGuarantees, options);
 }
 
-function unknown(budget: number): Verdict<SessionWitness> {
-  const why = `the history has more than ${budget} dependencies: check fewer operations at once, or raise the budget`;
-  return { ok: "unknown", reason: why };
+function unknownVerdict(budget: number): Verdict<SessionWitness> {
+  const reason = `the history has more than ${budget} ordering constraints (check fewer operations at once, or raise the budget)`;
+  return { ok: "unknown", reason };
 }
 
-/** One put comes before another. Gets are nodes too, but only to pass on what came before them. */
-export interface Order extends Edge {
-  /** The get that shows it: it had to know the one put, and returned the other. Without one, a session's own order does. */
+/**
+ * An edge in the graph of constraints on the order of puts. Gets are nodes too, but only to connect puts transitively.
+ */
+export interface PutOrderEdge extends GraphEdge {
+  /**
+   * The get that forces this order: `from` had to be visible to it, yet it returned `to`. It is absent for edges that
+   * come from session order.
+   */
   readonly get?: SessionEvent;
 }
 
-function flawOf(
+/** Builds the graph of constraints that the guarantees impose, and searches it for a cycle. */
+function findViolation(
   history: SessionHistory,
-  promised: readonly SessionGuarantee[],
+  guarantees: readonly SessionGuarantee[],
   budget: number,
-): Flaw | "unknown" | undefined {
-  const followsGets = promised.includes("writes-follow-reads");
-  const followsPuts = promised.includes("monotonic-writes");
-  const clocks = new SessionClocks(history.sessionCount, promised);
-  const orders: Order[] = [];
+): SessionViolation | "unknown" | undefined {
+  const checksWritesFollowReads = guarantees.includes("writes-follow-reads");
+  const checksMonotonicWrites = guarantees.includes("monotonic-writes");
+  const clocks = new SessionClocks(history.sessionCount, guarantees);
+  const edges: PutOrderEdge[] = [];
   const lastGet: (SessionEvent | undefined)[] = new Array(history.sessionCount);
   const lastPut: (SessionEvent | undefined)[] = new Array(history.sessionCount);
-  const note = (from: SessionEvent | undefined, to: SessionEvent) => {
-    if (from) orders.push({ from: from.index, to: to.index });
+  const addEdge = (from: SessionEvent | undefined, to: SessionEvent) => {
+    if (from) edges.push({ from: from.index, to: to.index });
   };
   const ownPuts =
-    promised.includes("read-your-writes") && !followsPuts
-      ? new OwnPuts(orders, history.events.length)
+    guarantees.includes("read-your-writes") && !checksMonotonicWrites
+      ? new OwnPuts(edges, history.events.length)
       : undefined;
   for (const event of history.events) {
     const { session, source } = event;
     if (event.isPut) {
-      ownPuts?.put(event);
-      if (followsGets) note(lastGet[session], event);
-      if (followsPuts) note(lastPut[session], event);
-      if (event.isDone) lastPut[session] = event;
-      clocks.put(event);
+      ownPuts?.recordPut(event);
+      if (checksWritesFollowReads) addEdge(lastGet[session], event);
+      if (checksMonotonicWrites) addEdge(lastPut[session], event);
+      if (event.isAcknowledged) lastPut[session] = event;
+      clocks.recordPut(event);
       continue;
     }
-    const missed = ownPuts?.get(event);
+    const missed = ownPuts?.recordGet(event);
     if (missed) return { missed, get: event };
-    for (const known of clocks.get(event)) {
-      if (known === source) continue;
-      if (!source) return { missed: known, get: event };
-      orders.push({ from: known.index, to: source.index, get: event });
-      if (orders.length > budget) return "unknown";
+    for (const visible of clocks.recordGet(event)) {
+      if (visible === source) continue;
+      if (!source) return { missed: visible, get: event };
+      edges.push({ from: visible.index, to: source.index, get: event });
+      if (edges.length > budget) return "unknown";
     }
-    if (followsGets) {
-      note(source, event);
-      note(lastGet[session], event);
+    if (checksWritesFollowReads) {
+      addEdge(source, event);
+      addEdge(lastGet[session], event);
       lastGet[session] = event;
     }
   }
-  const cycle = new Graph(2 * history.events.length, orders).shortestCycle(new Budget(budget));
+  const cycle = new Graph(2 * history.events.length, edges).shortestCycle(new StepBudget(budget));
   return cycle && { cycle };
 }

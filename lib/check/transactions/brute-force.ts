@@ -1,67 +1,70 @@
 import type { IsolationLevel, ListStep, RegisterStep, TransactionOperation } from "./transaction.ts";
 
-/** The definitions of lib/check's transactional checkers, tried out case by case: for histories of a few transactions. */
+/** Test oracles that check isolation levels directly from their definitions, for tiny histories on the keys x and y. */
 
 type AnyStep = ListStep | RegisterStep;
-type Transaction = TransactionOperation<AnyStep>;
+type HistoryTransaction = TransactionOperation<AnyStep>;
 
-export interface Definition {
+/** The kind of history that `hasSerialOrder` checks, and the constraints on the serial order. */
+export interface SerialOrderSpec {
   readonly kind: "append" | "write";
   readonly level: IsolationLevel;
-  /** If given, the order in which writes must have taken place. */
+  /** The order in which the writes must be installed, if it is known. */
   readonly versionOrder?: { readonly [key: string]: readonly number[] };
 }
 
-/** Whether one transaction after another, with some of those that are `info`, could have given these answers. */
-export function hasSerialOrder(operations: readonly Transaction[], definition: Definition): boolean {
-  const sure = operations.filter(({ outcome }) => outcome === "ok");
-  const unsure = operations.filter(({ outcome }) => outcome === "info");
-  return subsetsOf(unsure).some((subset) =>
-    canContinue([...sure, ...subset], { x: [], y: [] }, definition, { x: [], y: [] }),
+/**
+ * Returns whether some serial order of the `ok` transactions, plus any subset of the `info` ones, explains every read.
+ */
+export function hasSerialOrder(operations: readonly HistoryTransaction[], spec: SerialOrderSpec): boolean {
+  const certain = operations.filter(({ outcome }) => outcome === "ok");
+  const uncertain = operations.filter(({ outcome }) => outcome === "info");
+  return subsets(uncertain).some((subset) =>
+    canContinue([...certain, ...subset], { x: [], y: [] }, spec, { x: [], y: [] }),
   );
 }
 
 type State = { readonly [key: string]: readonly unknown[] };
 
 function canContinue(
-  left: readonly Transaction[],
+  remaining: readonly HistoryTransaction[],
   state: State,
-  definition: Definition,
-  finals: State,
+  spec: SerialOrderSpec,
+  installedOrder: State,
 ): boolean {
-  if (left.length === 0) return !definition.versionOrder || same(finals, definition.versionOrder);
-  return left.some((next) => {
-    if (left.some((other) => mustPrecede(other, next, definition.level))) return false;
-    const after = run(next, state, definition.kind);
+  if (remaining.length === 0) return !spec.versionOrder || isEqual(installedOrder, spec.versionOrder);
+  return remaining.some((next) => {
+    if (remaining.some((other) => mustPrecede(other, next, spec.level))) return false;
+    const after = run(next, state, spec.kind);
     if (!after) return false;
     const installed = Object.entries(after)
       .filter(([key, values]) => values.length > (state[key] as unknown[]).length)
-      .map(([key, values]) => [key, [...(finals[key] as unknown[]), values.at(-1)]]);
+      .map(([key, values]) => [key, [...(installedOrder[key] as unknown[]), values.at(-1)]]);
     return canContinue(
-      left.filter((other) => other !== next),
+      remaining.filter((other) => other !== next),
       after,
-      definition,
-      { ...finals, ...Object.fromEntries(installed) },
+      spec,
+      { ...installedOrder, ...Object.fromEntries(installed) },
     );
   });
 }
 
-function mustPrecede(first: Transaction, second: Transaction, level: IsolationLevel): boolean {
+function mustPrecede(first: HistoryTransaction, second: HistoryTransaction, level: IsolationLevel): boolean {
   if (first === second || first.outcome !== "ok") return false;
   const isEarlier = (first.returnedAt as number) < second.invokedAt;
   if (level === "strict-serializable") return isEarlier;
   return level === "session-serializable" && isEarlier && first.process === second.process;
 }
 
-/** The state after a transaction, or nothing if it would have read something else. */
-function run(transaction: Transaction, before: State, kind: "append" | "write"): State | undefined {
+/** Returns the state after a transaction, or undefined if its reads don't match the state. */
+function run(transaction: HistoryTransaction, before: State, kind: "append" | "write"): State | undefined {
   let state = before;
   for (const step of transaction.output ?? transaction.input) {
     const values = state[step.key] as unknown[];
     if (step.type !== "read") state = { ...state, [step.key]: [...values, step.value] };
     else if (
       step.value !== undefined &&
-      !same(step.value, kind === "append" ? values : (values.at(-1) ?? null))
+      !isEqual(step.value, kind === "append" ? values : (values.at(-1) ?? null))
     ) {
       return undefined;
     }
@@ -70,28 +73,30 @@ function run(transaction: Transaction, before: State, kind: "append" | "write"):
 }
 
 /**
- * Whether there is an order of all appends such that the lists are beginnings of it, and what depends on what makes none
- * of the circles that the level forbids: Adya's definitions, letter by letter. For transactions that agree with
- * themselves.
+ * Returns whether some version order has every read as a prefix, and yields a dependency graph without the cycles that
+ * `level` forbids according to Adya. It doesn't check internal consistency.
  */
 export function hasVersionOrder(
   operations: readonly TransactionOperation<ListStep>[],
   level: IsolationLevel,
 ): boolean {
-  const sure = operations.filter(({ outcome }) => outcome === "ok");
-  const unsure = operations.filter(({ outcome }) => outcome === "info");
-  return subsetsOf(unsure).some((subset) => {
-    const committed = [...sure, ...subset];
-    const orders = ["x", "y"].map((key) => ordersOf(committed, key));
-    return (orders[0] as Orders).some((x) =>
-      (orders[1] as Orders).some((y) => isAllowed(committed, { x, y }, level)),
+  const certain = operations.filter(({ outcome }) => outcome === "ok");
+  const uncertain = operations.filter(({ outcome }) => outcome === "info");
+  return subsets(uncertain).some((subset) => {
+    const committed = [...certain, ...subset];
+    const orders = ["x", "y"].map((key) => enumerateVersionOrders(committed, key));
+    return (orders[0] as VersionOrders).some((x) =>
+      (orders[1] as VersionOrders).some((y) => isAllowed(committed, { x, y }, level)),
     );
   });
 }
 
-type Orders = { by: number; value: unknown }[][];
+type VersionOrders = { by: number; value: unknown }[][];
 
-function ordersOf(committed: readonly TransactionOperation<ListStep>[], key: string): Orders {
+function enumerateVersionOrders(
+  committed: readonly TransactionOperation<ListStep>[],
+  key: string,
+): VersionOrders {
   const appends = committed.flatMap(({ input }, by) =>
     input.flatMap((step) => (step.type === "append" && step.key === key ? [{ by, value: step.value }] : [])),
   );
@@ -100,13 +105,13 @@ function ordersOf(committed: readonly TransactionOperation<ListStep>[], key: str
       step.type === "read" && step.key === key && step.value ? [step.value] : [],
     ),
   );
-  const extend = (order: Orders[number], left: Orders[number]): Orders => {
-    if (left.length === 0) return lists.every((list) => list.length <= order.length) ? [order] : [];
-    return left.flatMap((next, i) => {
-      // A transaction's own appends are in its own order.
-      if (left.findIndex(({ by }) => by === next.by) < i) return [];
+  const extend = (order: VersionOrders[number], remaining: VersionOrders[number]): VersionOrders => {
+    if (remaining.length === 0) return lists.every((list) => list.length <= order.length) ? [order] : [];
+    return remaining.flatMap((next, i) => {
+      // Keep each transaction's appends in program order.
+      if (remaining.findIndex(({ by }) => by === next.by) < i) return [];
       const fits = lists.every((list) => list.length <= order.length || list[order.length] === next.value);
-      return fits ? extend([...order, next], left.toSpliced(i, 1)) : [];
+      return fits ? extend([...order, next], remaining.toSpliced(i, 1)) : [];
     });
   };
   return extend([], appends);
@@ -119,7 +124,7 @@ function isAllowed(
 ): boolean {
   const count = committed.length;
   const matrix = () => Array.from({ length: count }, () => new Array<boolean>(count).fill(false));
-  const [depends, misses] = [matrix(), matrix()];
+  const [depends, antiDepends] = [matrix(), matrix()];
   for (const order of Object.values(orders)) {
     order.forEach(({ by }, i) => {
       const next = order[i + 1];
@@ -134,47 +139,52 @@ function isAllowed(
       const next = order[step.value.length];
       if (last && last.by !== reader) {
         (depends[last.by] as boolean[])[reader] = true;
-        // What was read must be the last that its transaction appended.
+        // Reject intermediate reads (G1b).
         if (order.slice(step.value.length).some(({ by }) => by === last.by)) return false;
       }
-      if (next && next.by !== reader) (misses[reader] as boolean[])[next.by] = true;
+      if (next && next.by !== reader) (antiDepends[reader] as boolean[])[next.by] = true;
     }
   }
-  const reaches = closureOf(depends);
+  const reaches = transitiveClosure(depends);
   const all = committed.keys();
   for (const a of all) {
     if (reaches[a]?.[a]) return false;
     if (level === "read-committed") continue;
-    for (const b of committed.keys()) if (misses[a]?.[b] && (a === b || reaches[b]?.[a])) return false;
+    for (const b of committed.keys()) if (antiDepends[a]?.[b] && (a === b || reaches[b]?.[a])) return false;
   }
   if (level === "read-committed" || level === "consistent-view") return true;
-  const either = depends.map((row, a) => row.map((is, b) => is || misses[a]?.[b] === true));
-  return closureOf(either).every((row, a) => !row[a]);
+  const either = depends.map((row, a) => row.map((hasEdge, b) => hasEdge || antiDepends[a]?.[b] === true));
+  return transitiveClosure(either).every((row, a) => !row[a]);
 }
 
-/** The same for registers: as lists of what each became, of which a read shows the last item. */
+/**
+ * Does the same as `hasVersionOrder` for registers, by treating each read as a read of the list of versions up to it.
+ */
 export function hasRegisterOrder(
   operations: readonly TransactionOperation<RegisterStep>[],
   level: IsolationLevel,
 ): boolean {
-  if (!operations.every((it) => isFinal(it, operations, level))) return false;
-  const sure = operations.filter(({ outcome }) => outcome === "ok");
-  const unsure = operations.filter(({ outcome }) => outcome === "info");
-  return subsetsOf(unsure).some((subset) => {
-    const committed = [...sure, ...subset];
-    const [ofX, ofY] = ["x", "y"].map((key) => permutations(lastWrites(committed, key)));
-    return ofX!.some((x) =>
-      ofY!.some((y) => {
+  if (!operations.every((txn) => hasValidReads(txn, operations, level))) return false;
+  const certain = operations.filter(({ outcome }) => outcome === "ok");
+  const uncertain = operations.filter(({ outcome }) => outcome === "info");
+  return subsets(uncertain).some((subset) => {
+    const committed = [...certain, ...subset];
+    const [xOrders, yOrders] = ["x", "y"].map((key) => permutations(lastWrites(committed, key)));
+    return xOrders!.some((x) =>
+      yOrders!.some((y) => {
         const orders = { x, y };
-        const asLists = committed.map((it) => ({ ...it, output: foreignReads(it, orders) }));
+        const asLists = committed.map((txn) => ({ ...txn, output: toListReads(txn, orders) }));
         return asLists.every(({ output }) => output) && isAllowed(asLists as never, orders, level);
       }),
     );
   });
 }
 
-/** Whether it read of others only what was the last that they wrote, and of itself what it knew. */
-function isFinal(
+/**
+ * Returns whether a transaction read only final, non-aborted writes, and is as internally consistent as `level`
+ * requires.
+ */
+function hasValidReads(
   { output = [] }: TransactionOperation<RegisterStep>,
   operations: readonly TransactionOperation<RegisterStep>[],
   level: IsolationLevel,
@@ -182,15 +192,17 @@ function isFinal(
   const known = new Map<string, unknown>();
   return output.every(({ type, key, value }, i) => {
     if (type === "write") return known.set(key, value);
-    if (output.slice(i).some((later) => later.type === "write" && same(later, { type: "write", key, value })))
+    if (
+      output.slice(i).some((later) => later.type === "write" && isEqual(later, { type: "write", key, value }))
+    )
       return false;
     const isOwn = output.slice(0, i).some((step) => step.type === "write" && step.key === key);
-    const isSame = !known.has(key) || same(known.get(key), value);
+    const isSame = !known.has(key) || isEqual(known.get(key), value);
     if (!isOwn || !isSame) {
       const writer = operations.find(({ input }) =>
-        input.some((it) => it.type === "write" && it.key === key && it.value === value),
+        input.some((step) => step.type === "write" && step.key === key && step.value === value),
       );
-      const last = writer?.input.findLast((it) => it.type === "write" && it.key === key);
+      const last = writer?.input.findLast((step) => step.type === "write" && step.key === key);
       if (value !== null && (!last || last.value !== value || writer?.outcome === "fail")) return false;
     }
     known.set(key, value);
@@ -198,26 +210,31 @@ function isFinal(
   });
 }
 
-function lastWrites(committed: readonly TransactionOperation<RegisterStep>[], key: string): Orders[number] {
+function lastWrites(
+  committed: readonly TransactionOperation<RegisterStep>[],
+  key: string,
+): VersionOrders[number] {
   return committed.flatMap(({ input }, by) => {
     const last = input.findLast((step) => step.type === "write" && step.key === key);
     return last ? [{ by, value: last.value }] : [];
   });
 }
 
-/** What was read of others, as the list that the key had become by then; undefined if it never was that. */
-function foreignReads(
+/**
+ * Converts a transaction's external reads to list reads. Returns undefined if one of them isn't in the version order.
+ */
+function toListReads(
   { output = [] }: TransactionOperation<RegisterStep>,
-  orders: { readonly [key: string]: Orders[number] },
+  orders: { readonly [key: string]: VersionOrders[number] },
 ): ListStep[] | undefined {
   const own = output.filter(({ type }) => type === "write").map(({ value }) => value);
   const lists = output.flatMap(({ type, key, value }) => {
     if (type === "write" || own.includes(value)) return [];
-    const place = value === null ? 0 : orders[key]!.findIndex((it) => it.value === value) + 1;
-    const list = orders[key]!.slice(0, place).map((it) => it.value as number);
-    return value !== null && place === 0 ? [undefined] : [{ type: "read", key, value: list } as const];
+    const position = value === null ? 0 : orders[key]!.findIndex((entry) => entry.value === value) + 1;
+    const list = orders[key]!.slice(0, position).map((entry) => entry.value as number);
+    return value !== null && position === 0 ? [undefined] : [{ type: "read", key, value: list } as const];
   });
-  return lists.every((it) => it !== undefined) ? (lists as ListStep[]) : undefined;
+  return lists.every((list) => list !== undefined) ? (lists as ListStep[]) : undefined;
 }
 
 function permutations<T>(items: readonly T[]): T[][] {
@@ -225,8 +242,8 @@ function permutations<T>(items: readonly T[]): T[][] {
   return items.flatMap((item, i) => permutations(items.toSpliced(i, 1)).map((rest) => [item, ...rest]));
 }
 
-/** Whether each read shows what the same transaction had read and appended before. */
-export function agreesWithItself({ output = [] }: TransactionOperation<ListStep>): boolean {
+/** Returns whether each read is consistent with the transaction's own earlier reads and appends. */
+export function isInternallyConsistent({ output = [] }: TransactionOperation<ListStep>): boolean {
   const appended = output.flatMap((step) => (step.type === "append" ? [step.value] : []));
   const isSeen = new Set<unknown>();
   const known: { [key: string]: readonly unknown[] } = {};
@@ -238,19 +255,19 @@ export function agreesWithItself({ output = [] }: TransactionOperation<ListStep>
       return true;
     }
     const list = step.value ?? [];
-    const mine = own[step.key] ?? [];
-    const others = list.slice(0, list.length - mine.length);
+    const ownAppends = own[step.key] ?? [];
+    const others = list.slice(0, list.length - ownAppends.length);
     const before = known[step.key] ?? others;
     known[step.key] = others;
     return (
-      same(list, [...before, ...mine]) &&
+      isEqual(list, [...before, ...ownAppends]) &&
       list.every((value) => !appended.includes(value) || isSeen.has(value))
     );
   });
 }
 
-/** Whether a read shows something that the same transaction appended only later. */
-export function readsAhead({ output = [] }: TransactionOperation<ListStep>): boolean {
+/** Returns whether a transaction read an element that it only appended later. */
+export function readsOwnFutureAppend({ output = [] }: TransactionOperation<ListStep>): boolean {
   return output.some(
     (read, i) =>
       read.type === "read" &&
@@ -260,22 +277,22 @@ export function readsAhead({ output = [] }: TransactionOperation<ListStep>): boo
   );
 }
 
-function closureOf(matrix: readonly (readonly boolean[])[]): boolean[][] {
+function transitiveClosure(matrix: readonly (readonly boolean[])[]): boolean[][] {
   const closure = matrix.map((row) => [...row]);
   for (const middle of closure.keys()) {
     for (const [from, row] of closure.entries()) {
-      if (row[middle]) closure[from] = row.map((is, to) => is || closure[middle]?.[to] === true);
+      if (row[middle]) closure[from] = row.map((hasEdge, to) => hasEdge || closure[middle]?.[to] === true);
     }
   }
   return closure;
 }
 
-function subsetsOf<T>(items: readonly T[]): T[][] {
+function subsets<T>(items: readonly T[]): T[][] {
   const [first, ...others] = items;
   if (first === undefined) return [[]];
-  return subsetsOf(others).flatMap((subset) => [subset, [first, ...subset]]);
+  return subsets(others).flatMap((subset) => [subset, [first, ...subset]]);
 }
 
-function same(a: unknown, b: unknown): boolean {
+function isEqual(a: unknown, b: unknown): boolean {
   return JSON.stringify(a) === JSON.stringify(b);
 }

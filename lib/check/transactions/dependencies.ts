@@ -1,144 +1,152 @@
 import type { Json } from "#lib/sim";
-import type { Edge } from "../graph.ts";
-import { refuseOverlaps } from "../well-formed.ts";
-import type { Transaction } from "./transaction.ts";
+import type { GraphEdge } from "../graph.ts";
+import { assertWellFormed } from "../well-formed.ts";
+import type { HistoryTransaction } from "./transaction.ts";
 
-/** A state that one key had. */
-export interface Version<Step> {
+/** One version of a key. */
+export interface KeyVersion<Step> {
   readonly key: string;
-  /** What a read of it returns. */
+  /** The value written. For a list, this is the element that the version appended. */
   readonly value: Json;
-  /** Undefined: the state before all writes. */
-  readonly writer: Transaction<Step> | undefined;
-  /** Committed transactions that read it. */
-  readonly readers: Transaction<Step>[];
-  /** Where it stands in its line: 0, 1, 2 …. */
-  place: number;
+  /** The transaction that installed the version, or undefined for the initial version. */
+  readonly writer: HistoryTransaction<Step> | undefined;
+  /** The committed transactions that read the version. */
+  readonly readers: HistoryTransaction<Step>[];
+  /** The version's zero-based index in its chain. */
+  position: number;
 }
 
-/** Versions of one key of which each follows the one before at once. */
+/** A run of consecutive versions in a key's version order. */
 export interface VersionChain<Step> {
   readonly key: string;
-  readonly versions: readonly Version<Step>[];
-  /** Versions that come after the whole line, in an order that no read shows. */
-  readonly later: readonly Version<Step>[];
+  readonly versions: readonly KeyVersion<Step>[];
+  /**
+   * Versions that are known to follow the whole chain, but whose relative order is unknown because nobody read them.
+   */
+  readonly later: readonly KeyVersion<Step>[];
 }
 
 /**
- * Why one transaction must come before another.
+ * The reason for an edge from transaction A to transaction B.
  *
- * - `ww`: it wrote a version, and the other a later one.
- * - `wr`: it wrote the version that the other read.
- * - `rw`: it read a version, and the other wrote a later one: an anti-dependency.
- * - `session`: the same client ran both, one after the other.
- * - `time`: it had ended when the other began.
- * - `link`: the second half of a dependency that passes a node between transactions.
+ * - `ww` (write dependency): B overwrote a version that A wrote.
+ * - `wr` (read dependency): B read a version that A wrote.
+ * - `rw` (anti-dependency): B overwrote a version that A read.
+ * - `session`: the same client ran A before B.
+ * - `time`: A returned before B was invoked.
+ * - `link`: the edge leaves an auxiliary node, and continues the dependency that entered it.
  */
 export type DependencyKind = "ww" | "wr" | "rw" | "session" | "time" | "link";
 
-export interface Dependency<Step> extends Edge {
+/** An edge in the dependency graph. */
+export interface Dependency<Step> extends GraphEdge {
   readonly kind: DependencyKind;
-  readonly line?: VersionChain<Step>;
-  /** What was written first, or read; and what came after it. */
-  readonly older?: Version<Step>;
-  readonly newer?: Version<Step>;
+  readonly chain?: VersionChain<Step>;
+  /** The version that the source transaction wrote or read. */
+  readonly older?: KeyVersion<Step>;
+  /** The later version, which the target transaction wrote. */
+  readonly newer?: KeyVersion<Step>;
 }
 
-/** Gathers what must come before what. A node is the index of a transaction, or stands for a moment between some. */
-export class Dependencies<Step> {
+/**
+ * Builds Adya's *direct serialization graph*, optionally with session and real-time edges. The first nodes are the
+ * transactions. Auxiliary nodes follow, which keep the number of edges linear.
+ */
+export class DependencyGraphBuilder<Step> {
   readonly edges: Dependency<Step>[] = [];
-  readonly #transactions: readonly Transaction<Step>[];
+  readonly #transactions: readonly HistoryTransaction<Step>[];
   nodeCount: number;
 
-  constructor(transactions: readonly Transaction<Step>[]) {
+  constructor(transactions: readonly HistoryTransaction<Step>[]) {
     this.#transactions = transactions;
     this.nodeCount = transactions.length;
   }
 
-  /** The dependencies between those who wrote and read the versions of a line. */
-  addLine(line: VersionChain<Step>): void {
-    const { versions } = line;
+  /** Adds the dependencies between the writers and readers of a chain's versions. */
+  addChain(chain: VersionChain<Step>): void {
+    const { versions } = chain;
     for (const older of versions) {
       const writer = older.writer?.index;
       if (writer !== undefined) {
-        for (const { index } of older.readers) this.#add("wr", writer, index, { line, older });
+        for (const { index } of older.readers) this.#addEdge("wr", writer, index, { chain, older });
       }
-      const newer = versions[older.place + 1];
+      const newer = versions[older.position + 1];
       if (!newer) {
-        this.#addEnd(line, older);
+        this.#addLaterVersions(chain, older);
         break;
       }
       const to = newer.writer!.index;
-      if (writer !== undefined) this.#add("ww", writer, to, { line, older, newer });
-      for (const { index } of older.readers) this.#add("rw", index, to, { line, older, newer });
+      if (writer !== undefined) this.#addEdge("ww", writer, to, { chain, older, newer });
+      for (const { index } of older.readers) this.#addEdge("rw", index, to, { chain, older, newer });
     }
   }
 
-  /** The transactions that wrote or read the last version of a line come before all that wrote a later one. */
-  #addEnd(line: VersionChain<Step>, older: Version<Step>): void {
-    const { later } = line;
+  /** Orders the writer and the readers of a chain's last version before the writers of its `later` versions. */
+  #addLaterVersions(chain: VersionChain<Step>, older: KeyVersion<Step>): void {
+    const { later } = chain;
     if (later.length === 0) return;
-    // A node between them: otherwise these would be as many edges as readers times writers.
+    // An auxiliary node avoids an edge for every pair of reader and writer.
     const end = this.nodeCount++;
     for (const newer of later)
-      this.edges.push({ from: end, to: newer.writer!.index, isFree: true, kind: "link", newer });
+      this.edges.push({ from: end, to: newer.writer!.index, isZeroLength: true, kind: "link", newer });
     const writers = new Set(later.map(({ writer }) => writer!.index));
     const last = older.writer?.index;
-    if (last !== undefined && !writers.has(last)) this.#add("ww", last, end, { line, older });
+    if (last !== undefined && !writers.has(last)) this.#addEdge("ww", last, end, { chain, older });
     const readers = new Set(older.readers.map(({ index }) => index));
-    for (const reader of readers) if (!writers.has(reader)) this.#add("rw", reader, end, { line, older });
-    // One who read the end and wrote itself must not come before itself. Two of them are a lost update.
+    for (const reader of readers)
+      if (!writers.has(reader)) this.#addEdge("rw", reader, end, { chain, older });
+    // A reader that is also a later writer would reach itself through the auxiliary node, so it gets direct edges. Two
+    // such readers are a lost update, which is detected separately.
     const [updater, ...others] = [...readers].filter((reader) => writers.has(reader));
     if (updater === undefined || others.length > 0) return;
-    for (const newer of later) this.#add("rw", updater, newer.writer!.index, { line, older, newer });
+    for (const newer of later) this.#addEdge("rw", updater, newer.writer!.index, { chain, older, newer });
   }
 
-  /** Each client's transactions, one after another. One that may never have happened comes before nothing. */
-  addSessions(): void {
-    refuseOverlaps(this.#transactions.map(({ operation }) => operation));
+  /** Adds session order. Only `ok` transactions are ordered before the client's later ones. */
+  addSessionOrder(): void {
+    assertWellFormed(this.#transactions.map(({ operation }) => operation));
     const last = new Map<string, number>();
     for (const { index, operation } of this.#transactions) {
       const { outcome, process } = operation;
-      this.#follow(last.get(process), index);
-      if (outcome === "ok") last.set(process, this.#end("session", index, last.get(process)));
+      this.#addLink(last.get(process), index);
+      if (outcome === "ok") last.set(process, this.#addCompletionNode("session", index, last.get(process)));
     }
   }
 
-  /** Whatever had ended when something began comes before it. */
-  addTime(): void {
-    const happenings = this.#transactions.flatMap(
-      ({ index, operation: { invokedAt, returnedAt, outcome } }) => {
-        const begin = { place: invokedAt, index, isEnd: false };
-        return outcome === "ok"
-          ? [begin, { place: returnedAt ?? Number.POSITIVE_INFINITY, index, isEnd: true }]
-          : [begin];
-      },
-    );
-    // What ends as something else begins has not ended before it.
-    happenings.sort((a, b) => a.place - b.place || Number(a.isEnd) - Number(b.isEnd));
+  /** Adds real-time order: an `ok` transaction precedes every transaction that was invoked after it returned. */
+  addRealTimeOrder(): void {
+    const events = this.#transactions.flatMap(({ index, operation: { invokedAt, returnedAt, outcome } }) => {
+      const begin = { time: invokedAt, index, isEnd: false };
+      return outcome === "ok"
+        ? [begin, { time: returnedAt ?? Number.POSITIVE_INFINITY, index, isEnd: true }]
+        : [begin];
+    });
+    // Invocations sort first on ties, so transactions that only touch count as concurrent.
+    events.sort((a, b) => a.time - b.time || Number(a.isEnd) - Number(b.isEnd));
     let last: number | undefined;
-    for (const { index, isEnd } of happenings) {
-      if (isEnd) last = this.#end("time", index, last);
-      else this.#follow(last, index);
+    for (const { index, isEnd } of events) {
+      if (isEnd) last = this.#addCompletionNode("time", index, last);
+      else this.#addLink(last, index);
     }
   }
 
   /**
-   * A node for the moment at which a transaction had ended, and all that had before. A chain of these needs as many edges
-   * as there are transactions, where all pairs would be their square.
+   * Adds and returns an auxiliary node that follows both the transaction `index` and the auxiliary node `last`.
+   * Chaining these nodes encodes the order in O(n) edges instead of O(n²).
    */
-  #end(kind: DependencyKind, index: number, last: number | undefined): number {
-    const moment = this.nodeCount++;
-    this.#follow(last, moment);
-    this.#add(kind, index, moment);
-    return moment;
+  #addCompletionNode(kind: DependencyKind, index: number, last: number | undefined): number {
+    const auxiliaryNode = this.nodeCount++;
+    this.#addLink(last, auxiliaryNode);
+    this.#addEdge(kind, index, auxiliaryNode);
+    return auxiliaryNode;
   }
 
-  #follow(moment: number | undefined, node: number): void {
-    if (moment !== undefined) this.edges.push({ from: moment, to: node, isFree: true, kind: "link" });
+  #addLink(auxiliaryNode: number | undefined, node: number): void {
+    if (auxiliaryNode !== undefined)
+      this.edges.push({ from: auxiliaryNode, to: node, isZeroLength: true, kind: "link" });
   }
 
-  #add(kind: DependencyKind, from: number, to: number, versions?: Partial<Dependency<Step>>): void {
+  #addEdge(kind: DependencyKind, from: number, to: number, versions?: Partial<Dependency<Step>>): void {
     if (from !== to) this.edges.push({ from, to, kind, ...versions });
   }
 }

@@ -1,33 +1,36 @@
 import { Graph } from "../graph.ts";
 import type { Dependency } from "./dependencies.ts";
-import type { Accesses, RegisterVersion } from "./register-accesses.ts";
+import type { RegisterAccesses, RegisterVersion } from "./register-accesses.ts";
 import type { RegisterStep } from "./transaction.ts";
 
-/** Two versions of one key. */
-export type Pair = readonly [RegisterVersion, RegisterVersion];
+/** Two versions of the same key. */
+export type VersionPair = readonly [RegisterVersion, RegisterVersion];
 
 /**
- * Runs transactions on one store: whatever the orders demand first, and otherwise in the order of their times, as most
- * stores do it. No version is replaced before all its readers have read it. A run in which every transaction gets a turn shows that
- * there is an order; one that gets stuck proves nothing.
+ * Tries to schedule the transactions greedily: in timestamp order where the dependencies allow it, and never
+ * overwriting a version before all of its readers have run. A complete schedule proves that a valid version order
+ * exists, but getting stuck proves nothing.
  *
- * A serial run does each transaction at one moment. Otherwise each reads at one moment and writes at a later one, as with
- * snapshot isolation; and when it gets stuck, it goes on and breaks a promise.
+ * In a serial schedule, each transaction is a single step. Otherwise it has a read step and a later write step, as
+ * under snapshot isolation, and the scheduler gets past a deadlock by overwriting a version that still has readers.
  */
-export class SerialRun {
-  /** Those that wrote, in the order in which they did. */
+export class GreedySchedule {
+  /** The indexes of the scheduled transactions, in commit order. */
   readonly sequence: number[] = [];
-  /** Where it got stuck first: a version that some transaction still had to read, and the one that would have replaced it. */
-  stuck: Pair | undefined;
-  readonly #accesses: Accesses;
+  /** The first deadlock: a version that still had readers, and the version that was waiting to overwrite it. */
+  stuck: VersionPair | undefined;
+  readonly #accesses: RegisterAccesses;
   readonly #isSerial: boolean;
   readonly #count: number;
-  /** A step for each transaction, and more: in a serial run moments between some, otherwise the writes of each. */
+  /**
+   * The precedence graph of the steps. The first `#count` are the transactions, or their read steps. The rest are
+   * auxiliary nodes in a serial schedule, and write steps otherwise.
+   */
   readonly #graph: Graph<{ from: number; to: number }>;
-  readonly #waitsFor: Int32Array;
-  /** The steps in the order of their times, and the place of each. */
+  readonly #inDegrees: Int32Array;
+  /** The steps sorted by time. `#positions` is the inverse permutation. */
   readonly #byTime: Int32Array;
-  readonly #places: Int32Array;
+  readonly #positions: Int32Array;
   readonly #isReady: Uint8Array;
   #next = 0;
   readonly #current: Map<string, RegisterVersion>;
@@ -35,8 +38,8 @@ export class SerialRun {
   readonly #blocked = new Map<RegisterVersion, number[]>();
 
   constructor(
-    accesses: Accesses,
-    orders: readonly Dependency<RegisterStep>[],
+    accesses: RegisterAccesses,
+    edges: readonly Dependency<RegisterStep>[],
     nodeCount: number,
     isSerial: boolean,
   ) {
@@ -45,27 +48,27 @@ export class SerialRun {
     this.#accesses = accesses;
     this.#isSerial = isSerial;
     this.#count = count;
-    this.#graph = new Graph(stepCount, isSerial ? orders : twoSteps(orders, count));
-    this.#waitsFor = new Int32Array(stepCount);
+    this.#graph = new Graph(stepCount, isSerial ? edges : splitSteps(edges, count));
+    this.#inDegrees = new Int32Array(stepCount);
     for (let step = 0; step < stepCount; step++)
-      this.#graph.eachFrom(step, ({ to }) => void this.#waitsFor[to]!++);
-    const times = Float64Array.from({ length: stepCount }, (_, step) => this.#timeOf(step));
+      this.#graph.forEachEdgeFrom(step, ({ to }) => void this.#inDegrees[to]!++);
+    const times = Float64Array.from({ length: stepCount }, (_, step) => this.#getStepTime(step));
     this.#byTime = Int32Array.from(times.keys()).sort((a, b) => times[a]! - times[b]! || a - b);
-    this.#places = new Int32Array(stepCount);
-    this.#byTime.forEach((step, place) => {
-      this.#places[step] = place;
+    this.#positions = new Int32Array(stepCount);
+    this.#byTime.forEach((step, position) => {
+      this.#positions[step] = position;
     });
-    this.#isReady = Uint8Array.from(this.#byTime, (step) => (this.#waitsFor[step] === 0 ? 1 : 0));
+    this.#isReady = Uint8Array.from(this.#byTime, (step) => (this.#inDegrees[step] === 0 ? 1 : 0));
     this.#current = new Map(accesses.initial);
     this.#run();
   }
 
-  /** Whether all got their turn, and kept all promises. */
-  get isDone(): boolean {
+  /** Whether every transaction was scheduled without a deadlock. */
+  get isComplete(): boolean {
     return !this.stuck && this.sequence.length === this.#count;
   }
 
-  #timeOf(step: number): number {
+  #getStepTime(step: number): number {
     const { transactions } = this.#accesses;
     const transaction = transactions[step] ?? (this.#isSerial ? undefined : transactions[step - this.#count]);
     if (!transaction) return Number.NEGATIVE_INFINITY;
@@ -77,7 +80,7 @@ export class SerialRun {
   #run(): void {
     for (;;) {
       while (this.#next < this.#isReady.length) {
-        if (this.#isReady[this.#next]) this.#try(this.#byTime[this.#next]!);
+        if (this.#isReady[this.#next]) this.#tryStep(this.#byTime[this.#next]!);
         else this.#next++;
       }
       const [stuck] = this.#blocked;
@@ -87,28 +90,28 @@ export class SerialRun {
       if (this.#isSerial) return;
       this.#blocked.set(version, others);
       if (others.length === 0) this.#blocked.delete(version);
-      this.#do(step);
+      this.#runStep(step);
     }
   }
 
-  #try(step: number): void {
-    this.#isReady[this.#places[step]!] = 0;
+  #tryStep(step: number): void {
+    this.#isReady[this.#positions[step]!] = 0;
     const blocker = this.#writesAt(step)
       .map(({ key }) => this.#current.get(key)!)
-      .find((version) => this.#isUnread(version, step));
-    if (!blocker) return this.#do(step);
+      .find((version) => this.#hasPendingReaders(version, step));
+    if (!blocker) return this.#runStep(step);
     const others = this.#blocked.get(blocker);
     if (others) others.push(step);
     else this.#blocked.set(blocker, [step]);
   }
 
-  /** Whether another transaction still has to read it. */
-  #isUnread(version: RegisterVersion, step: number): boolean {
+  /** Returns whether a step other than `step` has yet to read the version. */
+  #hasPendingReaders(version: RegisterVersion, step: number): boolean {
     const own = this.#readsAt(step).includes(version) ? 1 : 0;
     return version.readers.length - (this.#readCounts.get(version) ?? 0) > own;
   }
 
-  #do(step: number): void {
+  #runStep(step: number): void {
     for (const version of this.#writesAt(step)) this.#current.set(version.key, version);
     for (const version of this.#readsAt(step)) {
       this.#readCounts.set(version, (this.#readCounts.get(version) ?? 0) + 1);
@@ -116,14 +119,14 @@ export class SerialRun {
       this.#blocked.delete(version);
     }
     if (this.#isSerial ? step < this.#count : step >= this.#count) this.sequence.push(step % this.#count);
-    this.#graph.eachFrom(step, ({ to }) => {
-      if (--this.#waitsFor[to]! === 0) this.#makeReady(to);
+    this.#graph.forEachEdgeFrom(step, ({ to }) => {
+      if (--this.#inDegrees[to]! === 0) this.#makeReady(to);
     });
   }
 
   #makeReady(step: number): void {
-    this.#isReady[this.#places[step]!] = 1;
-    this.#next = Math.min(this.#next, this.#places[step]!);
+    this.#isReady[this.#positions[step]!] = 1;
+    this.#next = Math.min(this.#next, this.#positions[step]!);
   }
 
   #writesAt(step: number): readonly RegisterVersion[] {
@@ -131,7 +134,10 @@ export class SerialRun {
     return (this.#isSerial ? writes[step] : writes[step - this.#count]) ?? [];
   }
 
-  /** Who writes to a key that it has read must do so before the next: its read counts when it writes. */
+  /**
+   * Returns the versions that a step reads. A read of a key that the transaction also writes counts toward its write
+   * step, so that no other write can come in between.
+   */
   #readsAt(step: number): readonly RegisterVersion[] {
     const { reads, writes } = this.#accesses;
     if (this.#isSerial) return reads[step] ?? [];
@@ -141,13 +147,16 @@ export class SerialRun {
   }
 }
 
-/** What was read had been written when the reader read; what was written over, when the other wrote. */
-function twoSteps(
-  orders: readonly Dependency<RegisterStep>[],
+/**
+ * Returns the precedence edges for a schedule with separate read and write steps. A read dependency ends at the
+ * target's read step, and any other dependency at its write step.
+ */
+function splitSteps(
+  edges: readonly Dependency<RegisterStep>[],
   count: number,
 ): { from: number; to: number }[] {
   const within = Array.from({ length: count }, (_, index) => ({ from: index, to: count + index }));
   return within.concat(
-    orders.map(({ from, to, kind }) => ({ from: count + from, to: kind === "wr" ? to : count + to })),
+    edges.map(({ from, to, kind }) => ({ from: count + from, to: kind === "wr" ? to : count + to })),
   );
 }

@@ -1,158 +1,184 @@
-import { Budget, Graph, pathLength } from "../graph.ts";
+import { Graph, pathLength, StepBudget } from "../graph.ts";
 import type { Verdict } from "../verdict.ts";
-import { Dependencies, type Dependency, type DependencyKind, type VersionChain } from "./dependencies.ts";
-import { explain, type Vocabulary } from "./isolation-witness.ts";
+import {
+  type Dependency,
+  DependencyGraphBuilder,
+  type DependencyKind,
+  type VersionChain,
+} from "./dependencies.ts";
+import { explainCycle, type StepFormatter } from "./isolation-witness.ts";
 import {
   type AnomalyName,
   type AnyStep,
+  formatName,
+  formatTimes,
+  type HistoryTransaction,
   type IsolationLevel,
   levels,
-  nameOf,
-  type Transaction,
   type TransactionWitness,
-  whenAndWhere,
 } from "./transaction.ts";
 
+/** Options for {@link listTransactions} and {@link registerTransactions}. */
 export interface TransactionOptions {
   /**
-   * How many dependencies may be looked at, 10,000,000 unless told: to find the shortest cycle once it is known that there is
-   * one, and to find an order of the writes if no log gives it.
+   * The maximum number of search steps, each of which examines about one dependency. If the version order is known, the
+   * budget only limits the effort spent on finding a short cycle, and never changes whether the history is accepted.
+   * Otherwise it also limits the search for a version order, and exhausting it makes the verdict `unknown`.
+   *
+   * @default 10_000_000
    */
   readonly budget?: number;
 }
 
-/** An anomaly that shows without a cycle. */
-export interface Anomaly {
+/** An anomaly, with the parts of its explanation. */
+export interface TransactionAnomaly {
   readonly name: AnomalyName;
-  /** True for an inconsistency that no level allows: a transaction read what it was yet to write. */
-  readonly isAhead?: boolean;
+  /**
+   * Whether a transaction read one of its own later writes. Every level forbids this kind of internal inconsistency.
+   */
+  readonly isFutureRead?: boolean;
+  /** What happened, without the anomaly's name or a final period. */
   readonly text: string;
-  /** More sentences, if the text needs them. */
-  readonly because?: string;
-  readonly transactions: readonly Transaction<unknown>[];
+  /** Further sentences that justify `text`. */
+  readonly details?: string;
+  readonly transactions: readonly HistoryTransaction<unknown>[];
 }
 
-/** What the reads of a history prove. */
-export interface Evidence<Step> extends Vocabulary<Step> {
-  readonly transactions: readonly Transaction<Step>[];
-  readonly lines: VersionChain<Step>[];
-  /** What reads show by themselves, in the order in which it was found. */
-  readonly anomalies: Anomaly[];
-  /** Where the order of the writes is not known, whether there is one, from `consistent-view` on. */
-  decide?(level: IsolationLevel, budget: number): Verdict<TransactionWitness>;
+/** Everything that was inferred from a history's reads, as input to `checkIsolation`. */
+export interface IsolationEvidence<Step> extends StepFormatter<Step> {
+  readonly transactions: readonly HistoryTransaction<Step>[];
+  readonly chains: VersionChain<Step>[];
+  /** The anomalies that were found without a dependency graph, in order of discovery. */
+  readonly anomalies: TransactionAnomaly[];
+  /**
+   * Searches for a version order that satisfies `level`. It is present only if the version order is unknown, and
+   * replaces the cycle checks for `consistent-view` and above.
+   */
+  searchVersionOrder?(level: IsolationLevel, budget: number): Verdict<TransactionWitness>;
 }
 
-/** What shows without any dependency, the plainest first: while one of these is there, the order of versions means little. */
-const plain: readonly AnomalyName[] = [
-  "phantom value",
+/**
+ * The anomalies that every level forbids, in reporting order. They are checked first because the inferred version order
+ * is unreliable if any of them is present.
+ */
+const nonCycleAnomalies: readonly AnomalyName[] = [
+  "garbage read",
   "lost write",
   "aborted write",
-  "duplicate value",
-  "incompatible orders",
+  "duplicate write",
+  "incompatible order",
   "aborted read (G1a)",
   "intermediate read (G1b)",
 ];
 
-/** Whether the evidence allows the level, and otherwise the weakest thing that is wrong: what the fewest levels allow. */
-export function judge<Step extends AnyStep>(
-  evidence: Evidence<Step>,
+/** Checks the evidence against an isolation level. It looks for the anomalies that the weakest levels forbid first. */
+export function checkIsolation<Step extends AnyStep>(
+  evidence: IsolationEvidence<Step>,
   level: IsolationLevel,
   { budget = 10_000_000 }: TransactionOptions,
 ): Verdict<TransactionWitness> {
-  const demands = (other: IsolationLevel) => levels.indexOf(level) >= levels.indexOf(other);
+  const requires = (other: IsolationLevel) => levels.indexOf(level) >= levels.indexOf(other);
   const find = (name: AnomalyName) => evidence.anomalies.find((anomaly) => anomaly.name === name);
-  for (const name of plain) {
+  for (const name of nonCycleAnomalies) {
     const anomaly = find(name);
-    if (anomaly) return refuse(anomaly);
+    if (anomaly) return reject(anomaly);
   }
-  const ahead = evidence.anomalies.find(({ isAhead }) => isAhead);
-  if (ahead) return refuse(ahead);
-  const dependencies = new Dependencies(evidence.transactions);
-  for (const line of evidence.lines) dependencies.addLine(line);
-  if (level === "session-serializable") dependencies.addSessions();
-  if (level === "strict-serializable") dependencies.addTime();
-  const search = new Search(dependencies, new Budget(budget));
+  const futureRead = evidence.anomalies.find(({ isFutureRead }) => isFutureRead);
+  if (futureRead) return reject(futureRead);
+  const dependencies = new DependencyGraphBuilder(evidence.transactions);
+  for (const chain of evidence.chains) dependencies.addChain(chain);
+  if (level === "session-serializable") dependencies.addSessionOrder();
+  if (level === "strict-serializable") dependencies.addRealTimeOrder();
+  const search = new CycleSearch(dependencies, new StepBudget(budget));
 
-  const circular = search.cycle(["ww"]) ?? search.cycle(["ww", "wr"]);
-  if (circular) return refuse(explain(circular, evidence));
-  if (!demands("consistent-view")) return { ok: true };
-  const lost = find("internal inconsistency") ?? lostUpdate(evidence);
-  if (lost) return refuse(lost);
-  if (evidence.decide) return evidence.decide(level, budget);
-  const skew = search.skew(["ww", "wr"]);
-  if (skew) return refuse(explain(skew, evidence));
-  if (!demands("serializable")) return { ok: true };
-  const orders: DependencyKind[] = ["session", "time"];
+  const circular = search.findCycle(["ww"]) ?? search.findCycle(["ww", "wr"]);
+  if (circular) return reject(explainCycle(circular, evidence));
+  if (!requires("consistent-view")) return { ok: true };
+  const anomaly = find("internal inconsistency") ?? findLostUpdate(evidence);
+  if (anomaly) return reject(anomaly);
+  if (evidence.searchVersionOrder) return evidence.searchVersionOrder(level, budget);
+  const readSkew = search.findSingleAntiDependencyCycle(["ww", "wr"]);
+  if (readSkew) return reject(explainCycle(readSkew, evidence));
+  if (!requires("serializable")) return { ok: true };
+  const orderKinds: DependencyKind[] = ["session", "time"];
   const cycle =
-    search.cycle(["ww", "wr", "rw"]) ??
-    search.cycle(["ww", "wr", ...orders]) ??
-    search.skew(["ww", "wr", ...orders]) ??
-    search.cycle(["ww", "wr", "rw", ...orders]);
-  return cycle ? refuse(explain(cycle, evidence)) : { ok: true };
+    search.findCycle(["ww", "wr", "rw"]) ??
+    search.findCycle(["ww", "wr", ...orderKinds]) ??
+    search.findSingleAntiDependencyCycle(["ww", "wr", ...orderKinds]) ??
+    search.findCycle(["ww", "wr", "rw", ...orderKinds]);
+  return cycle ? reject(explainCycle(cycle, evidence)) : { ok: true };
 }
 
-export function refuse({ name, text, because = "", transactions }: Anomaly): Verdict<TransactionWitness> {
+/** Returns the negative verdict for an anomaly. */
+export function reject({
+  name,
+  text,
+  details = "",
+  transactions,
+}: TransactionAnomaly): Verdict<TransactionWitness> {
   const distinct = [...new Set(transactions)].sort((a, b) => a.index - b.index);
   const operations = distinct.map(({ operation }) => operation.id);
-  // "write skew (G2)" stands in brackets of its own.
-  const title = name.replace(/ \((.*)\)/, ", $1");
-  const sentences = [`${text} (${title}).`, because, whenAndWhere(distinct.slice(0, 8))];
-  const story = sentences.filter((sentence) => sentence !== "").join(" ");
-  return { ok: false, witness: { anomaly: name, text: story, operations } };
+  const title = `${name.charAt(0).toUpperCase()}${name.slice(1)}`;
+  const sentences = [`${title}: ${text}.`, details, formatTimes(distinct.slice(0, 8))];
+  const message = sentences.filter((sentence) => sentence !== "").join(" ");
+  return { ok: false, witness: { anomaly: name, text: message, operations } };
 }
 
-/** Cycles of some kinds of dependencies. */
-class Search<Step> {
-  /** Those that lie on a cycle: of a history with one fault, a handful. */
-  readonly #suspects: readonly Dependency<Step>[];
+/** Finds short cycles that consist of given kinds of dependencies. */
+class CycleSearch<Step> {
+  /** The edges that are part of any cycle. There are usually few, which makes the repeated searches cheap. */
+  readonly #cyclicEdges: readonly Dependency<Step>[];
   readonly #nodeCount: number;
-  readonly #budget: Budget;
+  readonly #budget: StepBudget;
 
-  constructor({ nodeCount, edges }: Dependencies<Step>, budget: Budget) {
+  constructor({ nodeCount, edges }: DependencyGraphBuilder<Step>, budget: StepBudget) {
     this.#nodeCount = nodeCount;
     this.#budget = budget;
-    this.#suspects = new Graph(nodeCount, edges).cyclicEdges();
+    this.#cyclicEdges = new Graph(nodeCount, edges).cyclicEdges();
   }
 
-  #graph(kinds: readonly DependencyKind[]): Graph<Dependency<Step>> {
-    const edges = this.#suspects.filter(({ kind }) => kind === "link" || kinds.includes(kind));
+  #buildSubgraph(kinds: readonly DependencyKind[]): Graph<Dependency<Step>> {
+    const edges = this.#cyclicEdges.filter(({ kind }) => kind === "link" || kinds.includes(kind));
     return new Graph(edges.length > 0 ? this.#nodeCount : 0, edges);
   }
 
-  cycle(kinds: readonly DependencyKind[]): Dependency<Step>[] | undefined {
-    return this.#graph(kinds).shortestCycle(this.#budget);
+  findCycle(kinds: readonly DependencyKind[]): Dependency<Step>[] | undefined {
+    return this.#buildSubgraph(kinds).shortestCycle(this.#budget);
   }
 
-  /** A cycle with one anti-dependency, and otherwise dependencies of these kinds, which have no cycle of their own. */
-  skew(kinds: readonly DependencyKind[]): Dependency<Step>[] | undefined {
-    const others = this.#graph(kinds);
-    const missed = this.#suspects.filter(({ kind }) => kind === "rw");
+  /** Returns a cycle of exactly one anti-dependency plus edges of `kinds`, which must be acyclic by themselves. */
+  findSingleAntiDependencyCycle(kinds: readonly DependencyKind[]): Dependency<Step>[] | undefined {
+    const subgraph = this.#buildSubgraph(kinds);
+    const antiDependencies = this.#cyclicEdges.filter(({ kind }) => kind === "rw");
     let best: Dependency<Step>[] | undefined;
-    for (const edge of others.closedBy(missed, this.#budget)) {
-      if (best && (this.#budget.isSpent || pathLength(best) <= 2)) break;
-      const back = others.shortestPath(edge.to, edge.from, this.#budget, best && pathLength(best) - 1);
+    for (const edge of subgraph.findCycleClosingEdges(antiDependencies, this.#budget)) {
+      if (best && (this.#budget.isExhausted || pathLength(best) <= 2)) break;
+      const back = subgraph.shortestPath(edge.to, edge.from, this.#budget, best && pathLength(best) - 1);
       if (back) best = [edge, ...back];
     }
     return best;
   }
 }
 
-/** Two transactions that read the same version and each wrote the next: one did not know of the other. */
-function lostUpdate<Step extends AnyStep>({ lines, read }: Evidence<Step>): Anomaly | undefined {
-  for (const line of lines) {
-    for (const version of line.versions) {
+/** Finds two transactions that read the same version of a key and both wrote to that key. */
+function findLostUpdate<Step extends AnyStep>({
+  chains,
+  formatRead,
+}: IsolationEvidence<Step>): TransactionAnomaly | undefined {
+  for (const chain of chains) {
+    for (const version of chain.versions) {
       if (version.readers.length < 2) continue;
-      const updates = new Set(
+      const updaters = new Set(
         version.readers.filter(
           (reader) =>
             reader !== version.writer &&
-            reader.steps.some(({ type, key }) => type !== "read" && key === line.key),
+            reader.steps.some(({ type, key }) => type !== "read" && key === chain.key),
         ),
       );
-      if (updates.size < 2) continue;
-      const [first, second] = updates as Iterable<Transaction<Step>>;
-      const what = read(line, version);
-      const text = `${nameOf(first!)} and ${nameOf(second!)} both ${what}, and both wrote to it: the later one did not know of the other's update`;
+      if (updaters.size < 2) continue;
+      const [first, second] = updaters as Iterable<HistoryTransaction<Step>>;
+      const readText = formatRead(chain, version);
+      const text = `${formatName(first!)} and ${formatName(second!)} both ${readText} and both wrote to ${chain.key}, so the later one missed the other's update`;
       return { name: "lost update", transactions: [first!, second!], text };
     }
   }

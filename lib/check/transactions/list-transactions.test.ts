@@ -6,16 +6,18 @@ type Steps = readonly ListStep[];
 
 const r = (key: string, value: readonly number[]): ListStep => ({ type: "read", key, value });
 const a = (key: string, value: number): ListStep => ({ type: "append", key, value });
-const asked = (steps: Steps) =>
-  steps.map((it): ListStep => (it.type === "read" ? { type: "read", key: it.key } : it));
+const toInput = (steps: Steps) =>
+  steps.map((step): ListStep => (step.type === "read" ? { type: "read", key: step.key } : step));
 
-/** Transactions of clients of their own, all at the same time. Before the steps may stand an outcome. */
-function together(...transactions: (Steps | [OperationOutcome, Steps])[]): TransactionOperation<ListStep>[] {
+/** Builds a history of concurrent transactions, each on its own client. The outcome defaults to `ok`. */
+function concurrent(
+  ...transactions: (Steps | [OperationOutcome, Steps])[]
+): TransactionOperation<ListStep>[] {
   const history = new History<Steps, Steps>();
-  const open = transactions.map((it, i) => {
+  const open = transactions.map((spec, i) => {
     const [outcome, steps] =
-      typeof it[0] === "string" ? (it as [OperationOutcome, Steps]) : (["ok", it as Steps] as const);
-    return { operation: history.invoke(`c${i}`, asked(steps), 10 * i), outcome, steps };
+      typeof spec[0] === "string" ? (spec as [OperationOutcome, Steps]) : (["ok", spec as Steps] as const);
+    return { operation: history.invoke(`c${i}`, toInput(steps), 10 * i), outcome, steps };
   });
   for (const { operation, outcome, steps } of open) {
     history.complete(operation, outcome, 100 + operation.id, outcome === "ok" ? steps : undefined);
@@ -23,16 +25,16 @@ function together(...transactions: (Steps | [OperationOutcome, Steps])[]): Trans
   return history.operations;
 }
 
-/** Transactions of one client after another. */
-function inTurn(...transactions: [process: string, Steps][]): TransactionOperation<ListStep>[] {
+/** Builds a history of transactions that run one after another. */
+function sequential(...transactions: [process: string, Steps][]): TransactionOperation<ListStep>[] {
   const history = new History<Steps, Steps>();
   transactions.forEach(([process, steps], i) => {
-    history.complete(history.invoke(process, asked(steps), 10 * i), "ok", 10 * i + 5, steps);
+    history.complete(history.invoke(process, toInput(steps), 10 * i), "ok", 10 * i + 5, steps);
   });
   return history.operations;
 }
 
-function told(
+function explain(
   operations: readonly TransactionOperation<ListStep>[],
   level: IsolationLevel = "serializable",
 ): string {
@@ -40,7 +42,7 @@ function told(
   return verdict.ok === false ? verdict.witness.text : String(verdict.ok);
 }
 
-function named(
+function findAnomaly(
   operations: readonly TransactionOperation<ListStep>[],
   level: IsolationLevel = "serializable",
 ): string {
@@ -48,8 +50,10 @@ function named(
   return verdict.ok === false ? verdict.witness.anomaly : String(verdict.ok);
 }
 
-/** The weakest level that refuses a history. */
-function refusedFrom(operations: readonly TransactionOperation<ListStep>[]): IsolationLevel | undefined {
+/** Returns the weakest isolation level that rejects a history. */
+function findWeakestViolatedLevel(
+  operations: readonly TransactionOperation<ListStep>[],
+): IsolationLevel | undefined {
   const levels = [
     "read-committed",
     "consistent-view",
@@ -61,206 +65,213 @@ function refusedFrom(operations: readonly TransactionOperation<ListStep>[]): Iso
 }
 
 test("write skew: each misses the other's write (Berenson et al., SIGMOD 1995, A5B)", () => {
-  const operations = together([r("x", []), r("y", []), a("x", 1)], [r("x", []), r("y", []), a("y", 2)]);
-  expect(told(operations)).toBe(
-    "T0 read y = [] before T1's append of 2 to y, and T1 read x = [] before T0's append of 1 to x: each misses the " +
-      "other's write (write skew, G2). T0 is c0's, from 0 to 100 ms; T1 is c1's, from 10 to 101 ms.",
+  const operations = concurrent([r("x", []), r("y", []), a("x", 1)], [r("x", []), r("y", []), a("y", 2)]);
+  expect(explain(operations)).toBe(
+    "Write skew (G2): T0 read y = [] before T1's append of 2 to y, and T1 read x = [] before T0's append of 1 to x. Each missed the other's write. c0 ran T0 from 0 to 100 ms; c1 ran T1 from 10 to 101 ms.",
   );
-  expect(refusedFrom(operations)).toBe("serializable");
-  expect(told(together([r("x", []), r("y", []), a("x", 1)], [r("x", [1]), r("y", []), a("y", 2)]))).toBe(
+  expect(findWeakestViolatedLevel(operations)).toBe("serializable");
+  expect(explain(concurrent([r("x", []), r("y", []), a("x", 1)], [r("x", [1]), r("y", []), a("y", 2)]))).toBe(
     "true",
   );
 });
 
-test("dirty write: writes lie in each other (Berenson et al., P0; Adya's G0)", () => {
+test("dirty write: interleaved writes (Berenson et al., P0; Adya's G0)", () => {
   const writes = [
     [a("x", 1), a("y", 1)],
     [a("x", 2), a("y", 2)],
   ];
-  const operations = together(...writes, [r("x", [1, 2]), r("y", [2, 1])]);
-  expect(told(operations)).toContain(
+  const operations = concurrent(...writes, [r("x", [1, 2]), r("y", [2, 1])]);
+  expect(explain(operations)).toContain(
     "T0 appended 1 to x before T1's append of 2 to x, and T1 appended 2 to y before",
   );
-  expect([named(operations), refusedFrom(operations)]).toEqual(["dirty write (G0)", "read-committed"]);
-  expect(refusedFrom(together(...writes, [r("x", [2, 1]), r("y", [2, 1])]))).toBeUndefined();
+  expect([findAnomaly(operations), findWeakestViolatedLevel(operations)]).toEqual([
+    "dirty write (G0)",
+    "read-committed",
+  ]);
+  expect(findWeakestViolatedLevel(concurrent(...writes, [r("x", [2, 1]), r("y", [2, 1])]))).toBeUndefined();
 });
 
 test("aborted and intermediate reads (Adya, PhD thesis 1999, G1a and G1b)", () => {
-  const aborted = together(["fail", [a("x", 1)]], [r("x", [1])]);
-  expect(told(aborted)).toContain(
-    "T1 read x = [1], but T0, which appended 1, was aborted (aborted read, G1a)",
+  const aborted = concurrent(["fail", [a("x", 1)]], [r("x", [1])]);
+  expect(explain(aborted)).toContain(
+    "Aborted read (G1a): T1 read x = [1], but T0, which appended 1, aborted.",
   );
-  expect(refusedFrom(aborted)).toBe("read-committed");
-  const intermediate = together([a("x", 1), a("x", 2)], [r("x", [1])]);
-  expect(told(intermediate)).toContain("T1 read x = [1], up to T0's append of 1, but T0 appended more to x");
-  expect(refusedFrom(intermediate)).toBe("read-committed");
+  expect(findWeakestViolatedLevel(aborted)).toBe("read-committed");
+  const intermediate = concurrent([a("x", 1), a("x", 2)], [r("x", [1])]);
+  expect(explain(intermediate)).toContain(
+    "T1 read x = [1], which ends with T0's append of 1, but T0 went on to append more to x",
+  );
+  expect(findWeakestViolatedLevel(intermediate)).toBe("read-committed");
   expect(
-    refusedFrom(together([a("x", 1), a("x", 2)], [r("x", [1, 2])], ["fail", [a("x", 3)]])),
+    findWeakestViolatedLevel(concurrent([a("x", 1), a("x", 2)], [r("x", [1, 2])], ["fail", [a("x", 3)]])),
   ).toBeUndefined();
 });
 
 test("circular information flow: the example in Elle's own documentation (G1c)", () => {
-  const operations = together([a("x", 1), r("y", [1])], [a("x", 2), a("y", 1)], [r("x", [1, 2])]);
-  expect(told(operations)).toContain(
-    "T0 appended 1 to x before T1's append of 2 to x, and T0 saw T1's append of 1 to y",
+  const operations = concurrent([a("x", 1), r("y", [1])], [a("x", 2), a("y", 1)], [r("x", [1, 2])]);
+  expect(explain(operations)).toContain(
+    "T0 appended 1 to x before T1's append of 2 to x, and T0 observed T1's append of 1 to y",
   );
-  expect([named(operations), refusedFrom(operations)]).toEqual([
+  expect([findAnomaly(operations), findWeakestViolatedLevel(operations)]).toEqual([
     "circular information flow (G1c)",
     "read-committed",
   ]);
-  const neighbour = together([a("x", 1), r("y", [1])], [a("x", 2), a("y", 1)], [r("x", [2, 1])]);
-  expect(refusedFrom(neighbour)).toBeUndefined();
+  const validVariant = concurrent([a("x", 1), r("y", [1])], [a("x", 2), a("y", 1)], [r("x", [2, 1])]);
+  expect(findWeakestViolatedLevel(validVariant)).toBeUndefined();
 });
 
-test("read skew: what TiDB 2.1.7 showed to Elle (VLDB 2020, §7)", () => {
-  const operations = together(
+test("read skew: the anomaly that Elle found in TiDB 2.1.7 (VLDB 2020, §7)", () => {
+  const operations = concurrent(
     [a("34", 2), a("34", 1)],
     [r("34", [2, 1]), a("36", 5), a("34", 4)],
     [a("34", 5)],
     [r("34", [2, 1, 5, 4])],
   );
-  expect(told(operations)).toContain(
-    "T1 read 34 = [2, 1] before T2's append of 5 to 34, and T2 appended 5 to 34 before T1's append of 4 to 34: T1 wrote " +
-      "on top of what it had not seen (read skew, G-single)",
+  expect(explain(operations)).toContain(
+    "Read skew (G-single): T1 read 34 = [2, 1] before T2's append of 5 to 34, and T2 appended 5 to 34 before T1's append of 4 to 34. T1 overwrote a version that it had not observed.",
   );
-  expect(refusedFrom(operations)).toBe("consistent-view");
+  expect(findWeakestViolatedLevel(operations)).toBe("consistent-view");
 });
 
 test("inconsistent analysis: a sum that misses half of a transfer (Berenson et al., A5A)", () => {
-  const operations = together([r("x", []), r("y", [-40])], [a("x", 40), a("y", -40)]);
-  expect(told(operations)).toContain(
-    "T0 saw a part of what had happened, and missed what came before that part",
-  );
-  expect([named(operations), refusedFrom(operations)]).toEqual(["read skew (G-single)", "consistent-view"]);
-  expect(refusedFrom(together([r("x", [40]), r("y", [-40])], [a("x", 40), a("y", -40)]))).toBeUndefined();
+  const operations = concurrent([r("x", []), r("y", [-40])], [a("x", 40), a("y", -40)]);
+  expect(explain(operations)).toContain("T0 observed an inconsistent snapshot");
+  expect([findAnomaly(operations), findWeakestViolatedLevel(operations)]).toEqual([
+    "read skew (G-single)",
+    "consistent-view",
+  ]);
+  expect(
+    findWeakestViolatedLevel(concurrent([r("x", [40]), r("y", [-40])], [a("x", 40), a("y", -40)])),
+  ).toBeUndefined();
 });
 
-test("a list of employees and their sum that do not fit (Adya's H_phantom, its predicate as a list)", () => {
-  const operations = together(
+test("phantom: a list of employees disagrees with their total (Adya's H_phantom, with a list as the predicate)", () => {
+  const operations = concurrent(
     [a("sales", 1), a("sum", 10)],
     [r("sales", [1]), r("sum", [10, 20])],
     [r("sum", [10]), a("sales", 2), a("sum", 20)],
   );
-  expect(told(operations)).toContain(
-    "T1 read sales = [1] before T2's append of 2 to sales, and T1 saw T2's append of 20 to sum",
+  expect(explain(operations)).toContain(
+    "T1 read sales = [1] before T2's append of 2 to sales, and T1 observed T2's append of 20 to sum",
   );
-  expect(refusedFrom(operations)).toBe("consistent-view");
+  expect(findWeakestViolatedLevel(operations)).toBe("consistent-view");
 });
 
-test("lost update (Berenson et al., P4), whether or not anybody reads the outcome", () => {
+test("lost update (Berenson et al., P4), with and without a final read", () => {
   const updates: Steps[] = [
     [r("x", []), a("x", 1)],
     [r("x", []), a("x", 2)],
   ];
   for (const more of [[], [[r("x", [1, 2])]]]) {
-    const operations = together(...updates, ...more);
-    expect(told(operations)).toContain(
-      "T0 and T1 both read x = [], and both wrote to it: the later one did not know of the other's update (lost update)",
+    const operations = concurrent(...updates, ...more);
+    expect(explain(operations)).toContain(
+      "Lost update: T0 and T1 both read x = [] and both wrote to x, so the later one missed the other's update.",
     );
-    expect(refusedFrom(operations)).toBe("consistent-view");
+    expect(findWeakestViolatedLevel(operations)).toBe("consistent-view");
   }
-  expect(refusedFrom(together([r("x", []), a("x", 1)], [r("x", [1]), a("x", 2)]))).toBeUndefined();
+  expect(
+    findWeakestViolatedLevel(concurrent([r("x", []), a("x", 1)], [r("x", [1]), a("x", 2)])),
+  ).toBeUndefined();
 });
 
-test("a transaction that does not see its own append: what FaunaDB showed to Elle (VLDB 2020, §7)", () => {
-  const operations = together([a("0", 6), r("0", [])]);
-  expect(told(operations)).toContain(
-    "T0 read 0 = [], but it had to end with [6], which it had appended before",
+test("internal inconsistency: a transaction misses its own append, as Elle found in FaunaDB (VLDB 2020, §7)", () => {
+  const operations = concurrent([a("0", 6), r("0", [])]);
+  expect(explain(operations)).toContain(
+    "T0 read 0 = [], but the list should end with [6], which it had appended itself",
   );
-  expect(refusedFrom(operations)).toBe("consistent-view");
-  expect(named(together([r("x", []), r("x", [1])], [a("x", 1)]))).toBe("internal inconsistency");
-  expect(told(together([r("x", [1]), a("x", 1)]))).toContain("it had not appended 1 yet");
-  expect(refusedFrom(together([a("x", 6), r("x", [5, 6])], [a("x", 5)]))).toBeUndefined();
+  expect(findWeakestViolatedLevel(operations)).toBe("consistent-view");
+  expect(findAnomaly(concurrent([r("x", []), r("x", [1])], [a("x", 1)]))).toBe("internal inconsistency");
+  expect(explain(concurrent([r("x", [1]), a("x", 1)]))).toContain("it had not appended 1 yet");
+  expect(findWeakestViolatedLevel(concurrent([a("x", 6), r("x", [5, 6])], [a("x", 5)]))).toBeUndefined();
 });
 
-test("lists that no appends could have made", () => {
-  expect(told(together([r("x", [7])]))).toContain(
-    "T0 read x = [7], but no transaction ever appended 7 to x (phantom value)",
+test("garbage reads, duplicate writes and incompatible orders", () => {
+  expect(explain(concurrent([r("x", [7])]))).toContain(
+    "Garbage read: T0 read x = [7], but no transaction appended 7 to x.",
   );
-  expect(told(together([a("x", 1)], [r("x", [1, 1])]))).toContain(
-    "but T0 appended 1 only once (duplicate value)",
+  expect(explain(concurrent([a("x", 1)], [r("x", [1, 1])]))).toContain(
+    "Duplicate write: T1 read x = [1, 1], but T0 appended 1 only once.",
   );
-  const twoOrders = together([a("x", 1)], [a("x", 2)], [r("x", [1, 2])], [r("x", [2, 1])]);
-  expect(told(twoOrders)).toContain(
-    "T3 read x = [2, 1] and T2 read x = [1, 2]: no order of the appends gives both",
+  const twoOrders = concurrent([a("x", 1)], [a("x", 2)], [r("x", [1, 2])], [r("x", [2, 1])]);
+  expect(explain(twoOrders)).toContain(
+    "T3 read x = [2, 1] and T2 read x = [1, 2], but neither list is a prefix of the other",
   );
-  expect(named(together([a("x", 1), a("x", 2)], [r("x", [2, 1])]))).toMatch(/orders|G1b/);
-  expect(refusedFrom(twoOrders)).toBe("read-committed");
+  expect(findAnomaly(concurrent([a("x", 1), a("x", 2)], [r("x", [2, 1])]))).toMatch(/incompatible order|G1b/);
+  expect(findWeakestViolatedLevel(twoOrders)).toBe("read-committed");
 });
 
-test("a circle of three transactions, each of which misses the next one (Adya's G2)", () => {
-  const operations = together([r("x", []), a("y", 1)], [r("y", []), a("z", 1)], [r("z", []), a("x", 1)]);
-  expect([named(operations), refusedFrom(operations)]).toEqual([
+test("a cycle of three anti-dependencies (Adya's G2)", () => {
+  const operations = concurrent([r("x", []), a("y", 1)], [r("y", []), a("z", 1)], [r("z", []), a("x", 1)]);
+  expect([findAnomaly(operations), findWeakestViolatedLevel(operations)]).toEqual([
     "anti-dependency cycle (G2)",
     "serializable",
   ]);
-  expect(told(operations)).toContain(
-    "run one after another, in whatever order, one of them would have seen more",
+  expect(explain(operations)).toContain(
+    "In any serial order, one of them would have observed a write that it missed",
   );
 });
 
-test("stale reads break the order in time, or that of a session", () => {
-  const stale = inTurn(["c1", [a("x", 1)]], ["c2", [r("x", [])]]);
-  expect(refusedFrom(stale)).toBe("strict-serializable");
-  expect(told(stale, "strict-serializable")).toBe(
-    "T1 read x = [] before T0's append of 1 to x, and T0 had ended when T1 began: T1 missed what was done before it " +
-      "began (stale read). T0 is c1's, from 0 to 5 ms; T1 is c2's, from 10 to 15 ms.",
+test("a stale read violates real-time order, and session order if the client is the same", () => {
+  const stale = sequential(["c1", [a("x", 1)]], ["c2", [r("x", [])]]);
+  expect(findWeakestViolatedLevel(stale)).toBe("strict-serializable");
+  expect(explain(stale, "strict-serializable")).toBe(
+    "Stale read: T1 read x = [] before T0's append of 1 to x, and T0 finished before T1 began. T1 missed a write that committed before it began. c1 ran T0 from 0 to 5 ms; c2 ran T1 from 10 to 15 ms.",
   );
-  const ownStale = inTurn(["c1", [a("x", 1)]], ["c1", [r("x", [])]]);
-  expect(refusedFrom(ownStale)).toBe("session-serializable");
-  expect(told(ownStale, "session-serializable")).toContain("and c1 ran T0 before T1");
-  expect(refusedFrom(inTurn(["c1", [a("x", 1)]], ["c2", [r("x", [1])]]))).toBeUndefined();
+  const ownStale = sequential(["c1", [a("x", 1)]], ["c1", [r("x", [])]]);
+  expect(findWeakestViolatedLevel(ownStale)).toBe("session-serializable");
+  expect(explain(ownStale, "session-serializable")).toContain("and c1 ran T0 before T1");
+  expect(findWeakestViolatedLevel(sequential(["c1", [a("x", 1)]], ["c2", [r("x", [1])]]))).toBeUndefined();
 });
 
-test("of what nobody knows, nothing is held against anybody", () => {
-  expect(refusedFrom(together(["info", [a("x", 1)]], [r("x", [])]))).toBeUndefined();
-  expect(refusedFrom(together(["info", [a("x", 1)]], [r("x", [1])]))).toBeUndefined();
-  const half = together(["info", [a("x", 1), a("y", 1)]], [r("x", [1]), r("y", [])]);
-  expect(named(half)).toBe("read skew (G-single)");
+test("a transaction with an unknown outcome may have committed or aborted, but not partially", () => {
+  expect(findWeakestViolatedLevel(concurrent(["info", [a("x", 1)]], [r("x", [])]))).toBeUndefined();
+  expect(findWeakestViolatedLevel(concurrent(["info", [a("x", 1)]], [r("x", [1])]))).toBeUndefined();
+  const half = concurrent(["info", [a("x", 1), a("y", 1)]], [r("x", [1]), r("y", [])]);
+  expect(findAnomaly(half)).toBe("read skew (G-single)");
 });
 
-test("the weakest anomaly is named first, by the shortest circle", () => {
-  const operations = together(
+test("reports the anomaly that the weakest level forbids, with the shortest cycle", () => {
+  const operations = concurrent(
     [r("x", []), a("y", 1)],
     [r("y", []), a("x", 1)],
     [a("p", 1), r("q", [1])],
     [a("q", 1), r("p", [1])],
   );
-  expect(named(operations)).toBe("circular information flow (G1c)");
+  expect(findAnomaly(operations)).toBe("circular information flow (G1c)");
   const verdict = listTransactions(operations, "serializable");
   expect(verdict).toMatchObject({ ok: false, witness: { operations: [2, 3] } });
 });
 
-test("a small budget makes no witness less true, and no verdict unknown", () => {
-  const skew = together([r("x", []), a("y", 1)], [r("y", []), a("x", 1)]);
+test("a small budget doesn't change the verdict", () => {
+  const skew = concurrent([r("x", []), a("y", 1)], [r("y", []), a("x", 1)]);
   expect(listTransactions(skew, "consistent-view", { budget: 1 })).toEqual({ ok: true });
   expect(listTransactions(skew, "serializable", { budget: 1 }).ok).toBe(false);
-  // Each sees the one before it, and the last misses the first: among many that only miss each other.
+  // Hide one long G-single cycle next to a ring of anti-dependencies, which consistent-view allows.
   const ring = (isClosed: boolean) =>
-    together(
+    concurrent(
       ...Array.from({ length: 50 }, (_, i) => [a(`k${i}`, 1), r(`k${(i + 49) % 50}`, i > 0 ? [1] : [])]),
       [r("k0", isClosed ? [] : [1]), r("k49", [1])],
       ...Array.from({ length: 50 }, (_, i) => [r(`m${i}`, []), a(`m${(i + 1) % 50}`, 1)]),
     );
-  expect(named(ring(true), "consistent-view")).toBe("read skew (G-single)");
+  expect(findAnomaly(ring(true), "consistent-view")).toBe("read skew (G-single)");
   for (const isClosed of [true, false])
     expect(listTransactions(ring(isClosed), "consistent-view", { budget: 1 }).ok).toBe(!isClosed);
 });
 
-test("what a transaction was yet to append is read at no level", () => {
-  expect(refusedFrom(together([r("x", [1]), a("x", 1)]))).toBe("read-committed");
+test("every level forbids reading one's own later append", () => {
+  expect(findWeakestViolatedLevel(concurrent([r("x", [1]), a("x", 1)]))).toBe("read-committed");
 });
 
-test("a misuse says what to do", () => {
-  expect(() => told(together([a("x", 1)], [a("x", 1)]))).toThrow(
-    "1 is written to x twice, in T0 and in T1: write each",
+test("throws for duplicate values and for missing or mismatched outputs", () => {
+  expect(() => explain(concurrent([a("x", 1)], [a("x", 1)]))).toThrow(
+    "1 is written to x twice, in T0 and in T1. Values must be unique",
   );
   const history = new History<Steps, Steps>();
   history.complete(history.invoke("c1", [{ type: "read", key: "x" }], 0), "ok", 1);
-  expect(() => told(history.operations)).toThrow("T0 is ok and has no output: complete it with its steps");
+  expect(() => explain(history.operations)).toThrow("T0 is ok but has no output. Complete it with its steps");
   const other = new History<Steps, Steps>();
   other.complete(other.invoke("c1", [a("x", 1)], 0), "ok", 1, [a("x", 2)]);
-  expect(() => told(other.operations)).toThrow(
-    'Step 0 of T0 is {"type":"append","key":"x","value":1}, and in the output',
+  expect(() => explain(other.operations)).toThrow(
+    'Step 0 of T0 is {"type":"append","key":"x","value":1} in the input, but',
   );
 });

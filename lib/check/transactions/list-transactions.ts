@@ -1,189 +1,203 @@
 import type { Json } from "#lib/sim";
 import { getOrAdd } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
-import type { Version, VersionChain } from "./dependencies.ts";
-import { type Evidence, judge, type TransactionOptions } from "./isolation.ts";
+import type { KeyVersion, VersionChain } from "./dependencies.ts";
+import { checkIsolation, type IsolationEvidence, type TransactionOptions } from "./isolation.ts";
 import {
+  formatName,
+  formatValue,
+  type HistoryTransaction,
   type IsolationLevel,
   type ListElement,
   type ListStep,
-  nameOf,
-  shown,
-  type Transaction,
+  TransactionIndex,
   type TransactionOperation,
-  Transactions,
   type TransactionWitness,
-  type WriteOf,
+  type TransactionWrite,
 } from "./transaction.ts";
 
-type Reader = { readonly by: Transaction<ListStep>; readonly list: readonly ListElement[] };
+type ListRead = { readonly txn: HistoryTransaction<ListStep>; readonly list: readonly ListElement[] };
 
 /**
- * Whether transactions that append to lists and read them are isolated as demanded. A list that was read tells the order
- * of the appends to it, so that what comes before what is a fact and no guess, and time and memory grow with the history
- * alone (Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", VLDB 2020).
+ * Checks a history of list-append transactions against an isolation level, using the method of Elle (Kingsbury and
+ * Alvaro, "Elle: Inferring Isolation Anomalies from Experimental Observations", VLDB 2020).
  *
- * From `serializable` on, a history is refused exactly if no order of its transactions explains its reads. An append that
- * nobody read comes after all that were read. An `info` transaction was committed if somebody read an append of it, and
- * otherwise it is taken for one that was not.
+ * Reading a list reveals the order of all appends to it so far. The dependency graph can therefore be built without a
+ * search, and the verdict is never `unknown`. For `serializable` and above, a history is rejected if and only if no
+ * serial order that the level allows explains its reads.
  *
- * Throws a MisuseError if a value is appended to one list twice, or if an `ok` transaction's output is not its input with what
- * its reads returned.
+ * An append that nobody read is ordered after all appends that were read. A transaction with the outcome `info` counts
+ * as committed if one of its appends was read, and as aborted otherwise.
+ *
+ * @throws {MisuseError} If a value is appended to the same list twice, or the output of an `ok` transaction doesn't
+ *   match its input. At `session-serializable`, also if one client's transactions overlap.
+ * @example
+ * ```ts
+ * const verdict = listTransactions(history.operations, "serializable");
+ * if (verdict.ok === false) console.log(verdict.witness.anomaly); // For example, "write skew (G2)".
+ * ```
  */
 export function listTransactions(
   operations: readonly TransactionOperation<ListStep>[],
   level: IsolationLevel,
   options: TransactionOptions = {},
 ): Verdict<TransactionWitness> {
-  const transactions = new Transactions(operations);
-  const evidence: Evidence<ListStep> = {
+  const transactions = new TransactionIndex(operations);
+  const evidence: IsolationEvidence<ListStep> = {
     transactions: transactions.all,
     anomalies: [],
-    lines: [],
-    wrote: ({ key, value }) => `appended ${shown(value)} to ${key}`,
-    write: ({ key, value }) => `append of ${shown(value)} to ${key}`,
-    read: ({ versions, key }, { place }) => `read ${key} = ${shown(listAt(versions, place))}`,
+    chains: [],
+    formatWriteVerb: ({ key, value }) => `appended ${formatValue(value)} to ${key}`,
+    formatWriteNoun: ({ key, value }) => `append of ${formatValue(value)} to ${key}`,
+    formatRead: ({ versions, key }, { position }) =>
+      `read ${key} = ${formatValue(listAt(versions, position))}`,
   };
-  const readers = new Map<string, Reader[]>();
+  const readers = new Map<string, ListRead[]>();
   for (const transaction of transactions.all) {
-    if (transaction.operation.outcome === "ok") followSteps(transaction, transactions, readers, evidence);
+    if (transaction.operation.outcome === "ok") checkReads(transaction, transactions, readers, evidence);
   }
-  const longest = new Map<string, Reader>();
-  for (const [key, ofKey] of readers) longest.set(key, longestOf(key, ofKey, transactions, evidence));
+  const longest = new Map<string, ListRead>();
+  for (const [key, keyReads] of readers)
+    longest.set(key, findLongestRead(key, keyReads, transactions, evidence));
   for (const key of new Set([...transactions.keys, ...readers.keys()])) {
-    evidence.lines.push(lineOf(key, longest.get(key)?.list ?? [], readers.get(key) ?? [], transactions));
+    evidence.chains.push(buildChain(key, longest.get(key)?.list ?? [], readers.get(key) ?? [], transactions));
   }
-  return judge(evidence, level, options);
+  return checkIsolation(evidence, level, options);
 }
 
-function saw(key: string, { by, list }: Reader): string {
-  return `${nameOf(by)} read ${key} = ${shown(list)}`;
+function formatListRead(key: string, { txn, list }: ListRead): string {
+  return `${formatName(txn)} read ${key} = ${formatValue(list)}`;
 }
 
-function listAt(versions: readonly Version<ListStep>[], place: number): ListElement[] {
-  return versions.slice(1, place + 1).map(({ value }) => value as ListElement);
+function listAt(versions: readonly KeyVersion<ListStep>[], position: number): ListElement[] {
+  return versions.slice(1, position + 1).map(({ value }) => value as ListElement);
 }
 
-/** Goes through a transaction as if it were alone: whatever others did before it, it must see its own appends. */
-function followSteps(
-  by: Transaction<ListStep>,
-  transactions: Transactions<ListStep>,
-  readers: Map<string, Reader[]>,
-  { anomalies }: Evidence<ListStep>,
+/** Checks each read of a transaction for internal consistency and intermediate reads, and adds it to `readers`. */
+function checkReads(
+  txn: HistoryTransaction<ListStep>,
+  transactions: TransactionIndex<ListStep>,
+  readers: Map<string, ListRead[]>,
+  { anomalies }: IsolationEvidence<ListStep>,
 ): void {
-  const seen = new Map<string, readonly ListElement[]>();
-  const own = new Map<string, ListElement[]>();
-  for (const [place, step] of by.steps.entries()) {
+  const lastRead = new Map<string, readonly ListElement[]>();
+  const ownAppends = new Map<string, ListElement[]>();
+  for (const [stepIndex, step] of txn.steps.entries()) {
     const { key } = step;
-    const added = getOrAdd(own, key, () => []);
+    const appended = getOrAdd(ownAppends, key, () => []);
     if (step.type === "append") {
-      added.push(step.value);
+      appended.push(step.value);
       continue;
     }
     const list = step.value as readonly ListElement[];
-    const before = seen.get(key);
-    const foreignCount = list.length - added.length;
-    const endsAsOwn = foreignCount >= 0 && added.every((value, i) => list[foreignCount + i] === value);
-    const isSame =
-      !before || (foreignCount === before.length && before.every((value, i) => list[i] === value));
-    const last = transactions.write(key, list[(endsAsOwn ? foreignCount : list.length) - 1]);
-    if (!endsAsOwn || !isSame || (!before && last?.by === by)) {
-      const expected = before
-        ? `it had to be ${shown([...before, ...added])}, as it had read and appended before`
-        : added.length > 0
-          ? `it had to end with ${shown(added)}, which it had appended before`
-          : `it had not appended ${shown(list.at(-1)!)} yet`;
-      const isAhead = list.some((value) => {
-        const write = transactions.write(key, value);
-        return write?.by === by && write.place > place;
+    const previous = lastRead.get(key);
+    const foreignCount = list.length - appended.length;
+    const endsWithOwnAppends =
+      foreignCount >= 0 && appended.every((value, i) => list[foreignCount + i] === value);
+    const matchesPrevious =
+      !previous || (foreignCount === previous.length && previous.every((value, i) => list[i] === value));
+    const last = transactions.findWrite(key, list[(endsWithOwnAppends ? foreignCount : list.length) - 1]);
+    if (!endsWithOwnAppends || !matchesPrevious || (!previous && last?.txn === txn)) {
+      const expected = previous
+        ? `its own earlier reads and appends imply ${formatValue([...previous, ...appended])}`
+        : appended.length > 0
+          ? `the list should end with ${formatValue(appended)}, which it had appended itself`
+          : `it had not appended ${formatValue(list.at(-1)!)} yet`;
+      const isFutureRead = list.some((value) => {
+        const write = transactions.findWrite(key, value);
+        return write?.txn === txn && write.stepIndex > stepIndex;
       });
       anomalies.push({
         name: "internal inconsistency",
-        isAhead,
-        transactions: [by],
-        text: `${saw(key, { by, list })}, but ${expected}`,
+        isFutureRead,
+        transactions: [txn],
+        text: `${formatListRead(key, { txn, list })}, but ${expected}`,
       });
     }
-    if (last && last.by !== by && !last.isLast) {
+    if (last && last.txn !== txn && !last.isLast) {
       anomalies.push({
         name: "intermediate read (G1b)",
-        transactions: [by, last.by],
-        text: `${saw(key, { by, list })}, up to ${nameOf(last.by)}'s append of ${shown(last.value)}, but ${nameOf(last.by)} appended more to ${key}: a part of its work was seen`,
+        transactions: [txn, last.txn],
+        text: `${formatListRead(key, { txn, list })}, which ends with ${formatName(last.txn)}'s append of ${formatValue(last.value)}, but ${formatName(last.txn)} went on to append more to ${key}`,
       });
     }
-    getOrAdd(readers, key, () => []).push({ by, list });
-    // From here on the list that was read holds what was added.
-    seen.set(key, list);
-    added.length = 0;
+    getOrAdd(readers, key, () => []).push({ txn, list });
+    // The list just read includes the transaction's appends so far, so it is the baseline for the next read.
+    lastRead.set(key, list);
+    appended.length = 0;
   }
 }
 
-/** The longest list read of a key. All others must be beginnings of it, and all of it must have been appended. */
-function longestOf(
+/**
+ * Returns the longest read of a key, which defines its version order. Records an anomaly if another read isn't a prefix
+ * of it, or if it has an element that no valid append explains. Marks the writers of its elements as committed.
+ */
+function findLongestRead(
   key: string,
-  readers: readonly Reader[],
-  transactions: Transactions<ListStep>,
-  { anomalies }: Evidence<ListStep>,
-): Reader {
+  readers: readonly ListRead[],
+  transactions: TransactionIndex<ListStep>,
+  { anomalies }: IsolationEvidence<ListStep>,
+): ListRead {
   const longest = readers.reduce((a, b) => (b.list.length > a.list.length ? b : a));
   const other = readers.find(({ list }) => list.some((value, i) => value !== longest.list[i]));
   if (other) {
-    const text = `${saw(key, other)} and ${saw(key, longest)}: no order of the appends gives both`;
-    anomalies.push({ name: "incompatible orders", transactions: [other.by, longest.by], text });
+    const text = `${formatListRead(key, other)} and ${formatListRead(key, longest)}, but neither list is a prefix of the other`;
+    anomalies.push({ name: "incompatible order", transactions: [other.txn, longest.txn], text });
   }
-  const said = saw(key, longest);
+  const readText = formatListRead(key, longest);
   const values = new Set<ListElement>();
-  let before: WriteOf<ListStep> | undefined;
+  let previous: TransactionWrite<ListStep> | undefined;
   for (const value of longest.list) {
-    const write = transactions.write(key, value);
+    const write = transactions.findWrite(key, value);
     if (!write) {
       anomalies.push({
-        name: "phantom value",
-        transactions: [longest.by],
-        text: `${said}, but no transaction ever appended ${shown(value)} to ${key}`,
+        name: "garbage read",
+        transactions: [longest.txn],
+        text: `${readText}, but no transaction appended ${formatValue(value)} to ${key}`,
       });
     } else if (values.has(value)) {
       anomalies.push({
-        name: "duplicate value",
-        transactions: [longest.by, write.by],
-        text: `${said}, but ${nameOf(write.by)} appended ${shown(value)} only once`,
+        name: "duplicate write",
+        transactions: [longest.txn, write.txn],
+        text: `${readText}, but ${formatName(write.txn)} appended ${formatValue(value)} only once`,
       });
-    } else if (write.by.operation.outcome === "fail") {
+    } else if (write.txn.operation.outcome === "fail") {
       anomalies.push({
         name: "aborted read (G1a)",
-        transactions: [longest.by, write.by],
-        text: `${said}, but ${nameOf(write.by)}, which appended ${shown(value)}, was aborted`,
+        transactions: [longest.txn, write.txn],
+        text: `${readText}, but ${formatName(write.txn)}, which appended ${formatValue(value)}, aborted`,
       });
-    } else if (before?.by === write.by && before.place > write.place) {
+    } else if (previous?.txn === write.txn && previous.stepIndex > write.stepIndex) {
       anomalies.push({
-        name: "incompatible orders",
-        transactions: [longest.by, write.by],
-        text: `${said}, but ${nameOf(write.by)} appended ${shown(value)} before ${shown(before.value)}`,
+        name: "incompatible order",
+        transactions: [longest.txn, write.txn],
+        text: `${readText}, but ${formatName(write.txn)} appended ${formatValue(value)} before ${formatValue(previous.value)}`,
       });
     } else {
-      write.by.isCommitted = true;
+      write.txn.isCommitted = true;
     }
     values.add(value);
-    before = write;
+    previous = write;
   }
   return longest;
 }
 
-function lineOf(
+/** Builds a key's version chain from the longest list that was read. */
+function buildChain(
   key: string,
   list: readonly ListElement[],
-  readers: readonly Reader[],
-  transactions: Transactions<ListStep>,
+  readers: readonly ListRead[],
+  transactions: TransactionIndex<ListStep>,
 ): VersionChain<ListStep> {
-  const version = (value: Json, place: number): Version<ListStep> => {
-    const writer = value === null ? undefined : transactions.write(key, value)?.by;
-    return { key, value, writer, readers: [], place };
+  const version = (value: Json, position: number): KeyVersion<ListStep> => {
+    const writer = value === null ? undefined : transactions.findWrite(key, value)?.txn;
+    return { key, value, writer, readers: [], position };
   };
   const versions = [null, ...list].map(version);
-  for (const reader of readers) versions[reader.list.length]!.readers.push(reader.by);
-  const inLine = new Set<Json>(list);
-  const later = [...transactions.writes(key)]
-    .filter(({ by, value }) => by.isCommitted && !inLine.has(value))
+  for (const reader of readers) versions[reader.list.length]!.readers.push(reader.txn);
+  const observed = new Set<Json>(list);
+  const later = [...transactions.writesTo(key)]
+    .filter(({ txn, value }) => txn.isCommitted && !observed.has(value))
     .map(({ value }) => version(value, versions.length));
   return { key, versions, later };
 }

@@ -1,181 +1,210 @@
-import { type Budget, Graph } from "../graph.ts";
-import type { Dependencies } from "./dependencies.ts";
-import { type Pair, SerialRun } from "./greedy-schedule.ts";
-import type { Accesses } from "./register-accesses.ts";
-import { type Circle, type Order, Saturation } from "./saturation.ts";
+import { Graph, type StepBudget } from "../graph.ts";
+import type { DependencyGraphBuilder } from "./dependencies.ts";
+import { GreedySchedule, type VersionPair } from "./greedy-schedule.ts";
+import type { RegisterAccesses } from "./register-accesses.ts";
+import { type OrderingCycle, type OrderingEdge, Saturation } from "./saturation.ts";
 import type { RegisterStep } from "./transaction.ts";
 
-/** Why there is no order: a circle, or two writes of which neither can be the first. */
-export interface Refutation {
-  /** The circle; of two writes, that of the first case. */
-  readonly circle: Circle;
-  /** All on which it rests, each after what it follows from. */
-  readonly reasons: readonly Reason[];
-  /** Undefined for a lone circle. */
-  readonly cases?: { readonly pair: Pair; readonly refutations: readonly [Refutation, Refutation] };
-  /** What was assumed and is needed to show it. */
-  readonly assumed: ReadonlySet<Order>;
-  /** The indices of the transactions that show it. */
+/**
+ * A proof that no valid version order exists: either a cycle, or a case split in which both orders of two writes fail.
+ */
+export interface OrderRefutation {
+  /** The cycle. For a case split, this is the cycle of the first case. */
+  readonly cycle: OrderingCycle;
+  /** The justifications of the inferred edges that the cycle depends on, each listed after its own premises. */
+  readonly reasons: readonly EdgeJustification[];
+  /** For a case split, the two versions and the refutation of each of their orders. */
+  readonly cases?: {
+    readonly pair: VersionPair;
+    readonly refutations: readonly [OrderRefutation, OrderRefutation];
+  };
+  /** The assumed edges that the proof depends on. */
+  readonly assumed: ReadonlySet<OrderingEdge>;
+  /** The indexes of the transactions that the proof involves. */
   readonly transactions: ReadonlySet<number>;
 }
 
-export interface Reason {
-  readonly order: Order;
-  readonly path: readonly Order[];
+/** An inferred edge, and the path from which it was inferred. */
+export interface EdgeJustification {
+  readonly edge: OrderingEdge;
+  readonly path: readonly OrderingEdge[];
 }
 
-/** How many bits for "this comes before that" may be kept: 512 MB. */
-const mostBits = 2 ** 32;
+/** The maximum size of the transitive closure, in bits (512 MB). */
+const maxClosureBits = 2 ** 32;
 
 /**
- * Looks for an order of the writes that explains all reads. First it tries the one that suggests itself; then it works out
- * what the reads demand; and where that leaves two writes open, it tries both orders. An assumption that a refutation does
- * not need is not tried the other way.
+ * Searches for a version order that explains all reads. It first tries a greedy schedule in timestamp order. If that
+ * fails, it infers the dependencies that the reads force, and branches on pairs of writes that remain unordered. When a
+ * refutation doesn't depend on the latest assumption, the other branch is skipped (backjumping).
  */
 export class OrderSearch {
-  readonly #accesses: Accesses;
-  readonly #facts: Dependencies<RegisterStep>;
+  readonly #accesses: RegisterAccesses;
+  readonly #facts: DependencyGraphBuilder<RegisterStep>;
   readonly #isSerial: boolean;
-  readonly #budget: Budget;
+  readonly #budget: StepBudget;
 
-  constructor(accesses: Accesses, facts: Dependencies<RegisterStep>, isSerial: boolean, budget: Budget) {
+  constructor(
+    accesses: RegisterAccesses,
+    facts: DependencyGraphBuilder<RegisterStep>,
+    isSerial: boolean,
+    budget: StepBudget,
+  ) {
     this.#accesses = accesses;
     this.#facts = facts;
     this.#isSerial = isSerial;
     this.#budget = budget;
   }
 
-  /** True if there is an order; unknown if the budget ended first. */
-  run(): true | "unknown" | Refutation {
+  /**
+   * Returns true if a valid order exists, a refutation if none does, or "unknown" if the budget or memory limit is hit.
+   */
+  run(): true | "unknown" | OrderRefutation {
     const { edges, nodeCount } = this.#facts;
-    if (new SerialRun(this.#accesses, edges, nodeCount, true).isDone) return true;
-    const known = this.#saturation();
-    return known ? (this.#repair(known) ?? this.#decide(known)) : "unknown";
+    if (new GreedySchedule(this.#accesses, edges, nodeCount, true).isComplete) return true;
+    const saturation = this.#createSaturation();
+    return saturation ? (this.#repair(saturation) ?? this.#backtrack(saturation)) : "unknown";
   }
 
-  /** Why there is no order, if that shows without assuming anything. */
-  refuteBySaturation(): Refutation | undefined {
-    const known = this.#saturation();
-    const [circle] = known?.saturate() ?? [];
-    return known && circle && this.#refuted(circle, known);
+  /** Returns a refutation if inference alone finds one, without any branching. */
+  refuteBySaturation(): OrderRefutation | undefined {
+    const saturation = this.#createSaturation();
+    const [cycle] = saturation?.saturate() ?? [];
+    return saturation && cycle && this.#buildRefutation(cycle, saturation);
   }
 
-  /** Undefined if it would need too much memory. */
-  #saturation(): Saturation | undefined {
+  /** Returns a new saturation, or undefined if its transitive closure would exceed the memory limit. */
+  #createSaturation(): Saturation | undefined {
     const { edges, nodeCount } = this.#facts;
-    if (nodeCount * this.#accesses.transactions.length > mostBits) return undefined;
-    return new Saturation(this.#accesses, { orders: [...edges], nodeCount }, this.#isSerial, this.#budget);
+    if (nodeCount * this.#accesses.transactions.length > maxClosureBits) return undefined;
+    return new Saturation(this.#accesses, { edges: [...edges], nodeCount }, this.#isSerial, this.#budget);
   }
 
   /**
-   * Assumes at once all that would mend the order that suggests itself, turns round what proves impossible, and begins
-   * again with what suggests itself then. Quick where much is open; undefined if half of the budget did not suffice.
+   * Tries a heuristic that is faster than backtracking when many writes are unordered. Each round assumes an order for
+   * all pairs that block the greedy schedule, and retracts or reverses assumptions that lead to a cycle. Returns
+   * undefined if half of the budget isn't enough.
    */
-  #repair(known: Saturation): true | Refutation | undefined {
-    const { length } = known.orders;
-    const half = this.#budget.left / 2;
-    const assumed = new Set<Order>();
-    while (this.#budget.left > half) {
-      known.orders.length = length;
-      known.orders.push(...assumed);
-      const refutations = known.saturate().map((circle) => this.#refuted(circle, known));
+  #repair(saturation: Saturation): true | OrderRefutation | undefined {
+    const { length } = saturation.edges;
+    const half = this.#budget.remaining / 2;
+    const assumed = new Set<OrderingEdge>();
+    while (this.#budget.remaining > half) {
+      saturation.edges.length = length;
+      saturation.edges.push(...assumed);
+      const refutations = saturation.saturate().map((cycle) => this.#buildRefutation(cycle, saturation));
       for (const refutation of refutations) {
         const [first, ...others] = refutation.assumed;
         if (!first) return refutation;
-        // By itself it is impossible, so the opposite is true.
+        // If the cycle depends on this assumption alone, the opposite order must hold.
         if (assumed.delete(first) && others.length === 0)
-          assumed.add(assumption([first.newer!, first.older!]));
+          assumed.add(assumeOrder([first.newer!, first.older!]));
       }
-      if (refutations.length > 0 || this.#budget.isSpent) continue;
-      const open = this.#open(known);
-      if (open.length === 0) return true;
-      for (const pair of open) assumed.add(assumption(pair));
+      if (refutations.length > 0 || this.#budget.isExhausted) continue;
+      const blocking = this.#findBlockingPairs(saturation);
+      if (blocking.length === 0) return true;
+      for (const pair of blocking) assumed.add(assumeOrder(pair));
     }
-    known.orders.length = length;
+    saturation.edges.length = length;
     return undefined;
   }
 
-  #decide(known: Saturation): true | "unknown" | Refutation {
-    const [circle] = known.saturate();
-    if (circle) return this.#refuted(circle, known);
-    if (this.#budget.isSpent) return "unknown";
-    const [open] = this.#open(known);
-    if (!open) return true;
-    const refutations: Refutation[] = [];
-    for (const pair of [open, open.toReversed() as unknown as Pair]) {
-      const { length } = known.orders;
-      const assumed = assumption(pair);
-      known.orders.push(assumed);
-      const found = this.#decide(known);
-      known.orders.length = length;
-      if (found === true || found === "unknown" || !found.assumed.has(assumed)) return found;
-      refutations.push(found);
+  /** Runs the complete backtracking search, branching on one unordered pair of writes at a time. */
+  #backtrack(saturation: Saturation): true | "unknown" | OrderRefutation {
+    const [cycle] = saturation.saturate();
+    if (cycle) return this.#buildRefutation(cycle, saturation);
+    if (this.#budget.isExhausted) return "unknown";
+    const [blocking] = this.#findBlockingPairs(saturation);
+    if (!blocking) return true;
+    const refutations: OrderRefutation[] = [];
+    for (const pair of [blocking, blocking.toReversed() as unknown as VersionPair]) {
+      const { length } = saturation.edges;
+      const assumed = assumeOrder(pair);
+      saturation.edges.push(assumed);
+      const result = this.#backtrack(saturation);
+      saturation.edges.length = length;
+      if (result === true || result === "unknown" || !result.assumed.has(assumed)) return result;
+      refutations.push(result);
     }
-    return joined(open, refutations as [Refutation, Refutation]);
+    return joinCases(blocking, refutations as [OrderRefutation, OrderRefutation]);
   }
 
-  /** Writes that stand in the way of an order; each in the order that would help. None if there is one. */
-  #open(known: Saturation): Pair[] {
-    const run = new SerialRun(this.#accesses, known.orders, this.#facts.nodeCount, this.#isSerial);
-    if (!this.#isSerial) return this.#openInView(known, run.sequence);
-    return run.stuck ? [run.stuck] : [];
+  /**
+   * Returns pairs of versions that block the greedy schedule, each in the order that would unblock it. An empty result
+   * means that a valid order exists.
+   */
+  #findBlockingPairs(saturation: Saturation): VersionPair[] {
+    const schedule = new GreedySchedule(
+      this.#accesses,
+      saturation.edges,
+      this.#facts.nodeCount,
+      this.#isSerial,
+    );
+    if (!this.#isSerial) return this.#findReadSkewPairs(saturation, schedule.sequence);
+    return schedule.stuck ? [schedule.stuck] : [];
   }
 
-  /** Puts the writes of each key in one order. If a transaction then sees only a part of what happened, returns the writes behind that. */
-  #openInView(known: Saturation, sequence: readonly number[]): Pair[] {
+  /**
+   * Orders each key's versions by `sequence`, and returns an unordered pair, reversed, from each resulting G-single
+   * cycle.
+   */
+  #findReadSkewPairs(saturation: Saturation, sequence: readonly number[]): VersionPair[] {
     const last = new Map(this.#accesses.initial);
-    const orders: Order[] = [];
-    const misses: Order[] = [];
+    const edges: OrderingEdge[] = [];
+    const antiDependencies: OrderingEdge[] = [];
     for (const to of sequence) {
       for (const newer of this.#accesses.writes[to]!) {
         const older = last.get(newer.key)!;
         last.set(newer.key, newer);
-        if (older.writer) orders.push({ from: older.writer.index, to, kind: "ww", older, newer });
+        if (older.writer) edges.push({ from: older.writer.index, to, kind: "ww", older, newer });
         for (const { index: from } of older.readers)
-          if (from !== to) misses.push({ from, to, kind: "rw", older, newer });
+          if (from !== to) antiDependencies.push({ from, to, kind: "rw", older, newer });
       }
     }
-    const graph = new Graph(this.#facts.nodeCount, [...known.orders, ...orders]);
-    const isOpen = ({ kind, older, newer }: Order) =>
-      kind !== "wr" && older?.writer && newer && !known.isOlder(older, newer);
-    const open = graph.closedBy(misses, this.#budget).map((miss) => {
-      const circle = [miss, ...graph.shortestPath(miss.to, miss.from, this.#budget)!];
-      return circle.find(isOpen)!;
+    const graph = new Graph(this.#facts.nodeCount, [...saturation.edges, ...edges]);
+    const isUnordered = ({ kind, older, newer }: OrderingEdge) =>
+      kind !== "wr" && older?.writer && newer && !saturation.isOlder(older, newer);
+    const blocking = graph.findCycleClosingEdges(antiDependencies, this.#budget).map((miss) => {
+      const cycle = [miss, ...graph.shortestPath(miss.to, miss.from, this.#budget)!];
+      return cycle.find(isUnordered)!;
     });
-    return [...new Set(open)].map(({ older, newer }): Pair => [newer!, older!]);
+    return [...new Set(blocking)].map(({ older, newer }): VersionPair => [newer!, older!]);
   }
 
-  #refuted(circle: Circle, known: Saturation): Refutation {
-    const reasons = new Map<Order, Reason>();
-    const assumed = new Set<Order>();
+  #buildRefutation(cycle: OrderingCycle, saturation: Saturation): OrderRefutation {
+    const reasons = new Map<OrderingEdge, EdgeJustification>();
+    const assumed = new Set<OrderingEdge>();
     const transactions = new Set<number>();
     const { length } = this.#accesses.transactions;
-    const explain = (order: Order) => {
-      const { shownBy, reader, older, newer } = order;
-      for (const index of [order.from, order.to, reader, older?.writer?.index, newer?.writer?.index])
+    const justify = (edge: OrderingEdge) => {
+      const { premise, reader, older, newer } = edge;
+      for (const index of [edge.from, edge.to, reader, older?.writer?.index, newer?.writer?.index])
         if (index !== undefined && index < length) transactions.add(index);
-      if (order.isAssumed) assumed.add(order);
-      if (!shownBy || reasons.has(order)) return;
-      const { from, to, count } = shownBy;
-      const path = known.path(from, to, count);
-      for (const step of path) explain(step);
-      reasons.set(order, { order, path });
+      if (edge.isAssumed) assumed.add(edge);
+      if (!premise || reasons.has(edge)) return;
+      const { from, to, count } = premise;
+      const path = saturation.findPath(from, to, count);
+      for (const step of path) justify(step);
+      reasons.set(edge, { edge, path });
     };
-    for (const order of circle) explain(order);
-    return { circle, reasons: [...reasons.values()], assumed, transactions };
+    for (const edge of cycle) justify(edge);
+    return { cycle, reasons: [...reasons.values()], assumed, transactions };
   }
 }
 
-function assumption([older, newer]: Pair): Order {
+function assumeOrder([older, newer]: VersionPair): OrderingEdge {
   const [from, to] = [older.writer!.index, newer.writer!.index];
   return { from, to, kind: "ww", older, newer, isAssumed: true };
 }
 
-function joined(pair: Pair, refutations: readonly [Refutation, Refutation]): Refutation {
+function joinCases(
+  pair: VersionPair,
+  refutations: readonly [OrderRefutation, OrderRefutation],
+): OrderRefutation {
   const [first, second] = refutations;
-  const isOther = ({ older, newer }: Order) => !(pair.includes(older!) && pair.includes(newer!));
+  const isOther = ({ older, newer }: OrderingEdge) => !(pair.includes(older!) && pair.includes(newer!));
   return {
-    circle: first.circle,
+    cycle: first.cycle,
     reasons: first.reasons,
     cases: { pair, refutations },
     assumed: new Set([...first.assumed, ...second.assumed].filter(isOther)),

@@ -1,58 +1,70 @@
-import type { Anomaly } from "./isolation.ts";
-import { explain, toldPath, type Vocabulary } from "./isolation-witness.ts";
-import type { Reason, Refutation } from "./order-search.ts";
+import type { TransactionAnomaly } from "./isolation.ts";
+import { explainCycle, formatPath, type StepFormatter } from "./isolation-witness.ts";
+import type { EdgeJustification, OrderRefutation } from "./order-search.ts";
 import type { RegisterVersion } from "./register-accesses.ts";
-import { nameOf, type RegisterStep } from "./transaction.ts";
+import { formatName, type RegisterStep } from "./transaction.ts";
 
-/** How many sentences may say which write came first. */
-const mostReasons = 5;
+/** The maximum number of inferred write orders that an explanation justifies individually. */
+const maxReasons = 5;
 
-/** Why no order of the writes explains what was read. */
-export function tellRefutation(refutation: Refutation, vocabulary: Vocabulary<RegisterStep>): Anomaly {
+/** Converts a refutation into an anomaly whose explanation shows why no version order fits the reads. */
+export function explainRefutation(
+  refutation: OrderRefutation,
+  formatter: StepFormatter<RegisterStep>,
+): TransactionAnomaly {
   const { cases } = refutation;
-  const { name, text } = explain(refutation.circle, vocabulary);
-  const transactions = [...refutation.transactions].map((index) => vocabulary.transactions[index]!);
-  if (!cases) return { name, text, because: toldReasons(refutation.reasons, vocabulary), transactions };
+  const { name, text } = explainCycle(refutation.cycle, formatter);
+  const transactions = [...refutation.transactions].map((index) => formatter.transactions[index]!);
+  if (!cases) return { name, text, details: formatReasons(refutation.reasons, formatter), transactions };
   const [one, other] = cases.pair;
-  const told = cases.refutations.map((it) => toldCase(it, vocabulary));
+  const caseTexts = cases.refutations.map((caseRefutation) => formatCase(caseRefutation, formatter));
   return {
     name,
-    text: `${whose(one, vocabulary)} and ${whose(other, vocabulary)} have no order`,
-    because: `If ${stored(one)} came first: ${told[0]} If ${stored(other)} came first: ${told[1]}`,
+    text: `neither order of ${formatOwnedWrite(one, formatter)} and ${formatOwnedWrite(other, formatter)} explains the reads`,
+    details: `If ${formatAssignment(one)} came first: ${caseTexts[0]} If ${formatAssignment(other)} came first: ${caseTexts[1]}`,
     transactions,
   };
 }
 
-function toldCase({ circle, cases, reasons }: Refutation, vocabulary: Vocabulary<RegisterStep>): string {
+function formatCase(
+  { cycle, cases, reasons }: OrderRefutation,
+  formatter: StepFormatter<RegisterStep>,
+): string {
   if (cases) {
-    const [one, other] = cases.pair.map((version) => whose(version, vocabulary));
-    return `then ${one} and ${other} have none.`;
+    const [one, other] = cases.pair.map((version) => formatOwnedWrite(version, formatter));
+    return `neither order of ${one} and ${other} explains the reads.`;
   }
-  return [`${explain(circle, vocabulary).text}.`, toldReasons(reasons, vocabulary)].join(" ").trimEnd();
+  return [`${explainCycle(cycle, formatter).text}.`, formatReasons(reasons, formatter)].join(" ").trimEnd();
 }
 
-/** The circle speaks of what was written before what: this says how that is known. */
-function toldReasons(reasons: readonly Reason[], vocabulary: Vocabulary<RegisterStep>): string {
-  const sentences = new Set(reasons.map((it) => toldReason(it, vocabulary)).filter((text) => text !== ""));
-  const shown = [...sentences].slice(-mostReasons);
-  const left = sentences.size - shown.length;
-  if (left > 0) shown.unshift(`That rests on ${left} more such ${left === 1 ? "order" : "orders"}.`);
-  return shown.join(" ");
+/** Explains how each write order that the cycle relies on was inferred. */
+function formatReasons(
+  reasons: readonly EdgeJustification[],
+  formatter: StepFormatter<RegisterStep>,
+): string {
+  const sentences = new Set(
+    reasons.map((reason) => formatReason(reason, formatter)).filter((text) => text !== ""),
+  );
+  const listed = [...sentences].slice(-maxReasons);
+  const omitted = sentences.size - listed.length;
+  if (omitted > 0)
+    listed.unshift(`This relies on ${omitted} more inferred write ${omitted === 1 ? "order" : "orders"}.`);
+  return listed.join(" ");
 }
 
-function toldReason({ order, path }: Reason, vocabulary: Vocabulary<RegisterStep>): string {
-  const [older, newer] = [order.older!, order.newer!];
-  // Who has read a value and writes the next needs no more words.
+function formatReason({ edge, path }: EdgeJustification, formatter: StepFormatter<RegisterStep>): string {
+  const [older, newer] = [edge.older!, edge.newer!];
+  // A read-modify-write makes the order obvious, so it needs no justification.
   if (older.readers.some((reader) => reader === newer.writer)) return "";
-  const reader = order.reader === undefined ? undefined : vocabulary.transactions[order.reader]!;
-  const read = reader ? `${nameOf(reader)} read ${stored(newer)}, and ` : "";
-  return `${stored(older)} was written before ${stored(newer)}: ${read}${toldPath(path, vocabulary)}.`;
+  const reader = edge.reader === undefined ? undefined : formatter.transactions[edge.reader]!;
+  const read = reader ? `${formatName(reader)} read ${formatAssignment(newer)}, and ` : "";
+  return `${formatAssignment(older)} was written before ${formatAssignment(newer)}: ${read}${formatPath(path, formatter)}.`;
 }
 
-function stored({ key, value }: RegisterVersion): string {
+function formatAssignment({ key, value }: RegisterVersion): string {
   return `${key} = ${JSON.stringify(value)}`;
 }
 
-function whose(version: RegisterVersion, vocabulary: Vocabulary<RegisterStep>): string {
-  return `${nameOf(version.writer!)}'s ${vocabulary.write(version)}`;
+function formatOwnedWrite(version: RegisterVersion, formatter: StepFormatter<RegisterStep>): string {
+  return `${formatName(version.writer!)}'s ${formatter.formatWriteNoun(version)}`;
 }

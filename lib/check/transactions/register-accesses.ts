@@ -1,45 +1,49 @@
 import type { Json } from "#lib/sim";
-import { identity } from "../map-key.ts";
-import type { Version, VersionChain } from "./dependencies.ts";
-import type { RegisterStep, Transaction } from "./transaction.ts";
+import { toMapKey } from "../map-key.ts";
+import type { KeyVersion, VersionChain } from "./dependencies.ts";
+import type { HistoryTransaction, RegisterStep } from "./transaction.ts";
 
-export type RegisterVersion = Version<RegisterStep>;
+/** One version of a register. */
+export type RegisterVersion = KeyVersion<RegisterStep>;
 
-/** The versions of one register, by their values. */
-export type Versions = Map<unknown, RegisterVersion>;
+/** The versions of one register, keyed by `toMapKey` of their values. */
+export type RegisterVersions = Map<unknown, RegisterVersion>;
 
-/** The line of a key whose order is known. */
-export function givenLine(
+/** Builds the chain for a key whose version order is known. */
+export function buildOrderedChain(
   key: string,
-  versions: Versions,
+  versions: RegisterVersions,
   order: readonly Json[],
 ): VersionChain<RegisterStep> {
-  const line = [null, ...order].flatMap((value) => versions.get(identity(value)) ?? []);
-  line.forEach((version, place) => {
-    version.place = place;
+  const chain = [null, ...order].flatMap((value) => versions.get(toMapKey(value)) ?? []);
+  chain.forEach((version, position) => {
+    version.position = position;
   });
-  return { key, versions: line, later: [] };
+  return { key, versions: chain, later: [] };
 }
 
-/** Where no order is known, each version is a line of its own. */
-export function singleLines(key: string, versions: Versions): VersionChain<RegisterStep>[] {
+/** Builds one single-version chain per version, for a key whose version order is unknown. */
+export function buildUnorderedChains(key: string, versions: RegisterVersions): VersionChain<RegisterStep>[] {
   return [...versions.values()].map((version) => ({ key, versions: [version], later: [] }));
 }
 
-/** What each transaction read of others, and what it left behind, by its index. */
-export class Accesses {
-  readonly transactions: readonly Transaction<RegisterStep>[];
+/** The versions that each transaction read from others and installed itself, by transaction index. */
+export class RegisterAccesses {
+  readonly transactions: readonly HistoryTransaction<RegisterStep>[];
   readonly reads: readonly RegisterVersion[][];
   readonly writes: readonly RegisterVersion[][];
-  /** What was there before all writes, by key. */
+  /** The initial version of each key. */
   readonly initial = new Map<string, RegisterVersion>();
 
-  constructor(transactions: readonly Transaction<RegisterStep>[], versions: Iterable<Versions>) {
+  constructor(
+    transactions: readonly HistoryTransaction<RegisterStep>[],
+    versions: Iterable<RegisterVersions>,
+  ) {
     this.transactions = transactions;
     this.reads = transactions.map(() => []);
     this.writes = transactions.map(() => []);
-    for (const ofKey of versions) {
-      for (const version of ofKey.values()) {
+    for (const keyVersions of versions) {
+      for (const version of keyVersions.values()) {
         if (version.writer) this.writes[version.writer.index]!.push(version);
         else this.initial.set(version.key, version);
         for (const { index } of version.readers) this.reads[index]!.push(version);

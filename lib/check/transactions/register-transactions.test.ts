@@ -13,32 +13,33 @@ type Steps = readonly RegisterStep[];
 const r = (key: string, value: number | null): RegisterStep => ({ type: "read", key, value });
 const w = (key: string, value: number): RegisterStep => ({ type: "write", key, value });
 
-/** Transactions of clients of their own, one after another, or all at once. */
+/** Builds a history of concurrent or sequential transactions, each on its own client. The outcome defaults to `ok`. */
 function history(
-  isAtOnce: boolean,
+  isConcurrent: boolean,
   ...transactions: (Steps | [OperationOutcome, Steps])[]
 ): TransactionOperation<RegisterStep>[] {
   const record = new History<Steps, Steps>();
-  const ends = transactions.map((it, i) => {
+  const ends = transactions.map((spec, i) => {
     const [outcome, steps] =
-      typeof it[0] === "string" ? (it as [OperationOutcome, Steps]) : (["ok", it as Steps] as const);
+      typeof spec[0] === "string" ? (spec as [OperationOutcome, Steps]) : (["ok", spec as Steps] as const);
     const input = steps.map(
       (step): RegisterStep => (step.type === "read" ? { type: "read", key: step.key } : step),
     );
     const operation = record.invoke(`c${i}`, input, 10 * i);
     const end = () =>
       record.complete(operation, outcome, operation.invokedMs + 5, outcome === "ok" ? steps : undefined);
-    if (!isAtOnce) end();
+    if (!isConcurrent) end();
     return end;
   });
   for (const end of ends) end();
   return record.operations;
 }
 
-const together = (...transactions: (Steps | [OperationOutcome, Steps])[]) => history(true, ...transactions);
-const inTurn = (...transactions: (Steps | [OperationOutcome, Steps])[]) => history(false, ...transactions);
+const concurrent = (...transactions: (Steps | [OperationOutcome, Steps])[]) => history(true, ...transactions);
+const sequential = (...transactions: (Steps | [OperationOutcome, Steps])[]) =>
+  history(false, ...transactions);
 
-function told(
+function explain(
   operations: readonly TransactionOperation<RegisterStep>[],
   level: IsolationLevel = "serializable",
   options: RegisterTransactionOptions = {},
@@ -47,100 +48,110 @@ function told(
   return verdict.ok === false ? verdict.witness.text : String(verdict.ok);
 }
 
-test("two withdrawals from one account, of which one is lost (Berenson et al., SIGMOD 1995, H4)", () => {
-  const operations = together(
+test("lost update: two withdrawals from one account (Berenson et al., SIGMOD 1995, H4)", () => {
+  const operations = concurrent(
     [r("x", null), w("x", 100)],
     [r("x", 100), w("x", 70)],
     [r("x", 100), w("x", 80)],
   );
-  expect(told(operations)).toContain(
-    "T1 and T2 both read x = 100, and both wrote to it: the later one did not know of the other's update (lost update)",
+  expect(explain(operations)).toContain(
+    "Lost update: T1 and T2 both read x = 100 and both wrote to x, so the later one missed the other's update.",
   );
-  expect(told(operations, "read-committed")).toBe("true");
-  expect(told(together([w("x", 100)], [r("x", 100), w("x", 70)], [r("x", 70), w("x", 50)]))).toBe("true");
-});
-
-test("two withdrawals that each look at both accounts (Berenson et al., H5)", () => {
-  const opening = [w("x", 50), w("y", 51)];
-  const operations = together(
-    opening,
-    [r("x", 50), r("y", 51), w("y", -40)],
-    [r("x", 50), r("y", 51), w("x", -41)],
-  );
-  expect(told(operations)).toContain(
-    "T1 read x = 50 before T2's write of x = -41, and T2 read y = 51 before T1's write of y = -40: each misses the " +
-      "other's write (write skew, G2)",
-  );
-  expect(told(operations, "consistent-view")).toBe("true");
-  expect(told(together(opening, [r("x", 50), r("y", 51), w("y", -40)], [r("x", 50), r("y", -40)]))).toBe(
+  expect(explain(operations, "read-committed")).toBe("true");
+  expect(explain(concurrent([w("x", 100)], [r("x", 100), w("x", 70)], [r("x", 70), w("x", 50)]))).toBe(
     "true",
   );
 });
 
-test("a reader between the two halves of a transfer (Berenson et al., H1)", () => {
-  const operations = together(
+test("write skew: two withdrawals that each check both accounts (Berenson et al., H5)", () => {
+  const opening = [w("x", 50), w("y", 51)];
+  const operations = concurrent(
+    opening,
+    [r("x", 50), r("y", 51), w("y", -40)],
+    [r("x", 50), r("y", 51), w("x", -41)],
+  );
+  expect(explain(operations)).toContain(
+    "Write skew (G2): T1 read x = 50 before T2's write of x = -41, and T2 read y = 51 before T1's write of y = -40. Each missed the other's write.",
+  );
+  expect(explain(operations, "consistent-view")).toBe("true");
+  expect(explain(concurrent(opening, [r("x", 50), r("y", 51), w("y", -40)], [r("x", 50), r("y", -40)]))).toBe(
+    "true",
+  );
+});
+
+test("read skew: a reader observes half of a transfer (Berenson et al., H1)", () => {
+  const operations = concurrent(
     [w("x", 50), w("y", 51)],
     [r("x", 50), w("x", 10), r("y", 51), w("y", 90)],
     [r("x", 10), r("y", 51)],
   );
-  expect(told(operations)).toContain(
-    "T2 read y = 51 before T1's write of y = 90, and T2 saw T1's write of x = 10: T2 saw a part of what had happened, " +
-      "and missed what came before that part (read skew, G-single)",
+  expect(explain(operations)).toContain(
+    "Read skew (G-single): T2 read y = 51 before T1's write of y = 90, and T2 observed T1's write of x = 10. T2 observed an inconsistent snapshot.",
   );
 });
 
-test("reads of what was aborted, not final, never written, or not one's own", () => {
-  expect(told(together(["fail", [w("x", 1)]], [r("x", 1)]))).toContain(
-    "T0, which wrote it, was aborted (aborted read, G1a)",
+test("aborted, intermediate, garbage and internally inconsistent reads", () => {
+  expect(explain(concurrent(["fail", [w("x", 1)]], [r("x", 1)]))).toContain(
+    "Aborted read (G1a): T1 read x = 1, but T0, which wrote it, aborted.",
   );
-  expect(told(together([w("x", 1), w("x", 2)], [r("x", 1)]))).toContain(
-    "T0 went on and wrote another value to x",
+  expect(explain(concurrent([w("x", 1), w("x", 2)], [r("x", 1)]))).toContain(
+    "T0 went on to write another value to x",
   );
-  expect(told(together([r("x", 7)]))).toContain(
-    "T0 read x = 7, but no transaction ever wrote this (phantom value)",
+  expect(explain(concurrent([r("x", 7)]))).toContain(
+    "Garbage read: T0 read x = 7, but no transaction wrote that value.",
   );
-  expect(told(together([w("x", 1), r("x", null)]))).toContain(
-    "T0 read x = null, but it had written x = 1 before",
+  expect(explain(concurrent([w("x", 1), r("x", null)]))).toContain(
+    "T0 read x = null, but it had previously written x = 1",
   );
-  expect(told(together([r("x", 1), w("x", 1)]))).toContain("T0 read x = 1, which it had not written yet");
-  expect(told(together([r("x", null), r("x", 1)], [w("x", 1)]))).toContain(
-    "T0 read x = 1, but it had read x = null before",
+  expect(explain(concurrent([r("x", 1), w("x", 1)]))).toContain(
+    "T0 read x = 1, which it had not written yet",
   );
-});
-
-test("the null that nobody wrote comes before all writes", () => {
-  const operations = together([w("x", 1), w("y", 1)], [r("x", 1), r("y", null)]);
-  expect(told(operations)).toContain(
-    "T1 read y = null before T0's write of y = 1, and T1 saw T0's write of x = 1",
-  );
-  expect(told(together(["info", [w("x", 1)]], [r("x", null)]))).toBe("true");
-});
-
-test("in which order writes took place is known from the store, or from the time", () => {
-  const blind = inTurn([w("x", 1)], [w("x", 2)], [r("x", 1)]);
-  expect(told(blind)).toBe("true");
-  expect(told(blind, "serializable", { versionOrder: { x: [2, 1] } })).toBe("true");
-  expect(told(blind, "strict-serializable")).toContain(
-    "T2 read x = 1 before T1's write of x = 2, and T1 had ended when T2 began: T2 missed what was done before it began",
-  );
-  const crossed = together([w("x", 1), w("y", 1)], [w("x", 2), w("y", 2)]);
-  expect(told(crossed)).toBe("true");
-  expect(told(crossed, "read-committed", { versionOrder: { x: [1, 2], y: [2, 1] } })).toContain(
-    "T0 wrote x = 1 before T1's write of x = 2, and T1 wrote y = 2 before T0's write of y = 1: each wrote over the other",
+  expect(explain(concurrent([r("x", null), r("x", 1)], [w("x", 1)]))).toContain(
+    "T0 read x = 1, but it had previously read x = null",
   );
 });
 
-test("what a key became is all that was committed, and nothing else", () => {
-  const operations = together([w("x", 1)], [w("x", 2)], ["fail", [w("x", 3)]], ["info", [w("x", 4)]]);
-  const judged = (...x: number[]) => told(operations, "read-committed", { versionOrder: { x } });
-  expect(judged(1)).toContain("T1 was committed and wrote x = 2, and x never became that (lost write)");
-  expect(judged(1, 2, 3)).toContain("x became 3, but T2, which wrote it, was aborted (aborted write)");
-  expect(judged(1, 2, 5)).toBe("x became 5, but no transaction ever wrote this (phantom value).");
-  expect(judged(1, 2, 1)).toContain("x became 1 twice, but T0 wrote this only once (duplicate value)");
-  expect([judged(2, 1), judged(2, 4, 1)]).toEqual(["true", "true"]);
+test("the initial version precedes all writes", () => {
+  const operations = concurrent([w("x", 1), w("y", 1)], [r("x", 1), r("y", null)]);
+  expect(explain(operations)).toContain(
+    "T1 read y = null before T0's write of y = 1, and T1 observed T0's write of x = 1",
+  );
+  expect(explain(concurrent(["info", [w("x", 1)]], [r("x", null)]))).toBe("true");
 });
 
-test("a value can be any JSON value, such as a balance with the transaction that wrote it", () => {
+test("blind writes are ordered by the given version order or by real time", () => {
+  const blind = sequential([w("x", 1)], [w("x", 2)], [r("x", 1)]);
+  expect(explain(blind)).toBe("true");
+  expect(explain(blind, "serializable", { versionOrder: { x: [2, 1] } })).toBe("true");
+  expect(explain(blind, "strict-serializable")).toContain(
+    "T2 read x = 1 before T1's write of x = 2, and T1 finished before T2 began. T2 missed a write that committed before it began.",
+  );
+  const crossed = concurrent([w("x", 1), w("y", 1)], [w("x", 2), w("y", 2)]);
+  expect(explain(crossed)).toBe("true");
+  expect(explain(crossed, "read-committed", { versionOrder: { x: [1, 2], y: [2, 1] } })).toContain(
+    "T0 wrote x = 1 before T1's write of x = 2, and T1 wrote y = 2 before T0's write of y = 1. Each overwrote a write of the other",
+  );
+});
+
+test("the given version order must contain exactly the committed writes", () => {
+  const operations = concurrent([w("x", 1)], [w("x", 2)], ["fail", [w("x", 3)]], ["info", [w("x", 4)]]);
+  const explainWithOrder = (...x: number[]) => explain(operations, "read-committed", { versionOrder: { x } });
+  expect(explainWithOrder(1)).toContain(
+    "Lost write: T1 committed x = 2, but that value is missing from the version order.",
+  );
+  expect(explainWithOrder(1, 2, 3)).toContain(
+    "Aborted write: the version order of x contains 3, but T2, which wrote it, aborted.",
+  );
+  expect(explainWithOrder(1, 2, 5)).toBe(
+    "Garbage read: the version order of x contains 5, but no transaction wrote that value.",
+  );
+  expect(explainWithOrder(1, 2, 1)).toContain(
+    "Duplicate write: the version order of x contains 1 twice, but T0 wrote it only once.",
+  );
+  expect([explainWithOrder(2, 1), explainWithOrder(2, 4, 1)]).toEqual(["true", "true"]);
+});
+
+test("values can be any JSON, and are compared deeply", () => {
   const record = new History<Steps, Steps>();
   record.complete(
     record.invoke("c1", [{ type: "write", key: "x", value: { cents: 5, by: "T0" } }], 0),
@@ -151,8 +162,8 @@ test("a value can be any JSON value, such as a balance with the transaction that
   record.complete(record.invoke("c2", [{ type: "read", key: "x" }], 0), "ok", 1, [
     { type: "read", key: "x", value: { by: "T0", cents: 5 } },
   ]);
-  expect(told(record.operations, "strict-serializable")).toBe("true");
-  expect(() => told(together([w("x", null as never)]))).toThrow(
-    "T0 writes null to x: null is what a register holds",
+  expect(explain(record.operations, "strict-serializable")).toBe("true");
+  expect(() => explain(concurrent([w("x", null as never)]))).toThrow(
+    "T0 writes null to x, but null is reserved for the initial value",
   );
 });

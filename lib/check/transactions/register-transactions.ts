@@ -1,220 +1,249 @@
 import type { Json } from "#lib/sim";
-import { Budget } from "../graph.ts";
-import { identity } from "../map-key.ts";
+import { StepBudget } from "../graph.ts";
+import { toMapKey } from "../map-key.ts";
 import type { Verdict } from "../verdict.ts";
-import { Dependencies, type Version } from "./dependencies.ts";
-import { type Evidence, judge, refuse, type TransactionOptions } from "./isolation.ts";
-import { OrderSearch, type Refutation } from "./order-search.ts";
-import { tellRefutation } from "./order-witness.ts";
-import { Accesses, givenLine, singleLines, type Versions } from "./register-accesses.ts";
+import { DependencyGraphBuilder, type KeyVersion } from "./dependencies.ts";
+import { checkIsolation, type IsolationEvidence, reject, type TransactionOptions } from "./isolation.ts";
+import { type OrderRefutation, OrderSearch } from "./order-search.ts";
+import { explainRefutation } from "./order-witness.ts";
 import {
+  buildOrderedChain,
+  buildUnorderedChains,
+  RegisterAccesses,
+  type RegisterVersions,
+} from "./register-accesses.ts";
+import {
+  formatName,
+  formatValue,
+  type HistoryTransaction,
   type IsolationLevel,
   levels,
-  nameOf,
   type RegisterStep,
-  shown,
-  type Transaction,
+  TransactionIndex,
   type TransactionOperation,
-  Transactions,
   type TransactionWitness,
-  type WriteOf,
+  type TransactionWrite,
 } from "./transaction.ts";
 
+/** Options for {@link registerTransactions}. */
 export interface RegisterTransactionOptions extends TransactionOptions {
-  /** What each key became, one value after another, without the initial null: from the store's log, say. */
+  /**
+   * The committed values of each key in the order in which the database installed them, without the initial null.
+   * Supply it if you can get it, for example from the database's log. By default, the order is inferred from the reads.
+   */
   readonly versionOrder?: { readonly [key: string]: readonly Json[] };
 }
 
 /**
- * Whether transactions that read and write registers are isolated as demanded. Each value is written to a key once, so
- * that a read tells whose write it saw; in which order two writes took place, it does not tell.
+ * Checks a history of transactions on read/write registers against an isolation level. Values must be unique per key,
+ * so that each read identifies the write that it observed.
  *
- * With `versionOrder`, time grows with the history alone. Without, the reads have to tell the order: whatever a reader comes
- * after was written before what it read, or after it had read. What follows from that decides nearly every history, and
- * what it leaves open is searched. To decide it always would take exponential time (Papadimitriou, "The Serializability of
- * Concurrent Database Updates", JACM 26(4), 1979: NP-complete), so the search has a budget and may end with `unknown`. That
- * happens above all for `consistent-view`, with thousands of transactions that write without reading. Without an order, memory
- * grows with the square of the number of transactions, unless one order suggests itself.
+ * Unlike a list, a register doesn't reveal the order of its writes. If `versionOrder` supplies it, the checker builds
+ * the dependency graph directly. Otherwise the problem is NP-complete (Papadimitriou, "The Serializability of
+ * Concurrent Database Updates", JACM 26(4), 1979). The checker then tries the order suggested by the timestamps, infers
+ * what it can from the reads, and searches the remaining choices.
  *
- * `read-committed` is Adya's: the order of a session does not count.
+ * Inference needs memory quadratic in the number of transactions, and decides almost every history. The verdict is
+ * `unknown` if the search exhausts its budget, most often at `consistent-view` with thousands of blind writes.
  *
- * Throws a MisuseError if a value is written to one key twice, or if an `ok` transaction's output is not its input with what its
- * reads returned.
+ * `read-committed` follows Adya's definition, which ignores session order.
+ *
+ * @throws {MisuseError} If a write is null or repeats a value for its key, or the output of an `ok` transaction doesn't
+ *   match its input. At `session-serializable`, also if one client's transactions overlap.
+ * @example
+ * ```ts
+ * registerTransactions(history.operations, "strict-serializable", { versionOrder: { x: [1, 2], y: [3] } });
+ * ```
  */
 export function registerTransactions(
   operations: readonly TransactionOperation<RegisterStep>[],
   level: IsolationLevel,
   options: RegisterTransactionOptions = {},
 ): Verdict<TransactionWitness> {
-  const transactions = new Transactions(operations);
-  const evidence: Evidence<RegisterStep> = {
+  const transactions = new TransactionIndex(operations);
+  const evidence: IsolationEvidence<RegisterStep> = {
     transactions: transactions.all,
     anomalies: [],
-    lines: [],
-    wrote: ({ key, value }) => `wrote ${key} = ${shown(value)}`,
-    write: ({ key, value }) => `write of ${key} = ${shown(value)}`,
-    read: (_line, { key, value }) => `read ${key} = ${shown(value)}`,
+    chains: [],
+    formatWriteVerb: ({ key, value }) => `wrote ${key} = ${formatValue(value)}`,
+    formatWriteNoun: ({ key, value }) => `write of ${key} = ${formatValue(value)}`,
+    formatRead: (_chain, { key, value }) => `read ${key} = ${formatValue(value)}`,
   };
-  const reads = transactions.all.flatMap((by) =>
-    by.operation.outcome === "ok" ? followSteps(by, transactions, evidence) : [],
+  const reads = transactions.all.flatMap((txn) =>
+    txn.operation.outcome === "ok" ? checkReads(txn, transactions, evidence) : [],
   );
   const { versionOrder } = options;
-  if (versionOrder) followOrder(versionOrder, transactions, evidence);
-  const versions = versionsOf(transactions, reads);
-  for (const [key, ofKey] of versions) {
-    if (versionOrder) evidence.lines.push(givenLine(key, ofKey, versionOrder[key] ?? []));
-    else evidence.lines.push(...singleLines(key, ofKey));
+  if (versionOrder) checkVersionOrder(versionOrder, transactions, evidence);
+  const versions = collectVersions(transactions, reads);
+  for (const [key, keyVersions] of versions) {
+    if (versionOrder) evidence.chains.push(buildOrderedChain(key, keyVersions, versionOrder[key] ?? []));
+    else evidence.chains.push(...buildUnorderedChains(key, keyVersions));
   }
-  if (versionOrder) return judge(evidence, level, options);
-  const accesses = new Accesses(transactions.all, versions.values());
-  const decide = (...asked: [IsolationLevel, number]) => decideOrder(accesses, evidence, ...asked);
-  return judge({ ...evidence, decide }, level, options);
+  if (versionOrder) return checkIsolation(evidence, level, options);
+  const accesses = new RegisterAccesses(transactions.all, versions.values());
+  const searchVersionOrder = (...args: [IsolationLevel, number]) =>
+    searchForVersionOrder(accesses, evidence, ...args);
+  return checkIsolation({ ...evidence, searchVersionOrder }, level, options);
 }
 
-/** Whether the writes have an order that the level allows; if not, the weakest level that refuses them says why. */
-function decideOrder(
-  accesses: Accesses,
-  evidence: Evidence<RegisterStep>,
+/**
+ * Searches for a version order that satisfies `level`. If there is none, or the search gives up, it tries to refute the
+ * weaker levels too, in order to report the most basic anomaly.
+ */
+function searchForVersionOrder(
+  accesses: RegisterAccesses,
+  evidence: IsolationEvidence<RegisterStep>,
   level: IsolationLevel,
   budget: number,
 ): Verdict<TransactionWitness> {
-  const search = (asked: IsolationLevel) => {
-    const facts = new Dependencies(evidence.transactions);
-    for (const line of evidence.lines) facts.addLine(line);
-    if (asked === "session-serializable") facts.addSessions();
-    if (asked === "strict-serializable") facts.addTime();
-    return new OrderSearch(accesses, facts, asked !== "consistent-view", new Budget(budget));
+  const createSearch = (targetLevel: IsolationLevel) => {
+    const dependencies = new DependencyGraphBuilder(evidence.transactions);
+    for (const chain of evidence.chains) dependencies.addChain(chain);
+    if (targetLevel === "session-serializable") dependencies.addSessionOrder();
+    if (targetLevel === "strict-serializable") dependencies.addRealTimeOrder();
+    return new OrderSearch(accesses, dependencies, targetLevel !== "consistent-view", new StepBudget(budget));
   };
-  const found = search(level).run();
-  if (found === true) return { ok: true };
+  const result = createSearch(level).run();
+  if (result === true) return { ok: true };
   const weaker = (["consistent-view", "serializable"] as const).slice(0, levels.indexOf(level) - 1);
-  const refutation = weaker.reduce<Refutation | undefined>(
-    (first, it) => first ?? search(it).refuteBySaturation(),
+  const refutation = weaker.reduce<OrderRefutation | undefined>(
+    (first, weakerLevel) => first ?? createSearch(weakerLevel).refuteBySaturation(),
     undefined,
   );
-  const weakest = refutation ?? found;
-  if (weakest !== "unknown") return refuse(tellRefutation(weakest, evidence));
-  const why = `the reads do not tell in which order the writes of ${evidence.transactions.length} transactions took place, and the budget ended before one was found or ruled out: check fewer transactions at once, raise the budget, or give the versionOrder`;
-  return { ok: "unknown", reason: why };
+  const weakest = refutation ?? result;
+  if (weakest !== "unknown") return reject(explainRefutation(weakest, evidence));
+  const reason = `the reads don't determine the version order of ${evidence.transactions.length} transactions, and the search exhausted its budget (check fewer transactions at once, raise the budget, or pass versionOrder)`;
+  return { ok: "unknown", reason };
 }
 
-type Read = { readonly by: Transaction<RegisterStep>; readonly key: string; readonly value: Json };
+type RegisterRead = {
+  readonly txn: HistoryTransaction<RegisterStep>;
+  readonly key: string;
+  readonly value: Json;
+};
 
-/** Goes through a transaction as if it were alone, and returns what it read of others. */
-function followSteps(
-  by: Transaction<RegisterStep>,
-  transactions: Transactions<RegisterStep>,
-  { anomalies }: Evidence<RegisterStep>,
-): Read[] {
-  const known = new Map<string, { value: Json; isOwn: boolean }>();
-  const reads: Read[] = [];
-  for (const [place, step] of by.steps.entries()) {
+/**
+ * Records the anomalies in one transaction's reads, and marks the writers that it observed as committed. Returns its
+ * external reads: those of values that it didn't write itself.
+ */
+function checkReads(
+  txn: HistoryTransaction<RegisterStep>,
+  transactions: TransactionIndex<RegisterStep>,
+  { anomalies }: IsolationEvidence<RegisterStep>,
+): RegisterRead[] {
+  const lastSeen = new Map<string, { value: Json; isOwn: boolean }>();
+  const reads: RegisterRead[] = [];
+  for (const [stepIndex, step] of txn.steps.entries()) {
     const { key } = step;
     if (step.type === "write") {
-      known.set(key, { value: step.value, isOwn: true });
+      lastSeen.set(key, { value: step.value, isOwn: true });
       continue;
     }
     const value = step.value as Json;
-    const before = known.get(key);
-    const write = value === null ? undefined : transactions.write(key, value);
-    const text = `${nameOf(by)} read ${key} = ${shown(value)}`;
-    const isSame = before && identity(before.value) === identity(value);
-    if (before ? !isSame : write?.by === by) {
-      const expected = before
-        ? `but it had ${before.isOwn ? "written" : "read"} ${key} = ${shown(before.value)} before`
+    const previous = lastSeen.get(key);
+    const write = value === null ? undefined : transactions.findWrite(key, value);
+    const text = `${formatName(txn)} read ${key} = ${formatValue(value)}`;
+    const isSame = previous && toMapKey(previous.value) === toMapKey(value);
+    if (previous ? !isSame : write?.txn === txn) {
+      const expected = previous
+        ? `but it had previously ${previous.isOwn ? "written" : "read"} ${key} = ${formatValue(previous.value)}`
         : "which it had not written yet";
-      const isAhead = write?.by === by && write.place > place;
+      const isFutureRead = write?.txn === txn && write.stepIndex > stepIndex;
       const name = "internal inconsistency";
-      anomalies.push({ name, isAhead, transactions: [by], text: `${text}, ${expected}` });
+      anomalies.push({ name, isFutureRead, transactions: [txn], text: `${text}, ${expected}` });
     }
-    if (isSame || write?.by === by) continue;
-    known.set(key, { value, isOwn: false });
-    reads.push({ by, key, value });
+    if (isSame || write?.txn === txn) continue;
+    lastSeen.set(key, { value, isOwn: false });
+    reads.push({ txn, key, value });
     if (!write) {
       if (value !== null)
         anomalies.push({
-          name: "phantom value",
-          transactions: [by],
-          text: `${text}, but no transaction ever wrote this`,
+          name: "garbage read",
+          transactions: [txn],
+          text: `${text}, but no transaction wrote that value`,
         });
       continue;
     }
-    const writer = nameOf(write.by);
-    if (write.by.operation.outcome === "fail") {
+    const writer = formatName(write.txn);
+    if (write.txn.operation.outcome === "fail") {
       anomalies.push({
         name: "aborted read (G1a)",
-        transactions: [by, write.by],
-        text: `${text}, but ${writer}, which wrote it, was aborted`,
+        transactions: [txn, write.txn],
+        text: `${text}, but ${writer}, which wrote it, aborted`,
       });
     } else if (!write.isLast) {
       anomalies.push({
         name: "intermediate read (G1b)",
-        transactions: [by, write.by],
-        text: `${text}, but ${writer} went on and wrote another value to ${key}`,
+        transactions: [txn, write.txn],
+        text: `${text}, but ${writer} went on to write another value to ${key}`,
       });
     }
-    write.by.isCommitted = write.by.operation.outcome !== "fail";
+    write.txn.isCommitted = write.txn.operation.outcome !== "fail";
   }
   return reads;
 }
 
-/** The order of versions must contain exactly the committed writes. */
-function followOrder(
+/** Records an anomaly unless the given version order contains exactly the committed writes, each of them once. */
+function checkVersionOrder(
   versionOrder: { readonly [key: string]: readonly Json[] },
-  transactions: Transactions<RegisterStep>,
-  { anomalies }: Evidence<RegisterStep>,
+  transactions: TransactionIndex<RegisterStep>,
+  { anomalies }: IsolationEvidence<RegisterStep>,
 ): void {
-  const ordered = new Set<WriteOf<RegisterStep>>();
+  const ordered = new Set<TransactionWrite<RegisterStep>>();
   for (const [key, values] of Object.entries(versionOrder)) {
     for (const value of values) {
-      const write = transactions.write(key, value);
-      const text = `${key} became ${shown(value)}`;
+      const write = transactions.findWrite(key, value);
+      const text = `the version order of ${key} contains ${formatValue(value)}`;
       if (!write) {
         anomalies.push({
-          name: "phantom value",
+          name: "garbage read",
           transactions: [],
-          text: `${text}, but no transaction ever wrote this`,
+          text: `${text}, but no transaction wrote that value`,
         });
-      } else if (write.by.operation.outcome === "fail") {
-        const whose = `${nameOf(write.by)}, which wrote it, was aborted`;
-        anomalies.push({ name: "aborted write", transactions: [write.by], text: `${text}, but ${whose}` });
+      } else if (write.txn.operation.outcome === "fail") {
+        const problem = `${formatName(write.txn)}, which wrote it, aborted`;
+        anomalies.push({ name: "aborted write", transactions: [write.txn], text: `${text}, but ${problem}` });
       } else if (ordered.has(write)) {
-        const whose = `${nameOf(write.by)} wrote this only once`;
+        const problem = `${formatName(write.txn)} wrote it only once`;
         anomalies.push({
-          name: "duplicate value",
-          transactions: [write.by],
-          text: `${text} twice, but ${whose}`,
+          name: "duplicate write",
+          transactions: [write.txn],
+          text: `${text} twice, but ${problem}`,
         });
       } else {
         ordered.add(write);
-        write.by.isCommitted = true;
+        write.txn.isCommitted = true;
       }
     }
   }
   for (const write of transactions.lastWrites()) {
-    if (!write.by.isCommitted || ordered.has(write)) continue;
-    const text = `${nameOf(write.by)} was committed and wrote ${write.key} = ${shown(write.value)}, and ${write.key} never became that`;
-    anomalies.push({ name: "lost write", transactions: [write.by], text });
+    if (!write.txn.isCommitted || ordered.has(write)) continue;
+    const text = `${formatName(write.txn)} committed ${write.key} = ${formatValue(write.value)}, but that value is missing from the version order`;
+    anomalies.push({ name: "lost write", transactions: [write.txn], text });
   }
 }
 
-function versionsOf(transactions: Transactions<RegisterStep>, reads: readonly Read[]): Map<string, Versions> {
-  const versions = new Map<string, Versions>();
-  const initial = (key: string): Version<RegisterStep> => ({
+/** Returns the committed versions of each key, with their readers. */
+function collectVersions(
+  transactions: TransactionIndex<RegisterStep>,
+  reads: readonly RegisterRead[],
+): Map<string, RegisterVersions> {
+  const versions = new Map<string, RegisterVersions>();
+  const initial = (key: string): KeyVersion<RegisterStep> => ({
     key,
     value: null,
     writer: undefined,
     readers: [],
-    place: 0,
+    position: 0,
   });
   for (const key of new Set([...transactions.keys, ...reads.map((read) => read.key)])) {
-    const ofKey: Versions = new Map([[null, initial(key)]]);
-    for (const { by: writer, value, isLast } of transactions.writes(key)) {
+    const keyVersions: RegisterVersions = new Map([[null, initial(key)]]);
+    for (const { txn: writer, value, isLast } of transactions.writesTo(key)) {
       if (writer.isCommitted && isLast)
-        ofKey.set(identity(value), { key, value, writer, readers: [], place: 0 });
+        keyVersions.set(toMapKey(value), { key, value, writer, readers: [], position: 0 });
     }
-    versions.set(key, ofKey);
+    versions.set(key, keyVersions);
   }
-  for (const { by, key, value } of reads) versions.get(key)?.get(identity(value))?.readers.push(by);
+  for (const { txn, key, value } of reads) versions.get(key)?.get(toMapKey(value))?.readers.push(txn);
   return versions;
 }

@@ -1,28 +1,29 @@
-import { type Budget, Graph } from "../graph.ts";
+import { Graph, type StepBudget } from "../graph.ts";
 import type { Dependency } from "./dependencies.ts";
-import type { Accesses, RegisterVersion } from "./register-accesses.ts";
+import type { RegisterAccesses, RegisterVersion } from "./register-accesses.ts";
 import type { RegisterStep } from "./transaction.ts";
 
-/** Why one transaction comes before another, and how that is known. */
-export interface Order extends Dependency<RegisterStep> {
+/** A dependency that is known, inferred or assumed, together with its justification. */
+export interface OrderingEdge extends Dependency<RegisterStep> {
   /**
-   * What the order follows from: `from` leads to `to` by the first `count` orders. Without it the order is a fact, or was
-   * only assumed.
+   * The premise of an inferred edge: a path from `from` to `to` that uses only the first `count` edges. It is absent
+   * for edges that are known or assumed.
    */
-  readonly shownBy?: { readonly from: number; readonly to: number; readonly count: number };
-  /** Of an order of two writes: who read the newer one though the older one was there. */
+  readonly premise?: { readonly from: number; readonly to: number; readonly count: number };
+  /** For an inferred write dependency, the transaction that read `newer` although `older` was visible to it. */
   readonly reader?: number;
+  /** Whether the edge is a guess that the search may retract. */
   readonly isAssumed?: boolean;
 }
 
-/** Enough to choose a short one from. */
-const mostCircles = 32;
+/** The maximum number of cycles to collect in one sweep, which is enough to find a short one among them. */
+const maxCycles = 32;
 
-/** A circle of orders. */
-export type Circle = readonly Order[];
+/** A cycle of edges, which proves that no valid version order contains all of them. */
+export type OrderingCycle = readonly OrderingEdge[];
 
-/** A read that missed a newer version, though the reader comes after it by the first `count` orders. */
-interface Miss {
+/** A read of `older` by a transaction that the first `count` edges order after the writer of `newer`. */
+interface MissedWrite {
   readonly reader: number;
   readonly older: RegisterVersion;
   readonly newer: RegisterVersion;
@@ -30,143 +31,155 @@ interface Miss {
 }
 
 /**
- * What must come before what, for transactions on registers whose writes have no known order. A read of one write tells
- * something about each other write of that key:
+ * Infers dependencies between register transactions whose version order is unknown, by applying two rules until it
+ * reaches a fixed point or a cycle. If transaction T read version v, and w is another version of the same key:
  *
- * - what the reader's transaction comes after was written before the one that it read;
- * - what comes after the one that it read was written after it had been read.
+ * 1. If w's writer precedes T, then w is older than v.
+ * 2. If w is newer than v, then T precedes w's writer.
  *
- * Both are used until nothing new follows. The first holds if no transaction sees only a part of what had happened. The second
- * is true of a serial order only, and otherwise of those who read a value and write the next.
+ * Rule 1 holds at `consistent-view` and above. Rule 2 holds for serializability, and at `consistent-view` only if T
+ * also wrote to the key. Cobra prunes its constraints in a similar way (Tan et al., OSDI 2020).
  */
 export class Saturation {
-  readonly orders: Order[];
+  readonly edges: OrderingEdge[];
   readonly #factCount: number;
-  /** Of the orders that there were when a circle was found. */
-  #graph: Graph<Order>;
+  /** The graph of the edges as of the latest sweep or cycle. */
+  #graph: Graph<OrderingEdge>;
   readonly #nodeCount: number;
-  readonly #accesses: Accesses;
+  readonly #accesses: RegisterAccesses;
   readonly #isSerial: boolean;
-  readonly #budget: Budget;
-  /** For each node a bit for each transaction that comes before it. */
-  readonly #before: Int32Array;
-  readonly #width: number;
+  readonly #budget: StepBudget;
+  /** The transitive closure, as one bit set per node of the transactions that precede it. */
+  readonly #predecessors: Int32Array;
+  readonly #wordsPerNode: number;
 
-  /** `orders` are those that are facts; more are added to them. */
+  /** Takes ownership of `facts.edges`, and appends inferred edges to it. */
   constructor(
-    accesses: Accesses,
-    facts: { readonly orders: Order[]; readonly nodeCount: number },
+    accesses: RegisterAccesses,
+    facts: { readonly edges: OrderingEdge[]; readonly nodeCount: number },
     isSerial: boolean,
-    budget: Budget,
+    budget: StepBudget,
   ) {
     this.#accesses = accesses;
-    this.orders = facts.orders;
-    this.#factCount = facts.orders.length;
-    this.#graph = new Graph(facts.nodeCount, facts.orders);
+    this.edges = facts.edges;
+    this.#factCount = facts.edges.length;
+    this.#graph = new Graph(facts.nodeCount, facts.edges);
     this.#nodeCount = facts.nodeCount;
     this.#isSerial = isSerial;
     this.#budget = budget;
-    this.#width = (accesses.transactions.length + 31) >> 5;
-    this.#before = new Int32Array(facts.nodeCount * this.#width);
+    this.#wordsPerNode = (accesses.transactions.length + 31) >> 5;
+    this.#predecessors = new Int32Array(facts.nodeCount * this.#wordsPerNode);
   }
 
-  /** Adds all that follows. Gives circles if there are any, the shortest first; none also if the budget is spent. */
-  saturate(): Circle[] {
-    while (!this.#budget.isSpent) {
-      const { length } = this.orders;
-      this.#graph = new Graph(this.#nodeCount, this.orders);
-      const sequence = this.#graph.order();
-      if (!sequence) return [this.#turned(this.#graph.shortestCycle(this.#budget)!)];
+  /**
+   * Infers edges until no more follow. Returns the cycles found, shortest first. An empty result means either that
+   * there is no cycle or that the budget is exhausted.
+   */
+  saturate(): OrderingCycle[] {
+    while (!this.#budget.isExhausted) {
+      const { length } = this.edges;
+      this.#graph = new Graph(this.#nodeCount, this.edges);
+      const sequence = this.#graph.topologicalOrder();
+      if (!sequence) return [this.#restateAsMissedWrite(this.#graph.shortestCycle(this.#budget)!)];
       this.#budget.spend(length);
       const misses = this.#sweep(sequence);
-      if (this.orders.length === length && misses.length === 0) return [];
+      if (this.edges.length === length && misses.length === 0) return [];
       if (misses.length === 0) continue;
-      this.#graph = new Graph(this.#nodeCount, this.orders);
-      return misses.map((miss) => this.#circle(miss)).sort((a, b) => a.length - b.length);
+      this.#graph = new Graph(this.#nodeCount, this.edges);
+      return misses.map((miss) => this.#buildCycle(miss)).sort((a, b) => a.length - b.length);
     }
     return [];
   }
 
-  /** A short way by the first `count` orders, and by facts alone if there is one. */
-  path(from: number, to: number, count: number): Order[] {
-    const find = (among: number) =>
-      this.#graph.shortestPath(from, to, this.#budget, Number.POSITIVE_INFINITY, among);
+  /** Returns a short path that uses only the first `count` edges, preferring one without inferred or assumed edges. */
+  findPath(from: number, to: number, count: number): OrderingEdge[] {
+    const find = (edgeCount: number) =>
+      this.#graph.shortestPath(from, to, this.#budget, Number.POSITIVE_INFINITY, edgeCount);
     return find(this.#factCount) ?? find(count)!;
   }
 
-  /** Whether the one was written before the other, as far as is known. */
+  /** Returns whether `one` is known to precede `other` in the version order. */
   isOlder(one: RegisterVersion, other: RegisterVersion): boolean {
     if (!one.writer || !other.writer) return one.writer === undefined && other.writer !== undefined;
     return this.#isBefore(one.writer.index, other.writer.index);
   }
 
   #isBefore(first: number, second: number): boolean {
-    return ((this.#before[second * this.#width + (first >> 5)]! >>> (first & 31)) & 1) === 1;
+    return ((this.#predecessors[second * this.#wordsPerNode + (first >> 5)]! >>> (first & 31)) & 1) === 1;
   }
 
-  /** All that comes before `first` comes before `second`, and so does `first` if it is a transaction. */
-  #pass(first: number, second: number): void {
-    const [from, to] = [first * this.#width, second * this.#width];
-    for (let word = 0; word < this.#width; word++) this.#before[to + word]! |= this.#before[from + word]!;
-    if (first < this.#accesses.transactions.length) this.#before[to + (first >> 5)]! |= 1 << (first & 31);
+  /** Adds the predecessors of `first`, and `first` itself if it is a transaction, to the predecessors of `second`. */
+  #propagate(first: number, second: number): void {
+    const [from, to] = [first * this.#wordsPerNode, second * this.#wordsPerNode];
+    for (let word = 0; word < this.#wordsPerNode; word++)
+      this.#predecessors[to + word]! |= this.#predecessors[from + word]!;
+    if (first < this.#accesses.transactions.length)
+      this.#predecessors[to + (first >> 5)]! |= 1 << (first & 31);
   }
 
-  #sweep(sequence: Int32Array): Miss[] {
+  /** Visits the nodes in topological order, recomputing the transitive closure and applying both rules. */
+  #sweep(sequence: Int32Array): MissedWrite[] {
     const { initial, reads, writes } = this.#accesses;
     const swept = new Uint8Array(this.#nodeCount);
     const earlier = new Map([...initial].map(([key, version]) => [key, [version]]));
-    const misses: Miss[] = [];
-    this.#before.fill(0);
+    const misses: MissedWrite[] = [];
+    this.#predecessors.fill(0);
     for (const node of sequence) {
       for (const version of reads[node] ?? []) {
-        const newer = this.#followRead(node, version, earlier.get(version.key)!);
-        if (newer && misses.length < mostCircles)
-          misses.push({ reader: node, older: version, newer, count: this.orders.length });
+        const newer = this.#inferFromRead(node, version, earlier.get(version.key)!);
+        if (newer && misses.length < maxCycles)
+          misses.push({ reader: node, older: version, newer, count: this.edges.length });
       }
-      for (const version of writes[node] ?? []) this.#followWrite(version, earlier.get(version.key)!, swept);
+      for (const version of writes[node] ?? [])
+        this.#inferFromWrite(version, earlier.get(version.key)!, swept);
       for (const version of writes[node] ?? []) earlier.get(version.key)!.push(version);
       swept[node] = 1;
-      this.#graph.eachFrom(node, ({ to }) => this.#pass(node, to));
+      this.#graph.forEachEdgeFrom(node, ({ to }) => this.#propagate(node, to));
     }
     return misses;
   }
 
-  /** What the reader comes after is older than what it read. Gives a version that is newer all the same. */
-  #followRead(
+  /**
+   * Applies rule 1 to a read of `source`. Returns a version that contradicts it by being both visible and newer, if
+   * any.
+   */
+  #inferFromRead(
     reader: number,
     source: RegisterVersion,
     earlier: readonly RegisterVersion[],
   ): RegisterVersion | undefined {
-    for (const version of this.#latest(reader, earlier)) {
+    for (const version of this.#findLatestVisible(reader, earlier)) {
       if (version === source || this.isOlder(version, source)) continue;
       if (this.isOlder(source, version)) return version;
       const [from, to] = [version.writer!.index, source.writer!.index];
-      const shownBy = { from, to: reader, count: this.orders.length };
-      this.orders.push({ from, to, kind: "ww", older: version, newer: source, shownBy, reader });
+      const premise = { from, to: reader, count: this.edges.length };
+      this.edges.push({ from, to, kind: "ww", older: version, newer: source, premise, reader });
     }
     return undefined;
   }
 
-  /** What was written before was read before. */
-  #followWrite(newer: RegisterVersion, earlier: readonly RegisterVersion[], swept: Uint8Array): void {
+  /** Applies rule 2: the readers of the preceding versions come before the writer of `newer`. */
+  #inferFromWrite(newer: RegisterVersion, earlier: readonly RegisterVersion[], swept: Uint8Array): void {
     const to = newer.writer!.index;
-    for (const version of this.#latest(to, earlier)) {
-      const shownBy = version.writer && { from: version.writer.index, to, count: this.orders.length };
+    for (const version of this.#findLatestVisible(to, earlier)) {
+      const premise = version.writer && { from: version.writer.index, to, count: this.edges.length };
       for (const { index: from } of version.readers) {
         if (from === to || this.#isBefore(from, to)) continue;
         const own = this.#accesses.writes[from]!.find(({ key }) => key === newer.key);
         if (!own && !this.#isSerial) continue;
-        const how = this.#isSerial
+        const fields = this.#isSerial
           ? ({ kind: "rw", older: version } as const)
           : ({ kind: "ww", older: own! } as const);
-        this.orders.push({ from, to, ...how, newer, ...(shownBy && { shownBy }) });
-        if (swept[from]) this.#pass(from, to);
+        this.edges.push({ from, to, ...fields, newer, ...(premise && { premise }) });
+        if (swept[from]) this.#propagate(from, to);
       }
     }
   }
 
-  /** Of the versions that were written before a transaction, those that no other of them comes after. */
-  #latest(transaction: number, earlier: readonly RegisterVersion[]): RegisterVersion[] {
+  /**
+   * Returns the versions whose writers precede `transaction`, except those known to be older than another such version.
+   */
+  #findLatestVisible(transaction: number, earlier: readonly RegisterVersion[]): RegisterVersion[] {
     const latest: RegisterVersion[] = [];
     for (let i = earlier.length - 1; i >= 0; i--) {
       const version = earlier[i]!;
@@ -176,18 +189,18 @@ export class Saturation {
     return latest;
   }
 
-  #circle({ reader, older, newer, count }: Miss): Circle {
+  #buildCycle({ reader, older, newer, count }: MissedWrite): OrderingCycle {
     const to = newer.writer!.index;
-    const shownBy = older.writer && { from: older.writer.index, to, count };
-    const miss: Order = { from: reader, to, kind: "rw", older, newer, ...(shownBy && { shownBy }) };
-    return [miss, ...this.path(to, reader, count)];
+    const premise = older.writer && { from: older.writer.index, to, count };
+    const miss: OrderingEdge = { from: reader, to, kind: "rw", older, newer, ...(premise && { premise }) };
+    return [miss, ...this.findPath(to, reader, count)];
   }
 
-  /** If a circle rests on a read, the sentence says what this read missed. */
-  #turned(circle: Circle): Circle {
-    const known = circle.findLast(({ reader }) => reader !== undefined);
-    if (!known) return circle;
-    const [older, newer] = [known.newer!, known.older!];
-    return this.#circle({ reader: known.reader!, older, newer, count: this.orders.length });
+  /** If a cycle contains an edge from rule 1, restates it as a read that missed a write, which is easier to follow. */
+  #restateAsMissedWrite(cycle: OrderingCycle): OrderingCycle {
+    const inferred = cycle.findLast(({ reader }) => reader !== undefined);
+    if (!inferred) return cycle;
+    const [older, newer] = [inferred.newer!, inferred.older!];
+    return this.#buildCycle({ reader: inferred.reader!, older, newer, count: this.edges.length });
   }
 }

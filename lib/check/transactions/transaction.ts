@@ -1,42 +1,50 @@
 import type { Operation } from "#lib/history";
 import { type Json, MisuseError } from "#lib/sim";
-import { getOrAdd, identity } from "../map-key.ts";
+import { getOrAdd, toMapKey } from "../map-key.ts";
 import type { Witness } from "../verdict.ts";
 
-/** An item of a list. */
+/** An element of a list in a list-append history. */
 export type ListElement = string | number | boolean;
 
-/** One step of a transaction over lists. A read has its list only in the output of a transaction that is `ok`. */
+/** One step of a list-append transaction, called a *micro-operation* in Jepsen. */
 export type ListStep =
+  /** Appends `value`, which must be unique within its list, to the list at `key`. */
   | { readonly type: "append"; readonly key: string; readonly value: ListElement }
+  /** Reads the list at `key`. `value` is the whole list, and appears only in the output of an `ok` transaction. */
   | { readonly type: "read"; readonly key: string; readonly value?: readonly ListElement[] };
 
-/** One step of a transaction over registers. A write is never null, because a read before any write returns null. */
+/** One step of a transaction on read/write registers. */
 export type RegisterStep =
+  /** Sets `key` to `value`, which must be non-null and unique among the writes to that key. */
   | { readonly type: "write"; readonly key: string; readonly value: Json }
+  /** Reads `key`. `value` appears only in the output of an `ok` transaction, and is null for an unwritten key. */
   | { readonly type: "read"; readonly key: string; readonly value?: Json };
 
+/** A step of either kind of transaction. */
 export type AnyStep = ListStep | RegisterStep;
 
 /**
- * A transaction as its client saw it: the steps that it asked for, and, if it is `ok`, the same steps with what the
- * reads returned. `ok`: it was committed. `fail`: it was aborted. `info`: it is unknown whether it was committed.
+ * A transaction as its client observed it. The input lists the requested steps, and the output of an `ok` transaction
+ * repeats them with the results of the reads filled in. The outcome is `ok` if the transaction committed, `fail` if it
+ * aborted, and `info` if the client doesn't know.
  */
 export type TransactionOperation<Step> = Operation<readonly Step[], readonly Step[]>;
 
 /**
- * What can be demanded, each more than the one before:
+ * An isolation level. Each includes the guarantees of the ones before it. The PL and G names are from Adya ("Weak
+ * Consistency", PhD thesis, MIT, 1999).
  *
- * - `read-committed`: no transaction reads an aborted or unfinished write, and neither writes nor reads run in a circle (Adya's
- *   PL-2).
- * - `consistent-view`: who sees something of a transaction misses nothing of it or before it, a transaction agrees with
- *   itself, and no update is lost (PL-2+).
- * - `serializable`: one order of the transactions, one after another, explains every read (PL-3).
- * - `session-serializable`: … and that order keeps the order of each client's own transactions.
- * - `strict-serializable`: … and a transaction that began when another had ended comes after it.
+ * - `read-committed` (PL-2) forbids dirty writes (G0), aborted and intermediate reads (G1a, G1b), and circular
+ *   information flow (G1c).
+ * - `consistent-view` (PL-2+) also forbids read skew (G-single), lost updates, and reads that contradict the
+ *   transaction's own earlier steps.
+ * - `serializable` (PL-3) requires a serial order of the transactions that explains every read.
+ * - `session-serializable` also requires that order to preserve the order of each client's transactions.
+ * - `strict-serializable` also requires it to respect real time: if T1 returned before T2 was invoked, T1 comes first.
  */
 export type IsolationLevel = (typeof levels)[number];
 
+/** The isolation levels, from weakest to strongest. */
 export const levels = [
   "read-committed",
   "consistent-view",
@@ -45,13 +53,34 @@ export const levels = [
   "strict-serializable",
 ] as const;
 
-/** What can be wrong, named as by Adya (PhD thesis, MIT 1999) and Elle (Kingsbury and Alvaro, VLDB 2020). */
+/**
+ * The name of a transactional anomaly, mostly following Adya (1999) and Elle (Kingsbury and Alvaro, VLDB 2020). An
+ * *anti-dependency* leads from a transaction that read a version to one that overwrote it.
+ *
+ * - `garbage read`: a read, or the given version order, contains a value that no transaction wrote.
+ * - `lost write`: a committed write is missing from the given version order.
+ * - `aborted write`: the given version order contains a write of an aborted transaction.
+ * - `duplicate write`: a value that was written once appears twice in a list or in the given version order.
+ * - `incompatible order`: a read of a list contradicts another read, or the order of one transaction's appends.
+ * - `aborted read (G1a)`: a transaction read a write of an aborted transaction.
+ * - `intermediate read (G1b)`: a transaction read a version that wasn't its writer's final write to that key.
+ * - `dirty write (G0)`: write dependencies form a cycle.
+ * - `circular information flow (G1c)`: write and read dependencies form a cycle.
+ * - `internal inconsistency`: a read contradicts the transaction's own reads or writes.
+ * - `lost update`: two transactions read the same version of a key, and both wrote to that key.
+ * - `read skew (G-single)`: a cycle contains exactly one anti-dependency.
+ * - `stale read`: a transaction missed a write of one that precedes it in real time or in its session.
+ * - `write skew (G2)`: two transactions have anti-dependencies on each other.
+ * - `anti-dependency cycle (G2)`: a longer cycle contains several anti-dependencies.
+ * - `session order violation`: any other cycle that depends on the order of one client's transactions.
+ * - `real-time order violation`: any other cycle that depends on real-time order.
+ */
 export type AnomalyName =
-  | "phantom value"
+  | "garbage read"
   | "lost write"
   | "aborted write"
-  | "duplicate value"
-  | "incompatible orders"
+  | "duplicate write"
+  | "incompatible order"
   | "aborted read (G1a)"
   | "intermediate read (G1b)"
   | "dirty write (G0)"
@@ -62,143 +91,147 @@ export type AnomalyName =
   | "stale read"
   | "write skew (G2)"
   | "anti-dependency cycle (G2)"
-  | "order of a session"
-  | "order in time";
+  | "session order violation"
+  | "real-time order violation";
 
-/** Why a history of transactions is wrong. T7 in the text is the operation with the id 7. */
+/** A counterexample to an isolation level. In `text`, T7 refers to the operation with ID 7. */
 export interface TransactionWitness extends Witness {
+  /** The kind of anomaly. If the history has several, the checker prefers those that the weakest levels forbid. */
   readonly anomaly: AnomalyName;
 }
 
-/** A transaction that may have happened, and what is known of it. */
-export interface Transaction<Step> {
-  /** The place among the transactions, which are in the order of their ids. */
+/** A transaction in the history, with its inferred commit status. */
+export interface HistoryTransaction<Step> {
+  /** The transaction's index in the history, which is also its node in the dependency graph. */
   readonly index: number;
   readonly operation: TransactionOperation<Step>;
   readonly steps: readonly Step[];
-  /** `ok`, or seen by one that is. */
+  /** True if the outcome is `ok`, or if it is unknown but one of the transaction's writes was observed. */
   isCommitted: boolean;
 }
 
-/** One write or append. */
-export interface WriteOf<Step> {
-  readonly by: Transaction<Step>;
+/** A single write or append. */
+export interface TransactionWrite<Step> {
+  readonly txn: HistoryTransaction<Step>;
   readonly key: string;
   readonly value: Json;
-  /** Which step of its transaction it is: 0, 1, 2 …. */
-  readonly place: number;
-  /** Whether its transaction wrote nothing more to this key. */
+  /** The zero-based index of the step within its transaction. */
+  readonly stepIndex: number;
+  /** Whether this is the transaction's final write to the key. */
   isLast: boolean;
 }
 
-/** All transactions, and who wrote what. */
-export class Transactions<Step extends AnyStep> {
-  readonly all: readonly Transaction<Step>[];
-  readonly #writes = new Map<string, Map<unknown, WriteOf<Step>>>();
+/** The transactions of a history, with their writes indexed by key and value. The constructor validates the history. */
+export class TransactionIndex<Step extends AnyStep> {
+  readonly all: readonly HistoryTransaction<Step>[];
+  readonly #writes = new Map<string, Map<unknown, TransactionWrite<Step>>>();
 
   constructor(operations: readonly TransactionOperation<Step>[]) {
     this.all = operations.map((operation, index) => ({
       index,
       operation,
-      steps: stepsOf(operation),
+      steps: getSteps(operation),
       isCommitted: operation.outcome === "ok",
     }));
-    for (const transaction of this.all) this.#noteWrites(transaction);
+    for (const transaction of this.all) this.#indexWrites(transaction);
   }
 
   get keys(): Iterable<string> {
     return this.#writes.keys();
   }
 
-  /** The transaction that wrote this, or undefined if none did. */
-  write(key: string, value: Json | undefined): WriteOf<Step> | undefined {
-    return this.#writes.get(key)?.get(identity(value));
+  /** Returns the write of `value` to `key`, or undefined if no transaction wrote it. */
+  findWrite(key: string, value: Json | undefined): TransactionWrite<Step> | undefined {
+    return this.#writes.get(key)?.get(toMapKey(value));
   }
 
-  /** All writes to a key, committed or not. */
-  writes(key: string): Iterable<WriteOf<Step>> {
+  /** Returns all writes to a key, committed or not. */
+  writesTo(key: string): Iterable<TransactionWrite<Step>> {
     return this.#writes.get(key)?.values() ?? [];
   }
 
-  /** What each transaction left in each key that it wrote. */
-  lastWrites(): WriteOf<Step>[] {
-    return [...this.#writes.values()].flatMap((ofKey) => [...ofKey.values()].filter(({ isLast }) => isLast));
+  /** Returns each transaction's final write to each key that it wrote. */
+  lastWrites(): TransactionWrite<Step>[] {
+    return [...this.#writes.values()].flatMap((byValue) =>
+      [...byValue.values()].filter(({ isLast }) => isLast),
+    );
   }
 
-  #noteWrites(transaction: Transaction<Step>): void {
-    const last = new Map<string, WriteOf<Step>>();
-    transaction.steps.forEach((step, place) => {
+  #indexWrites(transaction: HistoryTransaction<Step>): void {
+    const last = new Map<string, TransactionWrite<Step>>();
+    transaction.steps.forEach((step, stepIndex) => {
       if (step.type === "read") return;
       const { key, value } = step;
       if (value === null) {
         throw new MisuseError(
-          `${nameOf(transaction)} writes null to ${key}: null is what a register holds before any write, so write another value`,
+          `${formatName(transaction)} writes null to ${key}, but null is reserved for the initial value of a register. Use another value.`,
         );
       }
-      const ofKey = getOrAdd(this.#writes, key, () => new Map<unknown, WriteOf<Step>>());
-      const same = ofKey.get(identity(value));
-      if (same) {
+      const byValue = getOrAdd(this.#writes, key, () => new Map<unknown, TransactionWrite<Step>>());
+      const duplicate = byValue.get(toMapKey(value));
+      if (duplicate) {
         throw new MisuseError(
-          `${JSON.stringify(value)} is written to ${key} twice, in ${nameOf(same.by)} and in ${nameOf(transaction)}: write each value to a key once, so that a read tells whose it is`,
+          `${JSON.stringify(value)} is written to ${key} twice, in ${formatName(duplicate.txn)} and in ${formatName(transaction)}. Values must be unique per key, so that each read identifies the write that it observed.`,
         );
       }
-      const before = last.get(key);
-      if (before) before.isLast = false;
-      const write = { by: transaction, key, value, place, isLast: true };
-      ofKey.set(identity(value), write);
+      const previous = last.get(key);
+      if (previous) previous.isLast = false;
+      const write = { txn: transaction, key, value, stepIndex, isLast: true };
+      byValue.set(toMapKey(value), write);
       last.set(key, write);
     });
   }
 }
 
-function stepsOf<Step extends AnyStep>(operation: TransactionOperation<Step>): readonly Step[] {
+/** Returns the validated output of an `ok` transaction, or the input of any other. */
+function getSteps<Step extends AnyStep>(operation: TransactionOperation<Step>): readonly Step[] {
   if (operation.outcome !== "ok") return operation.input;
   const { output } = operation;
   if (!output) {
     throw new MisuseError(
-      `T${operation.id} is ok and has no output: complete it with its steps, and with what its reads returned`,
+      `T${operation.id} is ok but has no output. Complete it with its steps, including the values that its reads returned.`,
     );
   }
-  output.forEach((step, place) => {
-    const asked = operation.input[place];
-    const isSame = asked?.type === step.type && asked.key === step.key;
-    if (!isSame || (step.type !== "read" && identity(step.value) !== identity(asked.value))) {
+  output.forEach((step, stepIndex) => {
+    const requested = operation.input[stepIndex];
+    const isSame = requested?.type === step.type && requested.key === step.key;
+    if (!isSame || (step.type !== "read" && toMapKey(step.value) !== toMapKey(requested.value))) {
       throw new MisuseError(
-        `Step ${place} of T${operation.id} is ${JSON.stringify(asked)}, and in the output ${JSON.stringify(step)}: an output has the steps of the input, and in its reads what they returned`,
+        `Step ${stepIndex} of T${operation.id} is ${JSON.stringify(requested)} in the input, but ${JSON.stringify(step)} in the output. The output must repeat the input's steps, adding only the values that were read.`,
       );
     }
     if (step.type === "read" && step.value === undefined) {
       throw new MisuseError(
-        `T${operation.id} is ok, and its read of ${step.key} has no value: put what it returned into the output`,
+        `T${operation.id} is ok, but its read of ${step.key} has no value. Add the value that it returned to the output.`,
       );
     }
   });
   if (output.length < operation.input.length) {
     throw new MisuseError(
-      `T${operation.id} has ${operation.input.length} steps and answers to ${output.length}: an ok transaction has done all of its steps`,
+      `T${operation.id} has ${operation.input.length} steps in its input, but only ${output.length} in its output. The output of an ok transaction must include every step.`,
     );
   }
   return output;
 }
 
-/** As witnesses call it. */
-export function nameOf({ operation }: { readonly operation: { readonly id: number } }): string {
+/** Returns a transaction's name in explanations, such as "T7". */
+export function formatName({ operation }: { readonly operation: { readonly id: number } }): string {
   return `T${operation.id}`;
 }
 
-/** "T1 is c1's, from 10 to 20 ms", for each of these. */
-export function whenAndWhere(transactions: readonly Transaction<unknown>[]): string {
-  const sentences = transactions.map(({ operation: { id, process, invokedMs, returnedMs } }) => {
-    const end = returnedMs === undefined ? "and did not end" : `to ${returnedMs}`;
-    return `T${id} is ${process}'s, from ${invokedMs} ${end} ms`;
+/** Returns a sentence with the client and times of each transaction: "c1 ran T1 from 10 to 20 ms; c2 ran T2 …". */
+export function formatTimes(transactions: readonly HistoryTransaction<unknown>[]): string {
+  const clauses = transactions.map(({ operation: { id, process, invokedMs, returnedMs } }) => {
+    const end = returnedMs === undefined ? "ms without a response" : `to ${returnedMs} ms`;
+    return `${process} ran T${id} from ${invokedMs} ${end}`;
   });
-  return sentences.length > 0 ? `${sentences.join("; ")}.` : "";
+  return clauses.length > 0 ? `${clauses.join("; ")}.` : "";
 }
 
-/** A list or a value as a witness shows it: of a long list the end, where the versions differ. */
-export function shown(value: Json): string {
+/** Formats a value for an explanation. A long list is abbreviated to its end, which is where versions differ. */
+export function formatValue(value: Json): string {
   if (!Array.isArray(value)) return JSON.stringify(value);
-  const items: string[] = value.slice(-6).map(shown);
+  const items: string[] = value.slice(-6).map(formatValue);
   if (value.length > items.length) items.unshift("…");
   return `[${items.join(", ")}]`;
 }
