@@ -76,7 +76,7 @@ test("actions are reported in order, and a write is reported when it becomes dur
 
 test("an unsynced write is reported only if it survives the crash", () => {
   const crashAfter3 = (_: NodeId, n: number) => (n === 2 ? 3 : undefined);
-  const adversary = { ...noFaults, crash: crashAfter3 };
+  const adversary = { ...noFaults, decideCrash: crashAfter3 };
   expect(recordActions({ adversary })).toEqual([request, send]);
   expect(recordActions({ adversary: { ...adversary, decideSurvivingWrites: () => 2 } })).toEqual([
     request,

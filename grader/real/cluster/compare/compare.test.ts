@@ -9,7 +9,7 @@ import type { FailoverTrial } from "./failover-trial.ts";
 import { describeTrials } from "./scenarios.ts";
 import { formatComparison } from "./table.ts";
 
-const lostWrite: Verdict = { ok: false, witness: { text: "c1 read x = null", operations: [1] } };
+const lostWrite: Verdict = { ok: false, witness: { text: "c1 read x = null.", operations: [1] } };
 
 function createTrial(title: string, last: Verdict): FailoverTrial {
   const times = { perSecond: 83.4, killed: "n2", electionTimeMs: 830, failoverMs: 914, fullRestartMs: 4_600 };
@@ -29,7 +29,7 @@ test("reports a lost write under the scenario in which it was lost", () => {
   expect(results[1]?.message).toBe(
     "n2 was killed. A new leader was elected after 0.83 s, and writes resumed after 0.91 s. etcd 3 took 0.83 s and 0.91 s.",
   );
-  expect(results[2]?.message).toBe("The history is not linearizable: c1 read x = null.");
+  expect(results[2]?.message).toBe("The history is not linearizable. c1 read x = null.");
 });
 
 test("formats two trials as aligned columns", () => {

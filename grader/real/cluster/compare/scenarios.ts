@@ -44,7 +44,7 @@ export function describeTrials(own: FailoverTrial, other: FailoverTrial | undefi
     const passed = verdict.ok === true;
     const problem =
       verdict.ok === false
-        ? `The history is not linearizable: ${verdict.witness.text}.`
+        ? `The history is not linearizable. ${verdict.witness.text}`
         : "The history has too many operations to check for linearizability.";
     const message = passed ? summary : problem;
     return {
