@@ -163,8 +163,8 @@ test("an exception in the work has its place", async () => {
 test("an infinite loop", async () => {
   const verdict = await grade({ "add.ts": `export function add(): number {\n  for (;;);\n}\n${words}` });
   expect(messages(verdict)).toEqual([
-    expect.stringMatching(/add\.ts:2 ran 10,000,000 rounds without end/),
-    expect.stringMatching(/add\.ts:2 ran 10,000,000 rounds without end/),
+    expect.stringMatching(/add\.ts:2 ran for 10,000,000 steps without finishing/),
+    expect.stringMatching(/add\.ts:2 ran for 10,000,000 steps without finishing/),
     "",
   ]);
 });
@@ -173,13 +173,13 @@ test("an infinite loop that catches its own end", async () => {
   const verdict = await grade({
     "add.ts": `export function add(a: number, b: number): number {\n  try { for (;;) b--; } catch {}\n  return a + b;\n}\n${words}`,
   });
-  expect(first(verdict)).toMatch(/add\.ts:2 ran 10,000,000 rounds/);
+  expect(first(verdict)).toMatch(/add\.ts:2 ran for 10,000,000 steps/);
 });
 
 test("an infinite loop at load", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}while (true) {\n}\n` });
   expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:3 ran 10,000,000 rounds.* while the file was loaded/);
+  expect(first(verdict)).toMatch(/add\.ts:3 ran for 10,000,000 steps.* while the file was loaded/);
 });
 
 test("a chain of microtasks without an end", async () => {

@@ -13,14 +13,14 @@ import {
   todo,
 } from "#lib/exercise";
 
-// Other tests may have reached a `todo` in this process.
+// Other tests in this process may have called `todo` or counted steps.
 beforeEach(() => {
   clearReachedTodos();
   resetStepBudget();
   takeRunawayLocation();
 });
 
-test("a todo is remembered even if its error is caught", () => {
+test("a todo call is recorded even if its error is caught", () => {
   expect(() => todo("05.2")).toThrow(NotImplemented);
   try {
     todo("05.1");
@@ -30,14 +30,14 @@ test("a todo is remembered even if its error is caught", () => {
   expect(getReachedTodos()).toEqual([]);
 });
 
-test("rounds and entries are counted alike", () => {
+test("loop iterations and function calls each count as one step", () => {
   const before = getStepCount();
   for (let i = 0; i < 10; i++) countIteration("a.ts:1", i);
   countCall("a.ts:2");
   expect(getStepCount() - before).toBe(11);
 });
 
-test("a loop without an end is stopped, and remembered even if its error is caught", () => {
+test("an infinite loop is stopped, and its location is recorded even if the error is caught", () => {
   const before = getStepCount();
   const spin = () => {
     for (let count = 1; ; count++) countIteration("a.ts:7", count);
@@ -48,14 +48,14 @@ test("a loop without an end is stopped, and remembered even if its error is caug
   expect(takeRunawayLocation()).toBeUndefined();
 });
 
-test("many loops that end are no loop without an end", () => {
+test("the iteration limit applies to each loop separately", () => {
   resetStepBudget();
   for (let i = 0; i < 2; i++)
     for (let count = 1; count <= maxLoopIterations; count++) countIteration("a.ts:8", count);
   expect(takeRunawayLocation()).toBeUndefined();
 });
 
-test("what was used before the count is set back is still used", () => {
+test("resetting the budget doesn't reset the total step count", () => {
   const before = getStepCount();
   countCall("a.ts:9");
   resetStepBudget();

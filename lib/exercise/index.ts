@@ -1,7 +1,15 @@
 /**
- * What a stub needs: `todo`, which marks a body that is still to be written, and the round counter with
- * which the grader stops a loop that never ends.
+ * Runtime support for exercise code: {@link todo}, which marks an unimplemented stub, and the step counter
+ * that stops infinite loops.
  *
+ * The grader instruments every loop and function of a submission with calls to the counter. Unlike a timeout,
+ * a step limit gives the same result on every machine and identifies the offending line. Both `todo` and the
+ * counter record what happened before they throw, so catching the error doesn't hide it.
+ *
+ * The instrumentation itself lives in the grader. Time spent inside built-ins, such as regular expressions,
+ * isn't counted, and is left to the grader's watchdog.
+ *
+ * @example
  * ```ts example
  * import { todo, NotImplemented } from "#lib/exercise";
  *
@@ -14,6 +22,8 @@
  *   console.log(error instanceof NotImplemented && error.part); // → 00.1
  * }
  * ```
+ *
+ * @module
  */
 
 export {
@@ -33,6 +43,8 @@ declare global {
   interface Console {
     log(...values: unknown[]): void;
   }
-  /** For a quick look while you work. Use `ctx.log` for what the trace should keep. */
+  /**
+   * Prints to the terminal, for quick debugging. Use `ctx.log` for output that should appear in the trace.
+   */
   var console: Console;
 }

@@ -1,62 +1,79 @@
-/** Thrown inside a loop or function that went on for more than `maxSteps` rounds. */
+/** Thrown from instrumented code that exceeds {@link maxLoopIterations} or {@link maxSteps}. */
 export class RunawayLoop extends Error {
   override readonly name = "RunawayLoop";
-  /** The place of the loop: "file:line". */
+  /** The location of the loop or function, as `"file:line"`. */
   readonly where: string;
   constructor(where: string) {
-    super(`${where} ran 10,000,000 rounds without end: does your code ever reach its exit condition?`);
+    super(
+      `${where} ran for 10,000,000 steps without finishing: check that your code reaches its exit condition.`,
+    );
     this.where = where;
   }
 }
 
-/** The most rounds of one loop, each time that it begins. Correct work has many loops, but none that long. */
+/** The maximum number of iterations in one execution of a loop. */
 export const maxLoopIterations = 10_000_000;
 
-/** The most rounds and function calls in one handler, or in one test, taken together. This stops loops within loops. */
+/**
+ * The maximum number of steps (loop iterations plus function calls) in one handler or test. It catches nested
+ * loops that each stay under {@link maxLoopIterations}.
+ */
 export const maxSteps = 200_000_000;
 
-let left = maxSteps;
-/** What was used before the count was last set back. */
-let before = 0;
-let stopped: string | undefined;
+let remainingSteps = maxSteps;
+let stepsBeforeReset = 0;
+let runawayLocation: string | undefined;
 
-/** The grader adds this call to the top of each loop body in your files. `count` is the number of rounds since the loop began. */
+/**
+ * Counts one loop iteration. The grader inserts this call at the top of every loop body.
+ *
+ * @param where - The location of the loop, as `"file:line"`.
+ * @param count - The number of iterations since the loop was entered.
+ * @throws {@link RunawayLoop} if either limit is exceeded.
+ */
 export function countIteration(where: string, count: number): void {
-  if (--left < 0 || count > maxLoopIterations) runaway(where);
-}
-
-/** The grader adds this call to the top of each function in your files. */
-export function countCall(where: string): void {
-  if (--left < 0) runaway(where);
-}
-
-function runaway(where: string): never {
-  stopped = where;
-  throw new RunawayLoop(where);
-}
-
-/** Sets the count back: before a handler, before a test, and after loading. */
-export function resetStepBudget(): void {
-  before = getStepCount();
-  left = maxSteps;
-}
-
-/** Adds what your code did in another process. */
-export function addSteps(count: number): void {
-  left -= count;
+  if (--remainingSteps < 0 || count > maxLoopIterations) throwRunaway(where);
 }
 
 /**
- * All rounds and function calls until now, so two such numbers tell what lies between them: a cost that is the same on every machine.
- * `resetStepBudget` doesn't set this one back, because your code can cause that too, with a simulation of its own.
+ * Counts one function call. The grader inserts this call at the top of every function.
+ *
+ * @throws {@link RunawayLoop} if the step budget is exhausted.
  */
-export function getStepCount(): number {
-  return before + maxSteps - left;
+export function countCall(where: string): void {
+  if (--remainingSteps < 0) throwRunaway(where);
 }
 
-/** The place of a loop that was stopped since the last call, even if your code caught the error. */
+function throwRunaway(where: string): never {
+  runawayLocation = where;
+  throw new RunawayLoop(where);
+}
+
+/**
+ * Restores the step budget to {@link maxSteps}. It is called before each handler and test, and after loading.
+ */
+export function resetStepBudget(): void {
+  stepsBeforeReset = getStepCount();
+  remainingSteps = maxSteps;
+}
+
+/** Counts steps that were executed in another process, such as a sandbox. */
+export function addSteps(count: number): void {
+  remainingSteps -= count;
+}
+
+/**
+ * Returns the total number of steps so far. The difference between two readings is a machine-independent
+ * measure of cost. {@link resetStepBudget} doesn't affect the total, because a submission could otherwise
+ * hide its cost by running a simulation of its own.
+ */
+export function getStepCount(): number {
+  return stepsBeforeReset + maxSteps - remainingSteps;
+}
+
+/** Returns and clears the location of the last {@link RunawayLoop}, even if that error was caught. */
 export function takeRunawayLocation(): string | undefined {
-  const where = stopped;
-  stopped = undefined;
+  const where = runawayLocation;
+  runawayLocation = undefined;
   return where;
 }

@@ -1,9 +1,10 @@
-/** Thrown by `todo`: the body of `part` has not been written yet. */
+/** Thrown by {@link todo} when execution reaches an unimplemented stub. */
 export class NotImplemented extends Error {
   override readonly name = "NotImplemented";
+  /** The part of the course that the stub belongs to, such as `"05.2"`. */
   readonly part: string;
   constructor(part: string) {
-    super(`todo("${part}") was reached: ${part} is not written yet`);
+    super(`todo("${part}") was reached: ${part} is not implemented yet`);
     this.part = part;
   }
 }
@@ -11,19 +12,23 @@ export class NotImplemented extends Error {
 const reached = new Set<string>();
 
 /**
- * Marks a body that you still have to write. It notes that it was reached before it throws, so that code
- * which catches the error still counts as unfinished.
+ * Marks code that you still have to write. The call is recorded, so the part counts as unfinished even if the
+ * error is caught.
+ *
+ * @param part - The part of the course, such as `"05.2"`.
+ * @throws {@link NotImplemented} always.
  */
 export function todo(part: string): never {
   reached.add(part);
   throw new NotImplemented(part);
 }
 
-/** The parts whose `todo` was reached since `clearReachedTodos`, in the order in which they were reached. */
+/** Returns the parts whose `todo` was called since {@link clearReachedTodos}, in order of first call. */
 export function getReachedTodos(): string[] {
   return [...reached];
 }
 
+/** Clears the record of `todo` calls. */
 export function clearReachedTodos(): void {
   reached.clear();
 }

@@ -2,114 +2,133 @@ import type { Random } from "#lib/random";
 import type { Application, Context, NodeId } from "#lib/sim";
 import type { History, Operation, OperationOutcome } from "./history.ts";
 
-/** The operations of a `SequentialClient`, the nodes that it asks, and how it reads the answers. */
+/** The workload of a {@link SequentialClient}, and its mapping to a protocol's messages. */
 export interface SequentialClientOptions<Input, Output, Message> {
+  /** The client's name in the history. */
   readonly process: NodeId;
+  /** The history in which operations are recorded. */
   readonly history: History<Input, Output>;
-  /** Where the workload's random choices come from. */
+  /** The source of randomness for think times and for `next`. */
   readonly random: Random;
-  /** The `index`-th operation; undefined when there are no more. */
+  /** Returns the input of operation number `index` (from 0), or `undefined` when the workload is finished. */
   next(index: number, random: Random): Input | undefined;
-  /** Whether the client does the `index`-th operation; it does them all unless told. The random choices stay the same either way. */
+  /**
+   * Returns whether to issue operation number `index`. By default, all are issued. `next` is called either
+   * way, so skipping an operation doesn't change later random choices.
+   */
   shouldIssue?(index: number): boolean;
-  /** The node to ask, and the request. `attempt` is 0, and 1, 2 … for the retries if `retryMs` is given. */
+  /**
+   * Returns the request for an operation and the node to send it to. `attempt` is 0 at first and grows with
+   * each retry.
+   */
   request(operation: Operation<Input, Output>, attempt: number): { to: NodeId; message: Message };
-  /** What an answer says about the open operation, or undefined if it belongs to another one. */
+  /**
+   * Interprets a message received while `operation` is pending. Returns the result to complete the operation,
+   * `"retry"` to retry it immediately, or `undefined` to ignore the message.
+   */
   response(
     message: Message,
     operation: Operation<Input, Output>,
     from: NodeId,
     nowMs: number,
-  ): { outcome: OperationOutcome; output?: Output } | "again" | undefined;
-  /** The pause between an answer and the next operation: a whole number from 0 to this, in ms. */
+  ): { outcome: OperationOutcome; output?: Output } | "retry" | undefined;
+  /**
+   * The maximum pause before each operation, in ms. The actual pause is drawn uniformly from 0 to this value.
+   */
   readonly thinkMs: number;
-  /** After this time, the client gives up, and the outcome is `info`. Without it, the client waits forever. */
+  /**
+   * The time after which an operation is abandoned with the outcome `"info"`, in ms. By default, there is no
+   * timeout.
+   */
   readonly timeoutMs?: number;
-  /** If given, the client repeats the request each time that this has passed without an answer. */
+  /** The time after which an unanswered request is resent, in ms. By default, requests aren't resent. */
   readonly retryMs?: number;
 }
 
-type Wake = { readonly wake: "next" | "retry" | "timeout"; readonly id: number };
+type ClientTimer = { readonly wake: "next" | "retry" | "timeout"; readonly id: number };
 
-/** A client with one open operation at a time. It has its own id, or is the application beside a node. */
-export class SequentialClient<Input, Output, Message> implements Application<Message, Wake> {
-  readonly #plan: SequentialClientOptions<Input, Output, Message>;
+/**
+ * A closed-loop client that issues one operation at a time and records each in a history. It can run as a
+ * client on the network or as a node's local application.
+ */
+export class SequentialClient<Input, Output, Message> implements Application<Message, ClientTimer> {
+  readonly #options: SequentialClientOptions<Input, Output, Message>;
   #index = 0;
   #attempt = 0;
-  #open: Operation<Input, Output> | undefined;
-  #done = false;
+  #pending: Operation<Input, Output> | undefined;
+  #isDone = false;
 
-  constructor(plan: SequentialClientOptions<Input, Output, Message>) {
-    this.#plan = plan;
+  constructor(options: SequentialClientOptions<Input, Output, Message>) {
+    this.#options = options;
   }
 
-  /** True when the plan has no more operations and none is open. */
+  /** Whether the workload is exhausted and no operation is pending. */
   get isDone(): boolean {
-    return this.#done;
+    return this.#isDone;
   }
 
-  onStart(ctx: Context<Message, Wake>): void {
-    this.#think(ctx);
+  onStart(ctx: Context<Message, ClientTimer>): void {
+    this.#scheduleNext(ctx);
   }
 
-  onMessage(ctx: Context<Message, Wake>, from: NodeId, message: Message): void {
-    const operation = this.#open;
+  onMessage(ctx: Context<Message, ClientTimer>, from: NodeId, message: Message): void {
+    const operation = this.#pending;
     if (!operation) return;
-    const answer = this.#plan.response(message, operation, from, ctx.now);
-    if (answer === undefined) return;
-    if (answer === "again") {
+    const result = this.#options.response(message, operation, from, ctx.now);
+    if (result === undefined) return;
+    if (result === "retry") {
       this.#attempt++;
-      return this.#ask(ctx, operation);
+      return this.#sendRequest(ctx, operation);
     }
-    this.#complete(ctx, answer.outcome, answer.output);
+    this.#complete(ctx, result.outcome, result.output);
   }
 
-  onTimer(ctx: Context<Message, Wake>, timer: Wake): void {
+  onTimer(ctx: Context<Message, ClientTimer>, timer: ClientTimer): void {
     if (timer.wake === "next") return this.#invoke(ctx);
-    if (this.#open?.id !== timer.id) return;
+    if (this.#pending?.id !== timer.id) return;
     if (timer.wake === "timeout") return this.#complete(ctx, "info");
     this.#attempt++;
-    this.#ask(ctx, this.#open);
+    this.#sendRequest(ctx, this.#pending);
   }
 
-  /** The node beside this application has crashed, so the outcome of the operation is unknown. */
-  onCrash(ctx: Context<Message, Wake>): void {
-    if (this.#open) this.#complete(ctx, "info");
+  /** Completes the pending operation with an unknown outcome when the local node crashes. */
+  onCrash(ctx: Context<Message, ClientTimer>): void {
+    if (this.#pending) this.#complete(ctx, "info");
   }
 
-  #think(ctx: Context<Message, Wake>): void {
-    ctx.setTimer({ wake: "next", id: this.#index }, this.#plan.random.int(this.#plan.thinkMs + 1));
+  #scheduleNext(ctx: Context<Message, ClientTimer>): void {
+    ctx.setTimer({ wake: "next", id: this.#index }, this.#options.random.int(this.#options.thinkMs + 1));
   }
 
-  #invoke(ctx: Context<Message, Wake>): void {
-    const { history, process, random } = this.#plan;
+  #invoke(ctx: Context<Message, ClientTimer>): void {
+    const { history, process, random } = this.#options;
     const index = this.#index++;
-    const input = this.#plan.next(index, random);
+    const input = this.#options.next(index, random);
     if (input === undefined) {
-      this.#done = true;
+      this.#isDone = true;
       return;
     }
-    if (this.#plan.shouldIssue?.(index) === false) return this.#think(ctx);
+    if (this.#options.shouldIssue?.(index) === false) return this.#scheduleNext(ctx);
     const operation = history.invoke(process, input, ctx.now);
-    this.#open = operation;
+    this.#pending = operation;
     this.#attempt = 0;
-    if (this.#plan.timeoutMs !== undefined) {
-      ctx.setTimer({ wake: "timeout", id: operation.id }, this.#plan.timeoutMs);
+    if (this.#options.timeoutMs !== undefined) {
+      ctx.setTimer({ wake: "timeout", id: operation.id }, this.#options.timeoutMs);
     }
-    this.#ask(ctx, operation);
+    this.#sendRequest(ctx, operation);
   }
 
-  #ask(ctx: Context<Message, Wake>, operation: Operation<Input, Output>): void {
-    const { to, message } = this.#plan.request(operation, this.#attempt);
+  #sendRequest(ctx: Context<Message, ClientTimer>, operation: Operation<Input, Output>): void {
+    const { to, message } = this.#options.request(operation, this.#attempt);
     ctx.send(to, message);
-    if (this.#plan.retryMs !== undefined)
-      ctx.setTimer({ wake: "retry", id: operation.id }, this.#plan.retryMs);
+    if (this.#options.retryMs !== undefined)
+      ctx.setTimer({ wake: "retry", id: operation.id }, this.#options.retryMs);
   }
 
-  #complete(ctx: Context<Message, Wake>, outcome: OperationOutcome, output?: Output): void {
-    const operation = this.#open as Operation<Input, Output>;
-    this.#open = undefined;
-    this.#plan.history.complete(operation, outcome, ctx.now, output);
-    this.#think(ctx);
+  #complete(ctx: Context<Message, ClientTimer>, outcome: OperationOutcome, output?: Output): void {
+    const operation = this.#pending as Operation<Input, Output>;
+    this.#pending = undefined;
+    this.#options.history.complete(operation, outcome, ctx.now, output);
+    this.#scheduleNext(ctx);
   }
 }

@@ -5,7 +5,7 @@ import { app, type Context, type Node, type NodeId, Simulation } from "#lib/sim"
 
 type Message = { type: "Get"; n: number } | { type: "GetReply"; n: number };
 
-function client(history: History<number, number>, process: NodeId, more: object = {}) {
+function createClient(history: History<number, number>, process: NodeId, overrides: object = {}) {
   return new SequentialClient<number, number, Message>({
     process,
     history,
@@ -15,7 +15,7 @@ function client(history: History<number, number>, process: NodeId, more: object 
     response: (message, { input }) =>
       message.type === "GetReply" && message.n === input ? { outcome: "ok", output: message.n } : undefined,
     thinkMs: 5,
-    ...more,
+    ...overrides,
   });
 }
 
@@ -25,28 +25,28 @@ class Echo implements Node<Message> {
   }
 }
 
-test("a client asks one thing after another, and the history tells in which order", () => {
+test("a client issues operations one at a time, and the history records their order", () => {
   const history = new History<number, number>();
-  const c1 = client(history, "c1");
+  const c1 = createClient(history, "c1");
   new Simulation({ seed: 1, nodes: { n1: () => new Echo() }, applications: { c1 } }).runUntil(1000);
   expect(history.operations.map(({ input, outcome, output }) => [input, outcome, output])).toEqual([
     [0, "ok", 0],
     [1, "ok", 1],
     [2, "ok", 2],
   ]);
-  expect(history.operations.flatMap((it) => [it.invokedAt, it.returnedAt])).toEqual([0, 1, 2, 3, 4, 5]);
+  expect(history.operations.flatMap((operation) => [operation.invokedAt, operation.returnedAt])).toEqual([
+    0, 1, 2, 3, 4, 5,
+  ]);
   expect(c1.isDone).toBe(true);
 });
 
-test("a lost request is asked again, or given up as unknown", () => {
-  const loses = (_from: NodeId, to: NodeId, _message: unknown, n: number) => to === "n1" && n === 0;
-  const outcomes = [{ retryMs: 100 }, { timeoutMs: 100 }].map((more) => {
+test("a lost request is retried, or times out with an unknown outcome", () => {
+  const shouldDrop = (_from: NodeId, to: NodeId, _message: unknown, n: number) => to === "n1" && n === 0;
+  const outcomes = [{ retryMs: 100 }, { timeoutMs: 100 }].map((overrides) => {
     const history = new History<number, number>();
-    const applications = { c1: client(history, "c1", more) };
-    new Simulation({ seed: 1, nodes: { n1: () => new Echo() }, applications, shouldDrop: loses }).runUntil(
-      1000,
-    );
-    return history.operations.map((it) => it.outcome);
+    const applications = { c1: createClient(history, "c1", overrides) };
+    new Simulation({ seed: 1, nodes: { n1: () => new Echo() }, applications, shouldDrop }).runUntil(1000);
+    return history.operations.map((operation) => operation.outcome);
   });
   expect(outcomes).toEqual([
     ["ok", "ok", "ok"],
@@ -54,7 +54,7 @@ test("a lost request is asked again, or given up as unknown", () => {
   ]);
 });
 
-test("when a client's node crashes, nobody knows what became of its open operation", () => {
+test("a crash of the client's node gives its pending operation an unknown outcome", () => {
   const history = new History<number, number>();
   class Silent implements Node<Message> {
     onMessage(_ctx: Context<Message>, from: NodeId): void {
@@ -62,14 +62,14 @@ test("when a client's node crashes, nobody knows what became of its open operati
     }
   }
   const request = () => ({ to: "c1", message: { type: "Get", n: 0 } });
-  const applications = { c1: client(history, "c1", { request }) };
+  const applications = { c1: createClient(history, "c1", { request }) };
   const sim = new Simulation({ seed: 1, nodes: { c1: () => new Silent() }, applications });
   sim.runUntil(20);
   sim.crash("c1");
   expect(history.operations[0]).toMatchObject({ outcome: "info", input: 0 });
 });
 
-test("a second response changes nothing, and the end makes what is open unknown", () => {
+test("a second response is ignored, and end marks open operations as unknown", () => {
   const history = new History<string, string>();
   const [first, second] = [history.invoke("c1", "a", 0), history.invoke("c2", "b", 0)];
   history.complete(first, "ok", 5, "done");
@@ -84,7 +84,7 @@ test("a second response changes nothing, and the end makes what is open unknown"
   expect([history.count("ok"), history.count("info"), history.count("open")]).toEqual([1, 1, 0]);
 });
 
-test("a log becomes a history: by its times, in whatever order its rows stand", () => {
+test("History.of orders rows by start time and rejects invalid time ranges", () => {
   const { operations } = History.of<string, number>([
     ["c2", "get", 5.5, 7, 1],
     ["c1", "put", -2, null],
@@ -95,6 +95,8 @@ test("a log becomes a history: by its times, in whatever order its rows stand", 
     [2, "fail", undefined],
     [0, "ok", 1],
   ]);
-  expect(() => History.of([["c1", "get", 5, 4]])).toThrow("Row 0 is from 5 to 4: give two numbers");
-  expect(() => History.of([["c1", "get", Number.NaN, 4]])).toThrow("Row 0 is from NaN to 4");
+  expect(() => History.of([["c1", "get", 5, 4]])).toThrow("Row 0 has an invalid time range, 5 to 4");
+  expect(() => History.of([["c1", "get", Number.NaN, 4]])).toThrow(
+    "Row 0 has an invalid time range, NaN to 4",
+  );
 });

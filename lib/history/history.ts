@@ -1,83 +1,111 @@
 import { MisuseError, type NodeId } from "#lib/sim";
 
-/** `ok`: it happened. `fail`: it didn't happen, and never will. `info`: unknown, and it may still happen. */
+/**
+ * The outcome of an operation, in Jepsen's terminology:
+ *
+ * - `"ok"`: it took effect.
+ * - `"fail"`: it did not take effect and never will.
+ * - `"info"`: the outcome is unknown. It may have taken effect, or may still do so.
+ */
 export type OperationOutcome = "ok" | "fail" | "info";
 
-/** One operation of one client. */
+/** One client operation, from invocation to response. */
 export interface Operation<Input, Output> {
-  /** 0, 1, 2 … in the order of the invocations, or in that of the rows of a log. */
+  /**
+   * The operation's number, from 0: its invocation order, or its row number if it came from {@link
+   * History.of}.
+   */
   readonly id: number;
-  /** The client. */
+  /** The client that issued the operation. */
   readonly process: NodeId;
+  /** The request. */
   readonly input: Input;
-  /** `open` until the response, or the end of the run. */
+  /** The outcome, or `"open"` while the client is still waiting. */
   outcome: OperationOutcome | "open";
+  /** The result, if the response carried one. */
   output?: Output;
-  /** The places in the order of all invocations and responses. An operation came before another one if it returned before the other was invoked. */
+  /**
+   * The position of the invocation among all invocations and responses. Operation A precedes operation B if
+   * `A.returnedAt < B.invokedAt`.
+   */
   readonly invokedAt: number;
+  /**
+   * The position of the response, on the same scale as `invokedAt`. It is absent until the operation
+   * completes.
+   */
   returnedAt?: number;
-  /** Virtual times, for people to read. Only the places above give the order. */
+  /** The time of the invocation in ms, for display only. Use `invokedAt` for ordering. */
   readonly invokedMs: number;
+  /** The time of the response in ms, for display only. Use `returnedAt` for ordering. */
   returnedMs?: number;
 }
 
-/** The answer of an operation that surely did not happen. */
+/** The response to put in a {@link LogRow} for an operation that definitely did not take effect. */
 export const failed: unique symbol = Symbol("failed");
 
 /**
- * One operation of a log: the client, its request, the times of the request and of the answer, and the answer. The times are in
- * ms from any starting point, and may have fractions. `to` is null if no answer came, so that the outcome is unknown.
+ * One operation from the log of a real system. Times are in ms from any common origin, and may be fractional.
+ * `endMs` is `null` if no response arrived, which makes the outcome unknown.
  */
 export type LogRow<Input, Output> = readonly [
   client: NodeId,
   input: Input,
-  from: number,
-  to: number | null,
-  answer?: Output | typeof failed,
+  startMs: number,
+  endMs: number | null,
+  response?: Output | typeof failed,
 ];
 
+/** A record of the operations that clients invoked and the responses that they received. */
 export class History<Input, Output> {
+  /** All operations, in invocation order. */
   readonly operations: Operation<Input, Output>[] = [];
-  #place = 0;
+  #nextPosition = 0;
 
   /**
-   * Makes a history from the log of a real store, for the checkers in lib/check. The rows may be in any order. An
-   * operation's id is the number of its row, from 0. If one operation ends exactly when another one begins, they overlap,
-   * so a checker finds more if the times are precise. Throws a MisuseError if a time is no number, or an end comes before its
-   * beginning.
+   * Builds a history from the log of a real system. The rows may be in any order, and each operation's ID is
+   * its row number. An operation that ends exactly when another starts counts as concurrent with it, so more
+   * precise timestamps let a checker find more anomalies.
+   *
+   * @throws {@link MisuseError} if a time is not a finite number, or if an operation ends before it starts.
    */
   static of<Input, Output>(rows: readonly LogRow<Input, Output>[]): History<Input, Output> {
     const history = new History<Input, Output>();
-    const operations = rows.map(([process, input, from, to, answer], id): Operation<Input, Output> => {
-      if (!Number.isFinite(from) || (to !== null && !(to >= from && to < Number.POSITIVE_INFINITY))) {
-        throw new MisuseError(
-          `Row ${id} is from ${from} to ${to}: give two numbers, the second not before the first, or null as the second if no answer came`,
-        );
-      }
-      const began = { id, process, input, invokedAt: from, invokedMs: from };
-      if (to === null) return { ...began, outcome: "info" };
-      const ended = { ...began, returnedAt: to, returnedMs: to };
-      if (answer === failed) return { ...ended, outcome: "fail" };
-      return { ...ended, outcome: "ok", ...(answer === undefined ? {} : { output: answer }) };
-    });
+    const operations = rows.map(
+      ([process, input, startMs, endMs, response], id): Operation<Input, Output> => {
+        if (
+          !Number.isFinite(startMs) ||
+          (endMs !== null && !(endMs >= startMs && endMs < Number.POSITIVE_INFINITY))
+        ) {
+          throw new MisuseError(
+            `Row ${id} has an invalid time range, ${startMs} to ${endMs}: expected finite numbers with start <= end, or a null end if there was no response`,
+          );
+        }
+        const invoked = { id, process, input, invokedAt: startMs, invokedMs: startMs };
+        if (endMs === null) return { ...invoked, outcome: "info" };
+        const returned = { ...invoked, returnedAt: endMs, returnedMs: endMs };
+        if (response === failed) return { ...returned, outcome: "fail" };
+        return { ...returned, outcome: "ok", ...(response === undefined ? {} : { output: response }) };
+      },
+    );
     history.operations.push(...operations.sort((a, b) => a.invokedAt - b.invokedAt || a.id - b.id));
     return history;
   }
 
+  /** Records that `process` invoked an operation at time `ms`, and returns the open operation. */
   invoke(process: NodeId, input: Input, ms: number): Operation<Input, Output> {
     const operation: Operation<Input, Output> = {
       id: this.operations.length,
       process,
       input,
       outcome: "open",
-      invokedAt: this.#place++,
+      invokedAt: this.#nextPosition++,
       invokedMs: ms,
     };
     this.operations.push(operation);
     return operation;
   }
 
-  /** Notes the response. A second response to the same operation changes nothing. */
+  /** Records the response to an operation at time `ms`. Does nothing if the operation is already complete. */
   complete(
     operation: Operation<Input, Output>,
     outcome: OperationOutcome,
@@ -87,15 +115,16 @@ export class History<Input, Output> {
     if (operation.outcome !== "open") return;
     operation.outcome = outcome;
     if (output !== undefined) operation.output = output;
-    operation.returnedAt = this.#place++;
+    operation.returnedAt = this.#nextPosition++;
     operation.returnedMs = ms;
   }
 
-  /** The run is over. The outcome of open operations stays unknown. */
+  /** Completes all open operations with the outcome `"info"`. Call it when the run ends. */
   end(ms: number): void {
     for (const operation of this.operations) this.complete(operation, "info", ms);
   }
 
+  /** Returns the number of operations with the given outcome. */
   count(outcome: OperationOutcome | "open"): number {
     return this.operations.filter((operation) => operation.outcome === outcome).length;
   }

@@ -1,7 +1,14 @@
 /**
- * What clients saw: a list of operations, each with an invocation and a response, in the order in which these happened. Only the kernel's own
- * programs write a history, and nodes can't.
+ * Client histories: the record of what clients observed, which the checkers in `#lib/check` take as input.
  *
+ * A {@link History} lists operations, each with an invocation and usually a response. As in Jepsen, an
+ * operation's outcome is `ok`, `fail` or `info` (unknown). {@link SequentialClient} is a simulated client
+ * that runs a workload and records it. Only applications write to a history, so the nodes under test can't
+ * tamper with it.
+ *
+ * This module doesn't interpret inputs and outputs, and it doesn't check consistency.
+ *
+ * @example
  * ```ts example
  * import { History } from "#lib/history";
  *
@@ -13,13 +20,15 @@
  * history.end(100);
  * console.log(first.outcome); // → info
  *
- * // The same from a log: client, input, from, to (null: no answer came), answer.
+ * // The same history from log rows: client, input, start, end (null if no response), output.
  * const log = History.of([
  *   ["c1", { put: 1 }, 0, null],
  *   ["c2", { put: 2 }, 5, 30, "stored"],
  * ]);
  * console.log(log.operations.map(({ outcome }) => outcome).join(" ")); // → info ok
  * ```
+ *
+ * @module
  */
 export { SequentialClient, type SequentialClientOptions } from "./client.ts";
 export { failed, History, type LogRow, type Operation, type OperationOutcome } from "./history.ts";

@@ -2,34 +2,36 @@ import type { Application, Context, Json, NodeId } from "#lib/sim";
 import type { LogMessage } from "./messages.ts";
 import type { ReplicatedLog } from "./replicated-log.ts";
 
-type SideContext = Context<LogMessage<unknown>, "look">;
+type LogContext = Context<LogMessage<unknown>, "poll">;
 
-interface Question {
+interface PendingRead {
   readonly read: number;
-  readonly askedMs: number;
+  readonly requestedMs: number;
   readonly term: number;
-  /** When the answer arrives, and what it says, if a majority has confirmed the leader. */
-  answer?: { readonly ms: number; readonly index: number };
+  /**
+   * The read index and the time at which to deliver it. It is set once a majority has confirmed the leader.
+   */
+  response?: { readonly ms: number; readonly index: number };
 }
 
-const lookMs = 5;
+const pollIntervalMs = 5;
 const roundTripMs = 20;
-/** A log forgets its entries when so many have come since the last state. */
-const entriesToSave = 8;
+/** The number of entries that may accumulate after a snapshot before the next one is requested. */
+const snapshotThreshold = 8;
 
-/** The log as one server sees it. */
-export class LogSide implements Application<LogMessage<unknown>, "look"> {
+/** One server's possibly outdated view of the replicated log. It runs as the server's local application. */
+export class LocalLog implements Application<LogMessage<unknown>, "poll"> {
   isUp = true;
   readonly #self: NodeId;
   readonly #log: ReplicatedLog;
-  #isFresh = true;
-  /** How many entries this life of the server has been told of. */
-  #told = 0;
+  #needsRestore = true;
+  /** The last log index delivered to the server's current incarnation. */
+  #deliveredIndex = 0;
   #term = 0;
   #lagMs = 0;
-  #blindUntilMs = 0;
-  #questions: Question[] = [];
-  #saved: { readonly index: number; readonly state: Json } | undefined;
+  #isolatedUntilMs = 0;
+  #pendingReads: PendingRead[] = [];
+  #snapshot: { readonly index: number; readonly state: Json } | undefined;
   #isSaving = false;
 
   constructor(self: NodeId, log: ReplicatedLog) {
@@ -37,112 +39,122 @@ export class LogSide implements Application<LogMessage<unknown>, "look"> {
     this.#log = log;
   }
 
-  /** The server has crashed, and has forgotten everything. */
-  end(): void {
+  /**
+   * Resets the volatile state, so that the next incarnation gets the snapshot and all later entries again.
+   */
+  onServerCrash(): void {
     this.isUp = false;
-    this.#told = 0;
+    this.#deliveredIndex = 0;
     this.#term = 0;
-    this.#questions = [];
+    this.#pendingReads = [];
     this.#isSaving = false;
-    this.#isFresh = true;
+    this.#needsRestore = true;
   }
 
-  begin(): void {
+  onServerRestart(): void {
     this.isUp = true;
   }
 
-  /** It leads, though it may still have a lot to apply. */
-  lead(lagMs: number): void {
-    this.#blindUntilMs = 0;
+  /**
+   * Ends any isolation, and delays the delivery of committed entries by `lagMs` to model an apply backlog.
+   */
+  becomeLeader(lagMs: number): void {
+    this.#isolatedUntilMs = 0;
     this.#lagMs = lagMs;
   }
 
-  /** It hears nothing from the others until then, also not that another server leads. */
-  isBlindUntil(ms: number): void {
-    this.#blindUntilMs = ms;
+  /** Withholds new entries and leader changes until time `ms`, as if the server were partitioned. */
+  isolateUntil(ms: number): void {
+    this.#isolatedUntilMs = ms;
   }
 
-  onStart(ctx: SideContext): void {
-    ctx.setTimer("look", lookMs);
+  onStart(ctx: LogContext): void {
+    ctx.setTimer("poll", pollIntervalMs);
   }
 
-  onMessage(ctx: SideContext, _from: NodeId, message: LogMessage<unknown>): void {
-    const leads = this.#log.leader === this.#self && this.#term === this.#log.term;
+  onMessage(ctx: LogContext, _from: NodeId, message: LogMessage<unknown>): void {
+    const isLeader = this.#log.leader === this.#self && this.#term === this.#log.term;
     if (message.type === "Propose") {
-      if (leads) this.#log.propose(message.entry, ctx.now);
-      else if (ctx.now >= this.#blindUntilMs) this.#tell(ctx, { type: "Refused", entry: message.entry });
+      if (isLeader) this.#log.propose(message.entry, ctx.now);
+      else if (ctx.now >= this.#isolatedUntilMs)
+        this.#sendToServer(ctx, { type: "Refused", entry: message.entry });
     }
-    if (message.type === "ReadIndex" && leads) {
-      this.#questions.push({ read: message.read, askedMs: ctx.now, term: this.#term });
+    if (message.type === "ReadIndex" && isLeader) {
+      this.#pendingReads.push({ read: message.read, requestedMs: ctx.now, term: this.#term });
     }
     if (message.type === "Saved") {
       this.#isSaving = false;
-      if (message.index >= (this.#saved?.index ?? 0)) this.#saved = message;
+      if (message.index >= (this.#snapshot?.index ?? 0)) this.#snapshot = message;
     }
   }
 
-  onTimer(ctx: SideContext): void {
-    ctx.setTimer("look", lookMs);
+  onTimer(ctx: LogContext): void {
+    ctx.setTimer("poll", pollIntervalMs);
     this.#log.advance(ctx.now);
     if (!this.isUp) return;
-    if (this.#isFresh) this.#restore(ctx);
-    if (ctx.now >= this.#blindUntilMs) this.#hear(ctx);
-    // An answer may come when the leader is over already. It is still true of the time of the question.
-    this.#answer(ctx);
+    if (this.#needsRestore) this.#restore(ctx);
+    if (ctx.now >= this.#isolatedUntilMs) this.#catchUp(ctx);
+    // A confirmed read stays valid after a leader change, because it describes the time of the request.
+    this.#respondToReads(ctx);
   }
 
-  #tell(ctx: SideContext, message: LogMessage<unknown>): void {
+  #sendToServer(ctx: LogContext, message: LogMessage<unknown>): void {
     ctx.send(this.#self, message);
   }
 
-  #restore(ctx: SideContext): void {
-    this.#isFresh = false;
-    if (!this.#saved) return;
-    this.#tell(ctx, { type: "Restore", index: this.#saved.index, state: this.#saved.state });
-    this.#told = this.#saved.index;
+  #restore(ctx: LogContext): void {
+    this.#needsRestore = false;
+    if (!this.#snapshot) return;
+    this.#sendToServer(ctx, { type: "Restore", index: this.#snapshot.index, state: this.#snapshot.state });
+    this.#deliveredIndex = this.#snapshot.index;
   }
 
-  #hear(ctx: SideContext): void {
-    const { term, leader, termStartMs: beganMs, committed, random, untilMs } = this.#log;
-    const leads = leader === this.#self;
-    if (leader !== undefined && this.#term < term && (leads || ctx.now >= beganMs + roundTripMs)) {
+  #catchUp(ctx: LogContext): void {
+    const { term, leader, termStartMs, committed, random, untilMs } = this.#log;
+    const isLeader = leader === this.#self;
+    if (leader !== undefined && this.#term < term && (isLeader || ctx.now >= termStartMs + roundTripMs)) {
       this.#term = term;
-      this.#tell(ctx, { type: "Leads", term, leader });
+      this.#sendToServer(ctx, { type: "Leads", term, leader });
     }
-    const isCalm = ctx.now >= untilMs;
-    if (random.chance(0.05)) this.#lagMs = isCalm ? 0 : random.pick([0, 0, 15, 60]);
-    // A new leader learns what is committed only with its own first entry.
-    if (leads && ctx.now < beganMs + roundTripMs + 10) return;
-    for (; this.#told < committed.length; this.#told++) {
-      const next = committed[this.#told]!;
-      if (ctx.now < next.ms + (leads ? 0 : roundTripMs / 2) + this.#lagMs) return;
+    const isStable = ctx.now >= untilMs;
+    if (random.chance(0.05)) this.#lagMs = isStable ? 0 : random.pick([0, 0, 15, 60]);
+    // A new leader doesn't know the commit index until its own no-op has committed.
+    if (isLeader && ctx.now < termStartMs + roundTripMs + 10) return;
+    for (; this.#deliveredIndex < committed.length; this.#deliveredIndex++) {
+      const next = committed[this.#deliveredIndex]!;
+      if (ctx.now < next.ms + (isLeader ? 0 : roundTripMs / 2) + this.#lagMs) return;
       if (next.entry !== undefined)
-        this.#tell(ctx, { type: "Apply", index: this.#told + 1, entry: next.entry });
+        this.#sendToServer(ctx, { type: "Apply", index: this.#deliveredIndex + 1, entry: next.entry });
     }
-    this.#askToSave(ctx);
+    this.#requestSnapshot(ctx);
   }
 
-  #askToSave(ctx: SideContext): void {
-    if (this.#isSaving || this.#told <= (this.#saved?.index ?? 0) + entriesToSave) return;
+  #requestSnapshot(ctx: LogContext): void {
+    if (this.#isSaving || this.#deliveredIndex <= (this.#snapshot?.index ?? 0) + snapshotThreshold) return;
     this.#isSaving = true;
-    this.#tell(ctx, { type: "Save" });
+    this.#sendToServer(ctx, { type: "Save" });
   }
 
-  #answer(ctx: SideContext): void {
-    const { term, termStartMs: beganMs, leaseMs, random, untilMs } = this.#log;
-    for (const question of this.#questions) {
-      const { askedMs } = question;
+  #respondToReads(ctx: LogContext): void {
+    const { term, termStartMs, leaseMs, random, untilMs } = this.#log;
+    for (const pending of this.#pendingReads) {
+      const { requestedMs } = pending;
       const isConfirmed =
-        question.term === term && ctx.now >= Math.max(askedMs, beganMs + roundTripMs) + roundTripMs;
-      if (!question.answer && isConfirmed) {
-        const index = this.#log.indexAt(Math.max(askedMs, beganMs + roundTripMs + 10));
+        pending.term === term && ctx.now >= Math.max(requestedMs, termStartMs + roundTripMs) + roundTripMs;
+      if (!pending.response && isConfirmed) {
+        const index = this.#log.getCommitIndexAt(Math.max(requestedMs, termStartMs + roundTripMs + 10));
         const lateMs = ctx.now < untilMs ? random.pick([0, 0, 0, 250]) : 0;
-        question.answer = { ms: ctx.now + lateMs, index };
-        this.#log.protectLeader(askedMs + leaseMs);
+        pending.response = { ms: ctx.now + lateMs, index };
+        this.#log.extendLease(requestedMs + leaseMs);
       }
-      if (!question.answer || ctx.now < question.answer.ms) continue;
-      this.#tell(ctx, { type: "ReadState", read: question.read, index: question.answer.index, leaseMs });
-      this.#questions = this.#questions.filter((it) => it !== question);
+      if (!pending.response || ctx.now < pending.response.ms) continue;
+      this.#sendToServer(ctx, {
+        type: "ReadState",
+        read: pending.read,
+        index: pending.response.index,
+        leaseMs,
+      });
+      this.#pendingReads = this.#pendingReads.filter((other) => other !== pending);
     }
   }
 }

@@ -1,72 +1,95 @@
 import type { Json, NodeId } from "#lib/sim";
 
-/** Server → its log: append this entry. */
+/** Server → log: asks to append an entry. A leader change can lose the proposal without any response. */
 export interface Propose<Entry> {
   readonly type: "Propose";
+  /** The entry to append, a JSON value. */
   readonly entry: Entry;
 }
 
-/** Log → its server: this server doesn't lead, so nothing was appended. */
+/** Log → server: rejects a {@link Propose} because this server is not the leader. Nothing was appended. */
 export interface Refused<Entry> {
   readonly type: "Refused";
+  /** The rejected entry. */
   readonly entry: Entry;
 }
 
 /**
- * Log → its server: this entry is committed. Entries come in the order of their indexes, and none is left out. After a crash they come
- * again, from the first one or from the last `Restore` on.
+ * Log → server: delivers a committed entry. Every entry is delivered, in index order. After a crash, delivery
+ * starts over from the beginning of the log, or from the snapshot in a {@link Restore}.
  */
 export interface Apply<Entry> {
   readonly type: "Apply";
+  /** The entry's log index, starting at 1. The indexes of the log's internal no-op entries are skipped. */
   readonly index: number;
+  /** The committed entry. */
   readonly entry: Entry;
 }
 
-/** Log → its server: this server leads now, or follows another one. Other servers may know of a newer leader. */
+/**
+ * Log → server: announces the leader of a term. The news may be stale, because a later term may have begun.
+ */
 export interface Leads {
   readonly type: "Leads";
+  /** The term number, which increases with every leader change. */
   readonly term: number;
+  /** The leader of that term, which may be the receiving server. */
   readonly leader: NodeId;
 }
 
-/** Server → its log: do I still lead? `read` is the server's name for this question. */
+/**
+ * Server → log: asks the log to confirm that this server is still the leader, in order to serve a
+ * linearizable read without appending an entry (Ongaro, "Consensus: Bridging Theory and Practice", 2014,
+ * §6.4).
+ */
 export interface ReadIndex {
   readonly type: "ReadIndex";
+  /** A request ID chosen by the server, which is echoed in {@link ReadState}. */
   readonly read: number;
 }
 
 /**
- * Log → its server: after you had asked, a majority still took you for the leader. If you no longer lead, there is no answer.
+ * Log → server: confirms that a majority still recognized this server as leader at some point after its
+ * {@link ReadIndex} request. A server that has been deposed gets no response.
  */
 export interface ReadState {
   readonly type: "ReadState";
+  /** The ID from the request. */
   readonly read: number;
-  /** Everything that was committed when you asked ends here. */
+  /** The read index. Every entry that was committed before the request has an index no greater than this. */
   readonly index: number;
-  /** No other server leads before this time has passed since you asked. */
+  /** The lease duration in ms. No other server becomes leader until this long after the request was sent. */
   readonly leaseMs: number;
 }
 
-/** Log → its server: I want to forget old entries. Answer at once. */
+/**
+ * Log → server: requests a snapshot so that the log can be compacted. Respond immediately with {@link Saved}.
+ */
 export interface Save {
   readonly type: "Save";
 }
 
-/** Server → its log: this state contains all entries up to `index`. */
+/** Server → log: provides a snapshot of the state machine. */
 export interface Saved {
   readonly type: "Saved";
+  /** The index of the last entry that the snapshot reflects. */
   readonly index: number;
+  /** The serialized state machine. */
   readonly state: Json;
 }
 
-/** Log → its server: begin with this state, which you or another server has saved. */
+/**
+ * Log → server: tells the server to replace its state with a snapshot, saved by this server or another one.
+ */
 export interface Restore {
   readonly type: "Restore";
+  /** The index of the last entry that the snapshot reflects. Delivery resumes after it. */
   readonly index: number;
+  /** The serialized state machine, as provided in {@link Saved}. */
   readonly state: Json;
 }
 
-/** What a server and its log tell each other. */
+/** Any message between a server and its log. */
 export type LogMessage<Entry> =
   | Propose<Entry>
   | Refused<Entry>

@@ -1,33 +1,47 @@
 /**
- * The nemesis causes faults, and a scenario says what runs and which faults may happen. Every decision of the
- * nemesis is a keyed choice with a calm default. So a run is given by a seed, or by the seed and the few decisions that were
- * not calm, its deviations. `shrink` finds the few deviations that a failure needs.
+ * Fault injection for simulated clusters. The name "nemesis" comes from Jepsen.
  *
+ * A {@link Scenario} describes a cluster, its workload and the kinds of faults that may occur. {@link run}
+ * executes it in two phases: the {@link Nemesis} first injects faults, and then heals them all so that the
+ * cluster can recover.
+ *
+ * Every fault decision has a key, such as "drop message 3 from n1 to n2", and defaults to no fault. A run can
+ * therefore be reproduced either from its seed alone or from its seed and an explicit list of injected
+ * faults. {@link formatReplay} writes either form as a replay string, and {@link shrink} minimizes the list
+ * for a failing run.
+ *
+ * The nemesis samples runs at random, so it can't prove the absence of bugs; `#lib/explore` checks small
+ * configurations exhaustively. It never corrupts messages or durable data.
+ *
+ * @example
  * ```ts example
- * import { replayString, run, scenario } from "#lib/nemesis";
+ * import { formatReplay, run, scenario } from "#lib/nemesis";
  * import type { AnyNode } from "#lib/sim";
  *
- * let arrived = 0;
+ * let received = 0;
  * const counting = scenario<{ Counter: new () => AnyNode }>({
  *   name: "00/count",
  *   faults: ["loss"],
  *   faultsMs: 1000,
  *   healMs: 1000,
  *   build: () => ({
- *     nodes: { n1: (work) => new work.Counter() },
+ *     nodes: { n1: (impl) => new impl.Counter() },
  *     applications: { c1: {
  *       onStart: (ctx) => { for (let i = 0; i < 1000; i++) ctx.send("n1", i); },
  *       onMessage: () => {},
  *     } },
- *     completed: () => arrived,
+ *     completed: () => received,
  *   }),
  * });
- * class Counter { onMessage() { arrived++; } }
- * const calm = run(counting, { Counter }, { seed: 4, deviations: [] });
- * console.log(arrived, replayString(calm)); // → 1000 00/count:4:calm
+ * class Counter { onMessage() { received++; } }
+ * // An empty list of faults gives a fault-free run, which replay strings call "calm".
+ * const result = run(counting, { Counter }, { seed: 4, injectedFaults: [] });
+ * console.log(received, formatReplay(result)); // → 1000 00/count:4:calm
  * ```
+ *
+ * @module
  */
-export { FaultDecisions, type InjectedFault, isSkip } from "./decisions.ts";
+export { FaultDecisions, type FaultSampling, type InjectedFault, isSkip } from "./decisions.ts";
 export { Nemesis, windowMs } from "./nemesis.ts";
 export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export { type ImplementationSource, type RunOptions, type RunResult, run } from "./run.ts";

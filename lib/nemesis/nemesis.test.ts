@@ -4,9 +4,9 @@ import type { Context, Node, NodeId } from "#lib/sim";
 import { formatTrace, Trace } from "#lib/trace";
 
 type Message = { type: "Add"; id: string } | { type: "Added"; id: string; total: number };
-type Exercise = { Counter: new () => Node<Message> };
+type Impl = { Counter: new () => Node<Message> };
 
-/** Counts each id once, durably. */
+/** A correct counter, which counts each request ID exactly once and syncs before responding. */
 class Counter implements Node<Message> {
   onMessage(ctx: Context<Message>, from: NodeId, message: Message): void {
     if (message.type !== "Add") return;
@@ -20,27 +20,27 @@ class Counter implements Node<Message> {
   }
 }
 
-/** Asks until it is answered. */
-function client(name: string, count: number, done: () => void) {
+/** Creates a client that sends `count` requests, retrying each until it gets a response. */
+function createClient(name: string, count: number, done: () => void) {
   let next = 0;
-  const ask = (ctx: Context<unknown, unknown>) => {
+  const sendRequest = (ctx: Context<unknown, unknown>) => {
     ctx.send("n1", { type: "Add", id: `${name}.${next}` });
     ctx.setTimer("again", 100 + ctx.random.int(100));
   };
   return {
-    onStart: ask,
-    onTimer: ask,
+    onStart: sendRequest,
+    onTimer: sendRequest,
     onMessage(ctx: Context<unknown, unknown>, _from: NodeId, message: unknown) {
       if ((message as Message).id !== `${name}.${next}`) return;
       done();
-      if (++next < count) ask(ctx);
+      if (++next < count) sendRequest(ctx);
       else ctx.cancelTimer("again");
     },
   };
 }
 
-function counting(faults: readonly FaultKind[]) {
-  return scenario<Exercise>({
+function createScenario(faults: readonly FaultKind[]) {
+  return scenario<Impl>({
     name: "00/count",
     faults,
     faultsMs: 4000,
@@ -49,8 +49,8 @@ function counting(faults: readonly FaultKind[]) {
       let completed = 0;
       const done = () => void completed++;
       return {
-        nodes: { n1: (work) => new work.Counter(), n2: (work) => new work.Counter() },
-        applications: { c1: client("c1", 40, done), c2: client("c2", 40, done) },
+        nodes: { n1: (impl) => new impl.Counter(), n2: (impl) => new impl.Counter() },
+        applications: { c1: createClient("c1", 40, done), c2: createClient("c2", 40, done) },
         eventually: {
           "every request is answered": () => completed === 80 || `${completed} of 80 are answered`,
         },
@@ -58,11 +58,11 @@ function counting(faults: readonly FaultKind[]) {
           {
             name: "the total is the number of ids",
             onEvent: (_event, sim) => {
-              const { records: cells } = sim.disk("n1");
-              const total = cells.get("total") ?? 0;
-              return total === Math.max(0, cells.size - 1)
+              const { records } = sim.disk("n1");
+              const total = records.get("total") ?? 0;
+              return total === Math.max(0, records.size - 1)
                 ? undefined
-                : `total = ${total}, ids = ${cells.size - 1}`;
+                : `total = ${total}, ids = ${records.size - 1}`;
             },
           },
         ],
@@ -72,20 +72,21 @@ function counting(faults: readonly FaultKind[]) {
   });
 }
 
-test("a right counter survives every fault on every seed, and every fault strikes", () => {
-  const struck = new Map<FaultKind, number>();
+test("a correct counter passes on every seed, and every kind of fault occurs", () => {
+  const faultCounts = new Map<FaultKind, number>();
   for (let seed = 1; seed <= 100; seed++) {
-    const result = run(counting(faultKinds), { Counter }, { seed });
+    const result = run(createScenario(faultKinds), { Counter }, { seed });
     expect(result.failure).toBeUndefined();
-    for (const kind of result.faultCounts.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
+    for (const kind of result.faultCounts.keys()) faultCounts.set(kind, (faultCounts.get(kind) ?? 0) + 1);
   }
-  // Each kind is enabled in about half of the runs; "disk" needs a crash between a write and its sync, too.
+  // Each kind is enabled in about half of the runs, but "disk" also needs a crash between a write and its
+  // sync.
   for (const kind of faultKinds)
-    expect([kind, (struck.get(kind) ?? 0) > (kind === "disk" ? 0 : 10)]).toEqual([kind, true]);
+    expect([kind, (faultCounts.get(kind) ?? 0) > (kind === "disk" ? 0 : 10)]).toEqual([kind, true]);
 });
 
-/** Writes the id and the total apart. */
-class Torn implements Node<Message> {
+/** A buggy counter that stores the request ID and the total in separate writes. */
+class NonAtomicCounter implements Node<Message> {
   onMessage(ctx: Context<Message>, from: NodeId, message: Message): void {
     if (message.type !== "Add") return;
     const total = ctx.disk.get<number>("total") ?? 0;
@@ -99,66 +100,74 @@ class Torn implements Node<Message> {
   }
 }
 
-function firstFailure() {
+function findFirstFailure() {
   for (let seed = 1; seed <= 200; seed++) {
-    const result = run(counting(faultKinds), { Counter: Torn }, { seed });
+    const result = run(createScenario(faultKinds), { Counter: NonAtomicCounter }, { seed });
     if (result.failure) return result;
   }
   throw new Error("no seed fails");
 }
 
-test("a crash between two effects finds the torn write, and its deviations alone give the same run", () => {
-  const failed = firstFailure();
+test("a crash between two effects exposes a non-atomic write, and the listed faults reproduce the run", () => {
+  const failed = findFirstFailure();
   const trace = new Trace();
-  const recorded = run(counting(faultKinds), { Counter: Torn }, { seed: failed.seed, recorder: trace });
+  const recorded = run(
+    createScenario(faultKinds),
+    { Counter: NonAtomicCounter },
+    { seed: failed.seed, recorder: trace },
+  );
   expect(recorded.hash).toBe(failed.hash);
   expect(formatTrace(trace, { maxLines: 3 }).at(-1)).toContain("✗ total = ");
-  const line = formatReplay(recorded);
-  const { seed, injectedFaults: deviations } = parseReplay(line);
-  const replayed = run(counting(faultKinds), { Counter: Torn }, { seed, injectedFaults: deviations ?? [] });
+  const replay = formatReplay(recorded);
+  const { seed, injectedFaults } = parseReplay(replay);
+  const replayed = run(
+    createScenario(faultKinds),
+    { Counter: NonAtomicCounter },
+    { seed, injectedFaults: injectedFaults ?? [] },
+  );
   expect(replayed.failure?.message).toBe(failed.failure?.message);
   expect(replayed.hash).toBe(failed.hash);
 });
 
-test("with deviations given, everything else is calm", () => {
-  const deviations = [{ kind: "drop", entity: "c1>n1", count: 0, value: 1 }];
-  const result = run(counting(faultKinds), { Counter }, { seed: 1, injectedFaults: deviations });
+test("a replay injects only the listed faults", () => {
+  const injectedFaults = [{ kind: "drop", entity: "c1>n1", count: 0, value: 1 }];
+  const result = run(createScenario(faultKinds), { Counter }, { seed: 1, injectedFaults });
   expect([...result.faultCounts]).toEqual([["loss", 1]]);
   expect(result.failure).toBeUndefined();
 });
 
-test("a stop and a cut have their own times, and end", () => {
+test("stop and cut faults start and end at the given times", () => {
   const trace = new Trace();
-  const { injectedFaults: deviations } = parseReplay(
+  const { injectedFaults } = parseReplay(
     "00/count:1:stop(n1,100)=250+cut(c1&c2,1000)=300+cut(n1|c1,1500)=10",
   );
   const result = run(
-    counting([]),
+    createScenario([]),
     { Counter },
-    { seed: 1, injectedFaults: deviations ?? [], recorder: trace },
+    { seed: 1, injectedFaults: injectedFaults ?? [], recorder: trace },
   );
   const rows = [...trace.rows()];
   const times = (kind: string) => rows.filter((row) => row.kind === kind).map(({ ms }) => ms);
   expect([times("crash"), times("restart")]).toEqual([[100], [350]]);
-  const cutOff = rows.filter(({ kind, note }) => kind === "lost" && note?.includes("cannot reach"));
-  expect(cutOff.length).toBeGreaterThan(0);
-  expect(cutOff.every(({ ms }) => (ms >= 1000 && ms <= 1300) || (ms >= 1500 && ms <= 1510))).toBe(true);
-  expect(result.injectedFaults).toEqual(deviations);
+  const blocked = rows.filter(({ kind, note }) => kind === "lost" && note?.includes("cannot reach"));
+  expect(blocked.length).toBeGreaterThan(0);
+  expect(blocked.every(({ ms }) => (ms >= 1000 && ms <= 1300) || (ms >= 1500 && ms <= 1510))).toBe(true);
+  expect(result.injectedFaults).toEqual(injectedFaults);
   expect(result.failure).toBeUndefined();
 });
 
-test("a fault that is not allowed does not strike", () => {
+test("faults that the scenario doesn't allow never occur", () => {
   for (let seed = 1; seed <= 20; seed++) {
-    const result = run(counting(["loss"]), { Counter }, { seed });
+    const result = run(createScenario(["loss"]), { Counter }, { seed });
     expect([...result.faultCounts.keys()].filter((kind) => kind !== "loss")).toEqual([]);
   }
 });
 
-test("what never comes is named when the time to heal is over", () => {
+test("an unmet liveness condition is reported at the end of the recovery phase", () => {
   class Silent implements Node<Message> {
     onMessage(): void {}
   }
-  const { failure } = run(counting([]), { Counter: Silent }, { seed: 1 });
+  const { failure } = run(createScenario([]), { Counter: Silent }, { seed: 1 });
   expect(failure).toMatchObject({
     kind: "eventually",
     invariant: "every request is answered",
@@ -181,7 +190,7 @@ test.each([
       ],
     },
   ],
-])("the replay string %s is read and written", (text, replay) => {
+])("the replay string %s round-trips", (text, replay) => {
   expect(parseReplay(text)).toEqual(replay);
   expect(formatReplay(replay)).toBe(text);
 });
@@ -198,16 +207,16 @@ test.each([
   "05/move:1:skip(c1,0..99999)",
   "05/move:1:skip(c1,1)=2",
   "05/move:1:drop(n1>n2,1..2)",
-])("%s is refused as a replay string", (text) => {
+])("rejects the malformed replay string %s", (text) => {
   expect(() => parseReplay(text)).toThrow(/replay string/);
 });
 
-test("a run says when its faults end, and a run without any that its scenario does what goes wrong", () => {
-  const noteOf = (faultsMs: number) => {
+test("the trace notes the end of the fault phase, or that there are no random faults", () => {
+  const getFirstNote = (faultsMs: number) => {
     const trace = new Trace();
-    run({ ...counting([]), faultsMs }, { Counter }, { seed: 1, recorder: trace });
+    run({ ...createScenario([]), faultsMs }, { Counter }, { seed: 1, recorder: trace });
     return [...trace.rows()].find(({ kind }) => kind === "fault")?.note;
   };
-  expect(noteOf(4000)).toBe("the faults end: everyone is up and reachable from here on");
-  expect(noteOf(0)).toBe("nothing goes wrong by chance: each cut and crash is the scenario's own");
+  expect(getFirstNote(4000)).toBe("the faults end: all nodes are up and reachable");
+  expect(getFirstNote(0)).toBe("no random faults: all partitions and crashes are scripted by the scenario");
 });

@@ -6,59 +6,96 @@ import { Nemesis } from "./nemesis.ts";
 import type { Cluster, Scenario } from "./scenario.ts";
 import type { FaultKind } from "./swarm.ts";
 
-/** The work under test: one for all, or one for each life of each node, which then share no module variable. */
-export type ImplementationSource<Exercise> = Exercise | ((node: NodeId, life: number) => Exercise);
+/**
+ * The code under test: either one instance for all nodes, or a factory that returns a separate instance for
+ * each incarnation of each node, so that nodes can't share module-level variables. See {@link
+ * RunOptions.isFactory}.
+ */
+export type ImplementationSource<Impl> = Impl | ((node: NodeId, incarnation: number) => Impl);
 
+/** The options of {@link run}. */
 export interface RunOptions {
+  /** The seed for all random choices, an integer from 0 to 2⁵³ − 1. */
   readonly seed: number;
-  /** If given, only these faults happen. */
+  /** The exact faults to inject. By default, faults are drawn from the seed. */
   readonly injectedFaults?: readonly InjectedFault[];
-  /** Records the run here, and its deviations in the result. */
+  /** The destination for the run's trace. Passing one also makes the result list the injected faults. */
   readonly recorder?: Recorder;
-  /** Only a share of the seed's faults happens. Then only the deviations can repeat the run. */
+  /**
+   * Injects only a sample of the seed's faults. Reproducing such a run requires the result's
+   * `injectedFaults`.
+   */
   readonly sampling?: FaultSampling;
-  /** Each process does only its first operation, and then one in so many. It does all unless told. */
+  /**
+   * Makes each client issue only the operations whose index is a multiple of this number.
+   *
+   * @default 1
+   */
   readonly operationStride?: number;
-  /** True if the work is a function that returns a new copy for each life. */
+  /**
+   * Whether the {@link ImplementationSource} is a factory rather than the implementation itself.
+   *
+   * @default false
+   */
   readonly isFactory?: boolean;
-  /** Stops the run at this virtual time. If it hasn't failed by then, it isn't judged. */
+  /**
+   * The virtual time at which to stop early, in ms. A run that is cut short skips its liveness and end-of-run
+   * checks.
+   */
   readonly untilMs?: number;
 }
 
+/** The outcome and statistics of one run. */
 export interface RunResult {
   /** The scenario's name. */
   readonly scenario: string;
+  /** The seed of the run. */
   readonly seed: number;
-  /** Equal for equal runs. */
+  /** A hash of the run's events and effects. Identical runs have the same hash. */
   readonly hash: string;
+  /** The number of events handled. */
   readonly eventCount: number;
+  /** The virtual time at which the run ended, in ms. */
   readonly virtualMs: number;
-  /** Operations completed. */
+  /** The number of client operations that completed. */
   readonly completed: number;
-  /** How often each fault happened. */
+  /** The number of times that each kind of fault occurred. */
   readonly faultCounts: ReadonlyMap<FaultKind, number>;
+  /** The reason the run failed, or `undefined` if it passed. */
   readonly failure: Failure | undefined;
-  /** The ids of the nodes. All others in the run are clients. */
+  /** The IDs of the nodes, excluding clients. */
   readonly nodes: readonly NodeId[];
-  /** What the clients saw, if the scenario keeps it. */
+  /** The clients' history, if the scenario records one. */
   readonly history?: History<unknown, unknown>;
-  /** The decisions that weren't calm, in their order, if the run was recorded or repeated from them. */
+  /**
+   * The injected faults and skips, in order. It is present only if the run was recorded, sampled or replayed.
+   */
   readonly injectedFaults?: readonly InjectedFault[];
-  /** The operations that each process began, if its workload calls `asks`. */
+  /** The indexes of the operations that each client issued, if the workload calls `shouldIssue`. */
   readonly issued: ReadonlyMap<string, ReadonlySet<number>>;
 }
 
-const eventLimit = 1_000_000;
+const maxEvents = 1_000_000;
 
-/** Makes one run of a scenario: first a phase with faults, then a phase in which the nodes must recover. */
-export function run<Exercise>(
-  scenario: Scenario<Exercise>,
-  work: ImplementationSource<Exercise>,
+/**
+ * Runs a scenario once: a fault phase of `faultsMs`, followed by a recovery phase of up to `healMs`. The
+ * recovery phase ends early once all liveness conditions hold. Failures are returned in the result rather
+ * than thrown.
+ *
+ * @example
+ * ```ts
+ * const result = run(moveScenario, impl, { seed: 41 });
+ * if (result.failure) console.log(result.failure.message, formatReplay(result));
+ * ```
+ */
+export function run<Impl>(
+  scenario: Scenario<Impl>,
+  impl: ImplementationSource<Impl>,
   options: RunOptions,
 ): RunResult {
   const { seed } = options;
-  const keeps = options.recorder !== undefined || options.sampling !== undefined;
-  const decisions = new FaultDecisions(seed, options.injectedFaults, keeps, options.sampling);
+  const shouldRecord = options.recorder !== undefined || options.sampling !== undefined;
+  const decisions = new FaultDecisions(seed, options.injectedFaults, shouldRecord, options.sampling);
   const cluster = scenario.build({
     seed,
     random: (name) => new Stream(seed, "workload", name),
@@ -72,9 +109,10 @@ export function run<Exercise>(
     delayMs,
     immuneNodes: cluster.immuneNodes ?? [],
   });
-  const sim = simulationOf(scenario, cluster, work, options, nemesis);
+  const sim = createSimulation(scenario, cluster, impl, options, nemesis);
   nemesis.attach(sim);
-  play(sim, scenario, cluster, nemesis, options.untilMs);
+  /** Runs the fault phase and the recovery phase, stopping early at `untilMs`. */
+  runPhases(sim, scenario, cluster, nemesis, options.untilMs);
   return {
     scenario: scenario.name,
     seed,
@@ -86,21 +124,21 @@ export function run<Exercise>(
     failure: sim.failure,
     nodes: sim.nodeIds,
     ...(cluster.history && { history: cluster.history }),
-    ...((keeps || decisions.isReplay) && { injectedFaults: decisions.injected }),
+    ...((shouldRecord || decisions.isReplay) && { injectedFaults: decisions.injected }),
     issued: decisions.issued,
   };
 }
 
-function simulationOf<Exercise>(
-  { delayMs = 10, uncertaintyMs }: Scenario<Exercise>,
-  cluster: Cluster<Exercise>,
-  work: ImplementationSource<Exercise>,
+function createSimulation<Impl>(
+  { delayMs = 10, uncertaintyMs }: Scenario<Impl>,
+  cluster: Cluster<Impl>,
+  impl: ImplementationSource<Impl>,
   { seed, recorder, isFactory }: RunOptions,
   adversary: Nemesis,
 ): Simulation {
-  const workOf = isFactory ? (work as (node: NodeId, life: number) => Exercise) : () => work as Exercise;
+  const getImpl = isFactory ? (impl as (node: NodeId, incarnation: number) => Impl) : () => impl as Impl;
   const nodes = Object.entries(cluster.nodes).map(
-    ([id, make]) => [id, (life: number) => make(workOf(id, life))] as const,
+    ([id, createNode]) => [id, (incarnation: number) => createNode(getImpl(id, incarnation))] as const,
   );
   return new Simulation({
     seed,
@@ -118,43 +156,43 @@ function simulationOf<Exercise>(
   });
 }
 
-/** The two phases, or as much of them as there is time for. */
-function play<Exercise>(
+function runPhases<Impl>(
   sim: Simulation,
-  { faultsMs, healMs }: Scenario<Exercise>,
-  cluster: Cluster<Exercise>,
+  { faultsMs, healMs }: Scenario<Impl>,
+  cluster: Cluster<Impl>,
   nemesis: Nemesis,
   untilMs = faultsMs + healMs,
 ): void {
-  sim.runUntil(Math.min(untilMs, faultsMs), () => overLimit(sim));
+  sim.runUntil(Math.min(untilMs, faultsMs), () => checkEventLimit(sim));
   if (untilMs < faultsMs) return;
   if (!sim.failure) nemesis.heal(sim);
-  const missing = () => missingOf(cluster);
-  let events = 0;
-  // A check may be slow, so once in 16 events is enough.
-  const isOver = () => overLimit(sim) || (++events % 16 === 0 && !missing());
+  const findUnmet = () => findUnmetCondition(cluster);
+  let eventCount = 0;
+  // Liveness conditions can be expensive, so check them only every 16 events.
+  const isOver = () => checkEventLimit(sim) || (++eventCount % 16 === 0 && !findUnmet());
   sim.runUntil(Math.min(untilMs, faultsMs + healMs), isOver);
   if (sim.now >= untilMs && untilMs < faultsMs + healMs) return;
-  const late = sim.failure ? undefined : missing();
-  if (late) sim.reportViolation(late.claim, late.text, "eventually");
+  const unmet = sim.failure ? undefined : findUnmet();
+  if (unmet) sim.reportViolation(unmet.invariant, unmet.text, "eventually");
   sim.finish();
 }
 
-function overLimit(sim: Simulation): boolean {
-  if (sim.eventCount > eventLimit) {
+/** Fails the run if it has too many events. Returns whether the run has failed, for any reason. */
+function checkEventLimit(sim: Simulation): boolean {
+  if (sim.eventCount > maxEvents) {
     sim.reportViolation(
-      "a run comes to an end",
-      `There were a million events by ${sim.now} ms of virtual time.`,
+      "the run terminates",
+      `The run exceeded 1,000,000 events after ${sim.now} ms of virtual time.`,
       "flood",
     );
   }
   return sim.failure !== undefined;
 }
 
-function missingOf<Exercise>(cluster: Cluster<Exercise>): { claim: string; text: string } | undefined {
-  for (const [claim, holds] of Object.entries(cluster.eventually ?? {})) {
-    const text = holds();
-    if (text !== true) return { claim, text };
+function findUnmetCondition<Impl>(cluster: Cluster<Impl>): { invariant: string; text: string } | undefined {
+  for (const [invariant, check] of Object.entries(cluster.eventually ?? {})) {
+    const text = check();
+    if (text !== true) return { invariant, text };
   }
   return undefined;
 }

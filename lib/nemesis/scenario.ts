@@ -3,57 +3,76 @@ import type { Stream } from "#lib/random";
 import type { AnyApplication, AnyNode, Invariant, NodeId, SimEvent, Simulation } from "#lib/sim";
 import type { FaultKind } from "./swarm.ts";
 
-/** `build` gets this: the run's seed, and random streams for the workload. */
+/** The per-run inputs to {@link Scenario.build}. */
 export interface ScenarioContext {
+  /** The seed of the run. */
   readonly seed: number;
-  /** A random stream for the workload. Each name gives another stream. */
+  /** Returns a new random stream for the workload. Different names give independent streams. */
   random(name: string): Stream;
   /**
-   * Whether this process does its index-th operation (0, 1, …). The answer is yes, except in a run that is made smaller. After a
-   * no, the workload goes on with the next operation, and the others keep their numbers and, if possible, their values.
+   * Returns whether `process` should issue operation number `index` (from 0). It returns false only in runs
+   * that are being shrunk. After a skip, later operations must keep their indexes and should keep their
+   * inputs.
    */
   shouldIssue(process: string, index: number): boolean;
 }
 
-/** The nodes, the clients and the promises of one run. Everything in it is new for each run. */
-export interface Cluster<Exercise> {
-  /** Makes each node from the work under test. Called again for each of its lives. */
-  readonly nodes: { readonly [id: NodeId]: (work: Exercise) => AnyNode };
+/** The nodes, clients and checks of one run. `Impl` is the type of the code under test. */
+export interface Cluster<Impl> {
+  /** A factory for each node, which is called again after every crash. */
+  readonly nodes: { readonly [id: NodeId]: (impl: Impl) => AnyNode };
+  /** The clients and local applications, by ID. */
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
-  /** The promises that are checked after every event. */
+  /** The invariants to check after every event. */
   readonly invariants?: readonly Invariant[];
-  /** What must become true after the faults have ended. Returns true, or a sentence that says what is still missing. */
-  readonly eventually?: { readonly [claim: string]: () => true | string };
-  /** What the clients saw. The pictures of a run draw it. */
+  /**
+   * The liveness conditions, keyed by description, that must hold by the end of the recovery phase. Each
+   * returns true, or a message that says what is still missing.
+   */
+  readonly eventually?: { readonly [invariant: string]: () => true | string };
+  /** The clients' history, which the trace viewer displays. */
   readonly history?: History<unknown, unknown>;
-  /** How many operations have completed: a run without any proves nothing. */
+  /** Returns the number of completed operations. A run that completes none demonstrates nothing. */
   completed(): number;
-  /** Called after every event, so that a story can place a fault there. */
+  /** Called after every event, so that a scripted scenario can inject faults at exact points. */
   script?(sim: Simulation, event: SimEvent): void;
-  /** Says of the n-th message (n = 0, 1, …) from one node to another that it is lost. */
+  /** Returns whether to drop the n-th message (counting from 0) sent from `from` to `to`. */
   shouldDrop?(from: NodeId, to: NodeId, message: unknown, n: number): boolean;
-  /** Nodes that the nemesis never crashes or pauses. */
+  /** The nodes that are never crashed or paused at random. */
   readonly immuneNodes?: readonly NodeId[];
 }
 
-/** A named kind of run: its nodes and clients, its faults, and the time to recover from them. */
-export interface Scenario<Exercise> {
-  /** Chapter and name: "05/move". */
+/** A template for runs: a cluster, the faults that it must tolerate, and the time that it has to recover. */
+export interface Scenario<Impl> {
+  /** The chapter number and a name, such as `"05/move"`. Replay strings start with it. */
   readonly name: string;
-  /** The faults that may happen; none unless told. Each run has some of them. */
+  /**
+   * The kinds of faults that may occur. Each run enables a random subset of them.
+   *
+   * @default []
+   */
   readonly faults?: readonly FaultKind[];
-  /** How long faults may happen, in virtual ms. */
+  /** The duration of the fault phase, in ms of virtual time. */
   readonly faultsMs: number;
-  /** The time after that until every `eventually` must be true. */
+  /** The maximum duration of the recovery phase, in ms. All liveness conditions must hold by its end. */
   readonly healMs: number;
-  /** How long a message takes when nothing is wrong; 10 ms unless told. */
+  /**
+   * The normal one-way network latency, in ms.
+   *
+   * @default 10
+   */
   readonly delayMs?: number;
-  /** Half the width of the interval of `ctx.clock()`. */
+  /**
+   * The minimum half-width of the interval returned by `ctx.clock()`, in ms.
+   *
+   * @default 0
+   */
   readonly uncertaintyMs?: number;
-  build(setting: ScenarioContext): Cluster<Exercise>;
+  /** Creates the cluster for one run. It must not share mutable state with other runs. */
+  build(context: ScenarioContext): Cluster<Impl>;
 }
 
-/** Returns the scenario unchanged. It only tells the compiler the type. */
-export function scenario<Exercise>(it: Scenario<Exercise>): Scenario<Exercise> {
-  return it;
+/** Defines a scenario. It returns its argument unchanged, and exists only to provide type checking. */
+export function scenario<Impl>(definition: Scenario<Impl>): Scenario<Impl> {
+  return definition;
 }

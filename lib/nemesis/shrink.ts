@@ -2,246 +2,287 @@ import { Stream } from "#lib/random";
 import { type Failure, MisuseError } from "#lib/sim";
 import { type InjectedFault, isSkip } from "./decisions.ts";
 import { bisect, clearBits, removeChunks } from "./delta-debugging.ts";
-import { calmOf, familiesOf, unitsOf, without } from "./fault-groups.ts";
-import { aimedAnew, askedIn, type IssuedOperation, skipsWithout } from "./operations.ts";
+import { getFaultFreeValue, groupByFamily, groupRelatedFaults, removeFaults } from "./fault-groups.ts";
 import { formatReplay } from "./replay.ts";
 import { type RunOptions, type RunResult, run } from "./run.ts";
 import type { Scenario } from "./scenario.ts";
+import { buildSkips, type IssuedOperation, listIssuedOperations, retargetFaults } from "./skip-operations.ts";
 
+/** The options of {@link shrink}. */
 export interface ShrinkOptions {
-  /** The most events of all tries together. Unless told, that takes one or two seconds. */
+  /**
+   * The search budget, as a total number of simulated events. No new run starts once it is spent. The default
+   * takes a second or two.
+   *
+   * @default 250_000
+   */
   readonly maxEvents?: number;
 }
 
+/** The result of {@link shrink}. */
 export interface ShrinkResult {
-  /** The smallest failing run that was found. Its deviations can repeat it. */
+  /** The smallest failing run found. Its `injectedFaults` reproduce it. */
   readonly result: RunResult;
-  /** How many runs the search made, and how many events they had. */
+  /** The number of runs that the search executed. */
   readonly runCount: number;
+  /** The total number of events in those runs. */
   readonly eventCount: number;
 }
 
-/** As many as a patient person waits for. */
-const defaultEvents = 250_000;
+const defaultMaxEvents = 250_000;
 
 /**
- * Looks for a smaller run that breaks the same claim: with fewer and lesser deviations, which strike earlier, and with fewer
- * operations. `failed` is a recorded run, whose result has its deviations. Every step is a run that fails in the same way, so what comes
- * out does too; it need not be the smallest there is. Delta debugging (Zeller and Hildebrandt, Simplifying and Isolating Failure-Inducing
- * Input, 2002) on the decisions of a run, as Hypothesis does it on its choices.
+ * Searches for a smaller run that fails in the same way as `failed`, with fewer, milder and earlier faults
+ * and fewer client operations. The search is deterministic, but its result isn't guaranteed to be minimal.
+ *
+ * It applies delta debugging (Zeller and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input",
+ * 2002) to the run's fault decisions, much as Hypothesis shrinks its sequence of choices.
+ *
+ * @param failed - A failing run that lists its injected faults.
+ * @throws {@link MisuseError} if the run did not fail or does not list its faults.
+ *
+ * @example
+ * ```ts
+ * const failed = run(moveScenario, impl, { seed: 41, recorder: new Trace() });
+ * if (failed.failure) console.log(formatReplay(shrink(moveScenario, impl, failed).result));
+ * ```
  */
-export function shrink<Exercise>(
-  scenario: Scenario<Exercise>,
-  work: Exercise,
+export function shrink<Impl>(
+  scenario: Scenario<Impl>,
+  impl: Impl,
   failed: RunResult,
   options: ShrinkOptions = {},
 ): ShrinkResult {
-  const { failure, injectedFaults: deviations } = failed;
+  const { failure, injectedFaults } = failed;
   if (!failure)
-    throw new MisuseError(`The run ${formatReplay(failed)} broke no claim: there is nothing to shrink`);
-  if (!deviations) {
+    throw new MisuseError(`The run ${formatReplay(failed)} did not fail: there is nothing to shrink`);
+  if (!injectedFaults) {
     throw new MisuseError(
-      `The run ${formatReplay(failed)} was not recorded: make it with a recorder, so that its deviations are known`,
+      `The run ${formatReplay(failed)} was not recorded: run it with a recorder, so that its injected faults are known`,
     );
   }
-  const search = new Search(scenario, work, failed, options.maxEvents ?? defaultEvents);
-  // A runaway loop goes through its ten million rounds in each run again.
+  const shrinker = new Shrinker(scenario, impl, failed, options.maxEvents ?? defaultMaxEvents);
+  // Every attempt to reproduce a runaway loop would take ten million steps, so don't search.
   const isSlow = (failure.error as { name?: unknown } | undefined)?.name === "RunawayLoop";
-  if (search.accepts(deviations) && !isSlow) search.run();
-  return { result: search.best, runCount: search.runCount, eventCount: search.eventCount };
+  if (shrinker.tryFaults(injectedFaults) && !isSlow) shrinker.run();
+  return { result: shrinker.best, runCount: shrinker.runCount, eventCount: shrinker.eventCount };
 }
 
-/** Equal for failures that look like the same mistake: the same promise and, if an error was thrown, the same place. */
-function classOf({ kind, invariant: claim, error }: Failure): string {
+/**
+ * Returns a string that is equal for failures that look like the same bug: same kind, invariant and throw
+ * site.
+ */
+function getFailureSignature({ kind, invariant, error }: Failure): string {
   const stack = String((error as { stack?: unknown } | undefined)?.stack ?? "");
-  // "at f (path:1:2)", or "f@path:1:2" in Firefox. Lines of the message may stand before it.
-  const [place = ""] = stack.split("\n").filter((line) => /^\s+at |^\S*@.*:\d+:\d+$/.test(line));
-  return `${kind}/${claim}/${place.trim()}`;
+  // Frames look like "at f (path:1:2)", or "f@path:1:2" in Firefox, and may follow a multi-line message.
+  const [topFrame = ""] = stack.split("\n").filter((line) => /^\s+at |^\S*@.*:\d+:\d+$/.test(line));
+  return `${kind}/${invariant}/${topFrame.trim()}`;
 }
 
-class Search<Exercise> {
+class Shrinker<Impl> {
   best: RunResult;
   runCount = 0;
   eventCount = 0;
-  readonly #scenario: Scenario<Exercise>;
-  readonly #work: Exercise;
-  readonly #wanted: string;
+  readonly #scenario: Scenario<Impl>;
+  readonly #impl: Impl;
+  readonly #signature: string;
   readonly #maxEvents: number;
   readonly #tried = new Set<string>();
-  #mixture = 0;
+  #nextSampleIndex = 0;
 
-  constructor(scenario: Scenario<Exercise>, work: Exercise, failed: RunResult, maxEvents: number) {
+  constructor(scenario: Scenario<Impl>, impl: Impl, failed: RunResult, maxEvents: number) {
     this.best = failed;
     this.#scenario = scenario;
-    this.#work = work;
-    this.#wanted = classOf(failed.failure as Failure);
+    this.#impl = impl;
+    this.#signature = getFailureSignature(failed.failure as Failure);
     this.#maxEvents = maxEvents;
   }
 
-  /** Begins with the steps that save most, and repeats them all as long as that helps. */
+  /** Starts with the most effective passes, and then repeats the rest until they make no more progress. */
   run(): void {
-    this.#families();
-    this.#thin(fewMixtures);
-    for (let before = ""; before !== formatReplay(this.best); ) {
-      before = formatReplay(this.best);
-      this.#fewer(() => unitsOf(this.#faults));
-      this.#fewer(() => this.#faults.map((fault) => [fault]));
-      this.#thin(mostMixtures);
-      this.#fewer(() => unitsOf(this.#faults));
-      for (const unit of unitsOf(this.#faults)) this.#lower(unit);
-      for (const unit of unitsOf(this.#faults)) this.#earlier(unit);
-      this.#fewerOperations();
+    this.#tryFamilies();
+    this.#trySamples(initialSampleCount);
+    for (let previous = ""; previous !== formatReplay(this.best); ) {
+      previous = formatReplay(this.best);
+      this.#removeGroups(() => groupRelatedFaults(this.#faults));
+      this.#removeGroups(() => this.#faults.map((fault) => [fault]));
+      this.#trySamples(maxSampleCount);
+      this.#removeGroups(() => groupRelatedFaults(this.#faults));
+      for (const group of groupRelatedFaults(this.#faults)) this.#reduceValues(group);
+      for (const group of groupRelatedFaults(this.#faults)) this.#moveEarlier(group);
+      this.#removeOperations();
     }
   }
 
-  /** Makes a run with these deviations, and takes it for the best so far if it fails in the same way and is better by what is asked here. */
-  accepts(
-    deviations: readonly InjectedFault[],
+  /**
+   * Runs with exactly these faults, unless they have been tried before. If the run fails in the same way and
+   * satisfies `isBetter`, makes it the new best run and returns true.
+   */
+  tryFaults(
+    injectedFaults: readonly InjectedFault[],
     isBetter: (result: RunResult) => boolean = () => true,
   ): boolean {
     const { scenario, seed } = this.best;
-    const line = formatReplay({ scenario, seed, injectedFaults: deviations });
-    if (this.#tried.has(line)) return false;
-    this.#tried.add(line);
-    return this.#tries({ injectedFaults: deviations }, isBetter);
+    const replay = formatReplay({ scenario, seed, injectedFaults });
+    if (this.#tried.has(replay)) return false;
+    this.#tried.add(replay);
+    return this.#tryRun({ injectedFaults }, isBetter);
   }
 
-  #tries(
+  #tryRun(
     options: Pick<RunOptions, "injectedFaults" | "sampling">,
     isBetter: (result: RunResult) => boolean,
   ): boolean {
     if (this.eventCount >= this.#maxEvents) return false;
     const { seed, failure } = this.best;
     const { kind, ms } = failure as Failure;
-    // What has not gone wrong after twice the time will hardly do so later. What never comes must be waited for.
+    // Give up after twice the original time to failure, except that liveness failures need the full run.
     const limit = kind === "eventually" ? {} : { untilMs: 2 * ms + 100 };
-    const result = run(this.#scenario, this.#work, { seed, ...options, ...limit });
+    const result = run(this.#scenario, this.#impl, { seed, ...options, ...limit });
     this.runCount++;
     this.eventCount += result.eventCount;
-    if (!result.failure || classOf(result.failure) !== this.#wanted || !isBetter(result)) return false;
+    if (!result.failure || getFailureSignature(result.failure) !== this.#signature || !isBetter(result))
+      return false;
     this.best = result;
     return true;
   }
 
   get #faults(): InjectedFault[] {
-    return (this.best.injectedFaults ?? []).filter((it) => !isSkip(it));
+    return (this.best.injectedFaults ?? []).filter((fault) => !isSkip(fault));
   }
 
   get #skips(): InjectedFault[] {
     return (this.best.injectedFaults ?? []).filter(isSkip);
   }
 
-  /** Tries no faults at all, then only one kind, which most mistakes need, and then all kinds but one. */
-  #families(): void {
-    if (this.accepts([])) return;
-    const families = familiesOf(this.#faults);
-    if (families.some((family) => this.accepts(family))) return;
+  /** Tries no faults at all, then each family of faults alone, and then removing one family at a time. */
+  #tryFamilies(): void {
+    if (this.tryFaults([])) return;
+    const families = groupByFamily(this.#faults);
+    if (families.some((family) => this.tryFaults(family))) return;
     for (const kinds of families.map((family) => new Set(family.map(({ kind }) => kind)))) {
-      this.accepts(this.#faults.filter(({ kind }) => !kinds.has(kind)));
+      this.tryFaults(this.#faults.filter(({ kind }) => !kinds.has(kind)));
     }
   }
 
-  /** Leaves out half of the faults, then quarters, and at last single units. */
-  #fewer(units: () => InjectedFault[][]): void {
-    const removes = (chunk: readonly InjectedFault[][]) => {
-      const rest = without(this.#faults, new Set(chunk.flat()));
-      return this.accepts([...rest, ...this.#skips]);
+  /**
+   * Tries to remove ever smaller chunks of fault groups. For a large chunk, also tries keeping only that
+   * chunk.
+   */
+  #removeGroups(getGroups: () => InjectedFault[][]): void {
+    const tryRemove = (chunk: readonly InjectedFault[][]) => {
+      const rest = removeFaults(this.#faults, new Set(chunk.flat()));
+      return this.tryFaults([...rest, ...this.#skips]);
     };
-    const isAlone = (chunk: readonly InjectedFault[][]) => {
-      const all = units();
+    const tryKeepOnly = (chunk: readonly InjectedFault[][]) => {
+      const all = getGroups();
       if (chunk.length * 4 < all.length || chunk.length === all.length) return false;
-      const rest = new Set(all.filter((unit) => !chunk.includes(unit)).flat());
-      return this.accepts([...without(this.#faults, rest), ...this.#skips]);
+      const rest = new Set(all.filter((group) => !chunk.includes(group)).flat());
+      return this.tryFaults([...removeFaults(this.#faults, rest), ...this.#skips]);
     };
-    removeChunks(units, (chunk) => removes(chunk) || isAlone(chunk));
+    removeChunks(getGroups, (chunk) => tryRemove(chunk) || tryKeepOnly(chunk));
   }
 
   /**
-   * What depends on times and counts fails in many ways: where no single unit can be spared, another mixture may still do. Makes the
-   * run anew with a small share of its faults, or the best one with most of those that it still has, in turn.
+   * Tries random subsets of faults. A timing-dependent bug may reappear under a different, smaller set even
+   * when no single fault can be removed. Alternates between sampling the seed's faults and thinning out the
+   * best run's.
    */
-  #thin(mixtureCount: number): void {
-    const isFewer = ({ injectedFaults: deviations = [] }: RunResult) =>
-      deviations.length < (this.best.injectedFaults ?? []).length;
-    for (let n = 0; n < mixtureCount && this.#isWorthThinning; n++) {
-      const share = shares[n % shares.length] as number;
-      const mixture = this.#mixture++;
+  #trySamples(sampleCount: number): void {
+    const hasFewerFaults = ({ injectedFaults = [] }: RunResult) =>
+      injectedFaults.length < (this.best.injectedFaults ?? []).length;
+    for (let n = 0; n < sampleCount && this.#shouldKeepSampling; n++) {
+      const fraction = sampleFractions[n % sampleFractions.length] as number;
+      const sampleIndex = this.#nextSampleIndex++;
       if (n % 2 === 0 && this.#skips.length === 0)
-        this.#tries({ sampling: { fraction: share, sampleIndex: mixture } }, isFewer);
+        this.#tryRun({ sampling: { fraction, sampleIndex } }, hasFewerFaults);
       else {
-        const chance = new Stream(this.best.seed, "shrink", mixture);
-        const gone = unitsOf(this.#faults).filter(() => chance.chance(share));
-        this.accepts([...without(this.#faults, new Set(gone.flat())), ...this.#skips], isFewer);
+        const random = new Stream(this.best.seed, "shrink", sampleIndex);
+        const removed = groupRelatedFaults(this.#faults).filter(() => random.chance(fraction));
+        this.tryFaults(
+          [...removeFaults(this.#faults, new Set(removed.flat())), ...this.#skips],
+          hasFewerFaults,
+        );
       }
     }
   }
 
-  /** Half of the budget is left to whatever else makes the run smaller. */
-  get #isWorthThinning(): boolean {
+  /** Whether more sampling is worthwhile. Half of the budget is reserved for the other passes. */
+  get #shouldKeepSampling(): boolean {
     const isHalfSpent = this.eventCount > this.#maxEvents / 2;
-    return !isHalfSpent && this.#faults.length > fewFaults;
+    return !isHalfSpent && this.#faults.length > readableFaultCount;
   }
 
-  /** Makes the values of a unit smaller, as far as the run still fails. */
-  #lower(unit: readonly InjectedFault[]): void {
-    const isCut = unit.length > 1 && unit[0]?.kind !== "crash";
-    for (const some of isCut ? [unit] : unit.map((it) => [it])) {
-      const [{ kind, value }] = some as [InjectedFault];
-      const accepts = (to: number) => this.#changes(some, (it) => ({ ...it, value: to }));
-      const calm = calmOf(kind);
-      if (calm !== undefined) bisect(calm, value, accepts);
-      else if (kind === "survive" || kind === "partition") clearBits(value, accepts);
+  /** Reduces the magnitudes of a group's faults as far as possible while the run still fails. */
+  #reduceValues(group: readonly InjectedFault[]): void {
+    const isPartition = group.length > 1 && group[0]?.kind !== "crash";
+    for (const selected of isPartition ? [group] : group.map((fault) => [fault])) {
+      const [{ kind, value }] = selected as [InjectedFault];
+      const tryValue = (to: number) => this.#tryChange(selected, (fault) => ({ ...fault, value: to }));
+      const faultFree = getFaultFreeValue(kind);
+      if (faultFree !== undefined) bisect(faultFree, value, tryValue);
+      else if (kind === "survive" || kind === "partition") clearBits(value, tryValue);
     }
   }
 
-  /** Moves a unit to an earlier time, if that makes the run shorter. */
-  #earlier(unit: readonly InjectedFault[]): void {
-    const moving = unit.filter(({ kind }) => kind !== "down" && kind !== "survive");
-    const most = Math.min(...moving.map(({ count }) => count));
-    const step = Math.ceil(most / mostPlaces);
-    for (let count = 0; count < most; count += step) {
-      const by = most - count;
+  /** Moves a group of faults to the earliest position tried that still fails and shortens the run. */
+  #moveEarlier(group: readonly InjectedFault[]): void {
+    const moving = group.filter(({ kind }) => kind !== "down" && kind !== "survive");
+    const start = Math.min(...moving.map(({ count }) => count));
+    const step = Math.ceil(start / maxMoveAttempts);
+    for (let count = 0; count < start; count += step) {
+      const offset = start - count;
       const isShorter = (result: RunResult) => result.eventCount < this.best.eventCount;
-      if (this.#changes(moving, (it) => ({ ...it, count: it.count - by }), isShorter)) return;
+      if (this.#tryChange(moving, (fault) => ({ ...fault, count: fault.count - offset }), isShorter)) return;
     }
   }
 
-  /** Changes some deviations and keeps all others. */
-  #changes(
-    some: readonly InjectedFault[],
-    change: (it: InjectedFault) => InjectedFault,
+  /**
+   * Tries the best run with `change` applied to the selected faults, unless two faults would then collide.
+   */
+  #tryChange(
+    selected: readonly InjectedFault[],
+    change: (fault: InjectedFault) => InjectedFault,
     isBetter?: (result: RunResult) => boolean,
   ): boolean {
-    const names = new Set(some.map(keyOf));
-    const changed = (this.best.injectedFaults ?? []).map((it) => (names.has(keyOf(it)) ? change(it) : it));
-    if (new Set(changed.map(keyOf)).size < changed.length) return false;
-    return this.accepts(changed, isBetter);
+    const keys = new Set(selected.map(faultKey));
+    const changed = (this.best.injectedFaults ?? []).map((fault) =>
+      keys.has(faultKey(fault)) ? change(fault) : fault,
+    );
+    if (new Set(changed.map(faultKey)).size < changed.length) return false;
+    return this.tryFaults(changed, isBetter);
   }
 
-  /** Leaves out operations: first all of one client, then half of the remaining ones, and at last single ones. */
-  #fewerOperations(): void {
-    const removes = (chunk: readonly IssuedOperation[]) => {
-      const skips = skipsWithout(this.best, chunk);
-      const isBetter = (result: RunResult) => askedIn(result).length < askedIn(this.best).length;
-      return aimedAnew(this.#faults, chunk).some((faults) => this.accepts([...faults, ...skips], isBetter));
+  /**
+   * Tries to remove all operations of each client, and then ever smaller chunks of the remaining operations.
+   */
+  #removeOperations(): void {
+    const tryRemove = (chunk: readonly IssuedOperation[]) => {
+      const skips = buildSkips(this.best, chunk);
+      const isBetter = (result: RunResult) =>
+        listIssuedOperations(result).length < listIssuedOperations(this.best).length;
+      return retargetFaults(this.#faults, chunk).some((faults) =>
+        this.tryFaults([...faults, ...skips], isBetter),
+      );
     };
     for (const process of this.best.issued.keys()) {
-      removes(askedIn(this.best).filter((it) => it.process === process));
+      tryRemove(listIssuedOperations(this.best).filter((operation) => operation.process === process));
     }
-    removeChunks(() => askedIn(this.best), removes);
+    removeChunks(() => listIssuedOperations(this.best), tryRemove);
   }
 }
 
-/** A story with so many faults can be read, and is not worth the search for another mixture. */
-const fewFaults = 4;
-/** How many mixtures are tried before anything is taken apart, and where no single unit can be spared. */
-const fewMixtures = 24;
-const mostMixtures = 600;
-/** What share of its faults a run has in a mixture, or loses if it is the best so far: one of these in turn. */
-const shares = [0.03, 0.1, 0.1, 0.2, 0.2, 0.4, 0.4];
-/** How many earlier places are tried for one fault. */
-const mostPlaces = 40;
+/** The number of faults up to which a trace is easy enough to read that further sampling isn't worthwhile. */
+const readableFaultCount = 4;
+/** The number of random subsets to try before removing faults systematically. */
+const initialSampleCount = 24;
+/** The maximum number of random subsets to try each time systematic removal gets stuck. */
+const maxSampleCount = 600;
+/** The fractions, used in rotation, of the seed's faults to keep or of the best run's faults to remove. */
+const sampleFractions = [0.03, 0.1, 0.1, 0.2, 0.2, 0.4, 0.4];
+/** The maximum number of earlier positions to try for one group of faults. */
+const maxMoveAttempts = 40;
 
-function keyOf({ kind, entity, count }: InjectedFault): string {
+function faultKey({ kind, entity, count }: InjectedFault): string {
   return `${kind} ${entity} ${count}`;
 }

@@ -1,6 +1,9 @@
 import type { Stream } from "#lib/random";
 
-/** All kinds of faults. */
+/**
+ * Every {@link FaultKind}. The order determines which random values each kind uses, so changing it changes
+ * all runs.
+ */
 export const faultKinds = [
   "loss",
   "delay",
@@ -19,34 +22,58 @@ export const faultKinds = [
 ] as const;
 
 /**
- * `reorder` delays a message by a little, so that the next ones overtake it; `delay` by much. `partition` splits everyone into two
- * groups, `one-way` cuts one direction of one link, `partial` cuts one pair that others can still reach. `crash` falls
- * between any two effects of a handler, and the node restarts. `disk` lets any of the unsynced writes survive a crash,
- * where without it none does. `skew`, `drift` and `jump` make clocks wrong from the start, in rate, and at once.
+ * A kind of fault that a scenario can allow:
+ *
+ * - `loss`: a message is dropped.
+ * - `delay`: a message is delayed by up to 1.5 seconds.
+ * - `reorder`: a message is delayed just enough for later ones to overtake it.
+ * - `duplication`: a message is delivered twice.
+ * - `partition`: the network splits into two groups.
+ * - `one-way`: one link fails in one direction.
+ * - `partial`: two nodes can't reach each other, but both can reach the rest.
+ * - `pause`: a node stops handling events for a while.
+ * - `slow`: all messages to a node are delayed for a while.
+ * - `crash`: a node crashes, possibly between two effects of a handler, and restarts later.
+ * - `disk`: a random subset of the unsynced writes survives a crash. Without this fault, none do.
+ * - `skew`: a clock is off from the start.
+ * - `drift`: a clock runs too fast or too slowly.
+ * - `jump`: a clock jumps forward or backward.
  */
 export type FaultKind = (typeof faultKinds)[number];
 
-/** How much of each fault a run has. The seed decides it, so that runs differ from each other (Groce et al., Swarm Testing, 2012). */
+/**
+ * The fault rates of one run. Each seed enables a different subset of faults at different rates, which finds
+ * more bugs than enabling everything in every run (Groce et al., "Swarm Testing", ISSTA 2012).
+ */
 export interface Swarm {
+  /** The probability that a message is dropped. */
   readonly loss: number;
+  /** The probability that a message is delayed. */
   readonly delay: number;
+  /** The maximum extra delay of a delayed or duplicated message, in ms. */
   readonly delayMs: number;
+  /** The probability that a message is delayed just enough to be overtaken. */
   readonly reorder: number;
+  /** The probability that a message is duplicated. */
   readonly duplication: number;
+  /** The probability that a node crashes during a handler call. */
   readonly crash: number;
+  /** The maximum downtime after a crash, in ms. */
   readonly downMs: number;
-  readonly window: { readonly [kind in WindowFault]: number };
-  /** The number of windows that a cut lasts. */
-  readonly stretch: number;
+  /** The probability of each kind of fault that is decided per time window. */
+  readonly windowRates: { readonly [kind in WindowFault]: number };
+  /** The number of consecutive windows that a partition lasts. */
+  readonly windowsPerPartition: number;
+  /** The kinds of faults that are enabled in this run. */
   readonly enabled: ReadonlySet<FaultKind>;
 }
 
 type WindowFault = "partition" | "one-way" | "partial" | "pause" | "slow" | "jump";
 
-/** Draws a run's swarm: each kind of fault that the scenario allows with probability 1/2, and how much of it. */
+/** Draws the fault rates for a run. Each allowed kind of fault is enabled with probability 1/2. */
 export function drawSwarm(stream: Stream, faults: readonly FaultKind[]): Swarm {
   const enabled = new Set<FaultKind>();
-  // Each kind has its own draws, so that a scenario that allows one more fault does not change the others.
+  // Each kind reads its own position in the stream, so allowing another kind doesn't affect the rest.
   for (const [i, kind] of faultKinds.entries()) {
     if (stream.at(i) < 0.5 && faults.includes(kind)) enabled.add(kind);
   }
@@ -63,8 +90,8 @@ export function drawSwarm(stream: Stream, faults: readonly FaultKind[]): Swarm {
     duplication: level("duplication", 4, [0.02, 0.1, 0.4]),
     crash: level("crash", 5, [0.005, 0.02, 0.06]),
     downMs: pick(6, [20, 200, 1000]),
-    stretch: pick(7, [1, 2, 4]),
-    window: {
+    windowsPerPartition: pick(7, [1, 2, 4]),
+    windowRates: {
       partition: level("partition", 8, [0.1, 0.3, 0.6]),
       "one-way": level("one-way", 9, [0.1, 0.3, 0.6]),
       partial: level("partial", 10, [0.1, 0.3, 0.6]),

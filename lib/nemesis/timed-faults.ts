@@ -1,62 +1,73 @@
 import type { NodeId, Simulation } from "#lib/sim";
 import type { FaultDecisions } from "./decisions.ts";
 
-/** The faults that a replay string places at a time of their own: `stop(n3,1205)=500` and `cut(n3,900)=400`. Chance never draws them. */
-export class PlacedFaults {
-  /** Ends the faults that last at this moment. */
-  readonly #ends = new Set<() => void>();
+/**
+ * Injects the faults that have an explicit start time and duration, such as `stop(n3,1205)=500` and
+ * `cut(n3,900)=400`. They come only from replay strings and are never drawn at random.
+ */
+export class TimedFaults {
+  /** One callback for each ongoing fault, which ends that fault. */
+  readonly #activeFaults = new Set<() => void>();
 
-  /** Plans the faults that begin before `untilMs`, and calls `struck` when one begins. */
+  /** Schedules the faults that start before `untilMs`. Calls `onFault` as each one starts. */
   constructor(
     sim: Simulation,
     decisions: FaultDecisions,
     untilMs: number,
-    struck: (kind: "crash" | "partition") => void,
+    onFault: (kind: "crash" | "partition") => void,
   ) {
-    const place = (
+    const schedule = (
       kind: "stop" | "cut",
-      as: "crash" | "partition",
-      begin: (sim: Simulation, entity: string, forMs: number) => () => void,
+      faultKind: "crash" | "partition",
+      begin: (sim: Simulation, entity: string, durationMs: number) => () => void,
     ) => {
-      for (const { entity, ms, forMs } of decisions.listTimedFaults(kind)) {
+      for (const { entity, ms, durationMs } of decisions.listTimedFaults(kind)) {
         if (ms >= untilMs) continue;
         sim.at(ms, () => {
-          struck(as);
-          this.#endsLater(sim, forMs, begin(sim, entity, forMs));
+          onFault(faultKind);
+          this.#scheduleEnd(sim, durationMs, begin(sim, entity, durationMs));
         });
       }
     };
-    place("stop", "crash", stop);
-    place("cut", "partition", cut);
+    schedule("stop", "crash", stopNode);
+    schedule("cut", "partition", partition);
   }
 
-  end(): void {
-    for (const end of this.#ends) end();
+  /** Ends all ongoing faults immediately. */
+  endAll(): void {
+    for (const end of this.#activeFaults) end();
   }
 
-  #endsLater(sim: Simulation, forMs: number, undo: () => void): void {
+  #scheduleEnd(sim: Simulation, durationMs: number, undo: () => void): void {
     const end = () => {
-      if (this.#ends.delete(end)) undo();
+      if (this.#activeFaults.delete(end)) undo();
     };
-    this.#ends.add(end);
-    sim.at(sim.now + forMs, end);
+    this.#activeFaults.add(end);
+    sim.at(sim.now + durationMs, end);
   }
 }
 
-function stop(sim: Simulation, id: NodeId, forMs: number): () => void {
+/** Crashes a node, and returns a function that restarts it. */
+function stopNode(sim: Simulation, id: NodeId, durationMs: number): () => void {
   sim.crash(id);
-  sim.note(id, `${id} is down for ${forMs} ms`);
+  sim.note(id, `${id} is down for ${durationMs} ms`);
   return () => sim.restart(id);
 }
 
-/** "n1|n2" are two nodes that can't reach each other. "n3&n4" is a group that can't reach the other nodes. */
-function cut(sim: Simulation, entity: string, forMs: number): () => void {
-  const [one = "", other] = entity.split("|");
-  const group = one.split("&");
+/**
+ * Starts a partition, and returns a function that heals it. The entity `"n1|n2"` separates two nodes from
+ * each other, and `"n3&n4"` separates a group from everyone else.
+ */
+function partition(sim: Simulation, entity: string, durationMs: number): () => void {
+  const [first = "", other] = entity.split("|");
+  const group = first.split("&");
   const others = other === undefined ? sim.ids.filter((id) => !group.includes(id)) : [other];
   const links = group.flatMap((a) => others.flatMap((b) => [[a, b] as const, [b, a] as const]));
   for (const [from, to] of links) sim.blockLink(from, to);
-  sim.note("", `${group.join(", ")} and ${other ?? "the others"} cannot reach each other for ${forMs} ms`);
+  sim.note(
+    "",
+    `${group.join(", ")} and ${other ?? "the others"} cannot reach each other for ${durationMs} ms`,
+  );
   return () => {
     for (const [from, to] of links) sim.unblockLink(from, to);
   };

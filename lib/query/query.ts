@@ -1,45 +1,64 @@
 /**
- * What a column of a row can hold. Numbers are whole numbers, so that a sum is the same in whatever
- * order you add. All cells of a column are texts, or all are numbers, and each may be null.
+ * The value of one column in one row. A column holds either strings or numbers, and is
+ * nullable. Stored numbers are integers, so sums don't depend on the order of addition.
  */
 export type Cell = string | number | null;
 
+/** A table row or result row, mapping column names to values. */
 export interface Row {
   readonly [column: string]: Cell;
 }
 
-/** A part of WHERE. A null in the row is never equal to anything, and never less or more. */
+/**
+ * One predicate of a `WHERE` clause. For example, `amount < 10` is
+ * `{ column: "amount", is: "<", to: 10 }`. As in SQL, a comparison with null never matches.
+ */
 export type Condition =
   | { readonly column: string; readonly is: "=" | "<" | ">="; readonly to: Cell }
   | { readonly column: string; readonly is: "in"; readonly to: readonly Cell[] };
 
-/** `SUM(amount) AS total` is `{ take: "sum", of: "amount", as: "total" }`. Nulls don't count. */
+/**
+ * An aggregate in the select list. For example, `SUM(amount) AS total` is
+ * `{ take: "sum", of: "amount", as: "total" }`. Null values are ignored.
+ */
 export interface Aggregate {
+  /** The aggregate function. The median of an even number of values is the lower middle one. */
   readonly take: "count" | "sum" | "min" | "max" | "avg" | "count distinct" | "median";
-  /** The column. For COUNT(*), which counts rows, it is null. */
+  /** The column to aggregate, or `null` for `COUNT(*)`. */
   readonly of: string | null;
-  /** The name of the result. */
+  /** The name of the result column. */
   readonly as: string;
 }
 
-/** A part of ORDER BY. Nulls come last in both directions. */
+/** One key of an `ORDER BY` clause. Nulls sort last in both directions. */
 export interface SortKey {
+  /** The column or aggregate to sort by. */
   readonly column: string;
+  /**
+   * Whether to sort in descending order.
+   *
+   * @default false
+   */
   readonly descending?: boolean;
 }
 
-/** A SELECT on one table. All conditions of `where` must hold. */
+/** A `SELECT` statement on a single table. */
 export interface Query {
+  /** The name of the table. */
   readonly from: string;
-  /** The columns of the answer, beside the aggregates. */
+  /** The columns to return, in addition to any aggregates. */
   readonly columns: readonly string[];
   /**
-   * If this is there, the rows are grouped by `columns`, and the answer has a row for each
-   * group. An empty list is SELECT DISTINCT.
+   * The aggregates to compute. If present, rows are grouped by `columns`, and the result has
+   * one row per group. An empty array therefore means `SELECT DISTINCT`.
    */
   readonly aggregates?: readonly Aggregate[];
+  /** The conditions that a row must satisfy, combined with `AND`. */
   readonly where?: readonly Condition[];
+  /** The sort keys, most significant first. */
   readonly orderBy?: readonly SortKey[];
+  /** The maximum number of rows to return. By default, there is no limit. */
   readonly limit?: number;
+  /** The number of rows to skip after sorting. The default is 0. */
   readonly offset?: number;
 }

@@ -7,29 +7,31 @@ const rows = [
   { id: 3, city: "Bern", amount: null },
   { id: 4, city: "bern", amount: 10 },
 ];
-const ids = (query: Partial<Query>) =>
+const selectIds = (query: Partial<Query>) =>
   select(rows, { from: "orders", columns: ["id"], ...query }).map(({ id }) => id);
 
-test("nulls come last, up and down, and texts are in the order of their code units", () => {
-  expect(ids({ orderBy: [{ column: "amount" }, { column: "id" }] })).toEqual([1, 2, 4, 3]);
-  expect(ids({ orderBy: [{ column: "amount", descending: true }, { column: "id" }] })).toEqual([2, 4, 1, 3]);
-  expect(ids({ orderBy: [{ column: "city" }, { column: "id" }] })).toEqual([1, 3, 4, 2]);
+test("nulls sort last in both directions, and strings sort by code unit", () => {
+  expect(selectIds({ orderBy: [{ column: "amount" }, { column: "id" }] })).toEqual([1, 2, 4, 3]);
+  expect(selectIds({ orderBy: [{ column: "amount", descending: true }, { column: "id" }] })).toEqual([
+    2, 4, 1, 3,
+  ]);
+  expect(selectIds({ orderBy: [{ column: "city" }, { column: "id" }] })).toEqual([1, 3, 4, 2]);
 });
 
-test("a null fulfills no condition", () => {
-  expect(ids({ where: [{ column: "amount", is: "<", to: 10 }] })).toEqual([1]);
-  expect(ids({ where: [{ column: "amount", is: ">=", to: 10 }] })).toEqual([2, 4]);
-  expect(ids({ where: [{ column: "city", is: "=", to: null }] })).toEqual([]);
-  expect(ids({ where: [{ column: "city", is: "in", to: [null, "bern"] }] })).toEqual([4]);
+test("null never satisfies a condition", () => {
+  expect(selectIds({ where: [{ column: "amount", is: "<", to: 10 }] })).toEqual([1]);
+  expect(selectIds({ where: [{ column: "amount", is: ">=", to: 10 }] })).toEqual([2, 4]);
+  expect(selectIds({ where: [{ column: "city", is: "=", to: null }] })).toEqual([]);
+  expect(selectIds({ where: [{ column: "city", is: "in", to: [null, "bern"] }] })).toEqual([4]);
 });
 
-test("limit and offset cut the sorted rows", () => {
+test("limit and offset apply after sorting", () => {
   const orderBy = [{ column: "id", descending: true }];
-  expect(ids({ orderBy, limit: 2, offset: 1 })).toEqual([3, 2]);
-  expect(ids({ orderBy, offset: 3 })).toEqual([1]);
+  expect(selectIds({ orderBy, limit: 2, offset: 1 })).toEqual([3, 2]);
+  expect(selectIds({ orderBy, offset: 3 })).toEqual([1]);
 });
 
-test("aggregates leave out nulls, and a group without values has none", () => {
+test("aggregates ignore nulls and handle empty input as SQL does", () => {
   const takes = ["count", "sum", "min", "max", "avg", "count distinct", "median"] as const;
   const aggregates: Aggregate[] = takes.map((take) => ({ take, of: "amount", as: take }));
   const query: Query = { from: "orders", columns: [], aggregates };
@@ -39,11 +41,13 @@ test("aggregates leave out nulls, and a group without values has none", () => {
   expect(select(rows, { ...query, columns: ["city"], aggregates: [] })).toHaveLength(3);
 });
 
-test("a column that isn't there is an error", () => {
-  expect(() => ids({ columns: ["name"] })).toThrow("There is no column name: the row has id, city, amount.");
+test("an unknown column is an error", () => {
+  expect(() => selectIds({ columns: ["name"] })).toThrow(
+    "Unknown column name: the row has id, city, amount.",
+  );
 });
 
-test("the text is SQL", () => {
+test("toSql renders every clause", () => {
   const query: Query = {
     from: "orders",
     columns: ["city"],

@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { Stream } from "#lib/random";
 
-test("a value asked for out of order is the value that comes in order", () => {
+test("at(i) returns the same value as the i-th call of next", () => {
   const [inOrder, outOfOrder] = [new Stream(5, "a"), new Stream(5, "a")];
   const values = Array.from({ length: 100 }, () => inOrder.next());
   for (const i of [99, 0, 42]) expect(outOfOrder.at(i)).toBe(values[i]);
 });
 
-test("seeds, names and the borders between words make different streams", () => {
+test("different seeds, labels and label boundaries give different streams", () => {
   const firsts = [
     new Stream(1, "a"),
     new Stream(2, "a"),
@@ -22,12 +22,12 @@ test("seeds, names and the borders between words make different streams", () => 
   expect(new Set(firsts).size).toBe(firsts.length);
 });
 
-test("a seed is a whole number", () => {
-  expect(() => new Stream(-1)).toThrow("A seed is a whole number from 0 to 2^53 - 1, and -1 is not");
+test("rejects a seed that is negative or fractional", () => {
+  expect(() => new Stream(-1)).toThrow("Invalid seed: expected an integer from 0 to 2^53 - 1, got -1");
   expect(() => new Stream(0.5)).toThrow(RangeError);
 });
 
-test("neighbouring counters, seeds and names change half of the bits", () => {
+test("adjacent counters, seeds and labels flip half of the output bits", () => {
   const bits = (value: number) => {
     const whole = value * 2 ** 53;
     return [Math.floor(whole / 2 ** 27), whole % 2 ** 27] as const;
@@ -37,7 +37,7 @@ test("neighbouring counters, seeds and names change half of the bits", () => {
     const ones = (n: number) => [...(n >>> 0).toString(2)].filter((bit) => bit === "1").length;
     return ones(x[0] ^ y[0]) + ones(x[1] ^ y[1]);
   };
-  const rounds = 4000;
+  const sampleCount = 4000;
   for (const pair of [
     (i: number) => [new Stream(1, "x").at(i), new Stream(1, "x").at(i + 1)] as const,
     (i: number) => [new Stream(i, "x").at(0), new Stream(i + 1, "x").at(0)] as const,
@@ -45,28 +45,28 @@ test("neighbouring counters, seeds and names change half of the bits", () => {
     (i: number) => [new Stream(1, "x", i).at(7), new Stream(1, "x", i ^ 0x40000000).at(7)] as const,
   ]) {
     let sum = 0;
-    for (let i = 0; i < rounds; i++) sum += distance(...pair(i));
-    // 53 bits, half of them: 26.5, with a standard error of 3.64 / √4000 = 0.058.
-    expect(Math.abs(sum / rounds - 26.5)).toBeLessThan(0.3);
+    for (let i = 0; i < sampleCount; i++) sum += distance(...pair(i));
+    // Half of 53 bits is 26.5, and the standard error is 3.64 / √4000 = 0.058.
+    expect(Math.abs(sum / sampleCount - 26.5)).toBeLessThan(0.3);
   }
 });
 
-test("values fill [0, 1) evenly, in every pair of neighbours", () => {
+test("pairs of consecutive values are uniformly distributed", () => {
   const stream = new Stream(9, "even");
-  const cells = new Array<number>(256).fill(0);
+  const buckets = new Array<number>(256).fill(0);
   const draws = 100_000;
   for (let i = 0; i < draws; i++) {
-    const cell = Math.floor(stream.at(i) * 16) * 16 + Math.floor(stream.at(i + 1) * 16);
-    cells[cell] = (cells[cell] as number) + 1;
+    const bucket = Math.floor(stream.at(i) * 16) * 16 + Math.floor(stream.at(i + 1) * 16);
+    buckets[bucket] = (buckets[bucket] as number) + 1;
   }
   const expected = draws / 256;
-  const chiSquare = cells.reduce((sum, count) => sum + (count - expected) ** 2 / expected, 0);
-  // 255 degrees of freedom: mean 255, deviation 22.6; overlapping pairs widen it a little.
+  const chiSquare = buckets.reduce((sum, count) => sum + (count - expected) ** 2 / expected, 0);
+  // With 255 degrees of freedom, the mean is 255 and the standard deviation is 22.6 (a bit more, as pairs overlap).
   expect(chiSquare).toBeGreaterThan(150);
   expect(chiSquare).toBeLessThan(370);
 });
 
-test("a million values of one stream and its neighbours are all different", () => {
+test("a million values from 100 adjacent seeds are all distinct", () => {
   const seen = new Set<number>();
   for (let s = 0; s < 100; s++) {
     const stream = new Stream(s, "unique");
@@ -75,7 +75,7 @@ test("a million values of one stream and its neighbours are all different", () =
   expect(seen.size).toBe(1_000_000);
 });
 
-test("int, between, pick and shuffle stay in their bounds", () => {
+test("between, shuffle and pick respect their bounds", () => {
   const stream = new Stream(3, "bounds");
   const seen = new Set(Array.from({ length: 300 }, () => stream.between(2, 4)));
   expect([...seen].sort()).toEqual([2, 3, 4]);

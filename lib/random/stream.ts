@@ -1,26 +1,28 @@
-/** A source of random numbers. The same seed and the same calls give the same numbers. */
+/** A seeded random number generator. The same seed and calls give the same results. */
 export interface Random {
-  /** A number in [0, 1), with 53 random bits. */
+  /** Returns a uniformly distributed number in [0, 1), with 53 random bits. */
   next(): number;
-  /** An integer in [0, below). */
-  int(below: number): number;
-  /** An integer in [low, high], both included. */
-  between(low: number, high: number): number;
-  /** True with this probability. */
+  /** Returns an integer in [0, bound). Throws a `RangeError` if `bound` is less than 1. */
+  int(bound: number): number;
+  /** Returns an integer from `min` to `max`, inclusive. */
+  between(min: number, max: number): number;
+  /** Returns true with the given probability, from 0 to 1. */
   chance(probability: number): boolean;
-  /** One of the items. Throws a RangeError if there are none. */
+  /** Returns a random item. Throws a `RangeError` if `items` is empty. */
   pick<T>(items: readonly T[]): T;
-  /** A shuffled copy (Fisher and Yates). */
+  /** Returns a shuffled copy of `items`, using the Fisher-Yates algorithm. */
   shuffle<T>(items: readonly T[]): T[];
 }
 
-/*
- * Two 32-bit lanes that feed each other. The multipliers of the finalizer are Chris Wellons' "lowbias32"
- * (2018), found by search for the smallest avalanche bias; the tests measure the avalanche of the pair.
- */
+// The 64-bit hash state, kept in module variables so that `mix` doesn't allocate.
 let low = 0;
 let high = 0;
 
+/**
+ * Hashes two 32-bit words into `low` and `high`. The multipliers come from Chris Wellons's
+ * "lowbias32" (2018). The cross-mixing of the two words is ours, so the tests measure its
+ * avalanche behavior.
+ */
 function mix(a: number, b: number): void {
   a = Math.imul(a ^ (a >>> 16), 0x7feb352d);
   b = Math.imul(b ^ (b >>> 16) ^ a, 0x7feb352d);
@@ -32,51 +34,61 @@ function mix(a: number, b: number): void {
   high = (b ^ (b >>> 16)) | 0;
 }
 
-/** Adds a word to the name that `low` and `high` hold. */
-function absorb(word: string | number): void {
-  if (typeof word === "number") {
-    mix(low ^ (word | 0), high ^ Math.floor(word / 4294967296) ^ 0x6e756d);
+/** Mixes one component of a stream's key into `low` and `high`. */
+function absorb(label: string | number): void {
+  if (typeof label === "number") {
+    mix(low ^ (label | 0), high ^ Math.floor(label / 4294967296) ^ 0x6e756d);
     return;
   }
-  for (let i = 0; i < word.length; i++) mix(low ^ word.charCodeAt(i), (high + i) | 0);
-  mix(low ^ word.length, high ^ 0x737472);
+  for (let i = 0; i < label.length; i++) mix(low ^ label.charCodeAt(i), (high + i) | 0);
+  mix(low ^ label.length, high ^ 0x737472);
 }
 
+/**
+ * A counter-based {@link Random} whose values depend only on a seed, a list of labels and their
+ * position in the stream.
+ */
 export class Stream implements Random {
   readonly #low: number;
   readonly #high: number;
-  #drawn = 0;
+  #drawCount = 0;
 
-  /** `seed` is an integer from 0 to 2⁵³ − 1; the words name the stream. */
-  constructor(seed: number, ...words: readonly (string | number)[]) {
+  /**
+   * Creates the stream identified by `seed` and `labels`.
+   *
+   * @throws `RangeError` if `seed` is not an integer from 0 to 2⁵³ − 1.
+   */
+  constructor(seed: number, ...labels: readonly (string | number)[]) {
     if (!Number.isSafeInteger(seed) || seed < 0) {
-      throw new RangeError(`A seed is a whole number from 0 to 2^53 - 1, and ${seed} is not`);
+      throw new RangeError(`Invalid seed: expected an integer from 0 to 2^53 - 1, got ${seed}`);
     }
-    low = 0x243f6a88; // The first fractional bits of π: any constants do.
+    // The initial state is arbitrary. These are the first 64 fractional bits of π.
+    low = 0x243f6a88;
     high = 0x85a308d3 | 0;
     absorb(seed);
-    for (const word of words) absorb(word);
+    for (const label of labels) absorb(label);
     this.#low = low;
     this.#high = high;
   }
 
-  /** The value that `next` gives after `index` draws, whatever has been drawn. */
+  /** Returns the value at position `index`, in [0, 1), without advancing the stream. */
   at(index: number): number {
     mix(this.#low ^ Math.imul(index, 0x9e3779b1), (this.#high + index) | 0);
     return ((low >>> 5) * 67108864 + (high >>> 6)) / 9007199254740992;
   }
 
   next(): number {
-    return this.at(this.#drawn++);
+    return this.at(this.#drawCount++);
   }
 
-  int(below: number): number {
-    if (!(below >= 1)) throw new RangeError(`int(${below}) has nothing to choose from`);
-    return Math.floor(this.next() * below);
+  int(bound: number): number {
+    if (!(bound >= 1))
+      throw new RangeError(`int(${bound}) has no values to choose from: the bound must be at least 1`);
+    return Math.floor(this.next() * bound);
   }
 
-  between(lowest: number, highest: number): number {
-    return lowest + this.int(highest - lowest + 1);
+  between(min: number, max: number): number {
+    return min + this.int(max - min + 1);
   }
 
   chance(probability: number): boolean {
@@ -97,7 +109,10 @@ export class Stream implements Random {
   }
 }
 
-/** A 32-bit hash of a text, continuing from `start`. For fingerprints of traces, not for secrets. */
+/**
+ * Returns a 32-bit non-cryptographic hash of a string: FNV-1a with a final mixing step. Pass an
+ * earlier hash as `start` to chain several strings.
+ */
 export function hashString(text: string, start = 0): number {
   let hash = start ^ 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

@@ -1,60 +1,78 @@
 import { Clock } from "./clock.ts";
 import type { RecordingContext } from "./context.ts";
 import { DurableDisk } from "./disk.ts";
-import type { Entry } from "./event-queue.ts";
+import type { QueueEntry } from "./event-queue.ts";
 import { MisuseError } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
 import type { AnyApplication, AnyNode } from "./options.ts";
 
-/** Everything that the kernel knows about one node or application. */
+/** The simulator's bookkeeping for one node or application. */
 export interface Actor {
+  /** The actor's address. A local application has the same ID as its node. */
   readonly id: NodeId;
-  /** The name for people: "n1", or "n1's app". */
+  /** A unique display name, such as `"n1"` or `"n1's app"`. */
   readonly name: string;
+  /** The actor's position among all actors of the run, starting at 0. */
   readonly index: number;
+  /** Whether this actor is a node's local application. */
   readonly inApp: boolean;
-  /** Makes a new object for each life of the node. Undefined for a program of the kernel, which can't crash. */
-  readonly createNode: ((life: number) => AnyNode) | undefined;
-  /** The application of this node, or the node of this application. */
+  /** Creates the node object for each incarnation. It is `undefined` for applications, which never crash. */
+  readonly createNode: ((incarnation: number) => AnyNode) | undefined;
+  /** The other actor on the same machine: a node's application, or an application's node. */
   colocated: Actor | undefined;
-  /** The living object. */
+  /** The object that handles events, or `undefined` if the current incarnation hasn't created one yet. */
   node: AnyApplication | undefined;
+  /** The context passed to the handlers of the current incarnation. */
   ctx: RecordingContext | undefined;
+  /** The actor's disk, which outlives crashes. */
   readonly disk: DurableDisk;
+  /** The actor's local clock. */
   readonly clock: Clock;
-  /** The timers that are set, by their keys. */
-  readonly timers: Map<string, Entry>;
-  /** To each actor, by its number. */
-  readonly links: Link[];
-  /** Stands for the run that it is in, if it is in one. */
+  /** The pending timers, indexed by {@link timerKey}. */
+  readonly timers: Map<string, QueueEntry>;
+  /** The outgoing links, indexed by the receiver's `index`. */
+  readonly links: LinkState[];
+  /** An opaque object that identifies the simulation this actor belongs to, if any. */
   runToken: object | undefined;
-  /** How many lives have begun. */
+  /** The number of times the actor has started. */
   incarnation: number;
+  /** Whether the actor has started and has not crashed since. */
   isUp: boolean;
-  /** The events that arrived while the node was paused, or undefined if it isn't paused. */
-  deferred: Entry[] | undefined;
-  slowMs: number;
+  /** The events that became due during the current pause, or `undefined` if the actor isn't paused. */
+  deferred: QueueEntry[] | undefined;
+  /** The extra latency of network messages sent to this actor, in ms. */
+  extraDelayMs: number;
+  /** The number of handlers run so far, across all incarnations. Crash faults refer to this count. */
   handlerCount: number;
+  /** The number of crashes so far. */
   crashCount: number;
+  /** The number of network messages sent during `currentSecond`, used to detect floods. */
+  sentThisSecond: number;
+  /** The second of virtual time in which the actor last sent a network message, or -1. */
+  currentSecond: number;
+}
+
+/** The state of the one-way network link from one actor to another. */
+export interface LinkState {
+  /** The number of messages sent over the link, including dropped ones. */
   sentCount: number;
-  sentSecond: number;
+  /** The number of active faults that block the link. Messages get through only while it is 0. */
+  blockCount: number;
 }
 
-/** One direction between two actors. */
-export interface Link {
-  /** How many messages were sent. */
-  sent: number;
-  /** How many faults cut it now. */
-  cut: number;
-}
-
+/**
+ * Creates an actor that has not started yet. To create a local application, pass its node as `colocated`.
+ *
+ * @throws {@link MisuseError} if `id` is the reserved name `"app"`.
+ */
 export function createActor(
   id: NodeId,
   index: number,
-  createNode: ((life: number) => AnyNode) | undefined,
+  createNode: ((incarnation: number) => AnyNode) | undefined,
   colocated?: Actor,
 ): Actor {
-  if (id === app) throw new MisuseError(`"${app}" names a node's own application: give the node another id`);
+  if (id === app)
+    throw new MisuseError(`"${app}" is reserved for a node's local application: choose a different node ID`);
   return {
     id,
     name: colocated ? `${id}'s app` : id,
@@ -72,19 +90,20 @@ export function createActor(
     incarnation: 0,
     isUp: false,
     deferred: undefined,
-    slowMs: 0,
+    extraDelayMs: 0,
     handlerCount: 0,
     crashCount: 0,
-    sentCount: 0,
-    sentSecond: -1,
+    sentThisSecond: 0,
+    currentSecond: -1,
   };
 }
 
-/** The node whose life a message inside one machine shares. */
-export function machineOf(actor: Actor): Actor {
+/** Returns the node of a local application, or the actor itself if it isn't one. */
+export function getHostNode(actor: Actor): Actor {
   return actor.inApp ? (actor.colocated as Actor) : actor;
 }
 
-export function linkOf(from: Actor, to: Actor): Link {
-  return from.links[to.index] as Link;
+/** Returns the one-way link from `from` to `to`. */
+export function getLink(from: Actor, to: Actor): LinkState {
+  return from.links[to.index] as LinkState;
 }

@@ -5,48 +5,50 @@ import type { Effect } from "./events.ts";
 import type { Network } from "./network.ts";
 import type { RunHash } from "./run-hash.ts";
 
-/** The network, the timers and the disks, where effects happen. Each effect enters the hash. */
+/** Applies effects to the network, timers and disks, and records them in the run's hash and trace. */
 export class EffectExecutor {
-  readonly #agenda: EventQueue;
-  readonly #journal: RunHash;
+  readonly #queue: EventQueue;
+  readonly #runHash: RunHash;
   readonly #network: Network;
 
-  constructor(agenda: EventQueue, journal: RunHash, network: Network) {
-    this.#agenda = agenda;
-    this.#journal = journal;
+  constructor(queue: EventQueue, runHash: RunHash, network: Network) {
+    this.#queue = queue;
+    this.#runHash = runHash;
     this.#network = network;
   }
 
-  /** Makes one effect of an actor happen. Returns a sentence if that has flooded the network. */
+  /**
+   * Applies one effect on behalf of `actor`. Returns an error message if the actor exceeded its send limit.
+   */
   perform(actor: Actor, effect: Effect): string | undefined {
-    const journal = this.#journal;
-    const { now } = this.#agenda;
+    const runHash = this.#runHash;
+    const { now } = this.#queue;
     switch (effect.effect) {
       case "send":
         return this.#network.send(actor, effect.to, effect.message, effect.fingerprint);
       case "setTimer": {
         const { timer, key } = effect;
         const ms = now + actor.clock.duration(effect.delayMs);
-        actor.timers.set(key, this.#agenda.timer(ms, actor, timer, key, journal.row));
-        journal.mix(effect.fingerprint, ms);
+        actor.timers.set(key, this.#queue.pushTimer(ms, actor, timer, key, runHash.currentRow));
+        runHash.mix(effect.fingerprint, ms);
         return undefined;
       }
       case "cancelTimer":
         actor.timers.delete(effect.key);
-        journal.mix(hashString(effect.key), -1);
+        runHash.mix(hashString(effect.key), -1);
         return undefined;
       case "write":
         actor.disk.write(effect.change);
-        journal.add("write", now, actor.name, journal.row, undefined, effect.change);
-        journal.mix(effect.fingerprint, 11);
+        runHash.addRow("write", now, actor.name, runHash.currentRow, undefined, effect.change);
+        runHash.mix(effect.fingerprint, 11);
         return undefined;
       case "sync":
         actor.disk.sync();
-        journal.add("sync", now, actor.name, journal.row);
-        journal.mix(13, actor.index);
+        runHash.addRow("sync", now, actor.name, runHash.currentRow);
+        runHash.mix(13, actor.index);
         return undefined;
       case "log":
-        journal.add("log", now, actor.name, journal.row, undefined, undefined, effect.text);
+        runHash.addRow("log", now, actor.name, runHash.currentRow, undefined, undefined, effect.text);
         return undefined;
     }
   }

@@ -1,37 +1,38 @@
 /**
- * A machine's clock. It started with an error of `skewMs`, may run too fast or too slowly, and may have jumped.
+ * A node's local clock. It starts out accurate, and faults can make it jump or drift. Parameters named
+ * `trueMs` take the simulation's current time, `sim.now`.
  */
 export class Clock {
-  #base = 0;
-  #since = 0;
+  #baseReadingMs = 0;
+  #baseTrueMs = 0;
   #rate = 1;
 
-  /** What the clock shows at a true time, in whole ms. */
+  /** Returns the clock's reading at the true time `trueMs`, in whole ms. */
   read(trueMs: number): number {
-    return Math.floor(this.#base + (trueMs - this.#since) * this.#rate);
+    return Math.floor(this.#baseReadingMs + (trueMs - this.#baseTrueMs) * this.#rate);
   }
 
-  /** The true length of a delay that this clock measures. */
+  /** Converts a delay measured by this clock to true time, rounded up to whole ms. */
   duration(delayMs: number): number {
     return this.#rate === 1 ? Math.ceil(delayMs) : Math.ceil(delayMs / this.#rate);
   }
 
-  /** Moves the clock forward or back. */
+  /** Moves the clock forward by `byMs`, or backward if `byMs` is negative. */
   jump(trueMs: number, byMs: number): void {
-    this.#base += (trueMs - this.#since) * this.#rate + byMs;
-    this.#since = trueMs;
+    this.#baseReadingMs += (trueMs - this.#baseTrueMs) * this.#rate + byMs;
+    this.#baseTrueMs = trueMs;
   }
 
-  /** From now on, the clock runs at `rate` ms per ms. */
+  /** Sets the clock's speed relative to true time. For example, a `rate` of 1.01 runs 1% fast. */
   drift(trueMs: number, rate: number): void {
     this.jump(trueMs, 0);
     this.#rate = rate;
   }
 
-  /** Sets the clock right. */
+  /** Resets the clock to the true time and removes any drift. */
   correct(trueMs: number): void {
-    this.#base = trueMs;
-    this.#since = trueMs;
+    this.#baseReadingMs = trueMs;
+    this.#baseTrueMs = trueMs;
     this.#rate = 1;
   }
 }

@@ -1,119 +1,139 @@
 import type { Stream } from "#lib/random";
 import { type DiskImage, DiskView } from "./disk.ts";
 import type { Effect } from "./events.ts";
-import { canonical, fingerprint, jsonCopy, NotJson, timerKey } from "./json.ts";
+import { canonical, copyJson, fingerprint, NotJsonError, timerKey } from "./json.ts";
 import { app, type Context, type NodeId } from "./node.ts";
 import { reportMisuse } from "./nondeterminism-traps.ts";
 
-/** How many effects one handler may have. */
-const effectLimit = 100_000;
+/** The maximum number of effects that one handler call may produce. */
+const maxEffects = 100_000;
 
-/** The context of one life of one node: it records effects while a handler runs. */
+/**
+ * The {@link Context} for one incarnation of a node. It validates the effects that a handler requests between
+ * `begin` and `end`, and records them without applying them.
+ */
 export class RecordingContext implements Context<unknown, unknown> {
   readonly self: NodeId;
   readonly random: Stream;
   readonly disk: DiskView;
   now = 0;
-  /** The first `#effectCount` are this handler's. The list is reused, because a new one would have to grow again for each handler. */
+  /**
+   * A buffer reused across handler calls to avoid allocation. Only the first `#effectCount` items are valid.
+   */
   readonly #effects: Effect[] = [];
   #effectCount = 0;
-  readonly #knows: (id: NodeId) => boolean;
+  readonly #isKnownNode: (id: NodeId) => boolean;
   #trueMs = 0;
   #uncertaintyMs = 0;
-  #open = false;
+  #isHandlerRunning = false;
 
-  constructor(self: NodeId, random: Stream, image: DiskImage, knows: (id: NodeId) => boolean) {
+  /**
+   * Creates a context whose disk reads and modifies `image`. Sending a message to an ID that `isKnownNode`
+   * rejects is an error.
+   */
+  constructor(self: NodeId, random: Stream, image: DiskImage, isKnownNode: (id: NodeId) => boolean) {
     this.self = self;
     this.random = random;
-    this.#knows = knows;
+    this.#isKnownNode = isKnownNode;
     this.disk = new DiskView(self, image, (change) => {
-      this.#check("wrote to its disk");
+      this.#assertInHandler("wrote to its disk");
       if (change === "sync") return this.#add({ effect: "sync" });
-      // If nothing was copied, the fingerprint belongs to an earlier copy, perhaps from another run.
-      const print = "index" in change ? change.index : fingerprint;
-      this.#add({ effect: "write", change, fingerprint: print });
+      // Truncations copy no value, so `fingerprint` would be stale, possibly left over from another run.
+      const hash = "index" in change ? change.index : fingerprint;
+      this.#add({ effect: "write", change, fingerprint: hash });
     });
   }
 
+  /**
+   * Starts recording a handler call.
+   *
+   * @param clockMs - The local clock's reading, which becomes `now`.
+   * @param trueMs - The true time, which the interval returned by `clock()` must contain.
+   * @param uncertaintyMs - The minimum half-width of that interval.
+   */
   begin(clockMs: number, trueMs: number, uncertaintyMs: number): void {
     this.now = clockMs;
     this.#trueMs = trueMs;
     this.#uncertaintyMs = uncertaintyMs;
     this.#effectCount = 0;
-    this.#open = true;
+    this.#isHandlerRunning = true;
   }
 
+  /** Stops recording and returns the handler's effects in order. */
   end(): readonly Effect[] {
-    this.#open = false;
+    this.#isHandlerRunning = false;
     return this.#effects.slice(0, this.#effectCount);
   }
 
   clock(): { readonly earliest: number; readonly latest: number } {
-    // The interval must contain the true time, so it grows with the clock's error.
+    // The interval must contain the true time, so it widens when the clock is further off than the bound.
     const error = Math.max(this.#uncertaintyMs, Math.ceil(Math.abs(this.now - this.#trueMs)));
     return { earliest: this.now - error, latest: this.now + error };
   }
 
   send(to: NodeId, message: unknown): void {
-    this.#check("sent a message");
-    if (!this.#knows(to)) {
-      const known = to === app ? "it has no application" : "there is no such node";
-      throw reportMisuse(`${this.self} sent a message to ${canonical(to)}: ${known}`);
+    this.#assertInHandler("sent a message");
+    if (!this.#isKnownNode(to)) {
+      const reason = to === app ? "it has no application" : "there is no such node";
+      throw reportMisuse(`${this.self} sent a message to ${canonical(to)}: ${reason}`);
     }
     const copy = this.#copy(message, "sent", to);
     this.#add({ effect: "send", to, message: copy, fingerprint });
   }
 
   setTimer(timer: unknown, delayMs: number): void {
-    this.#check("set a timer");
+    this.#assertInHandler("set a timer");
     if (!(delayMs >= 0 && delayMs < 1e12)) {
       throw reportMisuse(
-        `${this.self} set a timer with a delay of ${delayMs}: a delay is a number of ms, 0 or more`,
+        `${this.self} set a timer with a delay of ${delayMs}: expected a non-negative number of milliseconds`,
       );
     }
-    const copy = this.#copy(timer, "set a timer that is");
+    const copy = this.#copy(timer, "set a timer containing");
     this.#add({ effect: "setTimer", timer: copy, key: timerKey(copy), delayMs, fingerprint });
   }
 
   cancelTimer(timer: unknown): void {
-    this.#check("cancelled a timer");
+    this.#assertInHandler("canceled a timer");
     this.#add({ effect: "cancelTimer", timer, key: timerKey(timer) });
   }
 
   log(text: string): void {
-    this.#check("logged a line");
+    this.#assertInHandler("logged a line");
     this.#add({ effect: "log", text: String(text) });
   }
 
-  #copy(value: unknown, did: string, to?: NodeId): unknown {
+  #copy(value: unknown, action: string, to?: NodeId): unknown {
     try {
-      return jsonCopy(value);
+      return copyJson(value);
     } catch (error) {
-      if (!(error instanceof NotJson)) throw error;
+      if (!(error instanceof NotJsonError)) throw error;
       throw reportMisuse(
-        error.sentence(`${this.self} ${did}`, to === undefined ? "" : `to ${to}${typeOf(value)}`),
+        error.formatMessage(
+          `${this.self} ${action}`,
+          to === undefined ? "" : `to ${to}${describeType(value)}`,
+        ),
       );
     }
   }
 
   #add(effect: Effect): void {
     this.#effects[this.#effectCount++] = effect;
-    if (this.#effectCount > effectLimit) {
+    if (this.#effectCount > maxEffects) {
       throw reportMisuse(
-        `${this.self} asked for more than 100,000 effects in one handler: does a loop never end?`,
+        `${this.self} produced more than 100,000 effects in one handler: check for an infinite loop`,
       );
     }
   }
 
-  #check(what: string): void {
-    if (this.#open) return;
+  #assertInHandler(action: string): void {
+    if (this.#isHandlerRunning) return;
     throw reportMisuse(
-      `${this.self} ${what} outside of a handler: use the ctx that the handler was given, while it runs`,
+      `${this.self} ${action} outside of a handler: a ctx can only be used while its handler is running`,
     );
   }
 }
 
-function typeOf(message: unknown): string {
+function describeType(message: unknown): string {
   const type =
     typeof message === "object" && message !== null ? (message as { type?: unknown }).type : undefined;
   return typeof type === "string" ? ` in "${type}"` : "";

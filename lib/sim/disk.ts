@@ -1,79 +1,86 @@
-import { canonical, type Json, jsonCopy, NotJson } from "./json.ts";
+import { canonical, copyJson, type Json, NotJsonError } from "./json.ts";
 import type { NodeId } from "./node.ts";
 import { reportMisuse } from "./nondeterminism-traps.ts";
 
 /**
- * A node's disk: cells with names, and a log.
+ * A node's persistent storage: a key-value store and a log, both holding JSON values.
  *
- * A crash may keep or lose each write since the last `sync`. Each call is one write: if `set`
- * gets several cells, a crash keeps all of them or none. Of the changes to the log, a crash
- * keeps the first ones, up to some point.
+ * A write is durable only after `sync`. A crash may keep or lose each unsynced write, but never
+ * tears one: every call is atomic. Of the unsynced writes to the log, a crash keeps a prefix.
  */
 export interface Disk {
-  /** The value of a cell, as this node last wrote it, synced or not. */
-  get<T = Json>(cell: string): T | undefined;
-  /** The names of the cells that begin with a prefix, in order of their first write. */
+  /** Returns the latest value of `key`, synced or not, or `undefined` if there is none. */
+  get<T = Json>(key: string): T | undefined;
+  /** Returns the keys that start with `prefix` (by default, all), in insertion order. */
   keys(prefix?: string): string[];
-  /** Writes one cell. */
-  set(cell: string, value: unknown): void;
-  /** Writes several cells at once. The value `undefined` deletes a cell. */
-  set(keys: { readonly [cell: string]: unknown }): void;
-  delete(cell: string): void;
+  /** Stores a copy of `value` under `key`. */
+  set(key: string, value: unknown): void;
+  /** Writes several keys atomically. A value of `undefined` deletes its key. */
+  set(keys: { readonly [key: string]: unknown }): void;
+  /** Deletes `key`, if it exists. */
+  delete(key: string): void;
+  /** The log, for data that is written sequentially, such as a write-ahead log. */
   readonly log: DiskLog;
-  /** Makes everything safe that was written before. No crash takes it back. */
+  /** Makes all earlier writes durable, like `fsync`. */
   sync(): void;
 }
 
 /**
- * The log of a disk: entries with ascending indexes, the first of which is 0 until the head is
- * dropped.
+ * A persistent sequence of JSON entries with consecutive indexes, starting at 0. Entries keep
+ * their indexes when the head of the log is dropped.
  */
 export interface DiskLog {
-  /** The index of the first entry that is kept. */
+  /** The index of the oldest retained entry. It equals `end` if the log is empty. */
   readonly first: number;
-  /** The index that the next `append` writes. */
+  /** The index that the next appended entry will get. */
   readonly end: number;
-  /** The entry at an index; undefined outside [first, end). */
+  /** Returns the entry at `index`, or `undefined` if `index` is outside [first, end). */
   get<T = Json>(index: number): T | undefined;
+  /** Appends a copy of `entry` at index `end`. */
   append(entry: unknown): void;
-  /** Removes the entries from `index` on. */
+  /** Removes the entry at `index` and all later ones. */
   truncate(index: number): void;
   /**
-   * Removes the entries before `index`. Past the end: all of them, and the next `append`
-   * writes at `index`.
+   * Removes all entries before `index`. If `index` is beyond `end`, the log becomes empty and
+   * the next entry is appended at `index`.
    */
   dropHead(index: number): void;
 }
 
-/** One write, as data. A handler's effects and a disk's cache consist of these. */
+/**
+ * One atomic disk write, as plain data. A `"delete"` removes the keys in `records` and also
+ * stores the values in `set`. The last three variants correspond to the {@link DiskLog}
+ * methods.
+ */
 export type DiskWrite =
-  | { readonly write: "set"; readonly records: { readonly [cell: string]: Json } }
+  | { readonly write: "set"; readonly records: { readonly [key: string]: Json } }
   | {
       readonly write: "delete";
       readonly records: readonly string[];
-      readonly set: { readonly [cell: string]: Json };
+      readonly set: { readonly [key: string]: Json };
     }
   | { readonly write: "append"; readonly entry: Json }
   | { readonly write: "truncate"; readonly index: number }
   | { readonly write: "dropHead"; readonly index: number };
 
-/**
- * The contents of a disk. A write changes it at a cost that grows with the write, not with the
- * contents.
- */
+/** The contents of a disk, as a mutable in-memory structure. */
 export class DiskImage {
+  /** The contents of the key-value store. */
   readonly records = new Map<string, Json>();
+  /** The retained log entries. `entries[0]` has the log index `first`. */
   entries: Json[] = [];
+  /** The log index of the oldest retained entry. */
   first = 0;
 
+  /** Applies a write in place. */
   apply(change: DiskWrite): void {
     switch (change.write) {
       case "set":
-        for (const cell in change.records) this.records.set(cell, change.records[cell] as Json);
+        for (const key in change.records) this.records.set(key, change.records[key] as Json);
         return;
       case "delete":
-        for (const cell of change.records) this.records.delete(cell);
-        for (const cell in change.set) this.records.set(cell, change.set[cell] as Json);
+        for (const key of change.records) this.records.delete(key);
+        for (const key in change.set) this.records.set(key, change.set[key] as Json);
         return;
       case "append":
         this.entries.push(change.entry);
@@ -90,25 +97,27 @@ export class DiskImage {
     }
   }
 
+  /** Returns an independent image. The stored values are frozen, so they are shared. */
   copy(): DiskImage {
     const result = new DiskImage();
-    for (const [cell, value] of this.records) result.records.set(cell, value);
+    for (const [key, value] of this.records) result.records.set(key, value);
     result.entries = [...this.entries];
     result.first = this.first;
     return result;
   }
 }
 
-function storable(value: unknown, what: string, where: () => string): Json {
+function copyForDisk(value: unknown, action: string, where: () => string): Json {
   try {
-    return jsonCopy(value) as Json;
+    return copyJson(value) as Json;
   } catch (error) {
-    throw error instanceof NotJson ? reportMisuse(error.sentence(what, where())) : error;
+    throw error instanceof NotJsonError ? reportMisuse(error.formatMessage(action, where())) : error;
   }
 }
 
 /**
- * A disk as a handler sees it: it reads its own writes, and hands each write on as an effect.
+ * The {@link Disk} that handlers use. It applies each write to a private image, so that the
+ * node can read its own writes, and also emits the write as an effect.
  */
 export class DiskView implements Disk {
   readonly log: DiskLog;
@@ -116,6 +125,7 @@ export class DiskView implements Disk {
   readonly #image: DiskImage;
   readonly #emit: (write: DiskWrite | "sync") => void;
 
+  /** Creates a view that modifies `image` and calls `emit` for each write and sync. */
   constructor(self: NodeId, image: DiskImage, emit: (write: DiskWrite | "sync") => void) {
     this.#self = self;
     this.#image = image;
@@ -123,45 +133,50 @@ export class DiskView implements Disk {
     this.log = new LogView(self, image, (write) => this.#write(write));
   }
 
-  get<T = Json>(cell: string): T | undefined {
-    return this.#image.records.get(cell) as T | undefined;
+  get<T = Json>(key: string): T | undefined {
+    return this.#image.records.get(key) as T | undefined;
   }
 
   keys(prefix = ""): string[] {
-    const names: string[] = [];
-    for (const cell of this.#image.records.keys()) if (cell.startsWith(prefix)) names.push(cell);
-    return names;
+    const keys: string[] = [];
+    for (const key of this.#image.records.keys()) if (key.startsWith(prefix)) keys.push(key);
+    return keys;
   }
 
-  set(first: string | { readonly [cell: string]: unknown }, value?: unknown): void {
-    if (typeof first === "string") {
-      const copied = storable(value, `${this.#self} wrote`, () => `to cell "${first}"`);
-      this.#write({ write: "set", records: { [first]: copied } });
+  set(keyOrRecords: string | { readonly [key: string]: unknown }, value?: unknown): void {
+    if (typeof keyOrRecords === "string") {
+      const copy = copyForDisk(value, `${this.#self} wrote`, () => `to key "${keyOrRecords}"`);
+      this.#write({ write: "set", records: { [keyOrRecords]: copy } });
       return;
     }
-    if (typeof first !== "object" || first === null)
+    if (typeof keyOrRecords !== "object" || keyOrRecords === null)
       throw reportMisuse(
-        `${this.#self} called disk.set(${first}): give it a cell and a value, or an object of cells`,
+        `${this.#self} called disk.set(${keyOrRecords}): expected a key and a value, or an object that maps keys to values`,
       );
-    // Only an object without a prototype can have a cell called "__proto__", but all others are quicker.
-    const kept: Record<string, unknown> = Object.hasOwn(first, "__proto__") ? Object.create(null) : {};
-    const gone: string[] = [];
-    for (const cell in first) {
-      if (first[cell] === undefined) gone.push(cell);
-      else kept[cell] = first[cell];
+    // A key named "__proto__" requires a null prototype, but ordinary objects are faster.
+    const updates: Record<string, unknown> = Object.hasOwn(keyOrRecords, "__proto__")
+      ? Object.create(null)
+      : {};
+    const deletedKeys: string[] = [];
+    for (const key in keyOrRecords) {
+      if (keyOrRecords[key] === undefined) deletedKeys.push(key);
+      else updates[key] = keyOrRecords[key];
     }
-    const what = `${this.#self} wrote`;
-    const cells = storable(kept, what, () => `to cells ${Object.keys(kept).join(", ")}`) as Record<
-      string,
-      Json
-    >;
+    const action = `${this.#self} wrote`;
+    const records = copyForDisk(
+      updates,
+      action,
+      () => `to keys ${Object.keys(updates).join(", ")}`,
+    ) as Record<string, Json>;
     this.#write(
-      gone.length === 0 ? { write: "set", records: cells } : { write: "delete", records: gone, set: cells },
+      deletedKeys.length === 0
+        ? { write: "set", records }
+        : { write: "delete", records: deletedKeys, set: records },
     );
   }
 
-  delete(cell: string): void {
-    this.set({ [cell]: undefined });
+  delete(key: string): void {
+    this.set({ [key]: undefined });
   }
 
   sync(): void {
@@ -198,53 +213,58 @@ class LogView implements DiskLog {
   }
 
   append(entry: unknown): void {
-    this.#write({ write: "append", entry: storable(entry, `${this.#self} appended`, () => "to its log") });
+    this.#write({ write: "append", entry: copyForDisk(entry, `${this.#self} appended`, () => "to its log") });
   }
 
   truncate(index: number): void {
-    this.#write({ write: "truncate", index: this.#index(index, "truncate") });
+    this.#write({ write: "truncate", index: this.#checkIndex(index, "truncate") });
   }
 
   dropHead(index: number): void {
-    this.#write({ write: "dropHead", index: this.#index(index, "dropHead") });
+    this.#write({ write: "dropHead", index: this.#checkIndex(index, "dropHead") });
   }
 
-  #index(index: number, call: string): number {
+  #checkIndex(index: number, method: string): number {
     if (Number.isInteger(index)) return index;
-    throw reportMisuse(`${this.#self} called log.${call}(${canonical(index)}): an index is a whole number`);
+    throw reportMisuse(
+      `${this.#self} called log.${method}(${canonical(index)}): the index must be an integer`,
+    );
   }
 }
 
-/**
- * The disk itself, which the kernel keeps: what is safe, and the writes that are not yet.
- * `survive` is what a crash does: each unsynced write is kept or lost by a bit of the mask
- * (the 30 first ones; the others are lost).
- */
+/** A simulated storage device, consisting of durable contents and a volatile write buffer. */
 export class DurableDisk {
+  /** The contents that are guaranteed to survive a crash. */
   durable = new DiskImage();
+  /** The writes since the last sync, oldest first. */
   unsynced: DiskWrite[] = [];
 
+  /** Buffers a write. */
   write(change: DiskWrite): void {
     this.unsynced.push(change);
   }
 
+  /** Makes all buffered writes durable. */
   sync(): void {
     for (const change of this.unsynced) this.durable.apply(change);
     this.unsynced.length = 0;
   }
 
   /**
-   * Loses the writes whose bit is not set. A log write survives only if those before it did: a
-   * log has no holes.
+   * Simulates a power failure, which persists some buffered writes and discards the rest. Once
+   * a log write is lost, so are all later log writes, because a log can't have gaps.
+   *
+   * @param mask - Bit i is set if the i-th buffered write survives. Writes beyond the first 30
+   *   are always lost.
    */
   crash(mask: number): void {
-    let logTorn = false;
+    let isLogTorn = false;
     for (let i = 0; i < this.unsynced.length; i++) {
       const change = this.unsynced[i] as DiskWrite;
       const isLog = change.write !== "set" && change.write !== "delete";
-      const kept = i < 30 && (mask & (1 << i)) !== 0 && !(isLog && logTorn);
-      if (kept) this.durable.apply(change);
-      else if (isLog) logTorn = true;
+      const survives = i < 30 && (mask & (1 << i)) !== 0 && !(isLog && isLogTorn);
+      if (survives) this.durable.apply(change);
+      else if (isLog) isLogTorn = true;
     }
     this.unsynced.length = 0;
   }

@@ -1,48 +1,54 @@
-import { type Actor, machineOf } from "./actor.ts";
+import { type Actor, getHostNode } from "./actor.ts";
 import type { Effect, SimEvent } from "./events.ts";
 import { Heap } from "./heap.ts";
 import { app, type NodeId } from "./node.ts";
 
-/** A planned event. All kinds have the same shape, because the heap holds millions of them. */
-export interface Entry {
+/** A scheduled event. All kinds share one object shape, which keeps the JavaScript engine's fast paths. */
+export interface QueueEntry {
+  /** The virtual time at which the event is due. */
   ms: number;
+  /** A sequence number that orders events due at the same time. */
   order: number;
   readonly kind: "start" | "message" | "timer" | "action";
+  /** The actor that handles the event, or `undefined` for an action. */
   readonly actor: Actor | undefined;
-  /** `message`: who sent it. */
+  /** The sender, if the event is a message. */
   readonly from: Actor | undefined;
-  /** The message, the timer or the action. */
+  /** The message, the timer, or the action's callback. */
   readonly value: unknown;
-  /** `timer`: its key. */
+  /** The timer's key, if the event is a timer. */
   readonly key: string;
-  /** `start`, and `message` inside a machine: the life to which it belongs, or −1. */
-  readonly life: number;
-  /** The row of the trace that led to it. */
+  /**
+   * For starts and local messages, the incarnation count at scheduling time, which reveals stale events.
+   * Otherwise -1.
+   */
+  readonly incarnation: number;
+  /** The trace row that caused this event, or -1. */
   readonly cause: number;
 }
 
-/** The sender of a message, as the receiver sees it. Its own application is `app`. */
-function senderOf(from: Actor, to: Actor): NodeId {
+/** Returns the sender's ID as the receiver sees it. A node sees its local application as `app`. */
+function getSenderId(from: Actor, to: Actor): NodeId {
   if (from !== to.colocated) return from.id;
   return to.inApp ? to.id : app;
 }
 
-/** An event while it happens. The kernel adds the effects when the handler has returned. */
-export type QueuedEvent = { -readonly [field in keyof SimEvent]: SimEvent[field] };
+/** An event that is being handled. Its `index` and `effects` are filled in after the handler returns. */
+export type MutableSimEvent = { -readonly [field in keyof SimEvent]: SimEvent[field] };
 
-const none: readonly Effect[] = [];
+const noEffects: readonly Effect[] = [];
 
-/** `next` returns this event, and the invariants see it when its effects are known. */
-export function happeningOf(
+/** Creates the event object for `actor`, without an index or effects yet. */
+export function createEvent(
   kind: SimEvent["kind"],
   ms: number,
   actor: Actor,
   from?: Actor,
   message?: unknown,
   timer?: unknown,
-): QueuedEvent {
-  const sender = from && senderOf(from, actor);
-  // One literal, so that all events have one shape: this runs once an event.
+): MutableSimEvent {
+  const sender = from && getSenderId(from, actor);
+  // This is a hot path, and a single object literal gives all events the same shape.
   return {
     index: -1,
     ms,
@@ -52,64 +58,66 @@ export function happeningOf(
     from: sender,
     message,
     timer,
-    effects: none,
+    effects: noEffects,
   };
 }
 
-/** The planned events, in the order in which they will happen, and the virtual time. */
+/** The queue of scheduled events, ordered by due time and then by insertion order. */
 export class EventQueue {
+  /** The current virtual time, in ms. */
   now = 0;
-  readonly #heap = new Heap<Entry>();
-  #order = 0;
+  readonly #heap = new Heap<QueueEntry>();
+  #nextOrder = 0;
 
-  /** The first entry, if its time has come by then. */
-  pop(untilMs: number): Entry | undefined {
+  /** Removes and returns the earliest event, or returns `undefined` if none is due by `untilMs`. */
+  pop(untilMs: number): QueueEntry | undefined {
     const first = this.#heap.first;
     return first === undefined || first.ms > untilMs ? undefined : this.#heap.pop();
   }
 
-  /** A message between machines. `cause` is the row of the trace that led to it, here and below. */
-  message(ms: number, to: Actor, from: Actor, message: unknown, cause: number): void {
+  /** Schedules the delivery of a network message. */
+  pushMessage(ms: number, to: Actor, from: Actor, message: unknown, cause: number): void {
     this.#push(ms, "message", to, from, message, "", -1, cause);
   }
 
-  /** A message inside one machine. It arrives at once, unless the machine has crashed by then. */
-  localMessage(to: Actor, from: Actor, message: unknown, cause: number): void {
-    this.#push(this.now, "message", to, from, message, "", machineOf(from).incarnation, cause);
+  /** Schedules immediate delivery within one machine. The message is lost if the machine crashes first. */
+  pushLocalMessage(to: Actor, from: Actor, message: unknown, cause: number): void {
+    this.#push(this.now, "message", to, from, message, "", getHostNode(from).incarnation, cause);
   }
 
-  /** The timer runs out only if the actor's `timers` still have this entry under its key. */
-  timer(ms: number, of: Actor, timer: unknown, key: string, cause: number): Entry {
-    return this.#push(ms, "timer", of, undefined, timer, key, -1, cause);
+  /** Schedules a timer. It fires only if `actor.timers` still maps `key` to the returned entry. */
+  pushTimer(ms: number, actor: Actor, timer: unknown, key: string, cause: number): QueueEntry {
+    return this.#push(ms, "timer", actor, undefined, timer, key, -1, cause);
   }
 
-  /** The start of the next life. */
-  start(ms: number, actor: Actor): void {
+  /** Schedules the start of the actor's next incarnation. */
+  pushStart(ms: number, actor: Actor): void {
     this.#push(ms, "start", actor, undefined, undefined, "", actor.incarnation, -1);
   }
 
-  action(ms: number, call: () => void): void {
-    this.#push(Math.max(ms, this.now), "action", undefined, undefined, call, "", -1, -1);
+  /** Schedules a callback. A time in the past is treated as the current time. */
+  pushAction(ms: number, action: () => void): void {
+    this.#push(Math.max(ms, this.now), "action", undefined, undefined, action, "", -1, -1);
   }
 
-  /** An event that had to wait happens now. */
-  again(entry: Entry): void {
+  /** Reschedules a deferred event for the current time. */
+  requeue(entry: QueueEntry): void {
     entry.ms = this.now;
-    entry.order = this.#order++;
+    entry.order = this.#nextOrder++;
     this.#heap.push(entry);
   }
 
   #push(
     ms: number,
-    kind: Entry["kind"],
+    kind: QueueEntry["kind"],
     actor: Actor | undefined,
     from: Actor | undefined,
     value: unknown,
     key: string,
-    life: number,
+    incarnation: number,
     cause: number,
-  ): Entry {
-    const entry = { ms, order: this.#order++, kind, actor, from, value, key, life, cause };
+  ): QueueEntry {
+    const entry = { ms, order: this.#nextOrder++, kind, actor, from, value, key, incarnation, cause };
     this.#heap.push(entry);
     return entry;
   }

@@ -2,7 +2,10 @@ import type { DiskImage, DiskWrite } from "./disk.ts";
 import type { NodeId } from "./node.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** The effects that a handler asked for, in their order, as plain data. */
+/**
+ * An action that a handler requested through its context, as plain data. A `fingerprint` is a 32-bit hash of
+ * the payload, which feeds into the run's hash, and a `key` is the timer's {@link timerKey}.
+ */
 export type Effect =
   | { readonly effect: "send"; readonly to: NodeId; readonly message: unknown; readonly fingerprint: number }
   | {
@@ -17,104 +20,146 @@ export type Effect =
   | { readonly effect: "sync" }
   | { readonly effect: "log"; readonly text: string };
 
-/** One step of a run, after it happened: the event at a node, and the node's reaction. */
+/** One completed step of a run: an event at a node, and the effects that the node produced in response. */
 export interface SimEvent {
-  /** 0, 1, 2 … in the order in which the events happened. */
+  /** The event's position in the run, starting at 0. */
   readonly index: number;
-  /** Virtual time. */
+  /** The virtual time of the event, in ms. */
   readonly ms: number;
+  /** The type of event. A node's first start is `"start"`, and each later one is `"restart"`. */
   readonly kind: "start" | "message" | "timer" | "crash" | "restart";
+  /** The node at which the event occurred. */
   readonly node: NodeId;
-  /** True if this happened to the application beside the node, not to the node. */
+  /** Whether the event occurred in the node's local application rather than in the node itself. */
   readonly inApp: boolean;
-  /** `message`: the sender, and the message. */
+  /** The sender, if `kind` is `"message"`. */
   readonly from: NodeId | undefined;
+  /** The message, if `kind` is `"message"`. */
   readonly message: unknown;
-  /** `timer`: the timer. */
+  /** The timer, if `kind` is `"timer"`. */
   readonly timer: unknown;
-  /** The effects that really happened. If the node crashed, the last ones are missing. */
+  /**
+   * The effects that were applied. If the node crashed partway through, this is a prefix of those requested.
+   */
   readonly effects: readonly Effect[];
 }
 
 /**
- * A promise about every state of a run. It sees each event with its effects, and may remember what it needs, so that
- * a check costs little. Make a new one for each run.
+ * A condition that must hold throughout a run. An invariant sees every event and may keep state in order to
+ * check incrementally, so create a new instance for each run.
  */
 export interface Invariant {
-  /** The promise as a sentence, with its number in the chapter: "at most one owner serves a key (invariant 2)". */
+  /**
+   * The condition in words, with its number in the chapter: "at most one owner serves a key (invariant 2)".
+   */
   readonly name: string;
-  /** Called after every event. Returns undefined if the promise holds. */
+  /** Checks the invariant after each event. Returns `undefined` if it holds. */
   onEvent?(event: SimEvent, sim: Simulation): Violation | undefined;
-  /** Called when the run is over. */
+  /** Checks the invariant at the end of the run. Returns `undefined` if it holds. */
   onEnd?(sim: Simulation): Violation | undefined;
 }
 
 /**
- * How a claim was broken: a sentence with real values, alone or with more for those who tell it. `claim`: its name, if the invariant
- * stands for several. `about`: the keys, numbers and names
- * that the story is about; it tells what mentions one of them, and what befell the machines. `earlier`: the indexes of the events before
- * this one that show it too, so that the story leads to all of them. `operations`: the ids of those
- * operations of the run's history that show it. `isUndecided`: nothing is known to be wrong, but a checker could not find out
- * within its budget, and the text says why.
+ * A report that an invariant was violated: either just a message, or a message with details that help to
+ * select the relevant parts of the trace.
  */
 export type Violation =
   | string
   | {
+      /** The message, which says what happened, with actual values. */
       readonly text: string;
+      /**
+       * The name of the violated invariant, for checkers that cover several. Defaults to the checker's
+       * `name`.
+       */
       readonly invariant?: string;
+      /**
+       * The keys, numbers and names involved. The failure trace shows faults and the events that mention
+       * these.
+       */
       readonly about?: readonly string[];
+      /** The indexes of earlier events that are part of the violation and belong in the failure trace. */
       readonly earlier?: readonly number[];
+      /** The IDs of the operations in the run's history that demonstrate the violation. */
       readonly operations?: readonly number[];
+      /** Whether the checker ran out of budget before reaching a verdict, rather than finding a violation. */
       readonly isUndecided?: boolean;
     };
 
-/** Why a run was stopped. */
+/** The reason a run failed. */
 export interface Failure {
   /**
-   * `invariant`: a claim was broken. `eventually`: something that must come did not. `misuse`: the library was used in
-   * a way that cannot work. `exception`: a handler threw. `flood`: too many messages or events. `undecided`: a checker's budget was too small for the run, and
-   * the work isn't at fault.
+   * The category of the failure:
+   *
+   * - `"invariant"`: an invariant was violated.
+   * - `"eventually"`: a liveness condition was not met in time.
+   * - `"misuse"`: a node used the simulator's API incorrectly.
+   * - `"exception"`: a handler threw an error or exceeded the step limit.
+   * - `"flood"`: the run exceeded a limit on messages or events.
+   * - `"undecided"`: a checker ran out of budget, which is not the implementation's fault.
    */
   readonly kind: "invariant" | "eventually" | "misuse" | "exception" | "flood" | "undecided";
-  /** The name of the broken promise, or what the node should have done. */
+  /** The name of the violated invariant or liveness condition, or a description of the expected behavior. */
   readonly invariant: string;
-  /** What happened instead, with real values. */
+  /** A description of what happened, with actual values. */
   readonly message: string;
-  /** What the story is about, if the claim said so. */
+  /** The keys, numbers and names involved, if the {@link Violation} listed any. */
   readonly about?: readonly string[];
-  /** The indexes of earlier events that show it, if the claim named any. */
+  /** The indexes of earlier events involved, if the {@link Violation} listed any. */
   readonly earlier?: readonly number[];
-  /** The operations that show it, if the claim named any. */
+  /** The IDs of the history operations involved, if the {@link Violation} listed any. */
   readonly operations?: readonly number[];
-  /** The error, if one was thrown. Its stack shows the place. */
+  /** The thrown error, if there was one. */
   readonly error?: unknown;
+  /** The number of events that had completed when the run failed. */
   readonly eventIndex: number;
+  /** The virtual time of the failure, in ms. */
   readonly ms: number;
 }
 
-/** What happens to one message. */
+/** The faults that affect one network message. */
 export interface MessageFate {
+  /** Whether the message is dropped. If so, the other fields are ignored. */
   lost: boolean;
-  /** Added to the link's delay. */
+  /** The delay added to the link's normal latency, in ms. */
   extraMs: number;
-  /** A copy arrives this much after the delay of the link, or −1 for no copy. */
+  /** The delay of a duplicate beyond the link's normal latency, in ms, or -1 for no duplicate. */
   duplicateMs: number;
 }
 
-/** Decides which faults happen. Without an adversary, there are none. */
+/**
+ * The source of fault decisions, which the simulator consults for every network message, handler call and
+ * crash. In each method, `n` counts from 0, and `ms` is the current virtual time.
+ */
 export interface Adversary {
-  /** What happens to the n-th message from one node to another (n = 0, 1, …). If undefined, it arrives after the link's delay. */
+  /** Returns the faults for the n-th message from `from` to `to`, or `undefined` to deliver it normally. */
   decideFate(from: NodeId, to: NodeId, n: number, ms: number): Readonly<MessageFate> | undefined;
-  /** How many effects of the node's n-th handler happen before it crashes, or undefined for no crash. */
+  /**
+   * Returns the number of effects of the node's n-th handler call to apply before the node crashes, or
+   * `undefined` if it doesn't crash.
+   */
   decideCrash(node: NodeId, n: number, effectCount: number, ms: number): number | undefined;
-  /** How long the n-th crash lasts. */
+  /**
+   * Returns the downtime after the node's n-th crash, in ms. With 0, the node isn't restarted automatically.
+   */
   decideDownMs(node: NodeId, n: number): number;
-  /** Which unsynced writes survive the n-th crash: bit i is the i-th of them. */
+  /** Returns a bitmask in which bit i is set if the i-th unsynced write survives the node's n-th crash. */
   decideSurvivingWrites(node: NodeId, n: number, unsyncedCount: number): number;
 }
 
-/** The kernel reports a run to this. `cause` is the number that an earlier call returned, or −1. */
+/** A sink for the trace of a run. `Trace` in `#lib/trace` is the standard implementation. */
 export interface Recorder {
+  /**
+   * Appends a row to the trace and returns its number.
+   *
+   * @param kind - The type of row.
+   * @param ms - The virtual time, in ms.
+   * @param actor - The display name of the node or application, or `""` if the row concerns the whole run.
+   * @param cause - The number of the row that caused this one, or -1.
+   * @param peer - The other end of a message.
+   * @param payload - The message, timer or disk write.
+   * @param note - Free text, such as a log line or the reason a message was lost.
+   */
   add(
     kind: RowKind,
     ms: number,
@@ -125,13 +170,16 @@ export interface Recorder {
     note?: string,
   ): number;
   /**
-   * Called after each event of a node, with the row of the event. The node is the object itself: read it at once, and don't keep it.
-   * It is undefined after a crash.
+   * Receives a node's state after each of its events. `node` is the live object, or `undefined` after a
+   * crash, and `disk` holds the durable contents. Both will change, so copy anything you need to keep.
    */
   state?(row: number, actor: string, node: object | undefined, disk: DiskImage): void;
 }
 
-/** `send` … `mend`: see `Recorder`. A message has a row when it is sent, and one each time it arrives or is lost. */
+/**
+ * The type of a trace row. A message gets a `"send"` row, followed by a `"message"` or `"lost"` row for each
+ * delivery attempt.
+ */
 export type RowKind =
   | "start"
   | "restart"

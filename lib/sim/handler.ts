@@ -2,24 +2,37 @@ import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import type { Actor } from "./actor.ts";
 import type { RecordingContext } from "./context.ts";
 import type { Effect, Failure } from "./events.ts";
-import { typeOf } from "./json.ts";
+import { getTypeName } from "./json.ts";
 import type { NodeId } from "./node.ts";
-import { nowRunning, trapped } from "./nondeterminism-traps.ts";
+import { setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
 import type { AnyNode, PendingEvent } from "./options.ts";
 
-/** Why the run ends with this handler. */
+/** The reason a handler call failed. A failed handler ends the run. */
 export type HandlerFailure = Pick<Failure, "kind" | "invariant" | "message" | "error">;
 
+/** The result of a handler call: the effects it requested, or the reason it failed. */
 export type HandlerResult = { readonly effects: readonly Effect[] } | { readonly failure: HandlerFailure };
 
-let atWork: object | undefined;
+let currentRun: object | undefined;
 
-/** Stands for the run whose node handles an event now. A node that is made meanwhile belongs to it. */
+/**
+ * Returns an opaque token that identifies the simulation whose node is currently handling an event, or
+ * `undefined` if there is none. A node's constructor can use it to find out which run the node belongs to.
+ */
 export function getCurrentRun(): object | undefined {
-  return atWork;
+  return currentRun;
 }
 
-/** Runs the handler of one event, and checks how it behaved. Exceptions of the kernel's own programs are thrown. */
+/**
+ * Calls the actor's handler for an event and returns the requested effects without applying them. The first
+ * event of an incarnation also creates the node object.
+ *
+ * Exceptions, API misuse and runaway loops in a node are returned as a failure. Applications are trusted test
+ * code, so their exceptions propagate to the caller.
+ *
+ * @param nowMs - The true time, in ms.
+ * @param uncertaintyMs - The minimum half-width of the interval returned by `ctx.clock()`.
+ */
 export function runHandler(
   actor: Actor,
   pending: PendingEvent,
@@ -29,33 +42,34 @@ export function runHandler(
   const ctx = actor.ctx as RecordingContext;
   ctx.begin(actor.clock.read(nowMs), nowMs, uncertaintyMs);
   if (actor.createNode === undefined) {
-    deliver(actor.node as AnyNode, ctx, pending);
+    dispatch(actor.node as AnyNode, ctx, pending);
     return { effects: ctx.end() };
   }
-  trapped(); // What was trapped before is not this handler's.
+  // Discard any misuse left over from before this handler.
+  takeMisuse();
   resetStepBudget();
-  nowRunning(actor.name);
-  atWork = actor.runToken;
+  setRunningNode(actor.name);
+  currentRun = actor.runToken;
   let failure: HandlerFailure | undefined;
   try {
     actor.node ??= actor.createNode(actor.incarnation - 1);
-    const returned = deliver(actor.node, ctx, pending);
-    if (isPromise(returned)) failure = promised(actor, pending);
+    const returned = dispatch(actor.node, ctx, pending);
+    if (isPromise(returned)) failure = asyncHandlerFailure(actor, pending);
   } catch (error) {
-    failure = thrown(actor, pending, error);
+    failure = exceptionFailure(actor, pending, error);
   }
-  nowRunning(undefined);
-  atWork = undefined;
+  setRunningNode(undefined);
+  currentRun = undefined;
   const effects = ctx.end();
-  // Catching the error doesn't undo the misuse.
-  const misuse = trapped();
-  const runaway = takeRunawayLocation();
-  if (misuse) failure = misused(misuse.message, misuse);
-  else if (runaway !== undefined && !failure) failure = stopped(actor, runaway);
+  // A misuse fails the run even if the handler caught the error.
+  const misuse = takeMisuse();
+  const runawayLocation = takeRunawayLocation();
+  if (misuse) failure = misuseFailure(misuse.message, misuse);
+  else if (runawayLocation !== undefined && !failure) failure = runawayFailure(actor, runawayLocation);
   return failure ? { failure } : { effects };
 }
 
-function deliver(node: AnyNode, ctx: RecordingContext, pending: PendingEvent): unknown {
+function dispatch(node: AnyNode, ctx: RecordingContext, pending: PendingEvent): unknown {
   switch (pending.kind) {
     case "message":
       return node.onMessage(ctx, pending.from as NodeId, pending.message);
@@ -70,30 +84,31 @@ function isPromise(value: unknown): boolean {
   return typeof (value as { then?: unknown } | undefined)?.then === "function";
 }
 
-function promised(actor: Actor, pending: PendingEvent): HandlerFailure {
-  const handler = `${handlerOf(pending)} of ${actor.name}`;
-  return misused(
-    `${handler} returned a promise: a handler can't be async. Send a message or set a timer, and go on when the answer comes`,
+function asyncHandlerFailure(actor: Actor, pending: PendingEvent): HandlerFailure {
+  const handler = `${getHandlerName(pending)} of ${actor.name}`;
+  return misuseFailure(
+    `${handler} returned a promise: handlers can't be async. Send a message or set a timer, and continue in the handler for the response`,
   );
 }
 
-function misused(message: string, error?: unknown): HandlerFailure {
+function misuseFailure(message: string, error?: unknown): HandlerFailure {
   return { kind: "misuse", invariant: "a node uses the library correctly", message, error };
 }
 
-function thrown(actor: Actor, pending: PendingEvent, error: unknown): HandlerFailure {
-  const what = pending.kind === "message" ? ` of ${typeOf(pending.message)} from ${pending.from}` : "";
+function exceptionFailure(actor: Actor, pending: PendingEvent, error: unknown): HandlerFailure {
+  const trigger =
+    pending.kind === "message" ? ` of ${getTypeName(pending.message)} from ${pending.from}` : "";
   const text = error instanceof Error ? `${error.name}: ${error.message}` : String(error);
-  const message = `${handlerOf(pending)}${what} on ${actor.name} threw ${text}`;
+  const message = `${getHandlerName(pending)}${trigger} on ${actor.name} threw ${text}`;
   return { kind: "exception", invariant: `${actor.name} handles every event`, message, error };
 }
 
-function stopped(actor: Actor, where: string): HandlerFailure {
-  const message = `A loop at ${where} had to be stopped, on ${actor.name}`;
+function runawayFailure(actor: Actor, location: string): HandlerFailure {
+  const message = `A loop at ${location} had to be stopped, on ${actor.name}`;
   return { kind: "exception", invariant: `${actor.name} handles every event`, message, error: undefined };
 }
 
-function handlerOf(pending: PendingEvent): string {
+function getHandlerName(pending: PendingEvent): string {
   if (pending.kind === "message") return "onMessage";
   return pending.kind === "timer" ? "onTimer" : "onStart";
 }

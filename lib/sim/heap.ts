@@ -1,17 +1,18 @@
-/** A planned event. Among equal times, the event that was planned first comes first. */
-export interface Planned {
+/** The sort key of a heap item. Items are ordered by `ms`, and ties are broken by `order`. */
+export interface HeapItem {
   readonly ms: number;
   readonly order: number;
 }
 
-/** A binary heap, with the earliest event on top. */
-export class Heap<T extends Planned> {
+/** A binary min-heap of scheduled events. */
+export class Heap<T extends HeapItem> {
   readonly #items: T[] = [];
 
   get size(): number {
     return this.#items.length;
   }
 
+  /** The earliest item, or `undefined` if the heap is empty. */
   get first(): T | undefined {
     return this.#items[0];
   }
@@ -22,14 +23,15 @@ export class Heap<T extends Planned> {
     items.push(item);
     while (i > 0) {
       const parent = (i - 1) >> 1;
-      const above = items[parent] as T;
-      if (above.ms < item.ms || (above.ms === item.ms && above.order < item.order)) break;
-      items[i] = above;
+      const parentItem = items[parent] as T;
+      if (parentItem.ms < item.ms || (parentItem.ms === item.ms && parentItem.order < item.order)) break;
+      items[i] = parentItem;
       i = parent;
     }
     items[i] = item;
   }
 
+  /** Removes and returns the earliest item. */
   pop(): T | undefined {
     const items = this.#items;
     const top = items[0];
@@ -41,8 +43,8 @@ export class Heap<T extends Planned> {
       let child = 2 * i + 1;
       if (child >= count) break;
       const right = child + 1;
-      if (right < count && earlier(items[right] as T, items[child] as T)) child = right;
-      if (!earlier(items[child] as T, last)) break;
+      if (right < count && isBefore(items[right] as T, items[child] as T)) child = right;
+      if (!isBefore(items[child] as T, last)) break;
       items[i] = items[child] as T;
       i = child;
     }
@@ -51,6 +53,6 @@ export class Heap<T extends Planned> {
   }
 }
 
-function earlier(a: Planned, b: Planned): boolean {
+function isBefore(a: HeapItem, b: HeapItem): boolean {
   return a.ms < b.ms || (a.ms === b.ms && a.order < b.order);
 }

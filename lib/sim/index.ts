@@ -1,7 +1,18 @@
 /**
- * The simulator: nodes that handle events, on a network that can lose, delay and repeat messages, on machines
- * that can crash, in virtual time and from one seed. The same seed gives the same run.
+ * A deterministic discrete-event simulator for distributed systems. It runs nodes on a simulated network,
+ * with simulated disks and clocks, in virtual time. The same seed always produces the same run, so every
+ * failure can be reproduced.
  *
+ * A {@link Node} is an object with synchronous event handlers. A handler performs no I/O itself: its {@link
+ * Context} records the messages, timers and disk writes that it requests, and the {@link Simulation} applies
+ * these effects in order after the handler returns. A crash can occur between any two effects. Invariants are
+ * checked after every event, and the first violation ends the run. To unit test a single node, use {@link
+ * NodeHarness}.
+ *
+ * The simulator never injects faults on its own; `#lib/nemesis` decides which ones occur. It does not model
+ * CPU time, bandwidth, message corruption or Byzantine behavior.
+ *
+ * @example
  * ```ts example
  * import { type Context, type Node, type NodeId, Simulation } from "#lib/sim";
  *
@@ -24,8 +35,10 @@
  * const sim = new Simulation({ seed: 1, nodes: { n1: () => new Server(), c1: () => new Client() } });
  * sim.runUntil(1000); // → Pong from n1 at 20 ms
  * ```
+ *
+ * @module
  */
-export { createActor } from "./actor.ts";
+export { type Actor, createActor } from "./actor.ts";
 export type { Clock } from "./clock.ts";
 export { RecordingContext } from "./context.ts";
 export { type Disk, DiskImage, type DiskLog, DiskView, type DiskWrite, DurableDisk } from "./disk.ts";
@@ -44,7 +57,13 @@ export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } fr
 export { type InspectedState, inspectState, listFields, privateFields } from "./inspect-state.ts";
 export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
 export { app, type Context, type Node, type NodeId } from "./node.ts";
-export { NodeHarness, type SurvivingWrites } from "./node-harness.ts";
+export {
+  NodeHarness,
+  type NodeHarnessOptions,
+  type ScheduledTimer,
+  type SentMessage,
+  type SurvivingWrites,
+} from "./node-harness.ts";
 export { installTraps, reportMisuse } from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
 export { Simulation } from "./simulation.ts";

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { inspectState, privateFields } from "./inspect-state.ts";
 
-test("fields are copied, whatever they are made of", () => {
+test("copies fields that hold sets, maps, class instances and non-JSON values", () => {
   class Entry {
     term = 1;
     readonly value: string;
@@ -30,22 +30,22 @@ test("fields are copied, whatever they are made of", () => {
   expect(fields.byKey).toEqual({ Map: [["k", { at: [1, 2] }]] });
 });
 
-test("two names of one object are not two objects, unless it cannot change", () => {
+test("marks repeated references as aliases, unless the object is frozen", () => {
   const shared = { count: 1 };
   const frozen = Object.freeze({ type: "Put" });
-  const circle: { self?: unknown } = {};
-  circle.self = circle;
+  const cyclic: { self?: unknown } = {};
+  cyclic.self = cyclic;
   expect(inspectState({ a: shared, b: shared }).fields).toEqual({ a: { count: 1 }, b: { alias: 0 } });
   expect(inspectState({ a: frozen, b: frozen }).fields).toEqual({ a: frozen, b: frozen });
-  expect(inspectState({ circle }).fields).toEqual({ circle: { self: { alias: 0 } } });
+  expect(inspectState({ cyclic }).fields).toEqual({ cyclic: { self: { alias: 0 } } });
 });
 
-test("what may hold state and cannot be read is said to be there", () => {
+test("flags values that can't be inspected as opaque", () => {
   expect(inspectState({ next: () => 1 })).toEqual({ fields: { next: "(a function)" }, isOpaque: true });
   expect(inspectState({ of: new WeakMap() }).isOpaque).toBe(true);
 });
 
-test("private fields are seen where the class shows them, each class its own", () => {
+test("includes the private fields that each class in the hierarchy exposes", () => {
   class Base {
     #votes = 1;
     [privateFields](): object {

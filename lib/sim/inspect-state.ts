@@ -1,44 +1,52 @@
-/** The visible part of a node's memory, as JSON. */
+/** A JSON copy of a node's in-memory state. */
 export interface InspectedState {
+  /** The node's fields by name. The names of private fields start with `#`. */
   readonly fields: { readonly [name: string]: unknown };
-  /** True if it contains something that may hide state: a function, a promise or a weak map. */
+  /** Whether the state contains a value that can't be inspected, such as a function, promise or `WeakMap`. */
   readonly isOpaque: boolean;
 }
 
 /**
- * A class may have a method of this name, which returns its `#private` fields, because nothing else can read them. The grader adds
- * one to the classes that it loads.
+ * The key of an optional method that returns an object's `#private` fields, which reflection can't read. The
+ * grader adds this method to every class that it loads.
  */
 export const privateFields: unique symbol = Symbol.for("workbook.privateFields");
 
 /**
- * A copy of a node's fields, for pictures and for comparing states. No verdict rests on it: a class can hide what it likes.
- * Maps, sets and objects of other classes are shown as `{ Map: [[key, value], …] }`, `{ Set: […] }` and `{ Name: { … } }`; an
- * object that was met before as `{ alias: n }`, the n-th that the walk came to, because two names of one object are not two objects.
+ * Returns a deep copy of a node's fields, for display and for comparing states. Grading never depends on the
+ * result, because a class can hide its state.
+ *
+ * Maps, sets and class instances become `{ Map: [[key, value], …] }`, `{ Set: […] }` and
+ * `{ ClassName: { … } }`. A repeated reference to a mutable object becomes `{ alias: n }`, where n is the
+ * object's position in traversal order. This handles cycles, and distinguishes one shared object from two
+ * equal ones.
  */
 export function inspectState(node: object): InspectedState {
-  const walk = new Walk();
+  const copier = new StateCopier();
   const fields: { [name: string]: unknown } = {};
-  for (const [name, value] of listFields(node)) fields[name] = walk.copy(value);
-  return { fields, isOpaque: walk.isOpaque };
+  for (const [name, value] of listFields(node)) fields[name] = copier.copy(value);
+  return { fields, isOpaque: copier.isOpaque };
 }
 
-/** An object's own fields and, class by class, the private ones that it shows. */
+/**
+ * Returns an object's own fields, plus the private fields that its classes expose through {@link
+ * privateFields}.
+ */
 export function listFields(object: object): [string, unknown][] {
   const fields: [string, unknown][] = Object.entries(object);
-  const shown = new Set<unknown>();
+  const called = new Set<unknown>();
   for (let level = object; level !== null; level = Object.getPrototypeOf(level)) {
-    const show = Object.getOwnPropertyDescriptor(level, privateFields)?.value;
-    if (typeof show !== "function" || shown.has(show)) continue;
-    shown.add(show);
-    fields.push(...Object.entries(show.call(object) as object));
+    const getFields = Object.getOwnPropertyDescriptor(level, privateFields)?.value;
+    if (typeof getFields !== "function" || called.has(getFields)) continue;
+    called.add(getFields);
+    fields.push(...Object.entries(getFields.call(object) as object));
   }
   return fields;
 }
 
-class Walk {
+class StateCopier {
   isOpaque = false;
-  readonly #met = new Map<object, number>();
+  readonly #visited = new Map<object, number>();
 
   copy(value: unknown): unknown {
     if (typeof value === "function" || typeof value === "symbol") {
@@ -48,11 +56,11 @@ class Walk {
     if (value === undefined || typeof value === "bigint") return `(${value})`;
     if (typeof value === "number" && !Number.isFinite(value)) return `(${value})`;
     if (typeof value !== "object" || value === null) return value;
-    // What is frozen, such as a message, is known by its value.
+    // Frozen objects, such as messages, can't change, so their identity doesn't matter.
     if (!Object.isFrozen(value)) {
-      const before = this.#met.get(value);
-      if (before !== undefined) return { alias: before };
-      this.#met.set(value, this.#met.size);
+      const visitIndex = this.#visited.get(value);
+      if (visitIndex !== undefined) return { alias: visitIndex };
+      this.#visited.set(value, this.#visited.size);
     }
     return this.#copyObject(value);
   }
@@ -63,7 +71,7 @@ class Walk {
       return { Map: [...value].map(([key, item]) => [this.copy(key), this.copy(item)]) };
     }
     if (value instanceof Set) return { Set: [...value].map((item) => this.copy(item)) };
-    const name = nameOf(value);
+    const name = getClassName(value);
     if (name === "Promise" || name === "WeakMap" || name === "WeakSet" || name === "WeakRef") {
       this.isOpaque = true;
     }
@@ -73,8 +81,10 @@ class Walk {
   }
 }
 
-/** By name, since a node's modules may be of a realm of their own. */
-function nameOf(value: object): string {
+/**
+ * Returns the name of a value's class. Unlike `instanceof`, this also works for objects from another realm.
+ */
+function getClassName(value: object): string {
   const prototype = Object.getPrototypeOf(value) as { constructor?: { name?: unknown } } | null;
   const name = prototype === null ? "Object" : prototype.constructor?.name;
   return typeof name === "string" && name !== "" ? name : "Object";

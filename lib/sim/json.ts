@@ -1,136 +1,160 @@
-/** A value that a node can send or store: exactly what JSON can express. */
+/** A value that JSON can represent. Messages, timers and disk contents must be of this type. */
 export type Json = null | boolean | number | string | readonly Json[] | { readonly [key: string]: Json };
 
-/** A use of the library that can't work. The message says what happened, and what to do instead. */
+/** Thrown when a library API is used incorrectly. The message describes the mistake and how to fix it. */
 export class MisuseError extends Error {
   override readonly name = "MisuseError";
 }
 
-/** What a message or a timer is called in a sentence: its type. */
-export function typeOf(value: unknown, other = "a message"): string {
+/** Returns the `type` field of a message or timer, or `fallback` if it has none. */
+export function getTypeName(value: unknown, fallback = "a message"): string {
   const type = (value as { type?: unknown } | null | undefined)?.type;
-  return typeof type === "string" ? type : other;
+  return typeof type === "string" ? type : fallback;
 }
 
-/** Why a value isn't JSON: what it contains, and what to use instead. */
-export class NotJson extends Error {
+/** Thrown by {@link copyJson} for a value that isn't JSON. Callers add context with `formatMessage`. */
+export class NotJsonError extends Error {
   readonly #found: string;
-  readonly #instead: string;
+  readonly #remedy: string;
 
-  constructor(found: string, instead: string) {
+  constructor(found: string, remedy: string) {
     super(found);
     this.#found = found;
-    this.#instead = instead;
+    this.#remedy = remedy;
   }
 
-  /** `what` begins the sentence, as in `n1 sent`; `where` ends it, as in `to n2 in "Store"`. */
-  sentence(what: string, where: string): string {
-    return `${what} ${this.#found} ${where}: only JSON values can be kept or sent, so ${this.#instead}`;
+  /**
+   * Builds the full error message from an `action` such as `n1 sent` and a `where` such as
+   * `to n2 in "Store"`.
+   */
+  formatMessage(action: string, where: string): string {
+    return `${action} ${this.#found} ${where}: only JSON values can be stored or sent, so ${this.#remedy}`;
   }
 }
 
-const deepest = 64;
-const notFinite = "look where it comes from: a sum with undefined, or a division by 0";
+const maxDepth = 64;
+const nonFiniteRemedy = "check for arithmetic on undefined or a division by zero";
 
-/** The same as `jsonCopy`, with a whole sentence for the error. */
-export function copyAndFreeze<T>(value: T, what: string, where: () => string): T {
+/**
+ * Returns a deeply frozen copy of a JSON value.
+ *
+ * @param action - The start of the error message, such as `"n1 sent"`.
+ * @param where - Returns the destination for the error message, such as `"to n2"`.
+ * @throws {@link MisuseError} if `value` is not a JSON value.
+ */
+export function copyAndFreeze<T>(value: T, action: string, where: () => string): T {
   try {
-    return jsonCopy(value);
+    return copyJson(value);
   } catch (error) {
-    throw error instanceof NotJson ? new MisuseError(error.sentence(what, where())) : error;
+    throw error instanceof NotJsonError ? new MisuseError(error.formatMessage(action, where())) : error;
   }
 }
 
-/** A frozen deep copy of a JSON value, and in `fingerprint` a hash of it. Throws `NotJson`. */
-export function jsonCopy<T>(value: T): T {
+/**
+ * Returns a deeply frozen copy of a JSON value, and stores the value's hash in {@link fingerprint}.
+ *
+ * @throws {@link NotJsonError} if `value` is not a JSON value.
+ */
+export function copyJson<T>(value: T): T {
+  /**
+   * The hash of the value most recently copied by {@link copyJson}. A module variable avoids allocating a
+   * result pair.
+   */
   fingerprint = 0x2545f491;
   return copy(value, 0) as T;
 }
 
-/** The hash of what `jsonCopy` copied last. */
 export let fingerprint = 0;
 
-/** One shared empty list, because many messages have one. */
-const emptyList = Object.freeze([]);
+/** Many messages contain an empty array, so all copies share this one. */
+const emptyArray = Object.freeze([]);
 
 function copy(value: unknown, depth: number): unknown {
   switch (typeof value) {
     case "string":
-      addText(value);
+      hashText(value);
       return value;
     case "number":
-      if (!Number.isFinite(value)) throw new NotJson(String(value), notFinite);
-      add(value | 0);
-      if ((value | 0) !== value) add(Math.floor(value / 4294967296) ^ Math.floor((value % 1) * 2147483648));
+      if (!Number.isFinite(value)) throw new NotJsonError(String(value), nonFiniteRemedy);
+      hashWord(value | 0);
+      if ((value | 0) !== value)
+        hashWord(Math.floor(value / 4294967296) ^ Math.floor((value % 1) * 2147483648));
       return value;
     case "boolean":
-      add(value ? 3 : 5);
+      hashWord(value ? 3 : 5);
       return value;
     case "object":
-      if (value !== null) return copyOfObject(value, depth);
-      add(7);
+      if (value !== null) return copyObject(value, depth);
+      hashWord(7);
       return null;
     default:
-      throw new NotJson(article(typeof value), remedy(value));
+      throw new NotJsonError(withArticle(typeof value), suggestRemedy(value));
   }
 }
 
-function copyOfObject(value: object, depth: number): unknown {
-  if (depth > deepest)
-    throw new NotJson("a value that is nested too deeply, or contains itself", "send flat data");
+function copyObject(value: object, depth: number): unknown {
+  if (depth > maxDepth) throw new NotJsonError("a value that is circular or nested too deeply", "flatten it");
   if (Array.isArray(value)) {
-    add(value.length ^ 0x1b87);
-    if (value.length === 0) return emptyList;
+    hashWord(value.length ^ 0x1b87);
+    if (value.length === 0) return emptyArray;
     const result = new Array(value.length);
     for (let i = 0; i < value.length; i++) result[i] = copy(value[i], depth + 1);
     return Object.freeze(result);
   }
   const prototype = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null && Object.getPrototypeOf(prototype) !== null) {
-    throw new NotJson(article(nameOf(prototype)), remedy(value));
+    throw new NotJsonError(withArticle(getClassName(prototype)), suggestRemedy(value));
   }
-  // Field by field: a spread is quick to make and slow to freeze (measured: 337 ns against 149 for a message of four).
+  // Objects built by spreading are slow to freeze: 337 ns versus 149 ns for a message with four fields.
   const result: Record<string, unknown> = prototype === null ? Object.create(null) : {};
   for (const key in value) {
     if (key === "__proto__" && prototype !== null)
-      throw new NotJson('a field called "__proto__"', "give it another name");
-    add(key.length ^ (key.charCodeAt(0) << 8) ^ (key.charCodeAt(key.length - 1) << 16));
+      throw new NotJsonError('a field called "__proto__"', "rename it");
+    hashWord(key.length ^ (key.charCodeAt(0) << 8) ^ (key.charCodeAt(key.length - 1) << 16));
     result[key] = copy((value as Record<string, unknown>)[key], depth + 1);
   }
   return Object.freeze(result);
 }
 
-function addText(text: string): void {
+function hashText(text: string): void {
   let hash = fingerprint ^ text.length;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
   fingerprint = hash ^ (hash >>> 15);
 }
 
-function add(word: number): void {
+function hashWord(word: number): void {
   fingerprint = Math.imul(fingerprint ^ word ^ (fingerprint >>> 15), 0x01000193);
 }
 
-function nameOf(prototype: { constructor?: unknown }): string {
+function getClassName(prototype: { constructor?: unknown }): string {
   return typeof prototype.constructor === "function" ? prototype.constructor.name : "object with a prototype";
 }
 
-function article(noun: string): string {
+function withArticle(noun: string): string {
   if (noun === "undefined") return noun;
   return `${/^[aeiou]/i.test(noun) ? "an" : "a"} ${noun}`;
 }
 
-function remedy(value: unknown): string {
-  if (value === undefined) return "use null, or leave the field out";
+function suggestRemedy(value: unknown): string {
+  if (value === undefined) return "use null, or omit the field";
   if (typeof value === "bigint") return "use a number or a string";
-  if (value instanceof Map || value instanceof Set) return "use [...it] instead";
-  if (value instanceof Date) return "use a number of ms";
-  if (typeof value === "function" || typeof value === "symbol") return "use data";
-  return "use a plain object with its fields";
+  if (value instanceof Map || value instanceof Set) return "convert it to an array";
+  if (value instanceof Date) return "use a number of milliseconds";
+  if (typeof value === "function" || typeof value === "symbol") return "use plain data";
+  return "copy its fields into a plain object";
 }
 
-/** A text that is the same for equal JSON values, because the fields of objects are sorted. */
+/**
+ * Returns a string that is identical for equal JSON values, regardless of the order of their fields. Use it
+ * to compare values or as a `Map` key. The result is not valid JSON.
+ *
+ * @example
+ * ```ts
+ * canonical({ a: 1, b: 2 }) === canonical({ b: 2, a: 1 }); // true
+ * ```
+ */
 export function canonical(value: unknown): string {
-  // A quote inside must not look like the end of the text.
+  // Escaping is slow, so do it only if an embedded quote could be mistaken for the end of the string.
   if (typeof value === "string") return value.includes('"') ? JSON.stringify(value) : `"${value}"`;
   if (value === null || typeof value !== "object") return String(value);
   let text = "";
@@ -138,25 +162,27 @@ export function canonical(value: unknown): string {
     for (const item of value) text += `${canonical(item)},`;
     return `[${text}]`;
   }
-  for (const key of sortedKeys(value))
+  for (const key of getSortedKeys(value))
     text += `${key}:${canonical((value as Record<string, unknown>)[key])},`;
   return `{${text}}`;
 }
 
-/** Most objects have a few fields, and for these an insertion sort is done before `sort` has made its buffers. */
-function sortedKeys(value: object): string[] {
+/**
+ * Returns an object's keys in sorted order. For small objects, insertion sort is faster than `Array.sort`.
+ */
+function getSortedKeys(value: object): string[] {
   const keys = Object.keys(value);
   if (keys.length > 8) return keys.sort();
   for (let i = 1; i < keys.length; i++) {
     const key = keys[i] as string;
-    let place = i;
-    for (; place > 0 && (keys[place - 1] as string) > key; place--) keys[place] = keys[place - 1] as string;
-    keys[place] = key;
+    let j = i;
+    for (; j > 0 && (keys[j - 1] as string) > key; j--) keys[j] = keys[j - 1] as string;
+    keys[j] = key;
   }
   return keys;
 }
 
-/** The key of a timer: equal timers have equal keys. A timer that is a string is its own key. */
+/** Returns the string that identifies a timer. Equal timers have equal keys, and a string is its own key. */
 export function timerKey(timer: unknown): string {
   return typeof timer === "string" ? timer : `\0${canonical(timer)}`;
 }

@@ -1,89 +1,98 @@
-import { type Actor, linkOf, machineOf } from "./actor.ts";
-import type { Entry, EventQueue } from "./event-queue.ts";
-import { typeOf } from "./json.ts";
-import type { Machines } from "./machines.ts";
+import { type Actor, getHostNode, getLink } from "./actor.ts";
+import type { ActorRegistry } from "./actor-registry.ts";
+import type { EventQueue, QueueEntry } from "./event-queue.ts";
+import { getTypeName } from "./json.ts";
 import { app, type NodeId } from "./node.ts";
 import type { SimulationOptions } from "./options.ts";
 import type { RunHash } from "./run-hash.ts";
 
-/** How many messages a node may send in one second of virtual time. */
-const floodPerSecond = 10_000;
+/** The maximum number of network messages that one node may send per second of virtual time. */
+const maxMessagesPerSecond = 10_000;
 
-/** Carries messages. Inside a machine they arrive at once, and between machines the adversary may disturb them. */
+/**
+ * Routes messages. Delivery within a machine is immediate and reliable, while messages between machines are
+ * subject to latency and faults.
+ */
 export class Network {
-  readonly #machines: Machines;
-  readonly #agenda: EventQueue;
-  readonly #journal: RunHash;
+  readonly #actors: ActorRegistry;
+  readonly #queue: EventQueue;
+  readonly #runHash: RunHash;
   readonly #options: SimulationOptions;
   readonly #delayMs: NonNullable<SimulationOptions["delayMs"]>;
 
-  constructor(machines: Machines, agenda: EventQueue, journal: RunHash, options: SimulationOptions) {
-    this.#machines = machines;
-    this.#agenda = agenda;
-    this.#journal = journal;
+  constructor(actors: ActorRegistry, queue: EventQueue, runHash: RunHash, options: SimulationOptions) {
+    this.#actors = actors;
+    this.#queue = queue;
+    this.#runHash = runHash;
     this.#options = options;
     this.#delayMs = options.delayMs ?? 10;
   }
 
-  /** Sends a message. Returns a sentence if the sender has flooded the network. */
-  send(from: Actor, to: NodeId, message: unknown, print: number): string | undefined {
-    const journal = this.#journal;
-    journal.mix(print, from.index);
-    const beside = from.colocated as Actor;
+  /** Schedules or drops a message. Returns an error message if the sender has exceeded its send limit. */
+  send(from: Actor, to: NodeId, message: unknown, fingerprint: number): string | undefined {
+    const runHash = this.#runHash;
+    runHash.mix(fingerprint, from.index);
+    const colocated = from.colocated as Actor;
     const isLocal = from.inApp || to === app || to === from.id;
-    const target = !isLocal ? this.#machines.get(to) : to === app || from.inApp ? beside : from;
-    const { now } = this.#agenda;
-    const cause = journal.add("send", now, from.name, journal.row, target.name, message);
+    const target = !isLocal ? this.#actors.get(to) : to === app || from.inApp ? colocated : from;
+    const { now } = this.#queue;
+    const cause = runHash.addRow("send", now, from.name, runHash.currentRow, target.name, message);
     if (isLocal) {
-      this.#agenda.localMessage(target, from, message, cause);
+      this.#queue.pushLocalMessage(target, from, message, cause);
       return undefined;
     }
-    const link = linkOf(from, target);
-    const n = link.sent++;
-    if (tooMany(from, Math.floor(now / 1000))) {
-      return `${from.name} sent 10,000 messages within one second of virtual time. The last one was ${typeOf(message)} to ${target.name}`;
+    const link = getLink(from, target);
+    const n = link.sentCount++;
+    if (exceedsSendLimit(from, Math.floor(now / 1000))) {
+      return `${from.name} sent 10,000 messages within one second of virtual time, most recently ${getTypeName(message)} to ${target.name}`;
     }
-    const { adversary, shouldDrop: loses } = this.#options;
-    const lost =
-      link.cut > 0 ? unreachable(from, target) : loses?.(from.id, to, message, n) ? lossNote : undefined;
-    const fate = lost ? undefined : adversary?.decideFate(from.id, to, n, now);
-    if (lost || fate?.lost) {
-      journal.add("lost", now, to, cause, from.id, message, lost ?? lossNote);
+    const { adversary, shouldDrop } = this.#options;
+    const dropReason =
+      link.blockCount > 0
+        ? describeBlockedLink(from, target)
+        : shouldDrop?.(from.id, to, message, n)
+          ? networkLossReason
+          : undefined;
+    const fate = dropReason ? undefined : adversary?.decideFate(from.id, to, n, now);
+    if (dropReason || fate?.lost) {
+      runHash.addRow("lost", now, to, cause, from.id, message, dropReason ?? networkLossReason);
       return undefined;
     }
     const delayMs = typeof this.#delayMs === "number" ? this.#delayMs : this.#delayMs(from.id, to);
-    const atMs = now + delayMs + target.slowMs;
-    this.#agenda.message(atMs + (fate?.extraMs ?? 0), target, from, message, cause);
+    const atMs = now + delayMs + target.extraDelayMs;
+    this.#queue.pushMessage(atMs + (fate?.extraMs ?? 0), target, from, message, cause);
     if (fate && fate.duplicateMs >= 0) {
-      this.#agenda.message(atMs + fate.duplicateMs, target, from, message, cause);
+      this.#queue.pushMessage(atMs + fate.duplicateMs, target, from, message, cause);
     }
     return undefined;
   }
 
-  /** Whether a message arrives now. If it doesn't, the loss is recorded. */
-  arrives(entry: Entry): boolean {
+  /** Returns whether a message that is now due can be delivered. If not, records the loss in the trace. */
+  checkDelivery(entry: QueueEntry): boolean {
     const to = entry.actor as Actor;
     const from = entry.from as Actor;
-    let why: string | undefined;
-    if (!to.isUp) why = `${to.name} is down`;
-    else if (entry.life < 0) why = linkOf(from, to).cut > 0 ? unreachable(from, to) : undefined;
-    else if (!machineOf(to).isUp || machineOf(to).incarnation !== entry.life) why = "died with the machine";
-    if (why === undefined) return true;
-    this.#journal.add("lost", this.#agenda.now, to.name, entry.cause, from.name, entry.value, why);
+    let dropReason: string | undefined;
+    if (!to.isUp) dropReason = `${to.name} is down`;
+    else if (entry.incarnation < 0)
+      dropReason = getLink(from, to).blockCount > 0 ? describeBlockedLink(from, to) : undefined;
+    else if (!getHostNode(to).isUp || getHostNode(to).incarnation !== entry.incarnation)
+      dropReason = "lost in the crash";
+    if (dropReason === undefined) return true;
+    this.#runHash.addRow("lost", this.#queue.now, to.name, entry.cause, from.name, entry.value, dropReason);
     return false;
   }
 }
 
-const lossNote = "lost by the network";
+const networkLossReason = "lost by the network";
 
-function unreachable(from: Actor, to: Actor): string {
+function describeBlockedLink(from: Actor, to: Actor): string {
   return `${from.name} cannot reach ${to.name}`;
 }
 
-function tooMany(from: Actor, second: number): boolean {
-  if (from.sentSecond !== second) {
-    from.sentSecond = second;
-    from.sentCount = 0;
+function exceedsSendLimit(from: Actor, second: number): boolean {
+  if (from.currentSecond !== second) {
+    from.currentSecond = second;
+    from.sentThisSecond = 0;
   }
-  return ++from.sentCount > floodPerSecond;
+  return ++from.sentThisSecond > maxMessagesPerSecond;
 }

@@ -33,7 +33,7 @@ class Adder implements Node<Message, "tick"> {
 
 const options = { self: "n1", peers: ["n2", "c1"] };
 
-test("a node alone answers a scripted peer, in the order of its effects", () => {
+test("receive returns the sent messages in the order of the handler's effects", () => {
   const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
   const sent = n1.receive("c1", { type: "Add", by: 2 });
   expect(sent.map(({ to }) => to)).toEqual(["n2", "c1"]);
@@ -41,7 +41,7 @@ test("a node alone answers a scripted peer, in the order of its effects", () => 
   expect(n1.disk.records.get("total")).toBe(2);
 });
 
-test("what was written is seen before it is safe, and gone after a crash", () => {
+test("an unsynced write is visible in bufferedDisk and lost in a crash", () => {
   class Writer implements Node<Message> {
     onMessage(ctx: Context<Message>, _from: NodeId, message: Message): void {
       ctx.disk.log.append(message);
@@ -54,14 +54,14 @@ test("what was written is seen before it is safe, and gone after a crash", () =>
   expect(n1.bufferedDisk.entries).toEqual([]);
 });
 
-test("timers run out in time, and again when they set themselves", () => {
+test("advance fires timers when they are due, including timers set along the way", () => {
   const n1 = new NodeHarness<Message, "tick">(new Adder(), options);
   expect(n1.timers).toEqual([{ timer: "tick", atMs: 100 }]);
   expect(n1.advance(350).length).toBe(3);
   expect(n1.nowMs).toBe(350);
 });
 
-test("timers that read alike are not the same timer", () => {
+test("timers of different types are distinct even if they print the same", () => {
   const timers = [1, "1", { a: 1 }, "{a:1,}", null, "null"];
   const onStart = (ctx: Context<Message, unknown>) => {
     for (const timer of timers) ctx.setTimer(timer, 100);
@@ -90,7 +90,7 @@ test.each([
   },
 );
 
-test("a crash while a timer runs out leaves what had happened before it, and no timer", () => {
+test("a crash during onTimer keeps the earlier effects and clears all timers", () => {
   const node: Node<Message, "tick"> = {
     onMessage: (ctx: Context<Message, "tick">) => ctx.setTimer("tick", 10),
     onTimer(ctx: Context<Message, "tick">) {
@@ -112,23 +112,26 @@ test.each([
   [0b01, { a: 1 }],
   [0b10, { b: 2 }],
   [0b11, { a: 1, b: 2 }],
-] as const)("a crash with the mask %i leaves %o, in a handler and in a first start", (mask, expected) => {
-  const write = (ctx: Context<Message>) => {
-    ctx.disk.set("a", 1);
-    ctx.disk.set("b", 2);
-    ctx.disk.sync();
-  };
-  const handling = new NodeHarness<Message>({ onMessage: write }, options);
-  handling.receiveAndCrash("c1", { type: "Add", by: 1 }, 2, mask);
-  expect(Object.fromEntries(handling.disk.records)).toEqual(expected);
-  const node: Node<Message> = { onMessage() {}, onStart: write };
-  const starting = new NodeHarness<Message>(node, { ...options, startsDown: true });
-  expect(() => starting.receive("c1", { type: "Add", by: 1 })).toThrow("call restart first");
-  starting.restartAndCrash(node, 2, mask);
-  expect(Object.fromEntries(starting.disk.records)).toEqual(expected);
-});
+] as const)(
+  "a crash with the mask %i leaves %o, both in onMessage and in the first onStart",
+  (mask, expected) => {
+    const write = (ctx: Context<Message>) => {
+      ctx.disk.set("a", 1);
+      ctx.disk.set("b", 2);
+      ctx.disk.sync();
+    };
+    const handling = new NodeHarness<Message>({ onMessage: write }, options);
+    handling.receiveAndCrash("c1", { type: "Add", by: 1 }, 2, mask);
+    expect(Object.fromEntries(handling.disk.records)).toEqual(expected);
+    const node: Node<Message> = { onMessage() {}, onStart: write };
+    const starting = new NodeHarness<Message>(node, { ...options, startsDown: true });
+    expect(() => starting.receive("c1", { type: "Add", by: 1 })).toThrow("call restart first");
+    starting.restartAndCrash(node, 2, mask);
+    expect(Object.fromEntries(starting.disk.records)).toEqual(expected);
+  },
+);
 
-test("a misuse comes out of the call, even if the node caught it", () => {
+test("API misuse throws even if the node catches the error", () => {
   const node: Node<Message> = {
     onMessage(ctx) {
       try {
@@ -144,7 +147,10 @@ test("a misuse comes out of the call, even if the node caught it", () => {
   expect(() => n1.receive("c1", { type: "Add", by: 1 })).toThrow(MisuseError);
 });
 
-/** Runs `write` on a disk, then crashes with some of the unsynced writes kept, and gives what is safe. */
+/**
+ * Calls `write`, crashes the node while keeping the unsynced writes in `mask`, and returns the durable
+ * contents.
+ */
 function afterCrash(mask: number, write: (disk: Disk) => void) {
   const node: Node<unknown> = { onMessage() {}, onStart: (ctx) => write(ctx.disk) };
   const survivors = () => mask;
@@ -157,30 +163,30 @@ function afterCrash(mask: number, write: (disk: Disk) => void) {
   const sim = new Simulation({ seed: 1, nodes: { n1: () => node }, adversary });
   sim.runUntil(1);
   sim.crash("n1");
-  const { records: cells, entries, first } = sim.disk("n1");
-  return { cells: Object.fromEntries(cells), entries, first };
+  const { records, entries, first } = sim.disk("n1");
+  return { records: Object.fromEntries(records), entries, first };
 }
 
-test("one write of several cells survives whole or not at all; two writes survive apart", () => {
-  const together = (disk: Disk) => disk.set({ a: 1, b: 2 });
-  expect(afterCrash(0b1, together).cells).toEqual({ a: 1, b: 2 });
-  expect(afterCrash(0b0, together).cells).toEqual({});
-  const apart = (disk: Disk) => {
+test("a multi-key write is atomic, while separate writes survive independently", () => {
+  const atomic = (disk: Disk) => disk.set({ a: 1, b: 2 });
+  expect(afterCrash(0b1, atomic).records).toEqual({ a: 1, b: 2 });
+  expect(afterCrash(0b0, atomic).records).toEqual({});
+  const separate = (disk: Disk) => {
     disk.set("a", 1);
     disk.set("b", 2);
   };
-  expect(afterCrash(0b10, apart).cells).toEqual({ b: 2 });
+  expect(afterCrash(0b10, separate).records).toEqual({ b: 2 });
 });
 
-test("a log has no holes: what was appended after a lost entry is lost", () => {
+test("a crash leaves no gaps in the log: entries after a lost one are lost too", () => {
   const write = (disk: Disk) => {
     for (const entry of ["a", "b", "c"]) disk.log.append(entry);
     disk.set("x", 1);
   };
-  expect(afterCrash(0b1101, write)).toEqual({ cells: { x: 1 }, entries: ["a"], first: 0 });
+  expect(afterCrash(0b1101, write)).toEqual({ records: { x: 1 }, entries: ["a"], first: 0 });
 });
 
-test("a handler reads its own writes, and indexes of the log stay when its head is dropped", () => {
+test("a handler reads its own writes, and dropHead preserves log indexes", () => {
   let seen: unknown;
   const { entries, first } = afterCrash(0, (disk) => {
     for (const entry of ["a", "b", "c", "d"]) disk.log.append(entry);
@@ -195,7 +201,7 @@ test("a handler reads its own writes, and indexes of the log stay when its head 
   expect([entries, first]).toEqual([["c"], 2]);
 });
 
-test("a clock that jumps or drifts is wrong for its node alone, and its interval holds the true time", () => {
+test("ctx.clock() contains the true time when the clock jumps or drifts", () => {
   const readings: [number, number, number, number][] = [];
   const node: Node<unknown, "tick"> = {
     onStart: (ctx) => ctx.setTimer("tick", 100),
@@ -212,14 +218,14 @@ test("a clock that jumps or drifts is wrong for its node alone, and its interval
   sim.clock("n1").drift(sim.now, 2);
   sim.runUntil(200);
   expect(readings[0]).toEqual([100, 100, 93, 107]);
-  // The timer set at 100 was measured by the right clock, the next one by one that runs twice as fast.
+  // The timer set at 100 ms was measured before the drift began. The next one runs twice as fast.
   expect(readings[1]).toEqual([200, 260, 200, 320]);
   sim.runUntil(250);
   expect(readings[2]?.[0]).toBe(250);
   for (const [now, , earliest, latest] of readings) expect(earliest <= now && now <= latest).toBe(true);
 });
 
-test("the test sets the clock of the node on the bench, and how sure the node is of it", () => {
+test("the harness controls the node's clock error and uncertainty", () => {
   const seen: unknown[] = [];
   const n1 = new NodeHarness<Message>({ onMessage: (ctx) => seen.push([ctx.now, ctx.clock()]) }, options);
   n1.nowMs = 100;
@@ -229,7 +235,7 @@ test("the test sets the clock of the node on the bench, and how sure the node is
   expect(seen).toEqual([[95, { earliest: 88, latest: 102 }]]);
 });
 
-test("a cell may have any name", () => {
+test("any string is a valid disk key", () => {
   const names = ["__proto__", "constructor", "", "toString"];
   const onStart = ({ disk }: Context<Message, unknown>) => {
     for (const name of names) disk.set({ [name]: name.length });
@@ -246,9 +252,9 @@ test("a cell may have any name", () => {
   expect(read).toEqual([7, 11, 0, 8]);
 });
 
-test("what is no cell is not written, and the node that tried is told", () => {
+test("disk.set rejects an argument that is neither a key nor an object", () => {
   const onStart = ({ disk }: Context<Message, unknown>) => disk.set(undefined as never);
   expect(() => new NodeHarness<Message, unknown>({ onStart, onMessage() {} }, options)).toThrow(
-    "n1 called disk.set(undefined): give it a cell and a value, or an object of cells",
+    "n1 called disk.set(undefined): expected a key and a value, or an object that maps keys to values",
   );
 });

@@ -5,60 +5,95 @@ import { type DiskImage, DurableDisk } from "./disk.ts";
 import type { Effect } from "./events.ts";
 import { copyAndFreeze, MisuseError } from "./json.ts";
 import { app, type Node, type NodeId } from "./node.ts";
-import { installTraps, nowRunning, trapped } from "./nondeterminism-traps.ts";
-import { timerName } from "./runaway-messages.ts";
+import { installTraps, setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
+import { describeTimer } from "./runaway-messages.ts";
 
-/** A message that the node has sent. */
+/** A message sent by the node under test. */
 export interface SentMessage<Message> {
+  /** The recipient. */
   readonly to: NodeId;
+  /** A frozen copy of the message. */
   readonly message: Message;
 }
 
-/** A timer that is set. */
+/** A timer that has been set and has not fired yet. */
 export interface ScheduledTimer<Timer> {
+  /** The value passed to `ctx.setTimer`. */
   readonly timer: Timer;
+  /** The virtual time at which the timer is due, in ms. */
   readonly atMs: number;
 }
 
-/** The unsynced writes that survive a crash: none, all, or those whose bit is set in the number. */
+/**
+ * The unsynced writes that survive a crash: none, all, or a bitmask in which bit i selects the i-th write. At
+ * most the first 30 writes can survive.
+ */
 export type SurvivingWrites = "none" | "all" | number;
 
+/** The configuration of a {@link NodeHarness}. */
 export interface NodeHarnessOptions {
+  /** The ID of the node under test. */
   readonly self: NodeId;
-  /** The other nodes that it may send to. Its application, `app`, is always there. */
+  /** The IDs that the node may send to, in addition to itself and `app`. */
   readonly peers: readonly NodeId[];
-  /** The virtual time at the start. */
+  /**
+   * The initial virtual time, in ms.
+   *
+   * @default 0
+   */
   readonly nowMs?: number;
+  /**
+   * The seed of `ctx.random`.
+   *
+   * @default 1
+   */
   readonly seed?: number;
-  /** If true, the node isn't started yet. `restart` or `restartAndCrash` is its first start. */
+  /**
+   * Whether to postpone the node's first start until `restart` or `restartAndCrash` is called.
+   *
+   * @default false
+   */
   readonly startsDown?: boolean;
 }
 
 /**
- * One node alone on a bench, while the test plays all the others. Each call returns the messages that the node sent then,
- * in order. There are no faults except those that the test causes.
+ * Runs a single node for a unit test, in which the test plays the role of every peer. Methods that run a
+ * handler return the messages that it sent, in order. No faults occur unless the test causes them.
  *
- * Exceptions of a handler are thrown on. A misuse of the library is thrown when the handler has returned.
+ * Exceptions from a handler propagate to the caller. API misuse throws a {@link MisuseError} even if the
+ * handler catches it, as does delivering an event to a crashed node.
+ *
+ * @example
+ * ```ts
+ * const n1 = new NodeHarness(new Server(), { self: "n1", peers: ["c1"] });
+ * n1.receive("c1", { type: "Put", key: "x", value: 7 });
+ * n1.crash();
+ * n1.restart(new Server());
+ * const [response] = n1.receive("c1", { type: "Get", key: "x" });
+ * console.log(response?.message);
+ * ```
  */
 export class NodeHarness<Message, Timer = never> {
+  /** The ID of the node under test. */
   readonly self: NodeId;
-  /** Virtual time. */
+  /** The true virtual time, in ms. Assigning to it changes the time without firing timers. */
   nowMs: number;
-  /** The node's clock is ahead of the true time by this much. */
+  /** The offset of the node's clock from the true time, in ms. A positive value means that it is ahead. */
   clockErrorMs = 0;
-  /** Half the width of the interval of `ctx.clock()`, if the clock is no more wrong than that. */
+  /** The minimum half-width of the interval returned by `ctx.clock()`, in ms. */
   uncertaintyMs = 0;
-  /** Everything sent since `clearSent`. */
+  /** All messages sent since the harness was created or {@link clearSent} was last called. */
   sent: SentMessage<Message>[] = [];
-  /** The effects of the last handler, in order. */
+  /** The effects of the most recent handler call, in order. */
   effects: readonly Effect[] = [];
   readonly #options: NodeHarnessOptions;
   readonly #disk = new DurableDisk();
   readonly #timers = new Map<string, ScheduledTimer<Timer>>();
   #node: Node<Message, Timer> | undefined;
   #ctx: RecordingContext | undefined;
-  #lives = 0;
+  #incarnationCount = 0;
 
+  /** Creates a harness with an empty disk and calls the node's `onStart`, unless `startsDown` is set. */
   constructor(node: Node<Message, Timer>, options: NodeHarnessOptions) {
     installTraps();
     this.#options = options;
@@ -67,149 +102,158 @@ export class NodeHarness<Message, Timer = never> {
     if (!options.startsDown) this.restart(node);
   }
 
-  /** What is safe on the disk. */
+  /** The durable contents of the disk. */
   get disk(): DiskImage {
     return this.#disk.durable;
   }
 
-  /** The disk as the node itself reads it, with the writes that aren't safe yet. */
+  /** A copy of the disk as the node sees it, including unsynced writes. */
   get bufferedDisk(): DiskImage {
     const image = this.#disk.durable.copy();
     for (const change of this.#disk.unsynced) image.apply(change);
     return image;
   }
 
-  /** The timers that are set, the next one first. */
+  /** The pending timers, earliest first. */
   get timers(): ScheduledTimer<Timer>[] {
     return [...this.#timers.values()].sort((a, b) => a.atMs - b.atMs);
   }
 
-  /** A message arrives. */
+  /** Delivers a message from `from`, and returns the messages sent in response. */
   receive(from: NodeId, message: Message): SentMessage<Message>[] {
-    const copy = this.#copyOf(message);
+    const copy = this.#copyMessage(message);
     return this.#run((node, ctx) => node.onMessage(ctx, from, copy));
   }
 
-  /** A test often passes on or answers what the node has sent before. If that is missing, there is nothing to pass on. */
-  #copyOf(message: Message): Message {
+  #copyMessage(message: Message): Message {
+    // Tests often forward a message that the node sent earlier, so a missing one is the node's fault.
     if (message === undefined) {
       throw new MisuseError(
-        `${this.self} has not sent a message that should come first, so the test could not go on`,
+        `${this.self} did not send a message that the test expected earlier, so the test can't continue`,
       );
     }
     return copyAndFreeze(message, "The test sent", () => `to ${this.self}`);
   }
 
-  /** A timer runs out now, even if the node hasn't set it, as an old timer may. */
+  /** Calls `onTimer` immediately, whether or not the timer is pending. A pending timer stays pending. */
   fire(timer: Timer): SentMessage<Message>[] {
     return this.#run((node, ctx) => node.onTimer?.(ctx, timer));
   }
 
-  /** Lets time pass. Each timer runs out at its time. */
+  /**
+   * Advances time by `ms`, firing each timer when it is due, and returns the messages sent.
+   *
+   * @throws {@link MisuseError} if more than 10,000 timers fire.
+   */
   advance(ms: number): SentMessage<Message>[] {
-    const until = this.nowMs + ms;
+    const untilMs = this.nowMs + ms;
     const sent: SentMessage<Message>[] = [];
-    for (let fired = 0; ; fired++) {
-      let first: [key: string, ScheduledTimer<Timer>] | undefined;
-      for (const entry of this.#timers) if (!first || entry[1].atMs < first[1].atMs) first = entry;
-      if (!first || first[1].atMs > until) break;
-      if (fired > 10_000) {
-        const name = timerName(first[1].timer);
+    for (let firedCount = 0; ; firedCount++) {
+      let next: [key: string, ScheduledTimer<Timer>] | undefined;
+      for (const entry of this.#timers) if (!next || entry[1].atMs < next[1].atMs) next = entry;
+      if (!next || next[1].atMs > untilMs) break;
+      if (firedCount > 10_000) {
+        const name = describeTimer(next[1].timer);
         throw new MisuseError(
-          `${this.self} had 10,000 timers run out within ${ms} ms, and now ${name} again: what sets it?`,
+          `${this.self} fired 10,000 timers within ${ms} ms, and ${name} is due again: check for a timer that keeps setting itself`,
         );
       }
-      this.#timers.delete(first[0]);
-      this.nowMs = Math.max(this.nowMs, first[1].atMs);
-      sent.push(...this.fire(first[1].timer));
+      this.#timers.delete(next[0]);
+      this.nowMs = Math.max(this.nowMs, next[1].atMs);
+      sent.push(...this.fire(next[1].timer));
     }
-    this.nowMs = until;
+    this.nowMs = untilMs;
     return sent;
   }
 
-  /** The node crashes. It loses its memory, its timers, and the unsynced writes that don't survive. */
-  crash(survive: SurvivingWrites = "none"): void {
-    this.#disk.crash(survive === "none" ? 0 : survive === "all" ? -1 : survive);
+  /** Crashes the node. It loses its memory, its timers and, by default, all unsynced writes. */
+  crash(survivingWrites: SurvivingWrites = "none"): void {
+    this.#disk.crash(survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites);
     this.#timers.clear();
     this.#node = undefined;
   }
 
-  /** A message arrives, and the node crashes when the first `count` effects have happened. */
+  /** Delivers a message, applies the handler's first `effectCount` effects, and crashes the node. */
   receiveAndCrash(
     from: NodeId,
     message: Message,
-    count: number,
-    survive: SurvivingWrites = "none",
+    effectCount: number,
+    survivingWrites: SurvivingWrites = "none",
   ): SentMessage<Message>[] {
-    const copy = this.#copyOf(message);
-    const sent = this.#run((node, ctx) => node.onMessage(ctx, from, copy), count);
-    this.crash(survive);
+    const copy = this.#copyMessage(message);
+    const sent = this.#run((node, ctx) => node.onMessage(ctx, from, copy), effectCount);
+    this.crash(survivingWrites);
     return sent;
   }
 
-  /** A timer runs out, and the node crashes when the first `count` effects have happened. */
-  fireAndCrash(timer: Timer, count: number, survive: SurvivingWrites = "none"): SentMessage<Message>[] {
-    const sent = this.#run((node, ctx) => node.onTimer?.(ctx, timer), count);
-    this.crash(survive);
+  /** Fires a timer, applies the handler's first `effectCount` effects, and crashes the node. */
+  fireAndCrash(
+    timer: Timer,
+    effectCount: number,
+    survivingWrites: SurvivingWrites = "none",
+  ): SentMessage<Message>[] {
+    const sent = this.#run((node, ctx) => node.onTimer?.(ctx, timer), effectCount);
+    this.crash(survivingWrites);
     return sent;
   }
 
-  /** Starts the node again: a new object gets the disk, and `onStart` runs. */
+  /** Starts `node`, which should be a new object, with the durable disk contents, and calls its `onStart`. */
   restart(node: Node<Message, Timer>): SentMessage<Message>[] {
     return this.#start(node);
   }
 
-  /** The same, and the node crashes again when the first `count` effects of `onStart` have happened. */
+  /** Restarts the node, applies the first `effectCount` effects of `onStart`, and crashes it again. */
   restartAndCrash(
     node: Node<Message, Timer>,
-    count: number,
-    survive: SurvivingWrites = "none",
+    effectCount: number,
+    survivingWrites: SurvivingWrites = "none",
   ): SentMessage<Message>[] {
-    const sent = this.#start(node, count);
-    this.crash(survive);
+    const sent = this.#start(node, effectCount);
+    this.crash(survivingWrites);
     return sent;
   }
 
+  /** Empties {@link sent}. */
   clearSent(): void {
     this.sent = [];
   }
 
   #start(node: Node<Message, Timer>, effectCount?: number): SentMessage<Message>[] {
     this.#node = node;
-    const random = new Stream(this.#options.seed ?? 1, "random", this.self, ++this.#lives);
+    const random = new Stream(this.#options.seed ?? 1, "random", this.self, ++this.#incarnationCount);
     const known = new Set([...this.#options.peers, this.self, app]);
     this.#ctx = new RecordingContext(this.self, random, this.#disk.durable.copy(), (id) => known.has(id));
     return this.#run((started, ctx) => started.onStart?.(ctx), effectCount);
   }
 
   #run(
-    handle: (node: Node<Message, Timer>, ctx: RecordingContext) => unknown,
+    callHandler: (node: Node<Message, Timer>, ctx: RecordingContext) => unknown,
     effectCount?: number,
   ): SentMessage<Message>[] {
     if (!this.#node || !this.#ctx) throw new MisuseError(`${this.self} has crashed: call restart first`);
     this.#ctx.begin(this.nowMs + this.clockErrorMs, this.nowMs, this.uncertaintyMs);
     resetStepBudget();
-    // An earlier misuse doesn't belong to this handler.
-    trapped();
-    nowRunning(this.self);
+    // Discard any misuse left over from before this handler.
+    takeMisuse();
+    setRunningNode(this.self);
     let returned: unknown;
     try {
-      returned = handle(this.#node, this.#ctx);
+      returned = callHandler(this.#node, this.#ctx);
     } finally {
-      nowRunning(undefined);
+      setRunningNode(undefined);
       this.effects = this.#ctx.end();
     }
-    const misused = trapped();
-    if (misused) throw misused;
+    const misuse = takeMisuse();
+    if (misuse) throw misuse;
     if (typeof (returned as { then?: unknown } | undefined)?.then === "function") {
       throw new MisuseError(
-        `A handler of ${this.self} returned a promise: a handler can't be async. Go on when the answer comes`,
+        `A handler of ${this.self} returned a promise: handlers can't be async. Continue in the handler for the response`,
       );
     }
     if (effectCount !== undefined) this.effects = this.effects.slice(0, effectCount);
-    const before = this.sent.length;
+    const previousCount = this.sent.length;
     for (const effect of this.effects) this.#perform(effect);
-    return this.sent.slice(before);
+    return this.sent.slice(previousCount);
   }
 
   #perform(effect: Effect): void {

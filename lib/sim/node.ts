@@ -1,67 +1,67 @@
 import type { Random } from "#lib/random";
 import type { Disk } from "./disk.ts";
 
-/** The name of a node: `n1`, `c1`. */
+/** The unique name of a node, such as `"n1"` or `"c1"`. */
 export type NodeId = string;
 
 /**
- * The name of a node's own application, the program beside it on the same machine.
+ * The address of a node's local application, the program that uses the node on the same
+ * machine.
  *
- * Messages between the two are never lost, repeated, delayed or reordered. If the machine
- * crashes, both are gone.
+ * Messages between the two bypass the network, so they are never dropped, duplicated, delayed
+ * or reordered. A crash discards those that are still undelivered.
  */
 export const app: NodeId = "app";
 
 /**
- * A program on one machine. It handles one event at a time.
+ * A process that runs on one machine and handles one event at a time.
  *
- * Its fields are its memory. A crash empties it, and the node starts again as a new object.
- * What has to survive a crash must be on `ctx.disk`. A handler runs to its end: it returns
- * nothing and awaits nothing.
+ * Its fields are volatile: after a crash, the node restarts as a new object, and only data on
+ * `ctx.disk` survives. Handlers are synchronous and run to completion, so they can't be
+ * `async`.
  */
 export interface Node<Message, Timer = never> {
-  /**
-   * Runs at the first start and after every crash. Read the disk here, and set the first
-   * timers.
-   */
+  /** Called at startup and after every crash. Recover state from disk and set timers here. */
   onStart?(ctx: Context<Message, Timer>): void;
-  /** A message has arrived. It may be late, or a copy of an earlier one. */
+  /** Called when a message arrives. The message may be late or a duplicate. */
   onMessage(ctx: Context<Message, Timer>, from: NodeId, message: Message): void;
-  /** A timer that this node set has run out. */
+  /** Called when a timer set with `ctx.setTimer` fires. */
   onTimer?(ctx: Context<Message, Timer>, timer: Timer): void;
 }
 
 /**
- * What a handler can use. It only takes notes of what the handler asks for.
+ * A handler's interface to the outside world.
  *
- * When the handler has returned, these effects happen, in the same order. A crash may fall
- * between any two of them: then the first ones have happened, and the others never will.
+ * Sends, timers and disk writes are recorded as effects, and applied in order after the handler
+ * returns. A crash can occur between any two effects, in which case the remaining ones are
+ * never applied.
  */
 export interface Context<Message, Timer = never> {
-  /** This node's own name. */
+  /** The ID of this node. */
   readonly self: NodeId;
-  /** What this machine's clock shows, in whole ms. It may be wrong, and it may jump. */
+  /** The local clock's reading, in whole ms. The clock may be skewed, drift or jump. */
   readonly now: number;
   /**
-   * An interval in ms that always contains the true time, as in Spanner's TrueTime (OSDI 2012,
-   * §3).
+   * Returns an interval, in ms, that is guaranteed to contain the true time, like Spanner's
+   * TrueTime (Corbett et al., OSDI 2012, §3).
    */
   clock(): { readonly earliest: number; readonly latest: number };
-  /** This node's own random numbers. */
+  /** This node's seeded random number generator. Use it instead of `Math.random`. */
   readonly random: Random;
-  /** What survives a crash. */
+  /** This node's persistent storage. */
   readonly disk: Disk;
   /**
-   * Sends a copy of a message, which must be a JSON value. It may get lost, or arrive late,
-   * twice or after a later one.
+   * Sends a copy of `message`, which must be a JSON value. The network may drop, delay,
+   * duplicate or reorder it.
    */
   send(to: NodeId, message: Message): void;
   /**
-   * Calls `onTimer` with this timer after a delay in ms. If an equal timer is set already,
-   * this one replaces it.
+   * Schedules one call of `onTimer` with `timer`, a JSON value, after `delayMs`. Replaces any
+   * pending timer with an equal value.
    */
   setTimer(timer: Timer, delayMs: number): void;
+  /** Cancels the pending timer that equals `timer`, if there is one. */
   cancelTimer(timer: Timer): void;
-  /** Writes a line into the record of the run. */
+  /** Adds a line to the run's trace, for debugging. */
   log(text: string): void;
 }

@@ -1,99 +1,107 @@
 import { MisuseError } from "./json.ts";
 
-/*
- * With the real clock, or the engine's own random numbers and timers, no seed could repeat a run. So they throw while a
- * node's handler runs. For the rest of the program, they work as always.
+// The real clock, timers and random numbers would make runs irreproducible, so this file replaces them with
+// wrappers that throw while a node's handler is running. At all other times they behave normally.
+let runningNode: string | undefined;
+let pendingMisuse: MisuseError | undefined;
+
+/** Sets the name of the node whose handler is running. Passing `undefined` disarms the traps. */
+export function setRunningNode(node: string | undefined): void {
+  runningNode = node;
+}
+
+/** Returns and clears the first misuse reported since the last call. */
+export function takeMisuse(): MisuseError | undefined {
+  const misuse = pendingMisuse;
+  pendingMisuse = undefined;
+  return misuse;
+}
+
+/**
+ * Records an API misuse, so that the run fails even if the handler catches the error. Returns the error for
+ * the caller to throw. If a misuse is already pending, returns that one instead.
  */
-
-let running: string | undefined;
-let noticed: MisuseError | undefined;
-
-/** Notes the node whose handler runs now, or undefined if none does. */
-export function nowRunning(node: string | undefined): void {
-  running = node;
-}
-
-/** The misuse since the last call, even if the handler caught the error. */
-export function trapped(): MisuseError | undefined {
-  const found = noticed;
-  noticed = undefined;
-  return found;
-}
-
-/** Notes a misuse, so that a handler can't hide it by catching it. Returns the error to throw. */
 export function reportMisuse(message: string): MisuseError {
-  noticed ??= new MisuseError(message);
-  return noticed;
+  pendingMisuse ??= new MisuseError(message);
+  return pendingMisuse;
 }
 
-const remedies: readonly (readonly [object: string, name: string, remedy: string])[] = [
-  ["Math", "random", "ctx.random, so that the same seed gives the same run"],
+const trappedGlobals: readonly (readonly [object: string, name: string, remedy: string])[] = [
+  ["Math", "random", "ctx.random, so that runs are reproducible"],
   [
     "Date",
     "now",
-    "ctx.setTimer to wait, and ctx.now to read this node's clock, because a run has virtual time",
+    "ctx.setTimer to wait, and ctx.now to read this node's clock, because the simulation runs in virtual time",
   ],
   [
     "performance",
     "now",
-    "ctx.setTimer to wait, and ctx.now to read this node's clock, because a run has virtual time",
+    "ctx.setTimer to wait, and ctx.now to read this node's clock, because the simulation runs in virtual time",
   ],
-  ["", "setTimeout", "ctx.setTimer, because a run has virtual time"],
-  ["", "setInterval", "ctx.setTimer, because a run has virtual time"],
-  ["", "setImmediate", "ctx.setTimer, because a run has virtual time"],
-  ["", "queueMicrotask", "ctx.send or ctx.setTimer, because a handler must finish all that it starts"],
-  ["", "fetch", "ctx.send, because a node has only the simulated network"],
+  ["", "setTimeout", "ctx.setTimer, because the simulation runs in virtual time"],
+  ["", "setInterval", "ctx.setTimer, because the simulation runs in virtual time"],
+  ["", "setImmediate", "ctx.setTimer, because the simulation runs in virtual time"],
+  [
+    "",
+    "queueMicrotask",
+    "ctx.send or ctx.setTimer, because a handler must finish its work before it returns",
+  ],
+  ["", "fetch", "ctx.send, because nodes can only use the simulated network"],
 ];
 
-let installed = false;
+let isInstalled = false;
 
-/** Installs the traps, once. */
+/**
+ * Patches `Math.random`, `Date`, `setTimeout` and other nondeterministic globals to throw a {@link
+ * MisuseError} when called from a node's handler. Repeated calls have no effect.
+ */
 export function installTraps(): void {
-  if (installed) return;
-  installed = true;
-  for (const [object, name, remedy] of remedies) {
-    const holder = (object === "" ? globalThis : Reflect.get(globalThis, object)) as object | undefined;
-    const original: unknown = holder && Reflect.get(holder, name);
-    if (holder === undefined || typeof original !== "function") continue;
+  if (isInstalled) return;
+  isInstalled = true;
+  for (const [object, name, remedy] of trappedGlobals) {
+    const owner = (object === "" ? globalThis : Reflect.get(globalThis, object)) as object | undefined;
+    const original: unknown = owner && Reflect.get(owner, name);
+    if (owner === undefined || typeof original !== "function") continue;
     const label = object === "" ? name : `${object}.${name}`;
-    const guarded = function (this: unknown, ...args: unknown[]): unknown {
-      if (running !== undefined) throw reportMisuse(`${running} called ${label}: use ${remedy}`);
+    const wrapper = function (this: unknown, ...args: unknown[]): unknown {
+      if (runningNode !== undefined) throw reportMisuse(`${runningNode} called ${label}: use ${remedy}`);
       return Reflect.apply(original, this, args);
     };
-    // Properties of the original function, such as setTimeout's promisify, must still be there.
-    Object.setPrototypeOf(guarded, original);
-    Reflect.set(holder, name, guarded);
+    // Keep the original's properties accessible, such as the promisify hook of setTimeout.
+    Object.setPrototypeOf(wrapper, original);
+    Reflect.set(owner, name, wrapper);
   }
   trapDate();
-  for (const name of ["log", "info", "warn", "error", "debug", "dir", "table", "trace"]) untrap(name);
+  for (const name of ["log", "info", "warn", "error", "debug", "dir", "table", "trace"])
+    exemptConsoleMethod(name);
 }
 
-/** Printing may look at the real clock, because learners may print from a handler. */
-function untrap(name: string): void {
+/** Disarms the traps during a console method, which may read the real clock, so that handlers can print. */
+function exemptConsoleMethod(name: string): void {
   const original: unknown = Reflect.get(console, name);
   if (typeof original !== "function") return;
   Reflect.set(console, name, (...values: unknown[]) => {
-    const node = running;
-    running = undefined;
+    const node = runningNode;
+    runningNode = undefined;
     try {
       Reflect.apply(original, console, values);
     } finally {
-      running = node;
+      runningNode = node;
     }
   });
 }
 
 function trapDate(): void {
   const original = Date;
-  const guarded = new Proxy(original, {
+  const wrapper = new Proxy(original, {
     construct(target, args, newTarget) {
-      if (running !== undefined && args.length === 0) {
+      if (runningNode !== undefined && args.length === 0) {
         throw reportMisuse(
-          `${running} called new Date(): use ctx.now to read this node's clock, because a run has virtual time`,
+          `${runningNode} called new Date(): use ctx.now to read this node's clock, because the simulation runs in virtual time`,
         );
       }
       return Reflect.construct(target, args, newTarget);
     },
   });
-  Reflect.set(globalThis, "Date", guarded);
+  Reflect.set(globalThis, "Date", wrapper);
 }

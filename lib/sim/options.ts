@@ -2,47 +2,71 @@ import type { Adversary, Invariant, Recorder, SimEvent } from "./events.ts";
 import type { Context, Node, NodeId } from "./node.ts";
 import type { Simulation } from "./simulation.ts";
 
-/** A node of any protocol. */
+/** A node with any message and timer types. */
 export type AnyNode = Node<unknown, unknown>;
 
 /**
- * A program that the kernel owns. At the id of a node it is the application beside that node: what it sends to that id
- * and what the node sends to `app` stays inside the machine. At an id of its own it is a client on the network.
- * It does not crash: it lives through its node's crashes and is told of them.
+ * Trusted test code that takes part in a simulation, usually as a client. Unlike a node, it never crashes.
+ *
+ * If it is registered under a node's ID, it is that node's local application: it sends to the node's ID, the
+ * node sends to `app`, and their messages bypass the network. Under any other ID, it is a client on the
+ * network.
  */
 export interface Application<Message = never, Timer = never> extends Node<Message, Timer> {
-  /** The node beside it has crashed, and what was between the two is lost. */
+  /** Called when the node on the same machine crashes. Undelivered messages between the two are lost. */
   onCrash?(ctx: Context<Message, Timer>): void;
 }
 
-/** An application of any protocol. */
+/** An application with any message and timer types. */
 export type AnyApplication = Application<unknown, unknown>;
 
+/** The configuration of a {@link Simulation}. */
 export interface SimulationOptions {
-  /** Determines every random choice: a whole number from 0 to 2⁵³ − 1. */
+  /** The seed of every node's `ctx.random`, an integer from 0 to 2⁵³ − 1. */
   readonly seed: number;
-  /** Makes a node for each of its lives: 0, then 1 after its first crash … */
-  readonly nodes: { readonly [id: NodeId]: (life: number) => AnyNode };
+  /** A factory for each node. It is called with 0 at startup, with 1 after the first crash, and so on. */
+  readonly nodes: { readonly [id: NodeId]: (incarnation: number) => AnyNode };
+  /** The clients and local applications, by ID. */
   readonly applications?: { readonly [id: NodeId]: AnyApplication };
+  /** The source of message and crash faults. Without one, only scripted faults occur. */
   readonly adversary?: Adversary;
+  /** The invariants to check after every event. */
   readonly invariants?: readonly Invariant[];
-  /** Called after every event, with what happened, as long as no invariant is broken: a scenario places its faults here. */
+  /**
+   * A callback that runs after every event that passes the invariants. Use it to inject faults at exact
+   * points.
+   */
   readonly script?: (sim: Simulation, event: SimEvent) => void;
+  /** The destination for the run's trace. Without one, no trace is kept. */
   readonly recorder?: Recorder;
-  /** How long a message takes when nothing is wrong, in whole ms: the same everywhere, or by sender and receiver; 10 unless told. */
+  /**
+   * The one-way network latency in whole ms, as a constant or as a function of the link.
+   *
+   * @default 10
+   */
   readonly delayMs?: number | ((from: NodeId, to: NodeId) => number);
-  /** Half the width of the interval that `ctx.clock()` gives; 0 unless told. */
+  /**
+   * The minimum half-width of the interval returned by `ctx.clock()`, in ms.
+   *
+   * @default 0
+   */
   readonly uncertaintyMs?: number;
-  /** Says of the n-th message from one node to another that it is lost. For a scenario that needs just that. */
+  /** Returns whether to drop the n-th message (counting from 0) sent from `from` to `to`. */
   readonly shouldDrop?: (from: NodeId, to: NodeId, message: unknown, n: number) => boolean;
 }
 
-/** What `next` hands out: an event that waits for its handler's effects. */
+/** An event whose handler has not run yet, as returned by {@link Simulation.next}. */
 export interface PendingEvent {
+  /** The type of event, which determines the handler. Both `"start"` and `"restart"` go to `onStart`. */
   readonly kind: "start" | "restart" | "message" | "timer";
+  /** The node at which the event occurs. */
   readonly node: NodeId;
+  /** Whether the event is for the node's local application rather than for the node itself. */
   readonly inApp: boolean;
+  /** The sender, if `kind` is `"message"`. */
   readonly from: NodeId | undefined;
+  /** The message, if `kind` is `"message"`. */
   readonly message: unknown;
+  /** The timer, if `kind` is `"timer"`. */
   readonly timer: unknown;
 }

@@ -1,10 +1,10 @@
 import type { Actor } from "./actor.ts";
 import type { Recorder, RowKind } from "./events.ts";
 
-/** Records a run: always as a rolling hash, and also as rows if there is a recorder. */
+/** Maintains a rolling 64-bit hash of a run, and forwards trace rows to the recorder if there is one. */
 export class RunHash {
-  /** The row of the event that is being handled, or −1. */
-  row = -1;
+  /** The trace row of the event being handled, or -1. */
+  currentRow = -1;
   readonly #recorder: Recorder | undefined;
   #low = 0;
   #high = 0;
@@ -13,17 +13,19 @@ export class RunHash {
     this.#recorder = recorder;
   }
 
+  /** The hash so far, as 16 hexadecimal digits. */
   get hash(): string {
-    return hex(this.#high) + hex(this.#low);
+    return toHex(this.#high) + toHex(this.#low);
   }
 
+  /** Mixes two 32-bit words into the hash. */
   mix(a: number, b: number): void {
     this.#low = Math.imul(this.#low ^ a, 0x9e3779b1) ^ (this.#high >>> 15);
     this.#high = Math.imul(this.#high ^ b ^ (this.#low >>> 13), 0x85ebca6b);
   }
 
-  /** Adds a row; −1 without a recorder. */
-  add(
+  /** Appends a trace row and returns its number, or returns -1 if there is no recorder. */
+  addRow(
     kind: RowKind,
     ms: number,
     actor: string,
@@ -37,12 +39,12 @@ export class RunHash {
       : this.#recorder.add(kind, ms, actor, cause, peer, payload, note);
   }
 
-  /** Records a node's memory after the event of the current row. */
-  state({ name, createNode: make, node, disk }: Actor): void {
-    if (make) this.#recorder?.state?.(this.row, name, node, disk.durable);
+  /** Passes a node's state after the current event to the recorder. Applications are skipped. */
+  addState({ name, createNode, node, disk }: Actor): void {
+    if (createNode) this.#recorder?.state?.(this.currentRow, name, node, disk.durable);
   }
 }
 
-function hex(word: number): string {
+function toHex(word: number): string {
   return (word >>> 0).toString(16).padStart(8, "0");
 }

@@ -1,27 +1,28 @@
-import type { Entry } from "./event-queue.ts";
+import type { QueueEntry } from "./event-queue.ts";
 import type { SimEvent } from "./events.ts";
-import { typeOf } from "./json.ts";
+import { getTypeName } from "./json.ts";
 
-/** What is said of a node that has sent too much, with the event in which it did. */
-export function floodText(flood: string, event: SimEvent | undefined): string {
-  const when = event === undefined ? "" : `, ${whenOf(event)}`;
-  return `${flood}${when}: does each message or timer lead to the next one without end?`;
+/** Completes the error message for a node that exceeded its send limit while handling `event`. */
+export function describeFlood(flood: string, event: SimEvent | undefined): string {
+  const when = event === undefined ? "" : `, ${describeTrigger(event)}`;
+  return `${flood}${when}: check for an endless chain of messages or timers`;
 }
 
-/** What is said where time stands still, with the event that is next. */
-export function stuckText({ actor, ms, kind, value }: Entry): string {
-  const at = `${actor?.name} is at its 50,000th event at ${ms} ms`;
-  if (kind === "timer") return `${at}, ${timerName(value)}: does a timer of 0 ms set itself again?`;
-  return `${at}, ${typeOf(value)}: do a node and its application send each other messages without end?`;
+/** Returns the error message for a run in which events keep occurring but virtual time doesn't advance. */
+export function describeLivelock({ actor, ms, kind, value }: QueueEntry): string {
+  const at = `${actor?.name} reached 50,000 events at ${ms} ms without time advancing`;
+  if (kind === "timer")
+    return `${at}, most recently ${describeTimer(value)}: check for a 0 ms timer that keeps setting itself`;
+  return `${at}, most recently ${getTypeName(value)}: check for an endless exchange between a node and its application`;
 }
 
-/** "the timer Again". */
-export function timerName(timer: unknown): string {
-  const name = typeof timer === "string" ? timer : typeOf(timer, "");
+/** Returns a phrase for a timer, such as "the timer Retry", or "a timer" if it has no name. */
+export function describeTimer(timer: unknown): string {
+  const name = typeof timer === "string" ? timer : getTypeName(timer, "");
   return name === "" ? "a timer" : `the timer ${name}`;
 }
 
-function whenOf({ kind, from, message, timer }: SimEvent): string {
-  if (kind === "message") return `when ${typeOf(message)} came from ${from}`;
-  return kind === "timer" ? `when ${timerName(timer)} ran out` : "when it started";
+function describeTrigger({ kind, from, message, timer }: SimEvent): string {
+  if (kind === "message") return `while handling ${getTypeName(message)} from ${from}`;
+  return kind === "timer" ? `when ${describeTimer(timer)} fired` : "during startup";
 }

@@ -22,7 +22,7 @@ function pingPong(seed: number): Simulation {
   return new Simulation({ seed, nodes: { n1: () => new Server(), c1: () => new Client() } });
 }
 
-test("two equal runs have equal hashes", () => {
+test("identical runs have the same hash", () => {
   const [first, second] = [pingPong(1), pingPong(1)];
   first.runUntil(10_000);
   second.runUntil(10_000);
@@ -30,8 +30,8 @@ test("two equal runs have equal hashes", () => {
   expect(first.hash).toBe(second.hash);
 });
 
-test("what a node removes from its disk enters the hash, and what an earlier run has written does not", () => {
-  const hashOf = (index: number, written: string) => {
+test("the hash covers disk deletions and is independent of earlier runs", () => {
+  const runAndHash = (index: number, written: string) => {
     new Simulation({
       seed: 1,
       nodes: { n1: () => ({ onStart: (ctx) => ctx.disk.set("x", written), onMessage() {} }) },
@@ -44,24 +44,24 @@ test("what a node removes from its disk enters the hash, and what an earlier run
     sim.step();
     return sim.hash;
   };
-  expect(hashOf(1, "a")).toBe(hashOf(1, "b"));
-  expect(hashOf(1, "a")).not.toBe(hashOf(2, "a"));
+  expect(runAndHash(1, "a")).toBe(runAndHash(1, "b"));
+  expect(runAndHash(1, "a")).not.toBe(runAndHash(2, "a"));
 });
 
-function failureOf(node: Partial<Node<unknown, unknown>>): string | undefined {
+function getFailureMessage(node: Partial<Node<unknown, unknown>>): string | undefined {
   const sim = new Simulation({ seed: 1, nodes: { n1: () => ({ onMessage() {}, ...node }) } });
   sim.runUntil(1000);
   return sim.failure?.message;
 }
 
-test("a message to nobody is refused with the name", () => {
-  expect(failureOf({ onStart: (ctx) => ctx.send("n9", {}) })).toBe(
+test("sending to an unknown node fails the run and names the node", () => {
+  expect(getFailureMessage({ onStart: (ctx) => ctx.send("n9", {}) })).toBe(
     'n1 sent a message to "n9": there is no such node',
   );
 });
 
-test("what is no JSON value is refused, with the remedy, even if the error is caught", () => {
-  const message = failureOf({
+test("sending a non-JSON value fails the run with a suggested fix, even if the error is caught", () => {
+  const message = getFailureMessage({
     onStart(ctx) {
       try {
         ctx.send("n1", { type: "Store", data: new Map() });
@@ -69,7 +69,7 @@ test("what is no JSON value is refused, with the remedy, even if the error is ca
     },
   });
   expect(message).toBe(
-    'n1 sent a Map to n1 in "Store": only JSON values can be kept or sent, so use [...it] instead',
+    'n1 sent a Map to n1 in "Store": only JSON values can be stored or sent, so convert it to an array',
   );
 });
 
@@ -78,32 +78,38 @@ test.each([
   ["NaN", Number.NaN, "NaN"],
   ["a class instance", new (class Box {})(), "a Box"],
   ["a function", () => 1, "a function"],
-])("%s in a message is refused", (_, value, named) => {
-  expect(failureOf({ onStart: (ctx) => ctx.send("n1", { type: "T", value }) })).toContain(`n1 sent ${named}`);
+])("%s in a message fails the run", (_, value, description) => {
+  expect(getFailureMessage({ onStart: (ctx) => ctx.send("n1", { type: "T", value }) })).toContain(
+    `n1 sent ${description}`,
+  );
 });
 
-test("the engine's clock, timers and random numbers are refused while a node runs, and work elsewhere", () => {
-  expect(failureOf({ onStart: () => void Math.random() })).toContain("n1 called Math.random: use ctx.random");
-  expect(failureOf({ onStart: () => void Date.now() })).toContain(
+test("nondeterministic globals throw inside a handler and work outside it", () => {
+  expect(getFailureMessage({ onStart: () => void Math.random() })).toContain(
+    "n1 called Math.random: use ctx.random",
+  );
+  expect(getFailureMessage({ onStart: () => void Date.now() })).toContain(
     "n1 called Date.now: use ctx.setTimer to wait",
   );
-  expect(failureOf({ onStart: () => void new Date() })).toContain("n1 called new Date(): use ctx.now");
+  expect(getFailureMessage({ onStart: () => void new Date() })).toContain(
+    "n1 called new Date(): use ctx.now",
+  );
   expect(Math.random()).toBeLessThan(1);
   expect(new Date(0).getTime()).toBe(0);
 });
 
-test("a handler may print", () => {
-  expect(failureOf({ onStart: () => console.log("a line from a handler") })).toBeUndefined();
+test("a handler can call console.log", () => {
+  expect(getFailureMessage({ onStart: () => console.log("a line from a handler") })).toBeUndefined();
 });
 
-test("an async handler is refused", () => {
-  expect(failureOf({ onStart: (async () => {}) as () => void })).toContain(
+test("an async handler fails the run", () => {
+  expect(getFailureMessage({ onStart: (async () => {}) as () => void })).toContain(
     "onStart of n1 returned a promise",
   );
 });
 
 test("an exception stops the run and names the handler", () => {
-  const message = failureOf({
+  const message = getFailureMessage({
     onStart() {
       throw new TypeError("nothing there");
     },
@@ -111,15 +117,15 @@ test("an exception stops the run and names the handler", () => {
   expect(message).toBe("onStart on n1 threw TypeError: nothing there");
 });
 
-test("a timer of 0 ms that sets itself again is a flood, not a hang", () => {
-  const again = (ctx: Context<unknown, unknown>) => ctx.setTimer("again", 0);
-  expect(failureOf({ onStart: again, onTimer: again })).toContain(
-    "n1 is at its 50,000th event at 0 ms, the timer again: does",
+test("a 0 ms timer that keeps setting itself fails the run instead of hanging", () => {
+  const resetTimer = (ctx: Context<unknown, unknown>) => ctx.setTimer("again", 0);
+  expect(getFailureMessage({ onStart: resetTimer, onTimer: resetTimer })).toContain(
+    "n1 reached 50,000 events at 0 ms without time advancing, most recently the timer again: check",
   );
 });
 
-test("nodes that send each other messages without end are told which messages these are", () => {
-  // Each Ball brings two more.
+test("a message flood fails the run and names the message types", () => {
+  // Each Ball triggers two more, so the traffic grows exponentially.
   const player = (other: NodeId): Node<{ type: string }> => ({
     onStart: (ctx) => ctx.send(other, { type: "Ball" }),
     onMessage(ctx) {
@@ -129,11 +135,11 @@ test("nodes that send each other messages without end are told which messages th
   const sim = new Simulation({ seed: 1, nodes: { n1: () => player("n2"), n2: () => player("n1") } });
   sim.runUntil(1000);
   expect(sim.failure?.message).toBe(
-    "n2 sent 10,000 messages within one second of virtual time. The last one was Ball to n1, when Ball came from n1: does each message or timer lead to the next one without end?",
+    "n2 sent 10,000 messages within one second of virtual time, most recently Ball to n1, while handling Ball from n1: check for an endless chain of messages or timers",
   );
 });
 
-test("setting an equal timer replaces the first, whatever the order of its fields", () => {
+test("setting an equal timer replaces the pending one, regardless of field order", () => {
   const fired: number[] = [];
   const node: Node<unknown, { kind: string; n: number }> = {
     onStart(ctx) {
@@ -158,13 +164,16 @@ class Writer implements Node<{ type: "Go" }> {
   }
 }
 
-test.each([0, 1, 2, 3, 4])("a crash after %i effects leaves exactly those", (count) => {
-  const got: unknown[] = [];
+test.each([0, 1, 2, 3, 4])("a crash after %i effects applies exactly those effects", (count) => {
+  const received: unknown[] = [];
   const sim = new Simulation({
     seed: 1,
     nodes: { n1: () => new Writer() },
     applications: {
-      c1: { onStart: (ctx) => ctx.send("n1", { type: "Go" }), onMessage: (_, __, m) => void got.push(m) },
+      c1: {
+        onStart: (ctx) => ctx.send("n1", { type: "Go" }),
+        onMessage: (_, __, m) => void received.push(m),
+      },
     },
     adversary: {
       decideFate: () => undefined,
@@ -174,21 +183,21 @@ test.each([0, 1, 2, 3, 4])("a crash after %i effects leaves exactly those", (cou
     },
   });
   sim.runUntil(1000);
-  const { records: cells } = sim.disk("n1");
-  expect(got.length).toBe(count >= 4 ? 1 : 0);
-  // Before the sync, only the write whose bit is set survives: the disk may reorder them.
-  if (count < 2) expect([...cells]).toEqual([]);
-  if (count === 2) expect([...cells]).toEqual([["b", 2]]);
+  const { records } = sim.disk("n1");
+  expect(received.length).toBe(count >= 4 ? 1 : 0);
+  // Before the sync, only the write selected by the mask survives, because disks may reorder writes.
+  if (count < 2) expect([...records]).toEqual([]);
+  if (count === 2) expect([...records]).toEqual([["b", 2]]);
   if (count > 2)
-    expect([...cells]).toEqual([
+    expect([...records]).toEqual([
       ["a", 1],
       ["b", 2],
     ]);
   expect(sim.isUp("n1")).toBe(false);
 });
 
-test("an application talks to its node inside the machine, and what is between them dies in a crash", () => {
-  const heard: string[] = [];
+test("a local application exchanges messages with its node and is notified of a crash", () => {
+  const received: string[] = [];
   const node: Node<{ type: string }> = {
     onMessage: (ctx, from, message) => ctx.send(app, { type: `${message.type} from ${from}` }),
   };
@@ -199,18 +208,18 @@ test("an application talks to its node inside the machine, and what is between t
       n1: {
         onStart: (ctx) => ctx.send("n1", { type: "Hello" }),
         onMessage: (_ctx, from, message) =>
-          void heard.push(`${(message as { type: string }).type}, says ${from}`),
-        onCrash: () => void heard.push("crash"),
+          void received.push(`${(message as { type: string }).type}, says ${from}`),
+        onCrash: () => void received.push("crash"),
       },
     },
   });
   sim.runUntil(5);
   sim.crash("n1");
   sim.runUntil(10);
-  expect(heard).toEqual(["Hello from app, says n1", "crash"]);
+  expect(received).toEqual(["Hello from app, says n1", "crash"]);
 });
 
-test("stepping from outside gives the same run", () => {
+test("driving the simulation with next and apply produces the same number of events", () => {
   const inside = pingPong(3);
   inside.runUntil(10_000);
   const outside = pingPong(3);
@@ -228,7 +237,7 @@ test("stepping from outside gives the same run", () => {
   expect(outside.eventCount).toBe(inside.eventCount);
 });
 
-test("a cut link loses what is sent, a mended one carries it", () => {
+test("a blocked link drops messages", () => {
   const sim = pingPong(1);
   sim.runUntil(105);
   const before = sim.eventCount;
@@ -237,7 +246,7 @@ test("a cut link loses what is sent, a mended one carries it", () => {
   expect(sim.eventCount - before).toBeLessThanOrEqual(1);
 });
 
-test("a paused node handles late what came in the meantime", () => {
+test("a paused node handles its deferred events after it resumes", () => {
   const sim = pingPong(1);
   sim.runUntil(105);
   sim.pause("n1");
@@ -248,7 +257,7 @@ test("a paused node handles late what came in the meantime", () => {
   expect(sim.eventCount).toBeGreaterThan(paused + 50);
 });
 
-test("runs in flight side by side do not disturb each other", () => {
+test("interleaved simulations don't affect each other", () => {
   const alone = [1, 2, 3].map((seed) => {
     const sim = pingPong(seed);
     sim.runUntil(10_000);
@@ -259,8 +268,8 @@ test("runs in flight side by side do not disturb each other", () => {
   expect(together.map((sim) => sim.hash)).toEqual(alone);
 });
 
-test("a broken claim stops the run, and can say what its story is about", () => {
-  const claims = ["three pongs are too many", { text: "three pongs are too many", about: ["Pong"] }].map(
+test("a violated invariant stops the run and passes its details to the failure", () => {
+  const failures = ["three pongs are too many", { text: "three pongs are too many", about: ["Pong"] }].map(
     (violation) => {
       let pongs = 0;
       const onEvent = (event: SimEvent) =>
@@ -272,9 +281,9 @@ test("a broken claim stops the run, and can say what its story is about", () => 
     },
   );
   const expected = { kind: "invariant", invariant: "few pongs", message: "three pongs are too many", ms: 60 };
-  expect(claims).toEqual([
+  expect(failures).toEqual([
     expect.objectContaining(expected),
     expect.objectContaining({ ...expected, about: ["Pong"] }),
   ]);
-  expect(claims[0]?.about).toBeUndefined();
+  expect(failures[0]?.about).toBeUndefined();
 });

@@ -1,239 +1,286 @@
 import { hashString } from "#lib/random";
-import { type Actor, linkOf } from "./actor.ts";
+import { type Actor, getLink } from "./actor.ts";
+import { ActorRegistry } from "./actor-registry.ts";
 import { EffectExecutor } from "./apply-effects.ts";
 import type { Clock } from "./clock.ts";
 import type { DiskImage } from "./disk.ts";
-import { type Entry, EventQueue, happeningOf, type QueuedEvent } from "./event-queue.ts";
+import { createEvent, EventQueue, type MutableSimEvent, type QueueEntry } from "./event-queue.ts";
 import type { Effect, Failure, Invariant, Violation } from "./events.ts";
 import { runHandler } from "./handler.ts";
-import { Machines } from "./machines.ts";
 import { Network } from "./network.ts";
 import type { NodeId } from "./node.ts";
 import { installTraps } from "./nondeterminism-traps.ts";
 import type { PendingEvent, SimulationOptions } from "./options.ts";
 import { RunHash } from "./run-hash.ts";
-import { floodText, stuckText } from "./runaway-messages.ts";
+import { describeFlood, describeLivelock } from "./runaway-messages.ts";
 
-/** The most events at the same virtual time. */
-const eventsAtOneTime = 50_000;
+/** The maximum number of events at a single virtual time. Exceeding it indicates a livelock. */
+const maxEventsPerInstant = 50_000;
 
 /**
- * One run: nodes on a simulated network, in virtual time, from one seed. Events come from a heap ordered by time and
- * then by the order of planning; a handler turns one event into effects, and the kernel makes the effects happen.
+ * One deterministic run of a cluster in virtual time.
+ *
+ * Each step takes the earliest event from a queue, calls the node's handler, applies the resulting effects
+ * and checks the invariants. Events due at the same time run in the order in which they were scheduled.
+ * Methods that take a node ID throw a {@link MisuseError} if they need to look it up and it is unknown.
+ *
+ * @example
+ * ```ts
+ * const sim = new Simulation({ seed: 1, nodes: { n1: () => new Server(), c1: () => new Client() } });
+ * sim.at(100, () => sim.crash("n1"));
+ * sim.at(300, () => sim.restart("n1"));
+ * sim.runUntil(1000);
+ * sim.finish();
+ * console.log(sim.failure?.message ?? "passed");
+ * ```
  */
 export class Simulation {
+  /** The number of events completed so far. */
   eventCount = 0;
-  /** Set once: the run stops at its first failure. */
+  /** The failure that stopped the run, or `undefined` if it hasn't failed. */
   failure: Failure | undefined;
-  /** Every id, in the order in which they were given. */
+  /** The IDs of all nodes, followed by those of the clients on the network. */
   readonly ids: readonly NodeId[];
-  /** The ids of the nodes that can crash: those that were given as `nodes`. */
+  /** The IDs in `options.nodes`. Only these can crash. */
   readonly nodeIds: readonly NodeId[];
   readonly #options: SimulationOptions;
-  readonly #machines: Machines;
-  readonly #agenda = new EventQueue();
-  readonly #journal: RunHash;
+  readonly #actors: ActorRegistry;
+  readonly #queue = new EventQueue();
+  readonly #runHash: RunHash;
   readonly #network: Network;
-  readonly #world: EffectExecutor;
+  readonly #executor: EffectExecutor;
   readonly #invariants: readonly Invariant[];
-  /** The event that `next` returned and `apply` must finish, and its entry in the agenda. */
-  #event: QueuedEvent | undefined;
-  #entry: Entry | undefined;
-  #atThisTime = 0;
+  /** The event that `next` returned and that is waiting for `apply`. */
+  #event: MutableSimEvent | undefined;
+  #entry: QueueEntry | undefined;
+  #eventsThisInstant = 0;
 
+  /** Creates a simulation in which every node and application is scheduled to start at time 0. */
   constructor(options: SimulationOptions) {
     installTraps();
     this.#options = options;
     this.#invariants = options.invariants ?? [];
-    this.#journal = new RunHash(options.recorder);
-    this.#machines = new Machines(options);
-    this.#network = new Network(this.#machines, this.#agenda, this.#journal, options);
-    this.#world = new EffectExecutor(this.#agenda, this.#journal, this.#network);
-    const actors = [...this.#machines.all()];
+    this.#runHash = new RunHash(options.recorder);
+    this.#actors = new ActorRegistry(options);
+    this.#network = new Network(this.#actors, this.#queue, this.#runHash, options);
+    this.#executor = new EffectExecutor(this.#queue, this.#runHash, this.#network);
+    const actors = [...this.#actors.all()];
     this.ids = actors.filter((actor) => !actor.inApp).map((actor) => actor.id);
     this.nodeIds = actors.filter((actor) => actor.createNode).map((actor) => actor.id);
-    for (const actor of actors) this.#agenda.start(0, actor);
+    for (const actor of actors) this.#queue.pushStart(0, actor);
   }
 
-  /** True virtual time, in ms. */
+  /** The true virtual time, in ms. The nodes' clocks may differ from it. */
   get now(): number {
-    return this.#agenda.now;
+    return this.#queue.now;
   }
 
-  /** A hash of everything that has happened. Equal runs have equal hashes on every engine. */
+  /** A hash of the run so far. Identical runs have the same hash on every JavaScript engine. */
   get hash(): string {
-    return this.#journal.hash;
+    return this.#runHash.hash;
   }
 
-  /** The safe contents of a node's disk. Don't change them. */
+  /** Returns the durable contents of a node's disk. The caller must not modify them. */
   disk(id: NodeId): DiskImage {
-    return this.#machines.get(id).disk.durable;
+    return this.#actors.get(id).disk.durable;
   }
 
+  /** Returns whether a node is running. A paused node counts as running. */
   isUp(id: NodeId): boolean {
-    return this.#machines.get(id).isUp;
+    return this.#actors.get(id).isUp;
   }
 
-  /** Handles the next event. Returns false if there is none until this time, or if the run has failed. */
+  /** Handles the next event. Returns false if no event is due by `untilMs`, or if the run has failed. */
   step(untilMs = Number.POSITIVE_INFINITY): boolean {
     const pending = this.next(untilMs);
     if (pending === undefined) return false;
-    const actor = (this.#entry as Entry).actor as Actor;
-    const handled = runHandler(actor, pending, this.now, this.#options.uncertaintyMs ?? 0);
-    if ("effects" in handled) this.apply(handled.effects);
-    else this.#fail(handled.failure);
+    const actor = (this.#entry as QueueEntry).actor as Actor;
+    const result = runHandler(actor, pending, this.now, this.#options.uncertaintyMs ?? 0);
+    if ("effects" in result) this.apply(result.effects);
+    else this.#fail(result.failure);
     return this.failure === undefined;
   }
 
-  /** Runs until this virtual time, or until `done` returns true after an event. */
+  /** Runs until virtual time `ms`. Stops early if the run fails, or if `done` returns true after an event. */
   runUntil(ms: number, done?: () => boolean): void {
     while (this.step(ms)) if (done?.()) return;
-    if (!this.failure && this.now < ms) this.#agenda.now = ms;
+    if (!this.failure && this.now < ms) this.#queue.now = ms;
   }
 
-  /** Ends the run, and asks the invariants one last time. */
+  /** Runs the invariants' end-of-run checks. */
   finish(): void {
-    this.#journal.row = -1; // What is found now was brought about by no one event.
+    // A violation found now has no single event as its cause.
+    this.#runHash.currentRow = -1;
     for (const invariant of this.#invariants) {
       if (this.failure) return;
-      this.#judge(invariant, invariant.onEnd?.(this));
+      this.#failOnViolation(invariant, invariant.onEnd?.(this));
     }
   }
 
   /**
-   * The next event that a node must handle; `apply` goes on from there with the effects of its handler, wherever that ran.
-   * Undefined when nothing is left until then, or the run has failed.
+   * Advances to the next event without calling its handler, for callers that run handlers themselves and pass
+   * the effects to {@link apply}. Returns `undefined` if no event is due by `untilMs`, or if the run has
+   * failed.
    */
   next(untilMs = Number.POSITIVE_INFINITY): PendingEvent | undefined {
     while (this.failure === undefined) {
-      const entry = this.#agenda.pop(untilMs);
+      const entry = this.#queue.pop(untilMs);
       if (entry === undefined) return undefined;
-      this.#atThisTime = entry.ms === this.now ? this.#atThisTime + 1 : 0;
-      this.#agenda.now = entry.ms;
-      if (this.#atThisTime > eventsAtOneTime) return this.#stuck(entry);
+      this.#eventsThisInstant = entry.ms === this.now ? this.#eventsThisInstant + 1 : 0;
+      this.#queue.now = entry.ms;
+      if (this.#eventsThisInstant > maxEventsPerInstant) return this.#failOnLivelock(entry);
       this.#entry = entry;
-      this.#event = this.#open(entry);
+      this.#event = this.#prepareEvent(entry);
       if (this.#event) return this.#event as PendingEvent;
     }
     return undefined;
   }
 
-  /** Makes the effects of the event from `next` happen, unless the adversary prevents them, and checks the invariants. */
+  /**
+   * Completes the event returned by {@link next}: applies its effects and checks the invariants. The
+   * adversary may crash the node partway through the effects.
+   */
   apply(effects: readonly Effect[]): void {
-    const event = this.#event as QueuedEvent;
-    const { order, actor } = this.#entry as Entry & { actor: Actor };
+    const event = this.#event as MutableSimEvent;
+    const { order, actor } = this.#entry as QueueEntry & { actor: Actor };
     this.#event = undefined;
-    // A program of the kernel does not crash.
+    // Applications never crash.
     const adversary = actor.createNode && this.#options.adversary;
     const crashAfter = adversary?.decideCrash(actor.id, actor.handlerCount++, effects.length, this.now);
-    const happened = crashAfter === undefined ? effects : effects.slice(0, crashAfter);
-    this.#journal.mix(actor.index, order ^ this.now);
-    this.#perform(actor, happened, event);
-    this.#journal.state(actor);
-    event.effects = happened;
-    this.#report(event);
+    const applied = crashAfter === undefined ? effects : effects.slice(0, crashAfter);
+    this.#runHash.mix(actor.index, order ^ this.now);
+    this.#perform(actor, applied, event);
+    this.#runHash.addState(actor);
+    event.effects = applied;
+    this.#publish(event);
     if (crashAfter === undefined || this.failure) return;
-    const cutShort = happened.length < effects.length;
+    const isPartial = applied.length < effects.length;
     this.#crash(
       actor.id,
-      cutShort ? `after ${happened.length} of the ${effects.length} effects of its handler` : "",
+      isPartial ? `after ${applied.length} of the ${effects.length} effects of its handler` : "",
     );
   }
 
-  /** Crashes a node now. It loses its memory, and stays down until `restart`. */
+  /**
+   * Crashes a node immediately. It loses its memory and timers, and stays down until {@link restart}.
+   * Unsynced writes are lost too, unless the adversary keeps them.
+   */
   crash(id: NodeId): void {
     this.#crash(id, "", false);
   }
 
-  /** Starts a crashed node again now. */
+  /** Schedules a crashed node to restart at the current time. Does nothing if the node is up. */
   restart(id: NodeId): void {
-    const actor = this.#machines.get(id);
-    if (!actor.isUp && actor.incarnation > 0) this.#agenda.start(this.now, actor);
+    const actor = this.#actors.get(id);
+    if (!actor.isUp && actor.incarnation > 0) this.#queue.pushStart(this.now, actor);
   }
 
-  /** Until `mend`, all messages from one node to the other are lost. Two cuts need two mends. */
+  /**
+   * Drops all messages from `from` to `to`, including those that are in flight and come due while the link is
+   * blocked. The opposite direction is unaffected. Each call must be undone by its own {@link unblockLink}.
+   */
   blockLink(from: NodeId, to: NodeId): void {
-    linkOf(this.#machines.get(from), this.#machines.get(to)).cut++;
+    getLink(this.#actors.get(from), this.#actors.get(to)).blockCount++;
   }
 
+  /** Undoes one call of {@link blockLink}. Does nothing if the link isn't blocked. */
   unblockLink(from: NodeId, to: NodeId): void {
-    const link = linkOf(this.#machines.get(from), this.#machines.get(to));
-    if (link.cut > 0) link.cut--;
+    const link = getLink(this.#actors.get(from), this.#actors.get(to));
+    if (link.blockCount > 0) link.blockCount--;
   }
 
-  /** Pauses the node until `resume`. Messages wait, and timers run out late. */
+  /**
+   * Suspends a node, as a long garbage collection pause would. Its messages and timers wait until {@link
+   * resume}.
+   */
   pause(id: NodeId): void {
-    const actor = this.#machines.get(id);
+    const actor = this.#actors.get(id);
     if (actor.isUp) actor.deferred ??= [];
   }
 
+  /** Resumes a paused node and delivers the events that came due during the pause. */
   resume(id: NodeId): void {
-    const actor = this.#machines.get(id);
-    const waiting = actor.deferred ?? [];
+    const actor = this.#actors.get(id);
+    const deferred = actor.deferred ?? [];
     actor.deferred = undefined;
-    for (const entry of waiting) this.#agenda.again(entry);
+    for (const entry of deferred) this.#queue.requeue(entry);
   }
 
-  /** Each message to the node takes this much longer. */
+  /**
+   * Adds `byMs` of latency to network messages subsequently sent to a node. Pass 0 to restore normal latency.
+   */
   slowDown(id: NodeId, byMs: number): void {
-    this.#machines.get(id).slowMs = byMs;
+    this.#actors.get(id).extraDelayMs = byMs;
   }
 
-  /** A node's clock, which you can set wrong. */
+  /** Returns a node's clock, so that the caller can make it jump or drift. */
   clock(id: NodeId): Clock {
-    return this.#machines.get(id).clock;
+    return this.#actors.get(id).clock;
   }
 
-  /** Calls this function at a virtual time. */
+  /** Schedules `action` to run at virtual time `ms`, or at the current time if `ms` is in the past. */
   at(ms: number, action: () => void): void {
-    this.#agenda.action(ms, action);
+    this.#queue.pushAction(ms, action);
   }
 
-  /** Writes a line about a fault into the trace. */
+  /**
+   * Adds a description of a fault to the trace. Pass `""` as `node` if the fault isn't specific to one node.
+   */
   note(node: NodeId, text: string): void {
-    this.#journal.add("fault", this.now, node, -1, undefined, undefined, text);
+    this.#runHash.addRow("fault", this.now, node, -1, undefined, undefined, text);
   }
 
-  /** Stops the run, because a promise is broken. */
-  reportViolation(claim: string, message: string, kind: Failure["kind"] = "invariant"): void {
-    this.#fail({ kind, invariant: claim, message });
+  /** Fails the run with a violation of the named invariant. Does nothing if the run has already failed. */
+  reportViolation(invariant: string, message: string, kind: Failure["kind"] = "invariant"): void {
+    this.#fail({ kind, invariant, message });
   }
 
-  /** What a node has to handle now; undefined if it is nothing for a node, or must wait. */
-  #open(entry: Entry): QueuedEvent | undefined {
+  /**
+   * Turns a queue entry into an event for a handler. Returns `undefined` if there is no handler to call,
+   * because the entry is an action, is stale or undeliverable, or is deferred by a pause.
+   */
+  #prepareEvent(entry: QueueEntry): MutableSimEvent | undefined {
     if (entry.kind === "action") {
       (entry.value as () => void)();
       return undefined;
     }
     const actor = entry.actor as Actor;
     const { kind, value } = entry;
-    if (kind === "start") return this.#start(actor, entry.life);
-    const isDue = kind === "message" ? this.#network.arrives(entry) : this.#runsOut(entry, actor);
+    if (kind === "start") return this.#start(actor, entry.incarnation);
+    const isDue =
+      kind === "message" ? this.#network.checkDelivery(entry) : this.#isTimerPending(entry, actor);
     if (!isDue) return undefined;
     if (actor.deferred) {
       actor.deferred.push(entry);
       return undefined;
     }
-    this.#journal.row = this.#journal.add(kind, this.now, actor.name, entry.cause, entry.from?.name, value);
-    if (kind === "message") return happeningOf(kind, this.now, actor, entry.from, value);
+    this.#runHash.currentRow = this.#runHash.addRow(
+      kind,
+      this.now,
+      actor.name,
+      entry.cause,
+      entry.from?.name,
+      value,
+    );
+    if (kind === "message") return createEvent(kind, this.now, actor, entry.from, value);
     actor.timers.delete(entry.key);
-    return happeningOf(kind, this.now, actor, undefined, undefined, value);
+    return createEvent(kind, this.now, actor, undefined, undefined, value);
   }
 
-  #runsOut(entry: Entry, actor: Actor): boolean {
+  #isTimerPending(entry: QueueEntry, actor: Actor): boolean {
     return actor.isUp && actor.timers.get(entry.key) === entry;
   }
 
-  #start(actor: Actor, life: number): QueuedEvent | undefined {
-    if (!this.#machines.begin(actor, life)) return undefined;
-    const kind = life > 0 ? "restart" : "start";
-    this.#journal.row = this.#journal.add(kind, this.now, actor.name, -1);
-    return happeningOf(kind, this.now, actor);
+  #start(actor: Actor, incarnation: number): MutableSimEvent | undefined {
+    if (!this.#actors.startIncarnation(actor, incarnation)) return undefined;
+    const kind = incarnation > 0 ? "restart" : "start";
+    this.#runHash.currentRow = this.#runHash.addRow(kind, this.now, actor.name, -1);
+    return createEvent(kind, this.now, actor);
   }
 
-  /** The adversary also decides when its crash ends. */
-  #crash(id: NodeId, note: string, comesBack = true): void {
-    const actor = this.#machines.get(id);
+  /** Crashes a node. If `shouldRestart` is true, the adversary decides when it restarts. */
+  #crash(id: NodeId, note: string, shouldRestart = true): void {
+    const actor = this.#actors.get(id);
     if (!actor.isUp || !actor.createNode) return;
     const { adversary } = this.#options;
     const n = actor.crashCount++;
@@ -243,55 +290,71 @@ export class Simulation {
     actor.node = undefined;
     actor.deferred = undefined;
     actor.timers.clear();
-    const journal = this.#journal;
-    journal.row = journal.add("crash", this.now, actor.name, journal.row, undefined, undefined, note);
-    journal.mix(hashString("crash", actor.index), this.now);
-    journal.state(actor);
-    this.#report(happeningOf("crash", this.now, actor));
-    this.#tellOfCrash(actor.colocated);
-    const downMs = comesBack ? (adversary?.decideDownMs(id, n) ?? 0) : 0;
-    if (downMs > 0) this.#agenda.start(this.now + downMs, actor);
+    const runHash = this.#runHash;
+    runHash.currentRow = runHash.addRow(
+      "crash",
+      this.now,
+      actor.name,
+      runHash.currentRow,
+      undefined,
+      undefined,
+      note,
+    );
+    runHash.mix(hashString("crash", actor.index), this.now);
+    runHash.addState(actor);
+    this.#publish(createEvent("crash", this.now, actor));
+    this.#notifyOfCrash(actor.colocated);
+    const downMs = shouldRestart ? (adversary?.decideDownMs(id, n) ?? 0) : 0;
+    if (downMs > 0) this.#queue.pushStart(this.now + downMs, actor);
   }
 
-  #perform(actor: Actor, effects: readonly Effect[], event?: QueuedEvent): void {
-    const claim = "a node sends no more than the network can carry";
+  #perform(actor: Actor, effects: readonly Effect[], event?: MutableSimEvent): void {
+    const invariant = "a node does not flood the network";
     for (let i = 0; i < effects.length; i++) {
-      const flood = this.#world.perform(actor, effects[i] as Effect);
-      if (flood) this.#fail({ kind: "flood", invariant: claim, message: floodText(flood, event) });
+      const flood = this.#executor.perform(actor, effects[i] as Effect);
+      if (flood) this.#fail({ kind: "flood", invariant, message: describeFlood(flood, event) });
     }
   }
 
-  #tellOfCrash(program: Actor | undefined): void {
-    if (!program?.ctx || !program.node?.onCrash || this.failure) return;
-    program.ctx.begin(this.now, this.now, 0);
-    program.node.onCrash(program.ctx);
-    this.#perform(program, program.ctx.end());
+  #notifyOfCrash(application: Actor | undefined): void {
+    if (!application?.ctx || !application.node?.onCrash || this.failure) return;
+    application.ctx.begin(this.now, this.now, 0);
+    application.node.onCrash(application.ctx);
+    this.#perform(application, application.ctx.end());
   }
 
-  #report(event: QueuedEvent): void {
+  #publish(event: MutableSimEvent): void {
     event.index = this.eventCount++;
     for (const invariant of this.#invariants) {
-      const broken = invariant.onEvent?.(event, this);
-      if (broken !== undefined) this.#judge(invariant, broken);
+      const violation = invariant.onEvent?.(event, this);
+      if (violation !== undefined) this.#failOnViolation(invariant, violation);
       if (this.failure) return;
     }
     this.#options.script?.(this, event);
   }
 
-  #judge({ name }: Invariant, broken?: Violation): void {
-    if (broken === undefined) return;
-    const { text, isUndecided, ...rest } = typeof broken === "string" ? { text: broken } : broken;
-    this.#fail({ kind: isUndecided ? "undecided" : "invariant", invariant: name, message: text, ...rest });
+  #failOnViolation({ name }: Invariant, violation?: Violation): void {
+    if (violation === undefined) return;
+    const { text, isUndecided, ...details } = typeof violation === "string" ? { text: violation } : violation;
+    this.#fail({ kind: isUndecided ? "undecided" : "invariant", invariant: name, message: text, ...details });
   }
 
-  #stuck(entry: Entry): undefined {
-    this.#fail({ kind: "flood", invariant: "time goes on", message: stuckText(entry) });
+  #failOnLivelock(entry: QueueEntry): undefined {
+    this.#fail({ kind: "flood", invariant: "virtual time advances", message: describeLivelock(entry) });
   }
 
   #fail(failure: Omit<Failure, "eventIndex" | "ms">): void {
     if (this.failure) return;
     const { now } = this;
     this.failure = { ...failure, eventIndex: this.eventCount, ms: now };
-    this.#journal.add("violation", now, "", this.#journal.row, undefined, undefined, failure.message);
+    this.#runHash.addRow(
+      "violation",
+      now,
+      "",
+      this.#runHash.currentRow,
+      undefined,
+      undefined,
+      failure.message,
+    );
   }
 }

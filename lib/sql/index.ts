@@ -1,7 +1,14 @@
 /**
- * A little SQL: enough to create a table of accounts, to move money between them, and to count it. `parse` turns the text of a
- * transaction into statements, which are plain data. The caller carries them out.
+ * A parser for a small subset of SQL: enough to create a table of accounts, transfer money between them, and
+ * sum the balances.
  *
+ * {@link parse} is a recursive descent parser that turns the text of a transaction into {@link Statement}
+ * objects, which are plain JSON. Executing them is up to the caller.
+ *
+ * There is no `DELETE`, there are no joins, and the only supported `WHERE` clause is `id = value`. Column
+ * types and constraints are accepted but ignored.
+ *
+ * @example
  * ```ts example
  * import { parse } from "#lib/sql";
  *
@@ -15,6 +22,8 @@
  * // → {"type":"Update","table":"accounts","id":"A","set":[{"column":"balance","add":-100}]}
  * // → {"type":"Update","table":"accounts","id":"B","set":[{"column":"balance","add":100}]}
  * ```
+ *
+ * @module
  */
 export { parse } from "./parse.ts";
 export type { Assignment, CreateTable, Insert, Row, Select, Statement, Update } from "./statement.ts";

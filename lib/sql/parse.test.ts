@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parse } from "./parse.ts";
 
-test("the types, lengths and rules of a table's columns are read", () => {
+test("CREATE TABLE accepts column types and constraints", () => {
   const sql = `CREATE TABLE accounts (
     id UUID PRIMARY KEY, -- or INT
     balance DECIMAL(12, 2) NOT NULL DEFAULT 0 CHECK (balance >= 0)
@@ -9,7 +9,7 @@ test("the types, lengths and rules of a table's columns are read", () => {
   expect(parse(sql)).toEqual([{ type: "CreateTable", table: "accounts" }]);
 });
 
-test("each row of an INSERT is a statement, and its id is a text", () => {
+test("INSERT yields one statement per row, with a string ID", () => {
   expect(
     parse("insert into Accounts (id, balance, owner) values (7, -0.5, 'O''Hara'), ('', 0, null)"),
   ).toEqual([
@@ -18,7 +18,7 @@ test("each row of an INSERT is a statement, and its id is a text", () => {
   ]);
 });
 
-test("an UPDATE adds to a column, or puts a value there", () => {
+test("UPDATE can add to a column or assign a value", () => {
   const [update] = parse("UPDATE t SET a = a - 1, b = b + 2, c = 'a', d = -3, e = true WHERE id = 'x;y'");
   expect(update).toEqual({
     type: "Update",
@@ -34,7 +34,7 @@ test("an UPDATE adds to a column, or puts a value there", () => {
   });
 });
 
-test("a SELECT is about a row, about all rows, or about a sum", () => {
+test("SELECT can read one row, all rows or a sum", () => {
   expect(
     parse("BEGIN; SELECT * FROM t; SELECT * FROM t WHERE id = 1; SELECT SUM(a) FROM t; COMMIT;"),
   ).toEqual([
@@ -45,13 +45,13 @@ test("a SELECT is about a row, about all rows, or about a sum", () => {
 });
 
 test.each([
-  ["DROP TABLE t", 'after "" should come CREATE TABLE, INSERT, UPDATE or SELECT, and there is DROP'],
-  ["UPDATE t SET a = 1", 'after "SET a = 1" should come WHERE, and there is nothing'],
-  ["SELECT a FROM t", 'after "SELECT" should come *, and there is a'],
-  ["UPDATE t SET a = b WHERE id = 1", 'after "t SET a =" should come a value, and there is b'],
-  ["INSERT INTO t (a) VALUES (1)", "gives no id"],
-  ["INSERT INTO t (id, a) VALUES (1)", "names 2 columns and has 1 values"],
+  ["DROP TABLE t", 'after "": expected CREATE TABLE, INSERT, UPDATE or SELECT, got DROP'],
+  ["UPDATE t SET a = 1", 'after "SET a = 1": expected WHERE, got end of input'],
+  ["SELECT a FROM t", 'after "SELECT": expected *, got a'],
+  ["UPDATE t SET a = b WHERE id = 1", 'after "t SET a =": expected a value, got b'],
+  ["INSERT INTO t (a) VALUES (1)", "has no id column"],
+  ["INSERT INTO t (id, a) VALUES (1)", "expected 2 values, got 1"],
   ["UPDATE t SET a = a + 'b' WHERE id = 1", "only a number can be added"],
-])("%s: the error says what is wrong", (sql, message) => {
+])("rejects %s with a descriptive error", (sql, message) => {
   expect(() => parse(sql)).toThrow(message);
 });

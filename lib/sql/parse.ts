@@ -3,104 +3,108 @@ import type { Assignment, Insert, Row, Select, Statement, Update } from "./state
 import { Tokenizer } from "./tokenizer.ts";
 
 /**
- * The statements of a transaction, without the BEGIN and the COMMIT around them. Throws a MisuseError if it can't read the text.
+ * Parses the text of a transaction into statements. `BEGIN`, `TRANSACTION`, `COMMIT` and semicolons are
+ * skipped.
  *
- * The column with the primary key is always called `id`, and ids are texts: `WHERE id = 7` finds the row with the id "7".
+ * The primary key column must be named `id`. Its values are converted to strings, so `WHERE id = 7` refers to
+ * the row with the ID `"7"`.
+ *
+ * @throws {@link MisuseError} if the text is not in the supported subset of SQL.
  */
 export function parse(sql: string): Statement[] {
-  const words = new Tokenizer(sql);
+  const tokens = new Tokenizer(sql);
   const statements: Statement[] = [];
-  const frame = [";", "BEGIN", "TRANSACTION", "COMMIT"];
-  while (!words.isOver) if (!frame.some((it) => words.skips(it))) statements.push(...statement(words));
+  const ignoredTokens = [";", "BEGIN", "TRANSACTION", "COMMIT"];
+  while (!tokens.isAtEnd)
+    if (!ignoredTokens.some((token) => tokens.accept(token))) statements.push(...parseStatement(tokens));
   return statements;
 }
 
-function statement(words: Tokenizer): readonly Statement[] {
-  if (words.skips("CREATE")) return [createTable(words)];
-  if (words.skips("INSERT")) return inserts(words);
-  if (words.skips("UPDATE")) return [update(words)];
-  if (words.skips("SELECT")) return [select(words)];
-  return words.fails("CREATE TABLE, INSERT, UPDATE or SELECT");
+function parseStatement(tokens: Tokenizer): readonly Statement[] {
+  if (tokens.accept("CREATE")) return [parseCreateTable(tokens)];
+  if (tokens.accept("INSERT")) return parseInsert(tokens);
+  if (tokens.accept("UPDATE")) return [parseUpdate(tokens)];
+  if (tokens.accept("SELECT")) return [parseSelect(tokens)];
+  return tokens.fail("CREATE TABLE, INSERT, UPDATE or SELECT");
 }
 
-function createTable(words: Tokenizer): Statement {
-  words.expect("TABLE");
-  const table = words.name();
-  // The columns' types and rules, as in `balance DECIMAL(12, 2) NOT NULL`.
-  words.expect("(");
+function parseCreateTable(tokens: Tokenizer): Statement {
+  tokens.expect("TABLE");
+  const table = tokens.readName();
+  // Skip the column definitions, which may contain nested parentheses, as in `DECIMAL(12, 2)`.
+  tokens.expect("(");
   for (let depth = 1; depth > 0; ) {
-    if (words.skips("(")) depth++;
-    else if (words.skips(")")) depth--;
-    else words.next("a )");
+    if (tokens.accept("(")) depth++;
+    else if (tokens.accept(")")) depth--;
+    else tokens.next("a closing parenthesis");
   }
   return { type: "CreateTable", table };
 }
 
-function inserts(words: Tokenizer): Insert[] {
-  words.expect("INTO");
-  const table = words.name();
-  const columns = listOf(words, () => words.name());
-  if (!columns.includes("id")) throw new MisuseError(`INSERT INTO ${table} gives no id: each row needs one`);
-  words.expect("VALUES");
-  const found: Insert[] = [];
+function parseInsert(tokens: Tokenizer): Insert[] {
+  tokens.expect("INTO");
+  const table = tokens.readName();
+  const columns = parseList(tokens, () => tokens.readName());
+  if (!columns.includes("id"))
+    throw new MisuseError(`INSERT INTO ${table} has no id column: every row needs a primary key named id`);
+  tokens.expect("VALUES");
+  const inserts: Insert[] = [];
   do {
-    const values = listOf(words, () => words.value());
+    const values = parseList(tokens, () => tokens.readValue());
     if (values.length !== columns.length)
-      throw new MisuseError(
-        `INSERT INTO ${table} names ${columns.length} columns and has ${values.length} values`,
-      );
+      throw new MisuseError(`INSERT INTO ${table}: expected ${columns.length} values, got ${values.length}`);
     const row: { [column: string]: Json } = {};
     columns.forEach((column, i) => {
       row[column] = values[i] as Json;
     });
     const id = String(row.id);
-    found.push({ type: "Insert", table, id, row: { ...row, id } satisfies Row });
-  } while (words.skips(","));
-  return found;
+    inserts.push({ type: "Insert", table, id, row: { ...row, id } satisfies Row });
+  } while (tokens.accept(","));
+  return inserts;
 }
 
-function update(words: Tokenizer): Update {
-  const table = words.name();
-  words.expect("SET");
+function parseUpdate(tokens: Tokenizer): Update {
+  const table = tokens.readName();
+  tokens.expect("SET");
   const set: Assignment[] = [];
-  do set.push(assignment(words));
-  while (words.skips(","));
-  words.expect("WHERE");
-  return { type: "Update", table, id: idOf(words), set };
+  do set.push(parseAssignment(tokens));
+  while (tokens.accept(","));
+  tokens.expect("WHERE");
+  return { type: "Update", table, id: parseIdCondition(tokens), set };
 }
 
-function assignment(words: Tokenizer): Assignment {
-  const column = words.name();
-  words.expect("=");
-  if (!words.skips(column)) return { column, to: words.value() };
-  const sign = words.skips("-") ? -1 : 1;
-  if (sign === 1) words.expect("+");
-  const amount = words.value();
+function parseAssignment(tokens: Tokenizer): Assignment {
+  const column = tokens.readName();
+  tokens.expect("=");
+  if (!tokens.accept(column)) return { column, to: tokens.readValue() };
+  const sign = tokens.accept("-") ? -1 : 1;
+  if (sign === 1) tokens.expect("+");
+  const amount = tokens.readValue();
   if (typeof amount !== "number")
     throw new MisuseError(`SET ${column} = ${column} + …: only a number can be added`);
   return { column, add: sign * amount };
 }
 
-function select(words: Tokenizer): Select {
-  const sum = words.skips("SUM") ? listOf(words, () => words.name())[0] : undefined;
-  if (sum === undefined) words.expect("*");
-  words.expect("FROM");
-  const table = words.name();
-  const id = words.skips("WHERE") ? idOf(words) : undefined;
+function parseSelect(tokens: Tokenizer): Select {
+  const sum = tokens.accept("SUM") ? parseList(tokens, () => tokens.readName())[0] : undefined;
+  if (sum === undefined) tokens.expect("*");
+  tokens.expect("FROM");
+  const table = tokens.readName();
+  const id = tokens.accept("WHERE") ? parseIdCondition(tokens) : undefined;
   return { type: "Select", table, ...(id !== undefined && { id }), ...(sum !== undefined && { sum }) };
 }
 
-function idOf(words: Tokenizer): string {
-  words.expect("id");
-  words.expect("=");
-  return String(words.value());
+function parseIdCondition(tokens: Tokenizer): string {
+  tokens.expect("id");
+  tokens.expect("=");
+  return String(tokens.readValue());
 }
 
-function listOf<Item>(words: Tokenizer, item: () => Item): Item[] {
-  words.expect("(");
+function parseList<Item>(tokens: Tokenizer, parseItem: () => Item): Item[] {
+  tokens.expect("(");
   const items: Item[] = [];
-  do items.push(item());
-  while (words.skips(","));
-  words.expect(")");
+  do items.push(parseItem());
+  while (tokens.accept(","));
+  tokens.expect(")");
   return items;
 }

@@ -1,65 +1,71 @@
 import { type Json, MisuseError } from "#lib/sim";
 
-/** A text in quotes (with '' for a quote in it), a number, a name, or a sign. */
-const word = /\s*(?:--[^\n]*\s*)*('(?:[^']|'')*'|\d+(?:\.\d+)?|[a-z_]\w*|\S)/giy;
+/**
+ * Skips whitespace and comments, then captures a string literal, number, identifier or punctuation character.
+ */
+const tokenPattern = /\s*(?:--[^\n]*\s*)*('(?:[^']|'')*'|\d+(?:\.\d+)?|[a-z_]\w*|\S)/giy;
 
-/** The words of a text of SQL, one after another. Capital letters make no difference, except in quotes. */
+/** A cursor over the tokens of an SQL string. Everything except string literals is case-insensitive. */
 export class Tokenizer {
-  readonly #all: string[] = [];
-  #next = 0;
+  readonly #tokens: string[] = [];
+  #position = 0;
 
   constructor(sql: string) {
     const text = sql.trim();
-    for (let found = word.exec(text); found; found = word.exec(text)) this.#all.push(found[1] as string);
+    for (let match = tokenPattern.exec(text); match; match = tokenPattern.exec(text))
+      this.#tokens.push(match[1] as string);
   }
 
-  get isOver(): boolean {
-    return this.#next === this.#all.length;
+  get isAtEnd(): boolean {
+    return this.#position === this.#tokens.length;
   }
 
-  /** Steps over this word if it comes next, and says whether it did. */
-  skips(wanted: string): boolean {
-    const isNext = this.#all[this.#next]?.toLowerCase() === wanted.toLowerCase();
-    if (isNext) this.#next++;
+  /** Consumes the next token if it equals `expected`, and returns whether it did. */
+  accept(expected: string): boolean {
+    const isNext = this.#tokens[this.#position]?.toLowerCase() === expected.toLowerCase();
+    if (isNext) this.#position++;
     return isNext;
   }
 
-  expect(wanted: string): void {
-    if (!this.skips(wanted)) this.fails(wanted);
+  /** Consumes the next token, and throws a syntax error unless it equals `expected`. */
+  expect(expected: string): void {
+    if (!this.accept(expected)) this.fail(expected);
   }
 
-  /** Any word. `wanted` says what should come, in case nothing does. */
-  next(wanted: string): string {
-    return this.#all[this.#next++] ?? this.fails(wanted);
+  /**
+   * Consumes and returns the next token. `expected` describes it in the error thrown at the end of the input.
+   */
+  next(expected: string): string {
+    return this.#tokens[this.#position++] ?? this.fail(expected);
   }
 
-  /** The name of a table or a column. */
-  name(): string {
+  /** Consumes a table or column name and returns it in lowercase. */
+  readName(): string {
     const name = this.next("a name");
-    if (!/^[a-z_]/i.test(name)) return this.fails("a name", 1);
+    if (!/^[a-z_]/i.test(name)) return this.fail("a name", 1);
     return name.toLowerCase();
   }
 
-  /** A text, a number, TRUE, FALSE or NULL. */
-  value(): Json {
-    const sign = this.skips("-") ? -1 : 1;
+  /** Consumes a literal (a string, a number, TRUE, FALSE or NULL) and returns its value. */
+  readValue(): Json {
+    const sign = this.accept("-") ? -1 : 1;
     const text = this.next("a value");
     if (/^\d/.test(text)) return sign * Number(text);
     if (text.length > 1 && text.startsWith("'")) return text.slice(1, -1).replaceAll("''", "'");
-    const known = new Map<string, Json>([
+    const keywordValue = new Map<string, Json>([
       ["true", true],
       ["false", false],
       ["null", null],
     ]).get(text.toLowerCase());
-    return known === undefined ? this.fails("a value", 1) : known;
+    return keywordValue === undefined ? this.fail("a value", 1) : keywordValue;
   }
 
-  /** Says what should stand at this place, or so many words earlier. */
-  fails(wanted: string, back = 0): never {
-    const at = this.#next - back;
-    const before = this.#all.slice(Math.max(0, at - 4), at).join(" ");
+  /** Throws a syntax error for the next token, or for the one `back` tokens before it. */
+  fail(expected: string, back = 0): never {
+    const at = this.#position - back;
+    const context = this.#tokens.slice(Math.max(0, at - 4), at).join(" ");
     throw new MisuseError(
-      `This SQL can't be read: after "${before}" should come ${wanted}, and there is ${this.#all[at] ?? "nothing"}`,
+      `SQL syntax error after "${context}": expected ${expected}, got ${this.#tokens[at] ?? "end of input"}`,
     );
   }
 }

@@ -222,7 +222,7 @@ const noteMarkers: { readonly [kind: string]: string } = {
   drift: " too ",
   jump: " jumps by ",
   slow: " ms longer",
-  pause: " stands still ",
+  pause: " is paused ",
   stop: " is down ",
   cut: " cannot reach ",
 };

@@ -55,7 +55,7 @@ test("a claim that a right design breaks is refused with what this design did", 
 });
 
 test.each([
-  ['[example("x", () => { for (;;); })]', /properties\.ts:2 ran 10,000,000 rounds without end/],
+  ['[example("x", () => { for (;;); })]', /properties\.ts:2 ran for 10,000,000 steps without finishing/],
   [
     '[example("x", () => { add(2, 2) === 4; })]',
     /It gives undefined, and not true or false: is a `return` missing\?/,

@@ -95,7 +95,7 @@ describe.skipIf(explainMissingPostgres() !== undefined)("a coordinator that hang
     const { status, output, leftovers } = await runLabCommand(
       createPatchedSolution("loop", "#vote", "for (;;) {}"),
     );
-    expect(output).toMatch(/coordinator\.ts:\d+ ran 10,000,000 rounds without end/);
+    expect(output).toMatch(/coordinator\.ts:\d+ ran for 10,000,000 steps without finishing/);
     expect([status, leftovers]).toEqual([1, []]);
   });
 

@@ -267,8 +267,7 @@ class BoundWork implements LoadedSubmission {
     const thrown = error instanceof Error ? error : new Error(String(error));
     const frame = new RegExp(`${verbatim(file.path)}:(\\d+):\\d+`).exec(thrown.stack ?? "");
     const where = frame && `${file.path}:${frame[1]}`;
-    if (thrown.name === "RunawayLoop")
-      return `${thrown.message.replace(/\?$/, "")}? It did so while the file was loaded.`;
+    if (thrown.name === "RunawayLoop") return `${thrown.message} It did so while the file was loaded.`;
     return `${where ?? file.path} throws while it is loaded: ${thrown.message}.`;
   }
 }

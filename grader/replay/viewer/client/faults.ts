@@ -14,8 +14,8 @@ export interface FaultBand {
 const lasting: readonly (readonly [FaultBand["kind"], RegExp])[] = [
   ["cut", /^a partition: (.+) \| .+, for (\d+) ms$/],
   ["cut", /^(.+?) cannot reach (?:each other|.+), for (\d+) ms$/],
-  ["still", /^(.+) stands still for (\d+) ms$/],
-  ["slow", /^what comes to (.+) takes \d+ ms longer, for (\d+) ms$/],
+  ["still", /^(.+) is paused for (\d+) ms$/],
+  ["slow", /^messages to (.+) take \d+ ms longer, for (\d+) ms$/],
 ];
 
 /** Returns the intervals during which a lane is down, partitioned, slow or paused. */

@@ -63,7 +63,7 @@ export function stalls({ atQuestion, ms }: Stall): NonNullable<Cluster<Exercise>
   return (sim: Simulation, event: SimEvent) => {
     if (event.node !== "s" || event.kind !== "message" || (event.message as Ask).n !== atQuestion) return;
     sim.pause("s");
-    sim.note("s", `s stands still for ${ms} ms`);
+    sim.note("s", `s is paused for ${ms} ms`);
     sim.at(sim.now + ms, () => sim.resume("s"));
   };
 }

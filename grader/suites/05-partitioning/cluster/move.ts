@@ -127,12 +127,12 @@ function client(
         asks = false;
         if (message.map.version <= map.version) return undefined;
         map = message.map;
-        return "again";
+        return "retry";
       }
       if (message.type === "WrongShard" && message.seq === seqOf(operation)) {
         if (message.version < map.version || asks) return undefined;
         asks = true;
-        return "again";
+        return "retry";
       }
       if (message.type !== "Done" || message.seq !== seqOf(operation)) return undefined;
       history.complete(operation, "ok", nowMs, message.value);

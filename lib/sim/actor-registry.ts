@@ -1,0 +1,65 @@
+import { Stream } from "#lib/random";
+import { type Actor, createActor } from "./actor.ts";
+import { RecordingContext } from "./context.ts";
+import { MisuseError } from "./json.ts";
+import { app, type NodeId } from "./node.ts";
+import type { SimulationOptions } from "./options.ts";
+
+/** Creates and holds all nodes and applications of a run. */
+export class ActorRegistry {
+  readonly #actors = new Map<string, Actor>();
+  readonly #seed: number;
+
+  constructor({ nodes, applications = {}, seed }: SimulationOptions) {
+    this.#seed = seed;
+    for (const [id, createNode] of Object.entries(nodes))
+      this.#add(createActor(id, this.#actors.size, createNode));
+    for (const [id, application] of Object.entries(applications)) {
+      const colocated = this.#actors.get(id);
+      const actor = createActor(id, this.#actors.size, undefined, colocated);
+      actor.node = application;
+      if (colocated) colocated.colocated = actor;
+      this.#add(actor);
+    }
+    for (const actor of this.all()) {
+      for (let i = 0; i < this.#actors.size; i++) actor.links.push({ sentCount: 0, blockCount: 0 });
+    }
+  }
+
+  /** Returns all actors, nodes first. */
+  all(): Iterable<Actor> {
+    return this.#actors.values();
+  }
+
+  /**
+   * Returns the actor with this ID. If a node has a local application, the ID refers to the node.
+   *
+   * @throws {@link MisuseError} if there is no such actor.
+   */
+  get(id: NodeId): Actor {
+    const actor = this.#actors.get(id);
+    if (actor) return actor;
+    throw new MisuseError(`Unknown node "${id}": expected one of ${[...this.#actors.keys()].join(", ")}`);
+  }
+
+  /**
+   * Starts the given incarnation (0 for the first) with a fresh context. Returns false and does nothing if
+   * the actor is already up or that incarnation has already run.
+   */
+  startIncarnation(actor: Actor, incarnation: number): boolean {
+    if (actor.isUp || actor.incarnation !== incarnation) return false;
+    actor.isUp = true;
+    actor.incarnation++;
+    const { id, name, inApp } = actor;
+    const random = new Stream(this.#seed, "random", name, actor.incarnation);
+    const isKnownNode = (to: NodeId) =>
+      to === app ? !inApp && actor.colocated !== undefined : this.#actors.has(to);
+    actor.ctx = new RecordingContext(id, random, actor.disk.durable.copy(), isKnownNode);
+    return true;
+  }
+
+  #add(actor: Actor): void {
+    actor.runToken = this;
+    this.#actors.set(actor.name, actor);
+  }
+}
