@@ -19,6 +19,7 @@ export const folders = {
   lib: "lib",
   grader: "grader",
   suites: "grader/suites",
+  web: "grader/web",
   /** Everything that commands write: reports, caches, progress and backups. Git ignores it. */
   state: ".workbook",
 } as const;

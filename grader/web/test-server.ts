@@ -5,8 +5,9 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { extname, join } from "node:path";
 import { promisify } from "node:util";
+import { projectRoot } from "../course/paths.ts";
 
-const types: { readonly [ending: string]: string } = {
+const contentTypes: { readonly [extension: string]: string } = {
   ".html": "text/html",
   ".js": "text/javascript",
   ".css": "text/css",
@@ -15,22 +16,23 @@ const types: { readonly [ending: string]: string } = {
   ".wasm": "application/wasm",
 };
 
+/** A running HTTP server for a built book. */
 export interface BookServer {
-  /** "http://127.0.0.1:45678/" */
+  /** The base URL, such as "http://127.0.0.1:45678/". */
   readonly base: string;
   close(): void;
 }
 
-/** For tests: a book that was built, behind a server that knows nothing but files. Any web server will do. */
+/** Serves a built book from a plain static file server, which verifies that the book needs nothing more. */
 export async function serveBook(folder: string): Promise<BookServer> {
   const server = createServer(({ url = "/" }, response) => {
     const path = join(folder, decodeURIComponent(url.split("?")[0] ?? "").replace(/\/$/, "/index.html"));
-    const isThere = existsSync(path);
-    const type = types[extname(path)] ?? "application/octet-stream";
-    response.writeHead(isThere ? 200 : 404, { "content-type": type });
-    response.end(isThere ? readFileSync(path) : undefined);
+    const exists = existsSync(path);
+    const type = contentTypes[extname(path)] ?? "application/octet-stream";
+    response.writeHead(exists ? 200 : 404, { "content-type": type });
+    response.end(exists ? readFileSync(path) : undefined);
   }).listen(0, "127.0.0.1");
-  await new Promise((done) => server.once("listening", done));
+  await new Promise((resolve) => server.once("listening", resolve));
   return {
     base: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
     close: () => {
@@ -40,7 +42,7 @@ export async function serveBook(folder: string): Promise<BookServer> {
   };
 }
 
-/** For tests: the book as it is now, built into a folder of its own and served. */
+/** Builds the book into a temporary folder and serves it. Closing the server deletes the folder. */
 export async function buildAndServeBook(): Promise<BookServer> {
   const folder = mkdtempSync(join(tmpdir(), "workbook-book-"));
   const options = {
@@ -49,10 +51,10 @@ export async function buildAndServeBook(): Promise<BookServer> {
     logLevel: "error",
     build: { outDir: folder },
   };
-  // In a process of its own, as `npm run build:book` has it: the questions come from modules that vitest would load in its way.
+  // Build in a subprocess, like `npm run build:book`. Otherwise vitest's loader would load the question modules.
   const script = `import { build } from "vite"; await build(${JSON.stringify(options)});`;
   const args = ["--import", "tsx", "--input-type=module", "--eval", script];
-  await promisify(execFile)(process.execPath, args, { cwd: join(import.meta.dirname, "../..") });
+  await promisify(execFile)(process.execPath, args, { cwd: projectRoot });
   const { base, close } = await serveBook(folder);
   return {
     base,

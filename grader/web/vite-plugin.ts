@@ -3,56 +3,63 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
 import type { Plugin } from "vite";
 import { listChapters } from "../course/chapters.ts";
-import { chapterPath } from "../course/paths.ts";
+import { chapterPath, folders } from "../course/paths.ts";
 import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
 import { questionsForWeb } from "../practice/quiz/for-web.ts";
-import { Pages } from "./pages/pages.ts";
-import { served } from "./server/pages.ts";
+import { BookPages } from "./pages/pages.ts";
+import { isSourceFile } from "./server/local-api.ts";
+import { servePages } from "./server/pages.ts";
 
-/** Serves and builds the book: a page for each chapter, and what the pages ask for. */
-export function book(root: string): Plugin {
+/** Creates the plugin that serves and builds the chapter pages, the search index, the quiz questions and the images. */
+export function bookPlugin(root: string): Plugin {
   const chapters = chapterPath(root);
-  const site = join(root, "grader", "web");
-  const pages = new Pages(root);
-  const isPage = (id: string) => id.startsWith(site) && id.endsWith(".html");
+  const webRoot = join(root, folders.web);
+  const pages = new BookPages(root);
+  const isPage = (id: string) => id.startsWith(webRoot) && id.endsWith(".html");
 
   return {
     name: "workbook:book",
     config(_, { command }) {
-      // Whatever the reader's shell says: Vite would write a book for developers.
+      // Override the shell's NODE_ENV, which could otherwise make Vite produce a development build.
       if (command === "build") process.env.NODE_ENV = "production";
-      const input = Object.fromEntries(pages.names().map((name) => [name, join(site, `${name}.html`)]));
+      const input = Object.fromEntries(
+        pages.listNames().map((name) => [name, join(webRoot, `${name}.html`)]),
+      );
       return command === "build" ? { build: { rollupOptions: { input } } } : {};
     },
     resolveId: (id) => (isPage(id) ? id : undefined),
     async load(id) {
-      if (isPage(id)) return await pages.html(id.slice(site.length + 1, -".html".length));
+      if (isPage(id)) return await pages.renderHtml(id.slice(webRoot.length + 1, -".html".length));
       return undefined;
     },
     async generateBundle() {
       const emit = (fileName: string, source: string | Uint8Array) =>
         this.emitFile({ type: "asset", fileName, source });
-      emit("search.json", await pages.search());
+      emit("search.json", await pages.buildSearchIndex());
       for (const slug of listChapters(root))
         emit(`questions/${slug}.json`, JSON.stringify(await questionsForWeb(root, slug)));
-      // Only the chapters' images. The others are the README's, and one of them shows lines of a solution.
+      // Emit only chapter images. The rest belong to the README, and one of those shows part of a solution.
       for (const image of readdirSync(join(chapters, "images")).filter((name) => /^\d\d-/.test(name)))
         emit(`images/${image}`, readFileSync(join(chapters, "images", image)));
     },
     configureServer(server) {
-      server.watcher.add(["chapters", "lib", "solutions", "README.md"].map((name) => join(root, name)));
+      server.watcher.add(
+        [folders.chapters, folders.lib, folders.solutions, "README.md"].map((name) => join(root, name)),
+      );
       server.middlewares.use(createPropertiesEndpoint(root));
-      server.middlewares.use(served(server, pages, root));
+      server.middlewares.use(servePages(server, pages, root));
     },
-    /** A text is shown anew; a reader's code, or what it stands on, starts the figures anew and leaves the page alone. */
+    /**
+     * Reloads the page when Markdown changes. A code change only invalidates modules, so figures rerun without a
+     * reload.
+     */
     hotUpdate({ file, server, modules, timestamp }) {
       if (this.environment.name !== "client") return undefined;
       if (file.endsWith(".md")) {
         server.ws.send({ type: "full-reload" });
         return [];
       }
-      const sources = ["exercises", "lib", "solutions", "grader"].map((folder) => join(root, folder));
-      if (!sources.some((folder) => file.startsWith(folder))) return undefined;
+      if (!isSourceFile(root, file)) return undefined;
       for (const module of modules)
         this.environment.moduleGraph.invalidateModule(module, new Set(), timestamp, true);
       return [];
@@ -60,8 +67,8 @@ export function book(root: string): Plugin {
   };
 }
 
-/** Writes the service worker that keeps a built book for times without a network: see ./offline.ts. */
-export function offline(): Plugin {
+/** Creates the plugin that emits the service worker (client/service-worker.ts) with the list of files to cache. */
+export function serviceWorkerPlugin(): Plugin {
   const fileName = "offline.js";
   return {
     name: "workbook:offline",
@@ -70,34 +77,34 @@ export function offline(): Plugin {
       this.emitFile({ type: "chunk", id: join(import.meta.dirname, "client/service-worker.ts"), fileName });
     },
     writeBundle({ dir = "" }) {
-      const files = filesIn(dir).filter((name) => name !== fileName);
+      const files = listFiles(dir).filter((name) => name !== fileName);
       const hash = createHash("sha256");
       for (const name of files) hash.update(name).update(readFileSync(join(dir, name)));
       const version = hash.digest("hex").slice(0, 12);
       const worker = readFileSync(join(dir, fileName), "utf8");
-      const known = JSON.stringify({ version, files: ["./", ...files] });
-      writeFileSync(join(dir, fileName), worker.replaceAll("__BOOK__", known));
+      const manifest = JSON.stringify({ version, files: ["./", ...files] });
+      writeFileSync(join(dir, fileName), worker.replaceAll("__BOOK__", manifest));
     },
   };
 }
 
-function filesIn(folder: string): string[] {
+function listFiles(folder: string): string[] {
   return readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => relative(folder, join(entry.parentPath, entry.name)).replaceAll("\\", "/"))
     .sort();
 }
 
-/** Ends the building of a book that would show a solution or an answer: whoever opens the developer's tools could read it. */
-export function withoutAnswers(root: string): Plugin {
+/** Creates the plugin that fails the build if it would bundle a solution or a variant, which readers could extract. */
+export function solutionGuardPlugin(root: string): Plugin {
   return {
-    name: "workbook:without-answers",
+    name: "workbook:solution-guard",
     apply: "build",
     enforce: "pre",
     load(id) {
       const path = id.startsWith(root) ? id.slice(root.length + 1) : "";
       if (/^solutions\/|^grader\/suites\/\d\d-[^/]+\/(wrong|right)\//.test(path))
-        this.error(`The book would show ${path}: what imports it?`);
+        this.error(`The book must not include ${path}. Find the import that pulls it in and remove it.`);
       return undefined;
     },
   };

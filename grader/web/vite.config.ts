@@ -1,45 +1,45 @@
 import { realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { defineConfig } from "vite";
-import { figures } from "./figures/vite-plugin.ts";
+import { folders, projectRoot as root, statePath } from "../course/paths.ts";
+import { figuresPlugin } from "./figures/vite-plugin.ts";
 import { browserRuntimePlugin } from "./runtime/vite-plugin.ts";
 import { localApiPlugin } from "./server/local-api.ts";
-import { book, offline, withoutAnswers } from "./vite-plugin.ts";
+import { bookPlugin, serviceWorkerPlugin, solutionGuardPlugin } from "./vite-plugin.ts";
 
-const root = resolve(import.meta.dirname, "../..");
-
-export const site = defineConfig({
+/** The Vite configuration that both serves the book (`npm start`) and builds it (`npm run build:book`). */
+export const bookConfig = defineConfig({
   root: import.meta.dirname,
   base: "./",
-  cacheDir: resolve(root, ".workbook/vite"),
+  cacheDir: statePath(root, "vite"),
   appType: "custom",
   publicDir: false,
   plugins: [
     localApiPlugin(root),
-    book(root),
+    bookPlugin(root),
     browserRuntimePlugin(root),
-    figures(root),
-    withoutAnswers(root),
-    offline(),
+    figuresPlugin(root),
+    solutionGuardPlugin(root),
+    serviceWorkerPlugin(),
   ],
   oxc: { jsx: { runtime: "automatic", importSource: "preact" } },
   worker: {
     format: "es",
-    plugins: () => [browserRuntimePlugin(root), withoutAnswers(root)],
-    // A reader's work is brought to life by `eval`, and asks for the parts of lib that it needs.
+    plugins: () => [browserRuntimePlugin(root), solutionGuardPlugin(root)],
+    // The worker loads submissions with `eval` and imports modules of lib on demand, so both warnings are expected.
     rolldownOptions: { checks: { eval: false, ineffectiveDynamicImport: false } },
   },
-  // Packages are served as they are. To bundle them first would take longer than to make the first page, and they are modules anyway.
+  // Skip dependency pre-bundling: the packages are ES modules already, and it would delay the first page.
   optimizeDeps: { noDiscovery: true },
   server: {
     host: "127.0.0.1",
     port: 4040,
     cors: false,
     fs: {
-      allow: ["chapters", "lib", "exercises", "grader", "node_modules"].map((it) =>
-        realpathSync(resolve(root, it)),
+      allow: [folders.chapters, folders.lib, folders.exercises, folders.grader, "node_modules"].map(
+        (folder) => realpathSync(resolve(root, folder)),
       ),
-      // What nobody should read by accident, and what Vite itself keeps back.
+      // Solutions and variants are spoilers. The last three patterns stand in for Vite's default deny list.
       deny: [
         "**/solutions/**",
         "**/wrong/**",
@@ -52,13 +52,13 @@ export const site = defineConfig({
     },
   },
   build: {
-    outDir: resolve(root, ".workbook/book"),
+    outDir: statePath(root, "book"),
     emptyOutDir: true,
     target: "es2023",
-    // In kB: the editor, which loads when a reader writes.
+    // The limit is in kB. The largest chunk is the editor, which is loaded on demand.
     chunkSizeWarningLimit: 1000,
     rolldownOptions: { checks: { bundlerTimings: false } },
   },
 });
 
-export default site;
+export default bookConfig;

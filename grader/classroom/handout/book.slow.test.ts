@@ -75,7 +75,7 @@ async function asksAboutOwnCode(page: Page, hash: string): Promise<void> {
   });
   // On a busy machine, the page would stop waiting for the run.
   await page.evaluate("void (AbortSignal.timeout = () => undefined)");
-  const place = page.locator(".ask");
+  const place = page.locator(".quiz");
   await place.scrollIntoViewIfNeeded();
   await place.getByText("about your own code").waitFor({ timeout: 120_000 });
 

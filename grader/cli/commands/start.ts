@@ -35,8 +35,8 @@ export async function command(args: string[]): Promise<number> {
 
 /** The book of a clone. It is a built program, because what reads TypeScript takes longer to load than the first page to make. */
 async function ownBook(): Promise<InlineConfig> {
-  const { site } = await import(pathToFileURL(await bundleProgram("book-server")).href);
-  return { ...site, configFile: false };
+  const { bookConfig } = await import(pathToFileURL(await bundleProgram("book-server")).href);
+  return { ...bookConfig, configFile: false };
 }
 
 /** Serves a book at the first port that nothing else listens on, from `port` on. */

@@ -1,18 +1,20 @@
 /**
- * Whether `npm start` serves this page. Then the reader's files are those in exercises/, and other programs may write them too. Any other
- * web server has only the book. The server's side is grader/web/server/local-api.ts. (When Node records the figures, there is no page.)
+ * Whether `npm start` is serving this page, in which case the reader's files live in exercises/ and the API in
+ * server/local-api.ts is available. False on a static web server, and in Node when figures are precomputed.
  */
 export const isLocalServer =
-  typeof document === "object" && document.documentElement.dataset.home !== undefined;
+  typeof document === "object" && document.documentElement.dataset.local !== undefined;
 
-/** Calls back with the path of each file that was saved, such as "exercises/05-partitioning/hash.ts". */
-export function onSaved(heard: (file: string) => void): () => void {
-  const hear = (event: Event) => heard((event as CustomEvent<{ file: string }>).detail.file);
-  addEventListener("workbook:work", hear);
-  return () => removeEventListener("workbook:work", hear);
+/**
+ * Calls the listener with the path of each saved file, relative to the project. Returns a function that unsubscribes.
+ */
+export function onFileSaved(listener: (file: string) => void): () => void {
+  const handleEvent = (event: Event) => listener((event as CustomEvent<{ file: string }>).detail.file);
+  addEventListener("workbook:saved", handleEvent);
+  return () => removeEventListener("workbook:saved", handleEvent);
 }
 
-/** Calls back when `npm run grade` has written a new report. */
-export function onReport(heard: () => void): void {
-  addEventListener("workbook:report", heard);
+/** Calls the listener whenever `npm run grade` writes a new report. */
+export function onReport(listener: () => void): void {
+  addEventListener("workbook:report", listener);
 }

@@ -1,11 +1,12 @@
+/* The entry point of every page. The editor, the search and the figures are loaded on demand. */
 import type { ChapterVerdict } from "../../runner/score.ts";
-import { showCards } from "./glossary-popups.ts";
+import { enableGlossaryPopups } from "./glossary-popups.ts";
 import { isLocalServer, onReport } from "./local-api.ts";
-import { keepScores, showProgress } from "./progress.ts";
-import { placeClaims } from "./property-buttons.ts";
-import { askIn, showForeseen } from "./quiz.ts";
-import { noteReading, showReading } from "./reading-progress.ts";
-import { playRuns } from "./trace-player.ts";
+import { saveScores, showProgress } from "./progress.ts";
+import { addPropertyButtons } from "./property-buttons.ts";
+import { showQuizProgress, startQuiz } from "./quiz.ts";
+import { showReadingProgress, trackReading } from "./reading-progress.ts";
+import { addTracePlayers } from "./trace-player.ts";
 
 const root = document.documentElement;
 const find = <E extends Element>(selector: string) => document.querySelector<E>(selector) as E;
@@ -19,21 +20,21 @@ find("#theme").addEventListener("click", () => {
 });
 
 const menu = find<HTMLButtonElement>("#menu");
-const openMenu = (isOpen: boolean) => menu.setAttribute("aria-expanded", String(isOpen));
-menu.addEventListener("click", () => openMenu(menu.getAttribute("aria-expanded") !== "true"));
+const setMenuOpen = (isOpen: boolean) => menu.setAttribute("aria-expanded", String(isOpen));
+menu.addEventListener("click", () => setMenuOpen(menu.getAttribute("aria-expanded") !== "true"));
 document.addEventListener("keydown", ({ key }) => {
   if (key !== "Escape" || menu.getAttribute("aria-expanded") !== "true") return;
-  openMenu(false);
+  setMenuOpen(false);
   menu.focus();
 });
 
-const openFinder = async () => {
-  // Open at once: what is typed while the code comes belongs into the field.
-  const dialog = find<HTMLDialogElement>("#finder");
+const openSearch = async () => {
+  // Open the dialog first, so that keys typed while the search module loads end up in the input.
+  const dialog = find<HTMLDialogElement>("#search-dialog");
   dialog.showModal();
-  (await import("./search.ts")).open(dialog);
+  (await import("./search.ts")).attachSearch(dialog);
 };
-find("#search").addEventListener("click", openFinder);
+find("#search").addEventListener("click", openSearch);
 document.addEventListener("keydown", (event) => {
   const { target } = event;
   const isTyping =
@@ -41,104 +42,96 @@ document.addEventListener("keydown", (event) => {
   if (isTyping || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "/") {
     event.preventDefault();
-    openFinder();
-  } else if (event.key === "e" && write) {
+    openSearch();
+  } else if (event.key === "e" && editorButton) {
     event.preventDefault();
-    openBench();
+    openEditor();
   }
 });
 
-showCards();
-playRuns(document);
+enableGlossaryPopups();
+addTracePlayers(document);
 showProgress();
 addEventListener("graded", (event) => {
   const { parts } = (event as CustomEvent<ChapterVerdict>).detail;
-  // Verdicts count in hundredths of a point.
-  keepScores(
+  // Verdicts store points in hundredths.
+  saveScores(
     "page",
     parts.map(({ rubric: { part }, points }) => ({ part, points: points / 100 })),
   );
 });
 if (isLocalServer) {
-  const readReport = async () => keepScores("terminal", await (await fetch("./report.json")).json());
+  const readReport = async () => saveScores("terminal", await (await fetch("./report.json")).json());
   onReport(readReport);
   readReport();
 } else {
-  // All of the book comes along in the background, so that it can be read without a network afterwards.
+  // The service worker downloads the whole book in the background for offline use.
   addEventListener("load", () => navigator.serviceWorker?.register("./offline.js"));
 }
 
-// "Line 24" in the text shows which line of the run is meant.
-for (const [type, isLit] of [
+// Hovering over "line 24" in the text highlights that line of the trace.
+for (const [type, isHighlighted] of [
   ["pointerover", true],
   ["pointerout", false],
 ] as const)
   document.addEventListener(type, ({ target }) => {
     const link = target instanceof Element && target.closest<HTMLAnchorElement>("a.line");
-    if (link) document.getElementById(link.hash.slice(1))?.classList.toggle("lit", isLit);
+    if (link) document.getElementById(link.hash.slice(1))?.classList.toggle("highlighted", isHighlighted);
   });
 
-// The exercises beside the text: their code loads when a reader wants to write.
-const write = document.querySelector<HTMLButtonElement>("#write");
-const openBench = async (wanted?: string) => {
-  const { open } = await import("../editor/workspace.tsx");
-  await open(find("#bench"), write?.dataset.chapter ?? "", wanted);
+// The editor is large, so it is imported only when the reader opens it.
+const editorButton = document.querySelector<HTMLButtonElement>("#write");
+const openEditor = async (target?: string) => {
+  const { openWorkspace } = await import("../editor/workspace.tsx");
+  await openWorkspace(find("#workspace"), editorButton?.dataset.chapter ?? "", target);
 };
-write?.addEventListener("click", () => openBench());
-if (write && (localStorage.getItem("bench") === "open" || location.hash.startsWith("#run="))) openBench();
-// Where the text names a file of the exercises, or says how to grade a part, one can do so at once.
+editorButton?.addEventListener("click", () => openEditor());
+if (editorButton && (localStorage.getItem("workspace") === "open" || location.hash.startsWith("#run=")))
+  openEditor();
+// Turn mentions of exercise files and of `npm run grade` into buttons that open the editor.
 for (const code of document.querySelectorAll("article code")) {
   const [, file, part] =
     /^(?:exercises\/[\w-]+\/([\w-]+\.ts)|npm run grade (\d\d\.\d))$/.exec(code.textContent ?? "") ?? [];
-  const wanted = file ?? part;
-  if (!write || !wanted || code.closest("a, pre")) continue;
+  const target = file ?? part;
+  if (!editorButton || !target || code.closest("a, pre")) continue;
   const button = document.createElement("button");
   button.className = "file";
-  button.title = file ? "Write it here" : "Grade it here";
-  button.addEventListener("click", () => openBench(wanted));
+  button.title = file ? "Open in the editor" : "Grade in the browser";
+  button.addEventListener("click", () => openEditor(target));
   code.replaceWith(button);
   button.append(code);
 }
 
-// Below each part of a chapter, a reader can say what must hold. Only a clone has what such a claim is tried on.
-if (import.meta.env.DEV && write) placeClaims(write.dataset.chapter ?? "", openBench);
+// Checking properties requires the variants, which only the development server of a full clone has.
+if (import.meta.env.DEV && editorButton) addPropertyButtons(editorButton.dataset.chapter ?? "", openEditor);
 
-// The section that is being read is marked in the list beside the text.
+// Highlight the current section in the page's table of contents.
 const headings = [...document.querySelectorAll<HTMLElement>("h2[id]")];
 const markSection = () => {
-  const read = headings.findLast((heading) => heading.getBoundingClientRect().top < innerHeight / 3);
+  const current = headings.findLast((heading) => heading.getBoundingClientRect().top < innerHeight / 3);
   for (const link of document.querySelectorAll<HTMLAnchorElement>("#sections a"))
-    link.ariaCurrent = link.hash.slice(1) === read?.id ? "true" : null;
+    link.ariaCurrent = link.hash.slice(1) === current?.id ? "true" : null;
 };
 addEventListener("scroll", markSection, { passive: true });
 markSection();
 
-// A figure's code comes when the figure is about to be seen.
-const near = new IntersectionObserver(
-  async (entries) => {
-    for (const { target, isIntersecting } of entries) {
-      if (!isIntersecting) continue;
-      near.unobserve(target);
-      const { mount } = await import("../figures/mount.tsx");
-      mount(target as HTMLElement);
-    }
-  },
-  { rootMargin: "600px" },
-);
-for (const place of document.querySelectorAll("[data-live]")) near.observe(place);
+/** Calls `load` once for each matching element, shortly before it scrolls into view. */
+function loadWhenNear(selector: string, load: (element: HTMLElement) => void): void {
+  const observer = new IntersectionObserver(
+    (entries) => {
+      for (const { target, isIntersecting } of entries) {
+        if (!isIntersecting) continue;
+        observer.unobserve(target);
+        load(target as HTMLElement);
+      }
+    },
+    { rootMargin: "600px" },
+  );
+  for (const element of document.querySelectorAll(selector)) observer.observe(element);
+}
 
-// So do the questions at the end of a chapter.
-const asking = new IntersectionObserver(
-  async (entries) => {
-    for (const { target, isIntersecting } of entries) {
-      if (!isIntersecting) continue;
-      asking.unobserve(target);
-      await askIn(target as HTMLElement);
-    }
-  },
-  { rootMargin: "600px" },
-);
-for (const place of document.querySelectorAll(".ask")) asking.observe(place);
-showForeseen();
-showReading();
-if (write) noteReading(write.dataset.chapter ?? "");
+loadWhenNear("[data-live]", async (element) => (await import("../figures/mount.tsx")).mount(element));
+loadWhenNear(".quiz", startQuiz);
+showQuizProgress();
+showReadingProgress();
+if (editorButton) trackReading(editorButton.dataset.chapter ?? "");

@@ -1,89 +1,96 @@
 import type { CoursePart } from "../pages/course.ts";
 
-/** What a reader has of a part: the points of the last verdict. */
-export interface Score {
+/** The points that a part earned when it was last graded. */
+export interface PartScore {
   readonly part: string;
   readonly points: number;
 }
 
-/** Who graded: `npm run grade`, for the files in exercises/, or the page, for what was written in it. */
-export type Grader = "terminal" | "page";
+/** The origin of a score: `npm run grade` in the terminal, or the editor in the page. */
+export type ScoreSource = "terminal" | "page";
 
 type Course = { readonly [chapter: string]: readonly CoursePart[] };
 
 const course: Course = JSON.parse(document.querySelector("#course")?.textContent ?? "{}");
-const keyOf = (grader: Grader) => `points/${grader}`;
+const getStorageKey = (source: ScoreSource) => `points/${source}`;
 
-function read(grader: Grader): { [part: string]: number } {
-  return JSON.parse(localStorage.getItem(keyOf(grader)) ?? "{}");
+function readScores(source: ScoreSource): { [part: string]: number } {
+  return JSON.parse(localStorage.getItem(getStorageKey(source)) ?? "{}");
 }
 
-/** Remembers a verdict. Parts that it does not speak of keep what they had. */
-export function keepScores(grader: Grader, scores: readonly Score[]): void {
-  const known = read(grader);
-  for (const { part, points } of scores) known[part] = points;
-  localStorage.setItem(keyOf(grader), JSON.stringify(known));
+/** Saves scores to localStorage and refreshes the display. Parts that aren't listed keep their previous scores. */
+export function saveScores(source: ScoreSource, scores: readonly PartScore[]): void {
+  const saved = readScores(source);
+  for (const { part, points } of scores) saved[part] = points;
+  localStorage.setItem(getStorageKey(source), JSON.stringify(saved));
   showProgress();
 }
 
-/** Whether a part has all its points, by the last verdict of the terminal or of the page. */
+/** Returns whether the part's latest score, from either the terminal or the page, is full marks. */
 export function hasFullMarks(chapter: string, part: string): boolean {
-  const most = course[chapter]?.find((it) => it.part === part)?.points;
-  return most !== undefined && [read("terminal"), read("page")].some((points) => points[part] === most);
+  const maxPoints = course[chapter]?.find((candidate) => candidate.part === part)?.points;
+  return (
+    maxPoints !== undefined &&
+    [readScores("terminal"), readScores("page")].some((points) => points[part] === maxPoints)
+  );
 }
 
-/** Writes into each list how far the reader has come: the better of the two pieces of work, part by part. */
+/** Updates every progress indicator on the page, using the higher of each part's terminal and page scores. */
 export function showProgress(): void {
-  const [terminal, page] = [read("terminal"), read("page")];
-  const pointsOf = ({ part }: CoursePart) => Math.max(terminal[part] ?? 0, page[part] ?? 0);
-  const isBegun = Object.keys({ ...terminal, ...page }).length > 0;
-  const sum = (numbers: readonly number[]) => numbers.reduce((all, one) => all + one, 0);
-  for (const place of document.querySelectorAll<HTMLElement>("[data-chapter].score, [data-chapter].scores")) {
-    const parts = (course[place.dataset.chapter ?? ""] ?? []).filter(({ isStretch }) => !isStretch);
-    const [points, most] = [sum(parts.map(pointsOf)), sum(parts.map((part) => part.points))];
-    if (place.matches(".scores")) {
-      place.replaceChildren(...parts.map((part) => barOf(part, pointsOf(part))));
+  const [terminal, page] = [readScores("terminal"), readScores("page")];
+  const getPoints = ({ part }: CoursePart) => Math.max(terminal[part] ?? 0, page[part] ?? 0);
+  const hasScores = Object.keys({ ...terminal, ...page }).length > 0;
+  const sum = (numbers: readonly number[]) => numbers.reduce((total, value) => total + value, 0);
+  for (const element of document.querySelectorAll<HTMLElement>(
+    "[data-chapter].score, [data-chapter].scores",
+  )) {
+    const parts = (course[element.dataset.chapter ?? ""] ?? []).filter(({ isStretch }) => !isStretch);
+    const [points, maxPoints] = [sum(parts.map(getPoints)), sum(parts.map((part) => part.points))];
+    if (element.matches(".scores")) {
+      element.replaceChildren(...parts.map((part) => createBar(part, getPoints(part))));
       continue;
     }
-    place.textContent = points === 0 ? "" : points >= most ? "✓" : String(Math.floor(points));
-    place.title = `${round(points)} of ${most} points`;
-    if (points > 0) place.setAttribute("aria-label", place.title);
-    place.role = points > 0 ? "img" : "none";
+    element.textContent = points === 0 ? "" : points >= maxPoints ? "✓" : String(Math.floor(points));
+    element.title = `${round(points)} of ${maxPoints} points`;
+    if (points > 0) element.setAttribute("aria-label", element.title);
+    element.role = points > 0 ? "img" : "none";
   }
-  for (const part of Object.values(course).flat()) showPart(part, pointsOf(part));
-  showNext(pointsOf, isBegun);
+  for (const part of Object.values(course).flat()) showPart(part, getPoints(part));
+  showNext(getPoints, hasScores);
 }
 
-function barOf(part: CoursePart, points: number): HTMLElement {
-  const piece = document.createElement("i");
-  piece.style.flexGrow = String(part.points);
-  piece.style.setProperty("--full", `${(100 * points) / part.points}%`);
-  piece.title = `${part.part} ${part.title}: ${round(points)} of ${part.points} points`;
-  return piece;
+function createBar(part: CoursePart, points: number): HTMLElement {
+  const bar = document.createElement("i");
+  bar.style.flexGrow = String(part.points);
+  bar.style.setProperty("--full", `${(100 * points) / part.points}%`);
+  bar.title = `${part.part} ${part.title}: ${round(points)} of ${part.points} points`;
+  return bar;
 }
 
-/** The heading of a part, and its line in the list beside the text: "05.2 Ring" has the id 052-ring. */
-function showPart({ part, points: most }: CoursePart, points: number): void {
+/**
+ * Shows a part's points on its heading and its table of contents entry. The heading "05.2 Ring" has the ID 052-ring.
+ */
+function showPart({ part, points: maxPoints }: CoursePart, points: number): void {
   const id = `${part.replace(".", "")}-`;
   const link = document.querySelector<HTMLElement>(`#sections a[href^="#${id}"]`);
   const heading = document.querySelector<HTMLElement>(`h2[id^="${id}"]`);
-  const text = points === 0 ? `${most} points` : `${round(points)} of ${most} points`;
-  for (const place of [link, heading]) {
-    if (!place) continue;
-    place.dataset.points = text;
-    place.dataset.state = points >= most ? "full" : points > 0 ? "part" : "none";
+  const text = points === 0 ? `${maxPoints} points` : `${round(points)} of ${maxPoints} points`;
+  for (const element of [link, heading]) {
+    if (!element) continue;
+    element.dataset.points = text;
+    element.dataset.state = points >= maxPoints ? "full" : points > 0 ? "part" : "none";
   }
 }
 
-/** The cover leads to the first part that lacks points. */
-function showNext(pointsOf: (part: CoursePart) => number, isBegun: boolean): void {
+/** Points the cover's start button at the first unfinished part of a chapter that the reader has started. */
+function showNext(getPoints: (part: CoursePart) => number, hasScores: boolean): void {
   const button = document.querySelector<HTMLAnchorElement>("#begin");
-  if (!button || !isBegun) return;
+  if (!button || !hasScores) return;
   for (const [chapter, parts] of Object.entries(course)) {
-    const isChosen = parts.some((part) => pointsOf(part) > 0);
-    const next = parts.find((part) => !part.isStretch && pointsOf(part) < part.points);
-    if (!isChosen || !next) continue;
-    button.textContent = `Go on with ${next.part} ${next.title}`;
+    const isStarted = parts.some((part) => getPoints(part) > 0);
+    const next = parts.find((part) => !part.isStretch && getPoints(part) < part.points);
+    if (!isStarted || !next) continue;
+    button.textContent = `Continue with ${next.part} ${next.title}`;
     button.href = `./${chapter}.html`;
     return;
   }

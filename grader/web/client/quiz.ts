@@ -6,75 +6,80 @@ import {
   nextReview,
   type ReviewState,
 } from "../../practice/quiz/spaced-repetition.ts";
-import { runTable } from "../pages/trace-table.ts";
+import { renderTraceTable } from "../pages/trace-table.ts";
 import { isLocalServer } from "./local-api.ts";
 import { hasFullMarks } from "./progress.ts";
-import { playRuns } from "./trace-player.ts";
+import { addTracePlayers } from "./trace-player.ts";
 
-type Memory = { [id: string]: ReviewState };
+type Reviews = { [id: string]: ReviewState };
 
-/** What was foreseen. At home it is the memory of `npm run quiz`, and elsewhere the browser's own. */
-async function readMemory(): Promise<Memory> {
+/** Loads quiz progress. The local server shares it with `npm run quiz`; otherwise it is kept in localStorage. */
+async function loadReviews(): Promise<Reviews> {
   if (isLocalServer) return await (await fetch("./quiz-progress.json")).json();
-  return JSON.parse(localStorage.getItem("foreseen") ?? "{}");
+  return JSON.parse(localStorage.getItem("quiz-progress") ?? "{}");
 }
 
-async function keep(memory: Memory, id: string, isRight: boolean): Promise<void> {
-  memory[id] = nextReview(memory[id], isRight, formatDay(new Date()));
+async function recordAnswer(reviews: Reviews, id: string, isRight: boolean): Promise<void> {
+  reviews[id] = nextReview(reviews[id], isRight, formatDay(new Date()));
   if (isLocalServer)
     await fetch("./quiz-progress.json", { method: "POST", body: JSON.stringify({ id, isRight }) });
-  else localStorage.setItem("foreseen", JSON.stringify(memory));
+  else localStorage.setItem("quiz-progress", JSON.stringify(reviews));
 }
 
-/** Writes into the list of chapters how much of what was asked the reader has foreseen. */
-export async function showForeseen(): Promise<void> {
-  const places = document.querySelectorAll<HTMLElement>(".foreseen[data-chapter]");
-  if (places.length === 0) return;
-  const memory = await readMemory();
-  for (const place of places) {
-    const { asked, foreseen } = countAnswers(memory, (place.dataset.chapter ?? "").slice(0, 2));
-    place.textContent = asked === 0 ? "" : `${foreseen} of ${asked} foreseen`;
+/** Shows each chapter's quiz score in the table of contents. */
+export async function showQuizProgress(): Promise<void> {
+  const elements = document.querySelectorAll<HTMLElement>(".quiz-score[data-chapter]");
+  if (elements.length === 0) return;
+  const reviews = await loadReviews();
+  for (const element of elements) {
+    const { asked, foreseen } = countAnswers(reviews, (element.dataset.chapter ?? "").slice(0, 2));
+    element.textContent = asked === 0 ? "" : `${foreseen} of ${asked} correct`;
   }
 }
 
-/** Asks questions about a chapter at its end, one after another. */
-export async function askIn(place: HTMLElement): Promise<void> {
-  const chapter = place.dataset.chapter ?? "";
-  const [questions, memory] = await Promise.all([
-    fetch(`./questions/${chapter}.json`).then((it) => it.json() as Promise<QuizQuestion[]>),
-    readMemory(),
+/** Runs a chapter's quiz inside the element, one question at a time. */
+export async function startQuiz(element: HTMLElement): Promise<void> {
+  const chapter = element.dataset.chapter ?? "";
+  const [questions, reviews] = await Promise.all([
+    fetch(`./questions/${chapter}.json`).then((response) => response.json() as Promise<QuizQuestion[]>),
+    loadReviews(),
   ]);
-  const box = place.appendChild(document.createElement("div"));
+  const box = element.appendChild(document.createElement("div"));
   box.tabIndex = -1;
   const next = async () => {
-    const [question] = chooseQuestions(questions, memory, formatDay(new Date()), 1);
+    const [question] = chooseQuestions(questions, reviews, formatDay(new Date()), 1);
     if (!question)
       return box.replaceChildren(
-        paragraph("You have answered all of them today. They come back in some days."),
+        createParagraph("No more questions are due today. Come back in a few days to review them."),
       );
     let own: QuizQuestion | null = null;
     if (isLocalServer && hasFullMarks(chapter, question.part)) {
-      const waiting = paragraph("Your code is running …");
+      const waiting = createParagraph("Running your code…");
       waiting.className = "running";
       box.replaceChildren(waiting);
-      own = await ownQuestion(chapter, question);
+      own = await fetchOwnQuestion(chapter, question);
     }
-    show(box, own ?? question, async (isRight) => keep(memory, question.id, isRight), next);
+    showQuestion(box, own ?? question, async (isRight) => recordAnswer(reviews, question.id, isRight), next);
     if (own)
-      box.prepend(paragraph(`Your ${own.part} has full marks, so this question is about your own code.`));
+      box.prepend(
+        createParagraph(`Your ${own.part} has full marks, so this question is about your own code.`),
+      );
   };
   await next();
 }
 
-const patienceMs = 5_000;
+const ownQuestionTimeoutMs = 5_000;
 
-/** The same question about a run of the reader's code. It's null if this code is broken by now, or if the server is slow or gone. */
-async function ownQuestion(chapter: string, question: QuizQuestion): Promise<QuizQuestion | null> {
+/**
+ * Asks the server to regenerate the question from a run of the reader's code. Returns null if that code no longer
+ * works, or if the server is slow or unreachable.
+ */
+async function fetchOwnQuestion(chapter: string, question: QuizQuestion): Promise<QuizQuestion | null> {
   try {
     const response = await fetch(`./own-question/${chapter}.json`, {
       method: "POST",
       body: JSON.stringify(question),
-      signal: AbortSignal.timeout(patienceMs),
+      signal: AbortSignal.timeout(ownQuestionTimeoutMs),
     });
     return response.ok ? await response.json() : null;
   } catch {
@@ -82,86 +87,97 @@ async function ownQuestion(chapter: string, question: QuizQuestion): Promise<Qui
   }
 }
 
-/** Shows one question, and when a choice is made, how the run went on. */
-function show(
+/** Shows a question. Once the reader picks a choice, reveals the rest of the run and the explanation. */
+function showQuestion(
   box: HTMLElement,
   question: QuizQuestion,
-  answered: (isRight: boolean) => Promise<void>,
+  onAnswer: (isRight: boolean) => Promise<void>,
   next: () => void,
 ): void {
   const choices = document.createElement("ol");
-  const end = document.createElement("div");
-  end.role = "status";
+  const feedback = document.createElement("div");
+  feedback.role = "status";
   const buttons = question.choices.map((choice, i) => {
-    const button = buttonFor(choice, () => {
+    const button = createButton(choice, () => {
       const isRight = i === question.answer;
       for (const [j, other] of buttons.entries()) {
         other.disabled = true;
         if (j === question.answer) other.dataset.state = "right";
         else if (j === i) other.dataset.state = "wrong";
       }
-      const verdict = paragraph(
+      const verdict = createParagraph(
         isRight ? "✓ That's right." : `✗ The answer is: ${question.choices[question.answer]}`,
       );
-      const more = buttonFor("Next question", () => {
+      const nextButton = createButton("Next question", () => {
         next();
         box.focus();
       });
-      more.className = "button";
-      end.append(verdict, ...drawn(question.next, "asked-next"), reason(question), more);
-      // The button that had the focus is disabled now.
-      more.focus({ preventScroll: true });
-      answered(isRight);
+      nextButton.className = "button";
+      feedback.append(
+        verdict,
+        ...renderLines(question.next, "asked-next"),
+        renderExplanation(question),
+        nextButton,
+      );
+      // The focused button was just disabled, so move the focus.
+      nextButton.focus({ preventScroll: true });
+      onAnswer(isRight);
     });
     const item = document.createElement("li");
     item.append(button);
     choices.append(item);
     return button;
   });
-  const asks = paragraph(question.question);
-  asks.className = "asks";
-  box.replaceChildren(paragraph(question.setting), ...drawn(question.run, "asked"), asks, choices, end);
+  const prompt = createParagraph(question.question);
+  prompt.className = "prompt";
+  box.replaceChildren(
+    createParagraph(question.setting),
+    ...renderLines(question.run, "asked"),
+    prompt,
+    choices,
+    feedback,
+  );
 }
 
-/** Why the answer is right, with a link to the section that explains it: "05.2 Ring" has the id 052-ring. */
-function reason({ explanation: because, part }: QuizQuestion): HTMLElement {
+/** Renders the explanation of the answer, with a link to the relevant section of the chapter. */
+function renderExplanation({ explanation, part }: QuizQuestion): HTMLElement {
   const link = document.createElement("a");
   link.href = `#${document.querySelector(`h2[id^="${part.replace(".", "")}-"]`)?.id ?? ""}`;
   link.textContent = part;
-  const made = paragraph(`${because} Read more in `);
-  made.append(link, ".");
-  return made;
+  const element = createParagraph(`${explanation} Read more in `);
+  element.append(link, ".");
+  return element;
 }
 
-/** A run as a drawing, a sentence as a paragraph, and any other lines as they are. */
-function drawn(lines: readonly string[], id: string): HTMLElement[] {
+/** Renders a trace as a diagram, a single sentence as a paragraph, and anything else as preformatted text. */
+function renderLines(lines: readonly string[], id: string): HTMLElement[] {
   if (lines.length === 0) return [];
   const text = lines.join("\n");
-  if (lines.length === 1 && text.endsWith(".")) return [paragraph(text)];
-  const isRun = /^ *\d+ +\d+ ms {2}/.test(text);
-  const place = document.createElement("div");
-  // `runTable` escapes all that it is given.
-  if (isRun) place.innerHTML = runTable(text, new Map([["id", id]]));
+  if (lines.length === 1 && text.endsWith(".")) return [createParagraph(text)];
+  const isTrace = /^ *\d+ +\d+ ms {2}/.test(text);
+  const element = document.createElement("div");
+  // innerHTML is safe here because renderTraceTable escapes its input.
+  if (isTrace) element.innerHTML = renderTraceTable(text, new Map([["id", id]]));
   else {
-    const plain = place.appendChild(document.createElement("pre"));
+    const plain = element.appendChild(document.createElement("pre"));
     plain.className = "plain";
     plain.tabIndex = 0;
     plain.textContent = text;
   }
-  playRuns(place);
-  return [place];
+  addTracePlayers(element);
+  return [element];
 }
 
-function paragraph(text: string): HTMLElement {
-  const made = document.createElement("p");
-  made.textContent = text;
-  return made;
+function createParagraph(text: string): HTMLElement {
+  const element = document.createElement("p");
+  element.textContent = text;
+  return element;
 }
 
-function buttonFor(text: string, onClick: () => void): HTMLButtonElement {
-  const made = document.createElement("button");
-  made.type = "button";
-  made.textContent = text;
-  made.addEventListener("click", onClick);
-  return made;
+function createButton(text: string, onClick: () => void): HTMLButtonElement {
+  const element = document.createElement("button");
+  element.type = "button";
+  element.textContent = text;
+  element.addEventListener("click", onClick);
+  return element;
 }

@@ -1,52 +1,54 @@
-import { type Reading, type ReadSection, withSection } from "../server/reading-progress.ts";
+import { markSectionRead, type ReadingProgress, type ReadSection } from "../server/reading-progress.ts";
 import { isLocalServer } from "./local-api.ts";
 
-const readingHere = (): Reading => JSON.parse(localStorage.getItem("reading") ?? "{}");
+const readLocalProgress = (): ReadingProgress => JSON.parse(localStorage.getItem("reading") ?? "{}");
 
-function keep(read: ReadSection): void {
+function saveSection(read: ReadSection): void {
   if (isLocalServer) fetch("./reading.json", { method: "POST", body: JSON.stringify(read) });
-  else localStorage.setItem("reading", JSON.stringify(withSection(readingHere(), read)));
+  else localStorage.setItem("reading", JSON.stringify(markSectionRead(readLocalProgress(), read)));
 }
 
-/** What is on the screen for less time has only been passed on the way to something else. */
-const passingMs = 1000;
+/** A section's end must stay visible this long to count as read, so that scrolling past it doesn't. */
+const minVisibleMs = 1000;
 
-/** Notes each section of a chapter whose end the reader sees. */
-export function noteReading(chapter: string): void {
+/** Marks each section of the chapter as read when the reader reaches its end. */
+export function trackReading(chapter: string): void {
   const headings = [...document.querySelectorAll("article > h2[id]")];
-  const ends = new Map(headings.map((heading) => [endOf(heading), heading.id]));
+  const ends = new Map(headings.map((heading) => [findSectionEnd(heading), heading.id]));
   const visible = new Set<Element>();
-  const seen = new IntersectionObserver((entries) => {
+  const observer = new IntersectionObserver((entries) => {
     for (const { target, isIntersecting } of entries) {
       visible.delete(target);
       if (!isIntersecting) continue;
       visible.add(target);
       setTimeout(() => {
         if (!visible.delete(target)) return;
-        seen.unobserve(target);
-        keep({ chapter, section: ends.get(target) ?? "", of: headings.length });
-      }, passingMs);
+        observer.unobserve(target);
+        saveSection({ chapter, section: ends.get(target) ?? "", of: headings.length });
+      }, minVisibleMs);
     }
   });
-  for (const end of ends.keys()) seen.observe(end);
+  for (const end of ends.keys()) observer.observe(end);
 }
 
-/** The last element before the next section. */
-function endOf(heading: Element): Element {
+/** Returns the last element of the section that starts at this heading. */
+function findSectionEnd(heading: Element): Element {
   let end = heading;
-  for (let next = end.nextElementSibling; next && !next.matches("h2, .ask"); next = end.nextElementSibling)
+  for (let next = end.nextElementSibling; next && !next.matches("h2, .quiz"); next = end.nextElementSibling)
     end = next;
   return end;
 }
 
-/** Writes into the list of chapters how much of each the reader has read. */
-export async function showReading(): Promise<void> {
-  const places = document.querySelectorAll<HTMLElement>(".read[data-chapter]");
-  if (places.length === 0) return;
-  const reading: Reading = isLocalServer ? await (await fetch("./reading.json")).json() : readingHere();
-  for (const place of places) {
-    const { read, of } = reading[place.dataset.chapter ?? ""] ?? { read: [], of: 0 };
-    place.textContent =
+/** Shows each chapter's reading progress in the table of contents. */
+export async function showReadingProgress(): Promise<void> {
+  const elements = document.querySelectorAll<HTMLElement>(".read[data-chapter]");
+  if (elements.length === 0) return;
+  const reading: ReadingProgress = isLocalServer
+    ? await (await fetch("./reading.json")).json()
+    : readLocalProgress();
+  for (const element of elements) {
+    const { read, of } = reading[element.dataset.chapter ?? ""] ?? { read: [], of: 0 };
+    element.textContent =
       read.length === 0 ? "" : read.length >= of ? "read" : `${read.length} of ${of} sections read`;
   }
 }

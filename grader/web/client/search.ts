@@ -10,7 +10,7 @@ interface Entry {
 let index: Promise<MiniSearch<Entry>> | undefined;
 const entries = new Map<string, Entry>();
 
-async function load(): Promise<MiniSearch<Entry>> {
+async function loadIndex(): Promise<MiniSearch<Entry>> {
   const search = new MiniSearch<Entry>({
     fields: ["title", "text"],
     searchOptions: { boost: { title: 4 }, prefix: true, fuzzy: 0.15, combineWith: "AND" },
@@ -21,28 +21,29 @@ async function load(): Promise<MiniSearch<Entry>> {
   return search;
 }
 
-export async function open(dialog: HTMLDialogElement): Promise<void> {
-  index ??= load();
+/** Loads the search index if necessary, and connects it to the dialog's input and result list. */
+export async function attachSearch(dialog: HTMLDialogElement): Promise<void> {
+  index ??= loadIndex();
   const search = await index;
   const [input, list] = [dialog.querySelector("input"), dialog.querySelector("ol")];
   if (!input || !list) return;
   dialog.onclick = ({ target }) => {
     if (target === dialog) dialog.close();
   };
-  const show = () => {
+  const showResults = () => {
     list.replaceChildren(
       ...search
         .search(input.value)
         .slice(0, 12)
         .map(({ id, terms }) => {
           const { chapter, title, text } = entries.get(id) as Entry;
-          const at = Math.max(0, text.toLowerCase().indexOf(terms[0] ?? "") - 50);
+          const start = Math.max(0, text.toLowerCase().indexOf(terms[0] ?? "") - 50);
           const link = Object.assign(document.createElement("a"), { href: id });
-          const words = document.createElement("span");
-          words.textContent = `${at > 0 ? "…" : ""}${text.slice(at, at + 150)}…`;
-          const head = document.createElement("b");
-          head.textContent = title === chapter ? title : `${chapter} › ${title}`;
-          link.append(head, words);
+          const excerpt = document.createElement("span");
+          excerpt.textContent = `${start > 0 ? "…" : ""}${text.slice(start, start + 150)}…`;
+          const heading = document.createElement("b");
+          heading.textContent = title === chapter ? title : `${chapter} › ${title}`;
+          link.append(heading, excerpt);
           link.onclick = () => dialog.close();
           const item = document.createElement("li");
           item.append(link);
@@ -50,13 +51,13 @@ export async function open(dialog: HTMLDialogElement): Promise<void> {
         }),
     );
   };
-  input.oninput = show;
-  show(); // A quick reader has typed before the index was there.
+  input.oninput = showResults;
+  showResults(); // The reader may have typed while the index was loading.
   dialog.onkeydown = (event) => {
-    const way = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
-    if (way === 0) return;
+    const direction = event.key === "ArrowDown" ? 1 : event.key === "ArrowUp" ? -1 : 0;
+    if (direction === 0) return;
     event.preventDefault();
     const links = [...list.querySelectorAll("a")];
-    links[Math.max(0, links.indexOf(document.activeElement as HTMLAnchorElement) + way)]?.focus();
+    links[Math.max(0, links.indexOf(document.activeElement as HTMLAnchorElement) + direction)]?.focus();
   };
 }

@@ -1,48 +1,51 @@
 /*
- * The book's service worker: after the first visit, all of the book is there without a network. Vite makes offline.js of this file, and
- * ./plugin.ts writes into it which files there are.
+ * The service worker that makes the book available offline after the first visit. Vite bundles this file as offline.js,
+ * and ../vite-plugin.ts replaces `__BOOK__` with the book's version and file list.
  */
 
-/** What a service worker has and a page has not: TypeScript knows the two only apart from each other. */
-interface Lifetime extends Event {
-  waitUntil(work: Promise<unknown>): void;
+/** The service worker types are declared by hand, because TypeScript's "dom" and "webworker" libraries conflict. */
+interface ExtendableEvent extends Event {
+  waitUntil(task: Promise<unknown>): void;
 }
-interface Asked extends Event {
+interface FetchEvent extends Event {
   readonly request: Request;
-  respondWith(answer: Promise<Response>): void;
+  respondWith(response: Promise<Response>): void;
 }
 declare const registration: { readonly scope: string };
 declare const __BOOK__: { readonly version: string; readonly files: readonly string[] };
 
-/** Other sites may share this address up to the first folder. */
+/** Caches are shared by the whole origin, which may host other sites, so cache names include the scope. */
 const prefix = `workbook ${registration.scope} `;
 const { version, files } = __BOOK__;
-const name = prefix + version;
+const cacheName = prefix + version;
 
 addEventListener("install", (event) => {
-  const keep = async () => (await caches.open(name)).addAll(files);
-  (event as Lifetime).waitUntil(keep());
+  const precache = async () => (await caches.open(cacheName)).addAll(files);
+  (event as ExtendableEvent).waitUntil(precache());
 });
 
 addEventListener("activate", (event) => {
-  const old = async () => (await caches.keys()).filter((one) => one.startsWith(prefix) && one !== name);
-  (event as Lifetime).waitUntil(old().then((names) => Promise.all(names.map((one) => caches.delete(one)))));
+  const listStaleCaches = async () =>
+    (await caches.keys()).filter((key) => key.startsWith(prefix) && key !== cacheName);
+  (event as ExtendableEvent).waitUntil(
+    listStaleCaches().then((names) => Promise.all(names.map((key) => caches.delete(key)))),
+  );
 });
 
 addEventListener("fetch", (event) => {
-  const { request, respondWith } = event as Asked;
+  const { request, respondWith } = event as FetchEvent;
   if (request.method === "GET" && request.url.startsWith(registration.scope))
-    respondWith.call(event, answer(request));
+    respondWith.call(event, respond(request));
 });
 
-async function answer(request: Request): Promise<Response> {
-  const kept = await (await caches.open(name)).match(request, { ignoreSearch: true });
-  // A script has another name when it changes. A page has not: the network may know a newer one.
-  if (kept && request.url.startsWith(`${registration.scope}assets/`)) return kept;
+async function respond(request: Request): Promise<Response> {
+  const cached = await (await caches.open(cacheName)).match(request, { ignoreSearch: true });
+  // Asset names contain a content hash, so a cached asset is always current. Other files try the network first.
+  if (cached && request.url.startsWith(`${registration.scope}assets/`)) return cached;
   try {
     return await fetch(request);
   } catch (error) {
-    if (kept) return kept;
+    if (cached) return cached;
     throw error;
   }
 }

@@ -1,9 +1,9 @@
-/** How long a message is on its way, and how long its line can then be read, in ms. */
+/** The duration of a message's animation, in ms. `readingMs` is the pause that follows it. */
 const flightMs = 550;
 const readingMs = (text: string) => 350 + Math.min(1600, 14 * text.length);
 
-/** Lets the runs in a place be played where they stand: line by line, with their messages on their way. */
-export function playRuns(place: ParentNode): void {
+/** Adds controls to each trace in the container for playing it line by line. */
+export function addTracePlayers(place: ParentNode): void {
   for (const figure of place.querySelectorAll<HTMLElement>("figure.run")) new Player(figure);
 }
 
@@ -11,10 +11,10 @@ class Player {
   readonly #figure: HTMLElement;
   readonly #rows: HTMLElement[];
   readonly #play = button("Play", () => (this.#timer === undefined ? this.#go(1) : this.#pause()));
-  /** The row that is told now. Before and after a play there is none, and the whole run is to be seen. */
+  /** The index of the current row, or −1 when the player is idle and the whole trace is visible. */
   #at = -1;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Brings the message that is on its way to its end. */
+  /** Finishes the current arrow's animation immediately. */
   #land = () => {};
 
   constructor(figure: HTMLElement) {
@@ -23,13 +23,13 @@ class Player {
     const controls = document.createElement("div");
     controls.className = "player";
     const [back, next] = [button("‹", () => this.#step(-1)), button("›", () => this.#step(1))];
-    back.ariaLabel = "The line before";
-    next.ariaLabel = "The next line";
+    back.ariaLabel = "Previous line";
+    next.ariaLabel = "Next line";
     controls.append(back, next, this.#play);
     figure.prepend(controls);
   }
 
-  /** Tells the next row, and then those after it. */
+  /** Shows the next row and keeps playing. */
   #go(way: number): void {
     this.#show(this.#at + way);
     const row = this.#rows[this.#at];
@@ -53,18 +53,18 @@ class Player {
     if (this.#at < 0) this.#pause();
     this.#figure.classList.toggle("playing", this.#at >= 0);
     const row = this.#rows[this.#at];
-    let isTold = true;
+    let isPlayed = true;
     for (const line of this.#figure.querySelectorAll("li")) {
-      line.classList.toggle("told", isTold);
+      line.classList.toggle("played", isPlayed);
       line.ariaCurrent = line === row ? "step" : null;
-      if (line === row) isTold = false;
+      if (line === row) isPlayed = false;
     }
     row?.scrollIntoView({ block: "nearest" });
     this.#land();
     if (row) this.#fly(row);
   }
 
-  /** Lets the arrow of a row grow from its sender to its end. */
+  /** Animates a row's arrow from sender to receiver. */
   #fly(row: HTMLElement): void {
     const arrow = row.querySelector("line.arrow");
     const tip = arrow?.nextElementSibling;

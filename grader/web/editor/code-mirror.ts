@@ -13,7 +13,7 @@ import { EditorState, Prec } from "@codemirror/state";
 import { drawSelection, EditorView, highlightActiveLine, keymap, lineNumbers } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
-const colours = HighlightStyle.define([
+const highlightStyle = HighlightStyle.define([
   { tag: [tags.keyword, tags.modifier, tags.operatorKeyword], color: "var(--code-token-keyword)" },
   { tag: [tags.string, tags.special(tags.string), tags.regexp], color: "var(--code-token-string)" },
   { tag: [tags.number, tags.bool, tags.null], color: "var(--code-token-constant)" },
@@ -25,50 +25,56 @@ const colours = HighlightStyle.define([
   { tag: tags.comment, color: "var(--quiet)", fontStyle: "italic" },
 ]);
 
-/** The keys that grade, as they are written on a button. */
-export const gradeKeys = `${/Mac|iPhone|iPad/.test(navigator.platform) ? "⌘" : "Ctrl"} ↵`;
+/** The label of the keyboard shortcut for grading on this platform. */
+export const gradeShortcut = `${/Mac|iPhone|iPad/.test(navigator.platform) ? "⌘" : "Ctrl"} ↵`;
 
-export interface Note {
+/** An error message attached to a line of a file. Lines are numbered from 1. */
+export interface LineDiagnostic {
   readonly line: number;
-  readonly sentence: string;
+  readonly message: string;
 }
 
-/** One text at a time, each with its own undo. */
-export class Editor {
+/** A CodeMirror editor that shows one file at a time and keeps a separate undo history for each. */
+export class CodeEditor {
   readonly #view: EditorView;
   readonly #states = new Map<string, EditorState>();
   #file = "";
   readonly #onChange: (file: string, text: string) => void;
-  readonly #grade: (all: boolean) => void;
+  readonly #onGrade: (wholeChapter: boolean) => void;
 
   constructor(
     parent: HTMLElement,
     onChange: (file: string, text: string) => void,
-    grade: (all: boolean) => void,
+    onGrade: (wholeChapter: boolean) => void,
   ) {
     this.#onChange = onChange;
-    this.#grade = grade;
+    this.#onGrade = onGrade;
     this.#view = new EditorView({ parent });
   }
 
+  /** Switches to a file. Its undo history is kept unless the text has changed since the file was last shown. */
   show(file: string, text: string, isReadOnly: boolean): void {
     if (this.#file !== "") this.#states.set(this.#file, this.#view.state);
     this.#file = file;
-    const known = this.#states.get(file);
-    this.#view.setState(known && known.doc.toString() === text ? known : this.#fresh(file, text, isReadOnly));
+    const saved = this.#states.get(file);
+    this.#view.setState(
+      saved && saved.doc.toString() === text ? saved : this.#createState(file, text, isReadOnly),
+    );
   }
 
-  mark(notes: readonly Note[]): void {
+  /** Replaces the error markers in the current file. */
+  setDiagnostics(diagnostics: readonly LineDiagnostic[]): void {
     const { doc } = this.#view.state;
-    const found = notes
+    const markers = diagnostics
       .filter(({ line }) => line >= 1 && line <= doc.lines)
-      .map(({ line, sentence }): Diagnostic => {
+      .map(({ line, message }): Diagnostic => {
         const { from, to, text } = doc.line(line);
-        return { from: from + text.search(/\S|$/), to, severity: "error", message: sentence };
+        return { from: from + text.search(/\S|$/), to, severity: "error", message: message };
       });
-    this.#view.dispatch(setDiagnostics(this.#view.state, found));
+    this.#view.dispatch(setDiagnostics(this.#view.state, markers));
   }
 
+  /** Moves the cursor to the start of a line and scrolls it into view. */
   goTo(line: number): void {
     const { doc } = this.#view.state;
     const { from } = doc.line(Math.min(line, doc.lines));
@@ -83,9 +89,9 @@ export class Editor {
     this.#view.focus();
   }
 
-  #fresh(file: string, text: string, isReadOnly: boolean): EditorState {
-    const grade = (all: boolean) => () => {
-      this.#grade(all);
+  #createState(file: string, text: string, isReadOnly: boolean): EditorState {
+    const grade = (wholeChapter: boolean) => () => {
+      this.#onGrade(wholeChapter);
       return true;
     };
     return EditorState.create({
@@ -95,7 +101,6 @@ export class Editor {
           keymap.of([
             { key: "Mod-Enter", run: grade(false) },
             { key: "Mod-Shift-Enter", run: grade(true) },
-            // A page that is left by Tab must be left by Tab: Escape first, as in other editors.
             { key: "Mod-s", run: grade(false), preventDefault: true },
           ]),
         ),
@@ -111,7 +116,8 @@ export class Editor {
         EditorView.lineWrapping,
         lintGutter(),
         javascript({ typescript: true }),
-        syntaxHighlighting(colours),
+        syntaxHighlighting(highlightStyle),
+        // Tab indents. Keyboard users can leave the editor by pressing Escape and then Tab.
         keymap.of([indentWithTab, ...defaultKeymap, ...historyKeymap]),
         EditorState.readOnly.of(isReadOnly),
         EditorView.contentAttributes.of({ "aria-label": file, tabindex: "0" }),

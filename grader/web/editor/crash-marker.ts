@@ -1,13 +1,16 @@
 const runningKey = "running";
 
-/** Work that fills all memory takes the page along. What ran then is written down before, for the page that comes after. */
-export function noteRunning(names: readonly string[]): void {
+/**
+ * Records which tests are running. A submission that exhausts memory crashes the whole tab, and this record lets the
+ * next page load explain what happened.
+ */
+export function recordRunningTests(names: readonly string[]): void {
   if (names.length === 0) localStorage.removeItem(runningKey);
   else localStorage.setItem(runningKey, names.join("” or “"));
 }
 
-/** The tests during which the page went down, if it did. */
-export function takeFatal(): string | undefined {
+/** Returns the titles of the tests that were running when the tab last crashed, if any, and clears the record. */
+export function takeCrashedTests(): string | undefined {
   const names = localStorage.getItem(runningKey) ?? undefined;
   localStorage.removeItem(runningKey);
   return names;

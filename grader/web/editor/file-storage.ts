@@ -1,63 +1,66 @@
-import { onSaved } from "../client/local-api.ts";
+import { onFileSaved } from "../client/local-api.ts";
 
-export type Texts = { readonly [file: string]: string };
+/** The text of each file, keyed by file name. */
+export type FileContents = { readonly [file: string]: string };
 
-/** Where the files that a reader has changed are kept. */
+/** A store for the files that the reader has edited. */
 export interface FileStorage {
-  readonly texts: Texts;
-  /** Keeps a file as it is now, or no longer if it is the stub again. */
-  keep(file: string, text: string, isStub: boolean): void;
-  /** Calls back when another program has written a file. */
-  onOutside(heard: (file: string, text: string) => void): void;
+  readonly texts: FileContents;
+  /** Saves a file. If it is identical to the stub, the store may delete it instead. */
+  save(file: string, text: string, isStub: boolean): void;
+  /** Calls the listener when another program changes a file. */
+  onExternalChange(listener: (file: string, text: string) => void): void;
 }
 
-/** For work that somebody sent: it is gone with the page. */
-export function noShelf(texts: Texts): FileStorage {
-  return { texts, keep: () => {}, onOutside: () => {} };
+/** Creates a store that never persists anything, for code that arrived in a shared link. */
+export function createMemoryStorage(texts: FileContents): FileStorage {
+  return { texts, save: () => {}, onExternalChange: () => {} };
 }
 
-/** This browser, for a book on any web server. */
-export function browserShelf(slug: string): FileStorage {
+/** Creates a store backed by localStorage, for a book on a static web server. */
+export function createBrowserStorage(slug: string): FileStorage {
   const key = `work/${slug}`;
   const texts: { [file: string]: string } = JSON.parse(localStorage.getItem(key) ?? "{}");
   return {
     texts: { ...texts },
-    keep: (file, text, isStub) => {
+    save: (file, text, isStub) => {
       if (isStub) delete texts[file];
       else texts[file] = text;
       localStorage.setItem(key, JSON.stringify(texts));
     },
-    onOutside: () => {},
+    onExternalChange: () => {},
   };
 }
 
-/** A pause in writing, in ms, after which a file is saved: each time, the figures on the page run the new code. */
-const pauseMs = 400;
+/**
+ * The debounce delay for saving. Every save reruns the page's figures, so saving on each keystroke would be wasteful.
+ */
+const saveDelayMs = 400;
 
-/** The folder exercises/ itself, where `npm start` serves the book: the page and the reader's editor write the same files. */
-export async function folderShelf(slug: string): Promise<FileStorage> {
-  const read = async () => (await (await fetch(`./exercises/${slug}.json`)).json()) as Texts;
-  const waiting = new Map<string, string>();
+/** Creates a store backed by exercises/ through the local server, so the page and an external editor share files. */
+export async function createFolderStorage(slug: string): Promise<FileStorage> {
+  const read = async () => (await (await fetch(`./exercises/${slug}.json`)).json()) as FileContents;
+  const pending = new Map<string, string>();
   let timer: ReturnType<typeof setTimeout> | undefined;
-  const save = () => {
-    for (const [file, body] of waiting)
+  const flush = () => {
+    for (const [file, body] of pending)
       fetch(`./exercises/${slug}/${file}`, { method: "PUT", body, keepalive: true });
-    waiting.clear();
+    pending.clear();
   };
-  addEventListener("pagehide", save);
+  addEventListener("pagehide", flush);
   return {
     texts: await read(),
-    keep: (file, text) => {
-      waiting.set(file, text);
+    save: (file, text) => {
+      pending.set(file, text);
       clearTimeout(timer);
-      timer = setTimeout(save, pauseMs);
+      timer = setTimeout(flush, saveDelayMs);
     },
-    onOutside: (heard) =>
-      void onSaved(async (file) => {
+    onExternalChange: (listener) =>
+      void onFileSaved(async (file) => {
         const name = file.replace(`exercises/${slug}/`, "");
         const text = (await read())[name];
-        // What is being written here is newer than what was saved.
-        if (text !== undefined && !waiting.has(name)) heard(name, text);
+        // An unsaved edit in the page is newer than the file on disk.
+        if (text !== undefined && !pending.has(name)) listener(name, text);
       }),
   };
 }

@@ -4,39 +4,39 @@ import { packTar, unpackTar } from "./tar.ts";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
 interface MenuProps {
-  readonly work: WorkspaceFiles;
+  readonly workspace: WorkspaceFiles;
   readonly file: string;
   readonly onChange: () => void;
 }
 
-/** What is needed now and then: work goes out and comes in as the files that exercises/ has. */
-export function Menu({ work, file, onChange }: MenuProps) {
+/** Renders the editor's overflow menu, with commands to export, import and reset files. */
+export function FileMenu({ workspace, file, onChange }: MenuProps) {
   const input = useRef<HTMLInputElement>(null);
-  const folder = `exercises/${work.slug}/`;
-  const take = async () => {
-    for (const one of input.current?.files ?? []) {
-      const texts = one.name.endsWith(".tar")
-        ? unpackTar(new Uint8Array(await one.arrayBuffer()))
-        : { [one.name]: await one.text() };
+  const folder = `exercises/${workspace.slug}/`;
+  const importFiles = async () => {
+    for (const upload of input.current?.files ?? []) {
+      const texts = upload.name.endsWith(".tar")
+        ? unpackTar(new Uint8Array(await upload.arrayBuffer()))
+        : { [upload.name]: await upload.text() };
       for (const [path, text] of Object.entries(texts)) {
         const name = path.replace(folder, "");
-        if (work.files.includes(name)) work.write(name, text);
+        if (workspace.files.includes(name)) workspace.write(name, text);
       }
     }
     onChange();
   };
-  const give = () => {
-    const texts = work.files.map((name) => [folder + name, work.text(name)]);
+  const exportFiles = () => {
+    const texts = workspace.files.map((name) => [folder + name, workspace.text(name)]);
     const tar = new Blob([packTar(Object.fromEntries(texts)) as BlobPart], { type: "application/x-tar" });
     const link = document.createElement("a");
     link.href = URL.createObjectURL(tar);
-    link.download = `${work.slug}.tar`;
+    link.download = `${workspace.slug}.tar`;
     link.click();
     URL.revokeObjectURL(link.href);
   };
   const reset = () => {
-    if (!confirm(`Bring back the stub of ${file}? What you wrote there is gone then.`)) return;
-    work.reset(file);
+    if (!confirm(`Reset ${file} to its stub? Your changes will be lost.`)) return;
+    workspace.reset(file);
     onChange();
   };
   return (
@@ -45,20 +45,20 @@ export function Menu({ work, file, onChange }: MenuProps) {
       <div>
         {!isLocalServer && (
           <>
-            <button type="button" onClick={give}>
-              Save as files
-              <small>Unpack them in a clone: tar -xf {work.slug}.tar</small>
+            <button type="button" onClick={exportFiles}>
+              Export files
+              <small>Extract them in a clone: tar -xf {workspace.slug}.tar</small>
             </button>
             <button type="button" onClick={() => input.current?.click()}>
-              Take from files
-              <small>.ts files, or such a .tar</small>
+              Import files
+              <small>.ts files, or an exported .tar</small>
             </button>
           </>
         )}
         <button type="button" onClick={reset}>
-          Bring back the stub
+          Reset to stub
         </button>
-        <input ref={input} type="file" multiple accept=".ts,.tar" hidden onChange={take} />
+        <input ref={input} type="file" multiple accept=".ts,.tar" hidden onChange={importFiles} />
       </div>
     </details>
   );

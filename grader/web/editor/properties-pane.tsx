@@ -3,122 +3,134 @@ import type { PartRubric } from "../../course/rubric.ts";
 import type { PropertyRequest, PropertyResponse } from "../../practice/properties/endpoint.ts";
 import type { CheckSummary, PropertySummary } from "../../practice/properties/summary.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
-import { gradeKeys, type Note } from "./code-mirror.ts";
-import { Placed, Story } from "./results-pane.tsx";
+import { gradeShortcut, type LineDiagnostic } from "./code-mirror.ts";
+import { LinkedText, TraceFigure } from "./results-pane.tsx";
 
-/** Whether claims can be tried here: only a clone has right designs and wrong answers to try them on. */
-export const canClaim = import.meta.env.DEV;
-export const claimsFile = "properties.ts";
+/** Whether properties can be checked here. That takes the variants, which only a full clone's server has. */
+export const supportsProperties = import.meta.env.DEV;
+/** The name of the file in which the learner writes properties. */
+export const propertiesFile = "properties.ts";
 
-/** The file that a reader begins with, by its name; nothing if the chapter has no claims yet. */
-export async function firstClaims(slug: string): Promise<{ readonly [file: string]: string }> {
-  const answer = await fetch(`./claims/${slug}.json`);
-  return answer.ok ? { [claimsFile]: await answer.json() } : {};
+/** Fetches the starter properties file, keyed by its name. The result is empty if the chapter has no properties. */
+export async function fetchStarterProperties(slug: string): Promise<{ readonly [file: string]: string }> {
+  const response = await fetch(`./properties/${slug}.json`);
+  return response.ok ? { [propertiesFile]: await response.json() } : {};
 }
 
-/** Has the server keep the claims and try them, as `npm run properties` does. */
-async function* tried(slug: string, asked: PropertyRequest): AsyncGenerator<PropertyResponse> {
-  const answer = await fetch(`./claims/${slug}.json`, { method: "POST", body: JSON.stringify(asked) });
-  if (!answer.ok || !answer.body) throw new Error(await answer.text());
-  const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
-  let rest = "";
+/**
+ * Asks the server to save the properties and check them like `npm run properties`, and yields results as they arrive.
+ */
+async function* streamCheck(slug: string, request: PropertyRequest): AsyncGenerator<PropertyResponse> {
+  const response = await fetch(`./properties/${slug}.json`, {
+    method: "POST",
+    body: JSON.stringify(request),
+  });
+  if (!response.ok || !response.body) throw new Error(await response.text());
+  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
+  let buffer = "";
   for (;;) {
     const { value, done } = await reader.read();
     if (done) return;
-    const lines = (rest + value).split("\n");
-    rest = lines.pop() ?? "";
+    const lines = (buffer + value).split("\n");
+    buffer = lines.pop() ?? "";
     for (const line of lines) yield JSON.parse(line);
   }
 }
 
-/** What has come of the claims, as far as they were tried. */
-export interface ClaimsState {
+/** The status of a property check and the results received so far. */
+export interface PropertiesState {
   readonly kind: "idle" | "running" | "done";
-  readonly said: readonly PropertyResponse[];
+  readonly responses: readonly PropertyResponse[];
 }
 
-/** The claims of a chapter, and a function that tries them on some parts. */
-export function useClaims(slug: string): [ClaimsState, (asked: PropertyRequest) => void] {
-  const [state, setState] = useState<ClaimsState>({ kind: "idle", said: [] });
+/** Returns the state of the chapter's property check, and a function that starts a new check. */
+export function usePropertyCheck(slug: string): [PropertiesState, (request: PropertyRequest) => void] {
+  const [state, setState] = useState<PropertiesState>({ kind: "idle", responses: [] });
   const isBusy = useRef(false);
-  const run = async (asked: PropertyRequest) => {
+  const run = async (request: PropertyRequest) => {
     if (isBusy.current) return;
     isBusy.current = true;
-    const said: PropertyResponse[] = [];
-    setState({ kind: "running", said });
+    const responses: PropertyResponse[] = [];
+    setState({ kind: "running", responses });
     try {
-      for await (const one of tried(slug, asked)) {
-        said.push(one);
-        setState({ kind: "running", said: [...said] });
+      for await (const item of streamCheck(slug, request)) {
+        responses.push(item);
+        setState({ kind: "running", responses: [...responses] });
       }
     } catch (error) {
-      said.push(`The claims could not be tried. Does npm start still run? (${(error as Error).message})`);
+      responses.push(
+        `Couldn't check your properties. Is npm start still running? (${(error as Error).message})`,
+      );
     }
     isBusy.current = false;
-    setState({ kind: "done", said });
+    setState({ kind: "done", responses });
   };
   return [state, run];
 }
 
-/** What is wrong in the file, at its lines. */
-export function notesIn({ said }: ClaimsState): Note[] {
-  return said.flatMap((one) => {
-    const [, line] = (typeof one === "string" && /properties\.ts:(\d+)/.exec(one)) || [];
-    return line ? [{ line: Number(line), sentence: one as string }] : [];
+/** Returns the errors that refer to a line of the properties file. */
+export function listPropertyDiagnostics({ responses }: PropertiesState): LineDiagnostic[] {
+  return responses.flatMap((item) => {
+    const [, line] = (typeof item === "string" && /properties\.ts:(\d+)/.exec(item)) || [];
+    return line ? [{ line: Number(line), message: item as string }] : [];
   });
 }
 
 interface PaneProps {
-  readonly state: ClaimsState;
+  readonly state: PropertiesState;
   readonly parts: readonly PartRubric[];
-  /** The part whose wrong answers the claims should catch: "12.1", or "" for all parts. */
+  /** The part whose wrong answers the properties should catch, such as "12.1", or "" for all parts. */
   readonly part: string;
-  readonly onPart: (part: string) => void;
-  readonly onTry: () => void;
-  readonly onPlace: (where: string) => void;
+  readonly onSelectPart: (part: string) => void;
+  readonly onCheck: () => void;
+  readonly onGoTo: (where: string) => void;
 }
 
-/** What stands below the editor while the reader writes claims. */
-export function ClaimsPane({ state, parts, part, onPart, onTry, onPlace }: PaneProps) {
+/** Renders the controls and results below the editor while the properties file is open. */
+export function PropertiesPane({ state, parts, part, onSelectPart, onCheck, onGoTo }: PaneProps) {
   const isIdle = state.kind === "idle";
   return (
     <>
-      <div class="do">
-        <button type="button" class="main" onClick={onTry}>
-          Try claims <kbd>{gradeKeys}</kbd>
+      <div class="actions">
+        <button type="button" class="main" onClick={onCheck}>
+          Check properties <kbd>{gradeShortcut}</kbd>
         </button>
-        <select aria-label="Part" value={part} onChange={({ currentTarget }) => onPart(currentTarget.value)}>
-          {parts.map((one) => (
-            <option key={one.part} value={one.part}>
-              {one.part} {one.title}
+        <select
+          aria-label="Part"
+          value={part}
+          onChange={({ currentTarget }) => onSelectPart(currentTarget.value)}
+        >
+          {parts.map(({ part, title }) => (
+            <option key={part} value={part}>
+              {part} {title}
             </option>
           ))}
           <option value="">Whole chapter</option>
         </select>
         <span class="time" aria-live="polite">
-          {state.kind === "running" && "trying…"}
+          {state.kind === "running" && "checking…"}
         </span>
       </div>
-      <section class={isIdle ? "verdict idle" : "verdict claims"} aria-live="polite" tabindex={0}>
+      <section class={isIdle ? "verdict idle" : "verdict properties"} aria-live="polite" tabindex={0}>
         {isIdle && (
           <p>
-            What must hold for every right design? Say so here, before you write the code. Your claims are
-            first tried on right designs. Then you see how many wrong answers they catch. Each wrong answer
-            has only a number until you catch it.
+            Before you write the code, state the properties that every correct solution must satisfy. They are
+            checked against correct solutions first, and then you see how many wrong answers they catch. A
+            wrong answer is identified only by a number until you catch it.
           </p>
         )}
-        {state.said.map((said) =>
-          typeof said === "string" ? (
-            <article key={said}>
+        {state.responses.map((response) =>
+          typeof response === "string" ? (
+            <article key={response}>
               <p>
-                <Placed text={said} onPlace={onPlace} />
+                <LinkedText text={response} onGoTo={onGoTo} />
               </p>
             </article>
           ) : (
-            <TrialView
-              key={said.part}
-              trial={said}
-              title={parts.find((one) => one.part === said.part)?.title ?? ""}
+            <PartSummaryView
+              key={response.part}
+              summary={response}
+              title={parts.find(({ part }) => part === response.part)?.title ?? ""}
             />
           ),
         )}
@@ -127,21 +139,21 @@ export function ClaimsPane({ state, parts, part, onPart, onTry, onPlace }: PaneP
   );
 }
 
-function TrialView({ trial, title }: { trial: CheckSummary; title: string }) {
-  const { part, properties: claims, caught, isCaught, progress: soFar } = trial;
+function PartSummaryView({ summary, title }: { summary: CheckSummary; title: string }) {
+  const { part, properties, caught, isCaught, progress } = summary;
   return (
     <div class="part">
       <h3>
         {part} {title}
       </h3>
       <div class="dots" aria-hidden="true">
-        {isCaught.map((is, i) => (
-          <i key={`${i + 1}`} title={`${i + 1}`} class={is ? "passed" : ""} />
+        {isCaught.map((caught, i) => (
+          <i key={`${i + 1}`} title={`${i + 1}`} class={caught ? "passed" : ""} />
         ))}
       </div>
-      <p>{soFar}</p>
-      {claims.map((claim) => (
-        <ClaimView key={claim.name} claim={claim} />
+      <p>{progress}</p>
+      {properties.map((property) => (
+        <PropertyView key={property.name} property={property} />
       ))}
       {caught.length > 0 && (
         <>
@@ -150,7 +162,7 @@ function TrialView({ trial, title }: { trial: CheckSummary; title: string }) {
             {caught.map(({ number, name, deeds }) => (
               <li key={name} value={number}>
                 <b>{name.replaceAll("-", " ")}</b>
-                {deeds.length > 0 ? <Deeds lines={deeds} of={name} /> : <small> caught before</small>}
+                {deeds.length > 0 ? <BehaviorView lines={deeds} id={name} /> : <small> caught earlier</small>}
               </li>
             ))}
           </ol>
@@ -160,45 +172,41 @@ function TrialView({ trial, title }: { trial: CheckSummary; title: string }) {
   );
 }
 
-function ClaimView({
-  claim: { name: claim, catches, isUseful, rejection: refusal },
-}: {
-  claim: PropertySummary;
-}) {
-  if (!refusal)
+function PropertyView({ property: { name, catches, isUseful, rejection } }: { property: PropertySummary }) {
+  if (!rejection)
     return (
       <p class={isUseful ? "holds useful" : "holds"}>
-        {claim}
+        {name}
         <small>{catches}</small>
       </p>
     );
   return (
     <article>
-      <h4>✗ {claim}</h4>
-      {refusal.messages.map((text) => (
+      <h4>✗ {name}</h4>
+      {rejection.messages.map((text) => (
         <p key={text}>{text}</p>
       ))}
-      <Deeds lines={refusal.trace} of={claim} />
+      <BehaviorView lines={rejection.trace} id={name} />
     </article>
   );
 }
 
-/** What a design did: a drawing where nodes send messages, and lines where functions were called. */
-function Deeds({ lines, of }: { lines: readonly string[]; of: string }) {
-  const told = lines.map((line) => /^ *(\d+) ms {2}(\S+(?: → \S+)?) {2}(.*)$/.exec(line));
-  if (lines.length > 0 && told.every((it) => it !== null)) {
-    const rows = told.map(([, ms, who = "", what = ""], i) => {
+/** Renders what a variant did: a diagram if it exchanged messages, or a list of function calls otherwise. */
+function BehaviorView({ lines, id }: { lines: readonly string[]; id: string }) {
+  const matches = lines.map((line) => /^ *(\d+) ms {2}(\S+(?: → \S+)?) {2}(.*)$/.exec(line));
+  if (lines.length > 0 && matches.every((match) => match !== null)) {
+    const rows = matches.map(([, ms, who = "", what = ""], i) => {
       return { number: i + 1, ms: Number(ms), who, what, note: "" };
     });
-    return <Story lines={formatTraceText(rows)} replay={of} />;
+    return <TraceFigure lines={formatTraceText(rows)} replay={id} />;
   }
-  // Of a whole run, what differs from a calm one comes first.
+  // In a full simulation, the injected faults are listed before the trace.
   const first = lines.findIndex((line) => /^ *(…|\d+ +\d+ ms {2})/.test(line));
   const calls = first === -1 ? lines : lines.slice(0, first);
   return (
     <>
-      {calls.length > 0 && <pre class="said">{calls.join("\n")}</pre>}
-      {first !== -1 && <Story lines={lines.slice(first)} replay={of} />}
+      {calls.length > 0 && <pre class="output">{calls.join("\n")}</pre>}
+      {first !== -1 && <TraceFigure lines={lines.slice(first)} replay={id} />}
     </>
   );
 }

@@ -4,49 +4,53 @@ import type { FailureReport } from "../../replay/failure-report.ts";
 import { formatPoints, formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { isLocalServer } from "../client/local-api.ts";
-import { playRuns } from "../client/trace-player.ts";
-import { runTable } from "../pages/trace-table.ts";
-import { takeFatal } from "./crash-marker.ts";
-import type { Graded, Progress } from "./runner.ts";
-import { linkTo, type SentRun } from "./share-link.ts";
-import { Picture } from "./viewer-frame.tsx";
+import { addTracePlayers } from "../client/trace-player.ts";
+import { renderTraceTable } from "../pages/trace-table.ts";
+import type { LineDiagnostic } from "./code-mirror.ts";
+import { takeCrashedTests } from "./crash-marker.ts";
+import type { GradingResult, PartProgress } from "./runner.ts";
+import { createShareLink, type SharedRun } from "./share-link.ts";
+import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
-type State =
+/** The state of grading in the editor. `isFinal` is false while failing runs are still being shrunk. */
+export type GradingState =
   | { readonly kind: "idle" }
-  | { readonly kind: "running"; readonly parts: readonly Progress[] }
-  | { readonly kind: "done"; readonly graded: Graded };
+  | { readonly kind: "running"; readonly parts: readonly PartProgress[] }
+  | { readonly kind: "done"; readonly result: GradingResult; readonly ms: number; readonly isFinal: boolean };
+
 type GoTo = (where: string) => void;
 
-interface ViewProps {
-  readonly state: State;
-  readonly onPlace: GoTo;
-  readonly work: WorkspaceFiles;
+interface ResultsPaneProps {
+  readonly state: GradingState;
+  readonly onGoTo: GoTo;
+  readonly workspace: WorkspaceFiles;
 }
 
-export function VerdictView({ state, onPlace, work }: ViewProps) {
-  const place = useRef<HTMLElement>(null);
-  const [fatal] = useState(takeFatal);
-  // What is wrong is what somebody wants to read.
+/** Renders the grading progress and results below the editor. */
+export function ResultsPane({ state, onGoTo, workspace }: ResultsPaneProps) {
+  const container = useRef<HTMLElement>(null);
+  const [crashedTests] = useState(takeCrashedTests);
+  // Scroll to the first failure, since that is what the reader wants to see.
   useEffect(() => {
-    place.current?.querySelector(".part.failed, .part.error")?.scrollIntoView({ block: "start" });
+    container.current?.querySelector(".part.failed, .part.error")?.scrollIntoView({ block: "start" });
   }, [state.kind]);
   if (state.kind === "idle")
     return (
       <section class="verdict idle">
-        {fatal !== undefined && (
+        {crashedTests !== undefined && (
           <article>
             <p>
-              The page went down during “{fatal}”: does a list or a map grow without end? Your text is as you
-              left it.
+              The page crashed during “{crashedTests}”. Does an array or a map grow without bound? Your code
+              has been saved.
             </p>
           </article>
         )}
         <p>
           {isLocalServer
-            ? "What you write here is saved in exercises/, where your own editor has it too."
-            : "What you write stays in this browser."}{" "}
-          Grade it whenever you like: the grader tries each promise, and shows you a run that breaks one.
+            ? "Your code is saved in exercises/, so you can also edit it in your own editor."
+            : "Your code is saved in this browser."}{" "}
+          Grade it whenever you like. If it violates an invariant, the grader shows you the failing run.
         </p>
       </section>
     );
@@ -55,41 +59,41 @@ export function VerdictView({ state, onPlace, work }: ViewProps) {
       <section class="verdict">
         {state.parts.map((part) =>
           part.verdict ? (
-            <Part
+            <PartResult
               key={part.rubric.part}
               part={part.verdict}
-              retold={noneRetold}
-              onPlace={onPlace}
-              work={work}
-              isAlone={state.parts.length === 1}
+              reports={noReports}
+              onGoTo={onGoTo}
+              workspace={workspace}
+              isOnlyPart={state.parts.length === 1}
             />
           ) : (
-            <Running key={part.rubric.part} part={part} />
+            <RunningPart key={part.rubric.part} part={part} />
           ),
         )}
       </section>
     );
-  const { verdict, retold } = state.graded;
+  const { verdict, reports } = state.result;
   return (
-    <section class="verdict" aria-live="polite" ref={place} tabindex={0}>
+    <section class="verdict" aria-live="polite" ref={container} tabindex={0}>
       {verdict.parts.map((part) => (
-        <Part
+        <PartResult
           key={part.rubric.part}
           part={part}
-          retold={retold}
-          onPlace={onPlace}
-          work={work}
-          isAlone={verdict.parts.length === 1}
+          reports={reports}
+          onGoTo={onGoTo}
+          workspace={workspace}
+          isOnlyPart={verdict.parts.length === 1}
         />
       ))}
     </section>
   );
 }
 
-const noneRetold: ReadonlyMap<string, FailureReport> = new Map();
+const noReports: ReadonlyMap<string, FailureReport> = new Map();
 
-/** A part of which some tests are still to come. */
-function Running({ part }: { part: Progress }) {
+/** Renders a part whose tests are still running. */
+function RunningPart({ part }: { part: PartProgress }) {
   const { rubric, outcomes, running } = part;
   return (
     <div class="part">
@@ -99,12 +103,16 @@ function Running({ part }: { part: Progress }) {
           {outcomes.size} of {rubric.tests.length}
         </span>
       </h3>
-      <Dots tests={rubric.tests.map((name) => [name, outcomes.get(name), running === name])} />
+      <TestDots tests={rubric.tests.map((name) => [name, outcomes.get(name), running === name])} />
     </div>
   );
 }
 
-function Dots({ tests }: { tests: (readonly [string, Pick<TestOutcome, "status"> | undefined, boolean])[] }) {
+function TestDots({
+  tests,
+}: {
+  tests: (readonly [string, Pick<TestOutcome, "status"> | undefined, boolean])[];
+}) {
   return (
     <div class="dots" aria-hidden="true">
       {tests.map(([name, outcome, isRunning]) => (
@@ -116,20 +124,21 @@ function Dots({ tests }: { tests: (readonly [string, Pick<TestOutcome, "status">
 
 interface PartProps {
   readonly part: PartVerdict;
-  readonly retold: ReadonlyMap<string, FailureReport>;
-  readonly onPlace: GoTo;
-  readonly work: WorkspaceFiles;
-  readonly isAlone: boolean;
+  readonly reports: ReadonlyMap<string, FailureReport>;
+  readonly onGoTo: GoTo;
+  readonly workspace: WorkspaceFiles;
+  readonly isOnlyPart: boolean;
 }
 
-function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
+function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps) {
   const { rubric, status, points, maxPoints, tests } = part;
-  const lost = tests.filter((test) => test.status !== "passed");
-  const wrong = lost.filter((test) => test.status !== "not-started");
-  const [first, ...rest] = [...wrong, ...lost.filter((test) => test.status === "not-started")];
-  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.message !== first?.outcome.message;
-  const second = first?.outcome.replay ? undefined : rest.find(isNews);
-  const told = [first, second].filter((test) => test !== undefined);
+  const notPassed = tests.filter((test) => test.status !== "passed");
+  const failed = notPassed.filter((test) => test.status !== "not-started");
+  const [first, ...rest] = [...failed, ...notPassed.filter((test) => test.status === "not-started")];
+  const addsFailingRun = ({ outcome }: TestVerdict) =>
+    outcome.replay && outcome.message !== first?.outcome.message;
+  const second = first?.outcome.replay ? undefined : rest.find(addsFailingRun);
+  const detailed = [first, second].filter((test) => test !== undefined);
   const others = rest.filter((test) => test !== second);
   const isQuiet = status === "passed" || status === "not-started";
   return (
@@ -142,16 +151,23 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
             : `${formatPoints(points)} of ${formatPoints(maxPoints)} points`}
         </span>
       </h3>
-      <Dots tests={tests.map((test) => [test.name, test, false])} />
-      {(!isQuiet || isAlone) &&
-        told.map((test) => (
-          <Lost key={test.name} test={test} part={part} retold={retold} onPlace={onPlace} work={work} />
+      <TestDots tests={tests.map((test) => [test.name, test, false])} />
+      {(!isQuiet || isOnlyPart) &&
+        detailed.map((test) => (
+          <FailureDetails
+            key={test.name}
+            test={test}
+            part={part}
+            reports={reports}
+            onGoTo={onGoTo}
+            workspace={workspace}
+          />
         ))}
-      {!isQuiet && <Others tests={others} onPlace={onPlace} />}
+      {!isQuiet && <OtherFailures tests={others} onGoTo={onGoTo} />}
       {part.output.length > 0 && (
-        <pre class="said">
+        <pre class="output">
           {part.output.join("\n")}
-          {part.omittedLines > 0 && `\n… and ${part.omittedLines} lines more`}
+          {part.omittedLines > 0 && `\n… and ${part.omittedLines} more lines`}
         </pre>
       )}
       {!isQuiet && <Hints hints={rubric.hints} />}
@@ -159,55 +175,55 @@ function Part({ part, retold, onPlace, work, isAlone }: PartProps) {
   );
 }
 
-function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> & { test: TestVerdict }) {
-  const {
-    message: sentence,
-    invariant: claim,
-    where,
-    faults: deviations = [],
-    trace: story = [],
-    finalStates: knew = [],
-    replay,
-  } = test.outcome;
-  const run = [...retold.values()].find((one) => one.replay === replay);
+function FailureDetails({
+  test,
+  part,
+  reports,
+  onGoTo,
+  workspace,
+}: Omit<PartProps, "isOnlyPart"> & { test: TestVerdict }) {
+  const { message, invariant, where, faults = [], trace = [], finalStates = [], replay } = test.outcome;
+  const report = [...reports.values()].find((candidate) => candidate.replay === replay);
   return (
     <article class={test.status}>
       <h4>{formatTestHeading(test)}</h4>
-      {claim && <p class="claim">{formatViolation(claim)}</p>}
+      {invariant && <p class="invariant">{formatViolation(invariant)}</p>}
       <p>
-        <Placed text={sentence} onPlace={onPlace} />
+        <LinkedText text={message} onGoTo={onGoTo} />
         {where && (
           <>
             {" "}
-            <Placed text={where} onPlace={onPlace} />
+            <LinkedText text={where} onGoTo={onGoTo} />
           </>
         )}
       </p>
-      {deviations.length > 0 && (
-        <details open={deviations.length <= 3}>
-          <summary>{pluralize(deviations.length, "injected fault")}</summary>
+      {faults.length > 0 && (
+        <details open={faults.length <= 3}>
+          <summary>{pluralize(faults.length, "injected fault")}</summary>
           <ol>
-            {deviations.map((text) => (
+            {faults.map((text) => (
               <li key={text}>{text}</li>
             ))}
           </ol>
         </details>
       )}
-      {story.length > 0 && (
+      {trace.length > 0 && (
         <>
-          <Story lines={story} replay={replay ?? ""} />
-          {knew.map((line) => (
-            <p key={line} class="knew">
+          <TraceFigure lines={trace} replay={replay ?? ""} />
+          {finalStates.map((line) => (
+            <p key={line} class="final-state">
               {line}
             </p>
           ))}
         </>
       )}
       {replay && (
-        <p class="again">
-          {run && <Picture run={run} part={titleOf(part)} test={test.name} />}
+        <p class="run-actions">
+          {report && <ViewerButton report={report} part={formatPartTitle(part)} test={test.name} />}
           {!isLocalServer && (
-            <Share run={{ texts: work.changed, replay, part: titleOf(part), test: test.name }} />
+            <ShareButton
+              run={{ texts: workspace.changed, replay, part: formatPartTitle(part), test: test.name }}
+            />
           )}
         </p>
       )}
@@ -215,8 +231,8 @@ function Lost({ test, part, retold, onPlace, work }: Omit<PartProps, "isAlone"> 
   );
 }
 
-/** Text in which "exercises/05-partitioning/ring.ts:12" leads to that line. */
-export function Placed({ text, onPlace }: { text: string; onPlace: GoTo }) {
+/** Renders text in which each source location, such as "exercises/05-partitioning/ring.ts:12", links to the editor. */
+export function LinkedText({ text, onGoTo }: { text: string; onGoTo: GoTo }) {
   const pieces = text.split(/(exercises\/[\w-]+\/[\w-]+\.ts:\d+)/);
   return (
     <>
@@ -224,7 +240,7 @@ export function Placed({ text, onPlace }: { text: string; onPlace: GoTo }) {
         i % 2 === 0 ? (
           piece
         ) : (
-          <button type="button" class="place" key={piece} onClick={() => onPlace(piece)}>
+          <button type="button" class="location" key={piece} onClick={() => onGoTo(piece)}>
             {piece.split("/").at(-1)}
           </button>
         ),
@@ -233,15 +249,15 @@ export function Placed({ text, onPlace }: { text: string; onPlace: GoTo }) {
   );
 }
 
-function Others({ tests, onPlace }: { tests: readonly TestVerdict[]; onPlace: GoTo }) {
+function OtherFailures({ tests, onGoTo }: { tests: readonly TestVerdict[]; onGoTo: GoTo }) {
   if (tests.length === 0) return null;
   return (
     <details class="others">
-      <summary>{tests.length === 1 ? "1 other test" : `${tests.length} other tests`} without points</summary>
+      <summary>{tests.length === 1 ? "1 other test" : `${tests.length} other tests`} didn't pass</summary>
       <ul>
         {tests.map(({ name, outcome }) => (
           <li key={name}>
-            {name}: <Placed text={outcome.message} onPlace={onPlace} />
+            {name}: <LinkedText text={outcome.message} onGoTo={onGoTo} />
           </li>
         ))}
       </ul>
@@ -258,45 +274,59 @@ function Hints({ hints }: { hints: readonly string[] }) {
       ))}
       {count < hints.length && (
         <button type="button" class="plain" onClick={() => setCount(count + 1)}>
-          {count === 0 ? "A hint" : "The next hint"} ({hints.length - count} left)
+          {count === 0 ? "Show a hint" : "Show the next hint"} ({hints.length - count} left)
         </button>
       )}
     </div>
   );
 }
 
-/** The run that failed, drawn as the runs in the text are. */
-export function Story({ lines, replay }: { lines: readonly string[]; replay: string }) {
-  const place = useRef<HTMLDivElement>(null);
+/** Renders a failure trace as a playable diagram, like the traces in the chapters. */
+export function TraceFigure({ lines, replay }: { lines: readonly string[]; replay: string }) {
+  const container = useRef<HTMLDivElement>(null);
   useEffect(() => {
-    if (!place.current) return;
-    const id = `told-${replay.replace(/\W+/g, "-")}`;
-    place.current.innerHTML = runTable(lines.join("\n"), new Map(Object.entries({ trace: replay, id })));
-    playRuns(place.current);
+    if (!container.current) return;
+    const id = `trace-${replay.replace(/\W+/g, "-")}`;
+    container.current.innerHTML = renderTraceTable(
+      lines.join("\n"),
+      new Map(Object.entries({ trace: replay, id })),
+    );
+    addTracePlayers(container.current);
   }, [lines, replay]);
-  return <div ref={place} />;
+  return <div ref={container} />;
 }
 
-const titleOf = ({ rubric }: PartVerdict) => `${rubric.part} ${rubric.title}`;
+const formatPartTitle = ({ rubric }: PartVerdict) => `${rubric.part} ${rubric.title}`;
 
 /**
- * Copies the address of the failing run, for whoever is asked about it. A page of `npm start` has no such address: it leads nowhere on
- * another machine, and code that came with one could write files here.
+ * Renders a button that copies a link to the failing run. It isn't offered under `npm start`, where the link wouldn't
+ * work on another machine and code from a link could write local files.
  */
-function Share({ run }: { run: SentRun }) {
-  const [said, setSaid] = useState("Copy a link");
+function ShareButton({ run }: { run: SharedRun }) {
+  const [label, setLabel] = useState("Copy a link");
   const copy = async () => {
-    const link = await linkTo(run);
+    const link = await createShareLink(run);
     try {
       await navigator.clipboard.writeText(link);
-      setSaid("Copied");
+      setLabel("Copied");
     } catch {
-      prompt("The run and your code as a link:", link); // Only some pages may write to the clipboard.
+      prompt("Copy this link to share the run and your code:", link); // The Clipboard API needs a secure context.
     }
   };
   return (
     <button type="button" onClick={copy}>
-      {said}
+      {label}
     </button>
   );
+}
+
+/** Returns the test failures that point to a line of this file, at most one per line. */
+export function listTestDiagnostics(state: GradingState, file: string): LineDiagnostic[] {
+  if (state.kind !== "done") return [];
+  const messages = new Map<number, string>();
+  for (const { outcome } of state.result.verdict.parts.flatMap((part) => part.tests)) {
+    const match = new RegExp(`/${file}:(\\d+)`).exec(outcome.where ?? outcome.message);
+    if (match && outcome.status === "failed") messages.set(Number(match[1]), outcome.message);
+  }
+  return [...messages].map(([line, message]) => ({ line, message }));
 }

@@ -10,74 +10,82 @@ import {
   scorePart,
 } from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
-import { noteRunning } from "./crash-marker.ts";
-import { testMs, WorkerClient } from "./worker-client.ts";
+import { recordRunningTests } from "./crash-marker.ts";
+import { testTimeoutsMs, WorkerClient } from "./worker-client.ts";
 
-/** What is known of a part while it runs. */
-export interface Progress {
+/** A part's results so far, while grading is in progress. */
+export interface PartProgress {
   readonly rubric: PartRubric;
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
   readonly running: string | undefined;
-  /** There as soon as the part has come to its end, while others still run. */
+  /** Set as soon as this part finishes, even if other parts are still running. */
   readonly verdict?: PartVerdict;
 }
 
-export interface Graded {
+/** The final verdict, with an explanation for each failing run. */
+export interface GradingResult {
   readonly verdict: ChapterVerdict;
-  /** Failing runs, by the line that the verdict had first. */
-  readonly retold: ReadonlyMap<string, FailureReport>;
+  /** The shrunk failures, keyed by the replay string of the original failing run. */
+  readonly reports: ReadonlyMap<string, FailureReport>;
 }
 
-export interface Order {
-  /** Parts that the reader has not begun. */
-  readonly untouched: ReadonlySet<string>;
-  readonly written: SubmissionSource;
+/** The code and the parts to grade, with callbacks for intermediate results. */
+export interface GradingRequest {
+  /** The parts whose stubs are still unchanged. */
+  readonly notStarted: ReadonlySet<string>;
+  readonly source: SubmissionSource;
   readonly rubric: Rubric;
   readonly parts: readonly PartRubric[];
   readonly seed?: number;
-  readonly seeds?: number;
-  onProgress?(parts: readonly Progress[]): void;
-  /** The verdict, before runs are told. */
+  readonly runs?: number;
+  onProgress?(parts: readonly PartProgress[]): void;
+  /** Called with the verdict as soon as it is known, before failing runs are shrunk. */
   onVerdict?(verdict: ChapterVerdict): void;
 }
 
-const loadMs = 2000;
+const loadTimeoutMs = 2000;
 
-/** Makes a run again on some work, as short as it can be. */
-export async function tell(written: SubmissionSource, replay: string): Promise<FailureReport | undefined> {
-  const line = new WorkerClient();
-  line.ask({ ask: "work", written, settings: { seed: 0, runs: 0, unloadableFiles: {} } });
-  const told = await line.retell(replay);
-  line.end();
-  return told;
+/** Replays and shrinks a failing run of the given code. Resolves to undefined if the run doesn't fail or times out. */
+export async function explainRun(
+  source: SubmissionSource,
+  replay: string,
+): Promise<FailureReport | undefined> {
+  const worker = new WorkerClient();
+  worker.send({ type: "load", source, settings: { seed: 0, runs: 0, unloadableFiles: {} } });
+  const report = await worker.explain(replay);
+  worker.terminate();
+  return report;
 }
 
-/** A worker that is there before it is needed, so that a verdict does not wait for it. */
-let spare: WorkerClient | undefined;
+/** A worker started in advance, so that grading doesn't have to wait for one to load. */
+let spareWorker: WorkerClient | undefined;
 
-/** Has a worker load what every verdict needs. */
+/** Starts a spare worker if there isn't one. */
 export function warmUp(): void {
-  spare ??= new WorkerClient();
+  spareWorker ??= new WorkerClient();
 }
 
-let current: Run | undefined;
+let currentSession: GradingSession | undefined;
 
-/** Grades, and ends what was being graded before. Gives back nothing if it was ended itself. */
-export async function grade(order: Order): Promise<Graded | undefined> {
-  current?.end();
-  const run = new Run(order);
-  current = run;
-  const graded = await run.whole();
-  run.end();
+/**
+ * Grades a submission in Web Workers, canceling any grading in progress. Resolves to undefined if it is canceled in
+ * turn.
+ */
+export async function grade(request: GradingRequest): Promise<GradingResult | undefined> {
+  currentSession?.terminate();
+  const session = new GradingSession(request);
+  currentSession = session;
+  const result = await session.run();
+  session.terminate();
   warmUp();
-  return graded;
+  return result;
 }
 
-function silent(subject: string, ms: number): string {
-  return `${subject} did not come back within ${ms / 1000} s: is there a regular expression or a built-in that never ends?`;
+function formatTimeout(subject: string, ms: number): string {
+  return `${subject} timed out after ${ms / 1000} s. Is a regular expression or a built-in function running forever?`;
 }
 
-interface Found {
+interface PartState {
   readonly rubric: PartRubric;
   readonly outcomes: Map<string, TestOutcome>;
   readonly output: string[];
@@ -87,158 +95,167 @@ interface Found {
   verdict?: PartVerdict;
 }
 
-class Run {
-  readonly #order: Order;
-  readonly #lines = new Set<WorkerClient>();
-  readonly #found: Found[];
-  readonly #broken: { [file: string]: string } = {};
-  #isOver = false;
+class GradingSession {
+  readonly #request: GradingRequest;
+  readonly #workers = new Set<WorkerClient>();
+  readonly #parts: PartState[];
+  readonly #unloadableFiles: { [file: string]: string } = {};
+  #isTerminated = false;
 
-  constructor(order: Order) {
-    this.#order = order;
-    this.#found = order.parts.map((rubric) => {
+  constructor(request: GradingRequest) {
+    this.#request = request;
+    this.#parts = request.parts.map((rubric) => {
       return { rubric, outcomes: new Map(), output: [], omittedLines: 0, running: undefined };
     });
   }
 
-  end(): void {
-    this.#isOver = true;
-    noteRunning([]);
-    for (const line of this.#lines) line.end();
+  terminate(): void {
+    this.#isTerminated = true;
+    recordRunningTests([]);
+    for (const worker of this.#workers) worker.terminate();
   }
 
-  async whole(): Promise<Graded | undefined> {
-    const waiting = [...this.#found];
-    const lanes = Math.min(2, navigator.hardwareConcurrency || 1, waiting.length);
-    await Promise.all(Array.from({ length: lanes }, () => this.#lane(waiting)));
-    if (this.#isOver) return undefined;
-    const { rubric, onVerdict } = this.#order;
-    const verdict = scoreChapter(rubric, this.#found.map(this.#judged), []);
+  async run(): Promise<GradingResult | undefined> {
+    const queue = [...this.#parts];
+    const workerCount = Math.min(2, navigator.hardwareConcurrency || 1, queue.length);
+    await Promise.all(Array.from({ length: workerCount }, () => this.#drainQueue(queue)));
+    if (this.#isTerminated) return undefined;
+    const { rubric, onVerdict } = this.#request;
+    const verdict = scoreChapter(rubric, this.#parts.map(this.#score), []);
     onVerdict?.(verdict);
-    return await this.#retell(verdict);
+    return await this.#explainFailures(verdict);
   }
 
-  readonly #judged = (part: Found): PartVerdict => {
-    const isUntouched = this.#order.untouched.has(part.rubric.part);
-    return scorePart(part.rubric, { ...part, typeErrors: [], isNotStarted: isUntouched });
+  readonly #score = (part: PartState): PartVerdict => {
+    const isNotStarted = this.#request.notStarted.has(part.rubric.part);
+    return scorePart(part.rubric, { ...part, typeErrors: [], isNotStarted });
   };
 
-  #open(name = ""): WorkerClient {
-    const line = name === "" && spare ? spare : new WorkerClient(name);
-    if (line === spare) spare = undefined;
-    this.#lines.add(line);
-    const { written, seed = 0, seeds = 200 } = this.#order;
-    line.ask({ ask: "work", written, settings: { seed, runs: seeds, unloadableFiles: { ...this.#broken } } });
-    return line;
+  #startWorker(name = ""): WorkerClient {
+    const worker = name === "" && spareWorker ? spareWorker : new WorkerClient(name);
+    if (worker === spareWorker) spareWorker = undefined;
+    this.#workers.add(worker);
+    const { source, seed = 0, runs = 200 } = this.#request;
+    worker.send({
+      type: "load",
+      source,
+      settings: { seed, runs, unloadableFiles: { ...this.#unloadableFiles } },
+    });
+    return worker;
   }
 
-  /** Serves parts with one worker after another: a new one where the last did not come back. */
-  async #lane(waiting: Found[]): Promise<void> {
-    let line = this.#open();
-    for (let part = waiting.shift(); part && !this.#isOver; part = waiting.shift()) {
-      for (let hangs = 0; !(await this.#part(line, part, testMs[hangs] ?? 0)); ) {
-        line.end();
-        if (part.running !== undefined) await this.#locate(part, part.running, testMs[hangs++] ?? 0);
-        if (this.#isOver) return;
-        line = this.#open();
-        if (hangs < testMs.length) continue;
-        part.missing = { message: "Not run, because earlier tests never ended.", isGraderError: false };
+  /** Grades parts from the queue one at a time, replacing the worker whenever it hangs. */
+  async #drainQueue(queue: PartState[]): Promise<void> {
+    let worker = this.#startWorker();
+    for (let part = queue.shift(); part && !this.#isTerminated; part = queue.shift()) {
+      for (let hangs = 0; !(await this.#runPart(worker, part, testTimeoutsMs[hangs] ?? 0)); ) {
+        worker.terminate();
+        if (part.running !== undefined)
+          await this.#locateHang(part, part.running, testTimeoutsMs[hangs++] ?? 0);
+        if (this.#isTerminated) return;
+        worker = this.#startWorker();
+        if (hangs < testTimeoutsMs.length) continue;
+        part.missing = { message: "Not run, because earlier tests timed out.", isGraderError: false };
         break;
       }
-      part.verdict = this.#judged(part);
-      this.#order.onProgress?.(this.#found);
+      part.verdict = this.#score(part);
+      this.#request.onProgress?.(this.#parts);
     }
-    line.rest();
+    worker.stopTimer();
   }
 
-  /** Whether the part came to its end. */
-  #part(line: WorkerClient, part: Found, limitMs: number): Promise<boolean> {
-    return new Promise((done) => {
+  /** Runs the part's remaining tests. Resolves to false if the worker hangs. */
+  #runPart(worker: WorkerClient, part: PartState, timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
       let loading: string | undefined;
-      line.onCrash = (message) => {
+      worker.onCrash = (message) => {
         part.missing = { message: `The suite could not be started: ${message}`, isGraderError: true };
-        done(true);
+        resolve(true);
       };
-      line.onSilence = () => {
-        if (loading !== undefined) this.#broken[loading] = silent(`Loading ${loading}`, loadMs);
-        // What is not the work's is not blamed on it: a suite that is still on its way through the network, say.
+      worker.onTimeout = () => {
+        if (loading !== undefined)
+          this.#unloadableFiles[loading] = formatTimeout(`Loading ${loading}`, loadTimeoutMs);
+        // No submission code is running, so the delay isn't its fault. The suite may still be downloading.
         else if (part.running === undefined) return;
-        done(false);
+        resolve(false);
       };
-      line.hear = (entry) => {
-        if (entry.event === "loading") loading = entry.file;
-        else if (entry.event === "start") part.running = entry.test;
-        else if (entry.event === "end") {
-          part.outcomes.set(entry.test, entry.outcome);
+      worker.onEvent = (event) => {
+        if (event.event === "loading") loading = event.file;
+        else if (event.event === "start") part.running = event.test;
+        else if (event.event === "end") {
+          part.outcomes.set(event.test, event.outcome);
           part.running = undefined;
-        } else if (entry.event === "output") part.output.push(entry.line);
-        else if (entry.event === "more-output") part.omittedLines += entry.count;
-        if (entry.event === "start" || entry.event === "end") {
-          noteRunning(this.#found.flatMap(({ running }) => running ?? []));
-          this.#order.onProgress?.(this.#found);
+        } else if (event.event === "output") part.output.push(event.line);
+        else if (event.event === "more-output") part.omittedLines += event.count;
+        if (event.event === "start" || event.event === "end") {
+          recordRunningTests(this.#parts.flatMap(({ running }) => running ?? []));
+          this.#request.onProgress?.(this.#parts);
         }
-        if (entry.event === "done") done(true);
+        if (event.event === "done") resolve(true);
       };
-      line.limitMs = limitMs;
-      line.ask({ ask: "part", part: part.rubric.part, finished: [...part.outcomes.keys()] });
+      worker.timeoutMs = timeoutMs;
+      worker.send({ type: "grade", part: part.rubric.part, finished: [...part.outcomes.keys()] });
     });
   }
 
-  /** Runs a test that was silent again, twice, to hear where it stays; if it comes to its end now, the machine was busy. */
-  async #locate(part: Found, test: string, limitMs: number): Promise<void> {
+  /**
+   * Reruns a test that timed out, to find where it hangs (see runtime/last-location.ts). If the test finishes this
+   * time, the machine was merely busy, and its outcome counts.
+   */
+  async #locateHang(part: PartState, test: string, timeoutMs: number): Promise<void> {
     const finished = part.rubric.tests.filter((name) => name !== test);
-    let sites: readonly string[] = [];
-    let last = { number: -1, count: 0 };
+    let locations: readonly string[] = [];
+    let last = { index: -1, count: 0 };
     for (const name of ["trace", "trace:"]) {
-      const line = this.#open(name === "trace" ? name : name + last.count);
-      const outcome = await new Promise<TestOutcome | undefined>((done) => {
+      const worker = this.#startWorker(name === "trace" ? name : name + last.count);
+      const outcome = await new Promise<TestOutcome | undefined>((resolve) => {
         let isRunning = false;
-        line.onSilence = () => isRunning && done(undefined);
-        line.hear = (entry) => {
-          if (entry.event === "site") last = entry;
-          else if (entry.event === "prepared") sites = entry.sites;
-          else if (entry.event === "start") isRunning = true;
-          else if (entry.event === "end") done(entry.outcome);
+        worker.onTimeout = () => isRunning && resolve(undefined);
+        worker.onEvent = (event) => {
+          if (event.event === "location") last = event;
+          else if (event.event === "loaded") locations = event.locations;
+          else if (event.event === "start") isRunning = true;
+          else if (event.event === "end") resolve(event.outcome);
         };
-        line.ask({ ask: "part", part: part.rubric.part, finished });
+        worker.send({ type: "grade", part: part.rubric.part, finished });
       });
-      line.end();
-      if (this.#isOver) return;
+      worker.terminate();
+      if (this.#isTerminated) return;
       if (outcome) {
         part.outcomes.set(test, outcome);
         part.running = undefined;
         return;
       }
     }
-    const place = sites[last.number];
-    const heard = place === undefined ? "" : ` The last line that ran was ${place}.`;
+    const location = locations[last.index];
+    const detail = location === undefined ? "" : ` The last line that ran was ${location}.`;
     part.outcomes.set(test, {
       status: "failed",
       kind: "Died",
-      message: silent("The test", limitMs) + heard,
+      message: formatTimeout("The test", timeoutMs) + detail,
     });
     part.running = undefined;
   }
 
-  /** Has failing runs made short and told: in one worker, and in the order in which the command does it. */
-  async #retell(verdict: ChapterVerdict): Promise<Graded | undefined> {
+  /** Shrinks and explains the failing runs in a single worker, in the same order as the CLI. */
+  async #explainFailures(verdict: ChapterVerdict): Promise<GradingResult | undefined> {
     const failed = listFailedRuns(verdict.parts);
-    const retold = new Map<string, FailureReport>();
-    const line = failed.length === 0 ? undefined : this.#open();
+    const reports = new Map<string, FailureReport>();
+    const worker = failed.length === 0 ? undefined : this.#startWorker();
     for (const { replay } of failed) {
-      const told = await line?.retell(replay);
-      if (this.#isOver) return undefined;
-      if (told) retold.set(replay, told);
+      const report = await worker?.explain(replay);
+      if (this.#isTerminated) return undefined;
+      if (report) reports.set(replay, report);
     }
     const parts = verdict.parts.map((part) => ({
       ...part,
       tests: part.tests.map((test) => {
-        const told = retold.get(test.outcome.replay ?? "");
-        if (!told || test.status !== "failed") return test;
-        const { picture: _, ...rest } = told;
-        return { ...test, outcome: { ...test.outcome, ...rest } };
+        const report = reports.get(test.outcome.replay ?? "");
+        if (!report || test.status !== "failed") return test;
+        const { picture: _, ...details } = report;
+        return { ...test, outcome: { ...test.outcome, ...details } };
       }),
     }));
-    return { verdict: { ...verdict, parts }, retold };
+    return { verdict: { ...verdict, parts }, reports };
   }
 }

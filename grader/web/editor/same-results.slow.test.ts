@@ -13,20 +13,20 @@ import type { ChapterVerdict } from "../../runner/score.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
 import { type BookServer, buildAndServeBook } from "../test-server.ts";
 
-type Texts = { readonly [file: string]: string };
+type FileContents = { readonly [file: string]: string };
 
 const slugs = listChapters(projectRoot);
-const solutionOf = (slug: string) => textsIn([join(projectRoot, "solutions", slug)]);
+const readSolution = (slug: string) => readFiles([join(projectRoot, "solutions", slug)]);
 
-function textsIn(layers: Overlay): Texts {
-  const names = listOverlayFiles(layers).filter((name) => name !== "index.ts" && name !== "protocol.ts");
+function readFiles(overlay: Overlay): FileContents {
+  const names = listOverlayFiles(overlay).filter((name) => name !== "index.ts" && name !== "protocol.ts");
   return Object.fromEntries(
-    names.map((name) => [name, readFileSync(findFile(layers, name) as string, "utf8")]),
+    names.map((name) => [name, readFileSync(findFile(overlay, name) as string, "utf8")]),
   );
 }
 
-/** All that a verdict says, but for the path of the picture that only the command writes. */
-function said({ points, parts }: ChapterVerdict): unknown[] {
+/** Returns everything in a verdict except the path of the trace viewer, which only the CLI writes. */
+function summarizeVerdict({ points, parts }: ChapterVerdict): unknown[] {
   const tests = parts.flatMap((part) =>
     part.tests.map(({ name, status, outcome: { viewer: picture, ...outcome } }) => [name, status, outcome]),
   );
@@ -37,14 +37,14 @@ function said({ points, parts }: ChapterVerdict): unknown[] {
   ];
 }
 
-// In CI, ../book.slow.test.ts fails without a browser.
+// Skipping is safe: in CI, ../book.slow.test.ts fails if there is no browser.
 if (missingBrowserReason !== undefined) console.log(`skipped: ${missingBrowserReason}`);
 
-describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the terminal's", () => {
+describe.skipIf(missingBrowserReason !== undefined)("the browser and the CLI give the same verdict", () => {
   let browser: Browser;
   let book: BookServer;
   let grader: Grader;
-  const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
+  const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));
 
   beforeAll(async () => {
     [browser, book, grader] = await Promise.all([
@@ -56,15 +56,15 @@ describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the t
   afterAll(async () => {
     await Promise.all([browser.close(), grader.close()]);
     book.close();
-    rmSync(shelf, { recursive: true });
+    rmSync(tempFolder, { recursive: true });
   });
 
-  /** Grades a part of some work in a page, as a reader does who has written it there. */
-  async function inPage(slug: string, part: string, texts: Texts): Promise<unknown[]> {
-    // Otherwise each of these pages would fetch the whole book.
+  /** Grades a part in the browser, as if the reader had typed these files into the editor. */
+  async function gradeInPage(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
+    // Block the service worker, which would download the whole book for each page.
     const page = await browser.newPage({ serviceWorkers: "block" });
-    const kept = { [`work/${slug}`]: JSON.stringify(texts) };
-    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(kept)});
+    const storage = { [`work/${slug}`]: JSON.stringify(texts) };
+    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)});
       addEventListener("graded", ({ detail }) => { window.verdict = detail; });`);
     await page.goto(`${book.base}${slug}.html`);
     await page
@@ -72,36 +72,40 @@ describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the t
       .first()
       .click();
     const verdict = await page.waitForFunction("window.verdict", undefined, { timeout: 300_000 });
-    const found = said((await verdict.jsonValue()) as ChapterVerdict);
+    const summary = summarizeVerdict((await verdict.jsonValue()) as ChapterVerdict);
     await page.close();
-    return found;
+    return summary;
   }
 
-  async function inTerminal(slug: string, part: string, texts: Texts): Promise<unknown[]> {
-    const folder = join(shelf, "exercises", slug);
+  async function gradeInTerminal(slug: string, part: string, texts: FileContents): Promise<unknown[]> {
+    const folder = join(tempFolder, "exercises", slug);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     for (const [name, text] of Object.entries(texts)) writeFileSync(join(folder, name), text);
-    const layers = [folder, join(projectRoot, "exercises", slug)];
+    const overlay = [folder, join(projectRoot, "exercises", slug)];
     const verdict = await explainFailures(
       grader,
-      await grader.grade({ chapter: slug, overlay: layers, parts: [part] }),
-      layers,
+      await grader.grade({ chapter: slug, overlay, parts: [part] }),
+      overlay,
     );
-    return JSON.parse(JSON.stringify(said(verdict)).replaceAll(`${shelf}/`, ""));
+    return JSON.parse(JSON.stringify(summarizeVerdict(verdict)).replaceAll(`${tempFolder}/`, ""));
   }
 
-  const same = async (slug: string, part: string, texts: Texts) => {
-    const found = await inPage(slug, part, texts);
-    expect(found).toEqual(await inTerminal(slug, part, texts));
-    return JSON.stringify(found);
+  const expectSameVerdict = async (slug: string, part: string, texts: FileContents) => {
+    const summary = await gradeInPage(slug, part, texts);
+    expect(summary).toEqual(await gradeInTerminal(slug, part, texts));
+    return JSON.stringify(summary);
   };
 
-  test.each(slugs)("%s: the solution, and a wrong answer with its story", async (slug) => {
-    expect(await same(slug, `${slug.slice(0, 2)}.1`, solutionOf(slug))).not.toContain('"failed"');
-    const answer = listVariants(projectRoot, slug).findLast(({ expect: wanted }) => wanted !== undefined);
-    const texts = textsIn(buildVariantOverlay(projectRoot, slug, answer?.name ?? ""));
-    expect(await same(slug, answer?.expect?.part ?? "", texts)).toContain('"failed"');
+  test.each(slugs)("%s: the solution, and a wrong answer with its failure trace", async (slug) => {
+    expect(await expectSameVerdict(slug, `${slug.slice(0, 2)}.1`, readSolution(slug))).not.toContain(
+      '"failed"',
+    );
+    const variant = listVariants(projectRoot, slug).findLast(
+      ({ expect: expected }) => expected !== undefined,
+    );
+    const texts = readFiles(buildVariantOverlay(projectRoot, slug, variant?.name ?? ""));
+    expect(await expectSameVerdict(slug, variant?.expect?.part ?? "", texts)).toContain('"failed"');
   });
 
   test.each([
@@ -109,16 +113,20 @@ describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the t
     ["an endless loop", "export function hashKey(key: string): number { for (;;); }\n", "hash.ts:1"],
     ["a crash", 'export function hashKey() { throw new Error("oh"); }\n', "oh"],
   ])("%s", async (_, text, message) => {
-    expect(await same("05-partitioning", "05.1", { "hash.ts": text })).toContain(message);
+    expect(await expectSameVerdict("05-partitioning", "05.1", { "hash.ts": text })).toContain(message);
   });
 
-  test("a failing run is a link that others can look at, and keep their own work", async () => {
+  test("a shared link shows the failing run without touching the recipient's code", async () => {
     const slug = "05-partitioning";
-    const texts = textsIn(buildVariantOverlay(projectRoot, slug, "done-before-safe"));
+    const texts = readFiles(buildVariantOverlay(projectRoot, slug, "done-before-safe"));
     const context = await browser.newContext({ permissions: ["clipboard-read", "clipboard-write"] });
     const page = await context.newPage();
-    const kept = { [`work/${slug}`]: JSON.stringify(texts), [`file/${slug}`]: "server.ts", bench: "open" };
-    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(kept)})`);
+    const storage = {
+      [`work/${slug}`]: JSON.stringify(texts),
+      [`file/${slug}`]: "server.ts",
+      workspace: "open",
+    };
+    await page.addInitScript(`Object.assign(localStorage, ${JSON.stringify(storage)})`);
     await page.goto(`${book.base}${slug}.html`);
     await page.getByRole("button", { name: /^Grade 05\.5/ }).click();
     await page.getByRole("button", { name: "Copy a link" }).first().click({ timeout: 300_000 });
@@ -129,7 +137,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the page's verdict is the t
     const other = await browser.newPage();
     await other.addInitScript(`localStorage.setItem("work/${slug}", '{"hash.ts":"// mine"}')`);
     await other.goto(link);
-    await other.getByRole("button", { name: "Look at the run" }).click();
+    await other.getByRole("button", { name: "View the trace" }).click();
     await other.frameLocator("iframe").getByText("is never lost").first().waitFor();
     expect(await other.evaluate(`localStorage.getItem("work/${slug}")`)).toBe('{"hash.ts":"// mine"}');
     await other.close();

@@ -1,43 +1,47 @@
 import { useState } from "preact/hooks";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { tell } from "./runner.ts";
-import type { SentRun } from "./share-link.ts";
-import { Picture } from "./viewer-frame.tsx";
+import { explainRun } from "./runner.ts";
+import type { SharedRun } from "./share-link.ts";
+import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
-/** What a reader sees first who followed a link to a failing run. Nothing of the sender's runs before they ask for it. */
-export function SharedRunPrompt({ run, work }: { run: SentRun; work: WorkspaceFiles }) {
-  const [told, setTold] = useState<FailureReport>();
-  const [said, setSaid] = useState("");
-  const look = async () => {
-    setSaid("Making the run again…");
-    const found = await tell(work.written(), run.replay);
-    setTold(found);
-    setSaid(found ? "" : "This run breaks no promise here: the course may have changed since.");
+/** Renders the prompt shown after following a shared link. The sender's code doesn't run until the reader agrees. */
+export function SharedRunPrompt({ run, workspace }: { run: SharedRun; workspace: WorkspaceFiles }) {
+  const [report, setReport] = useState<FailureReport>();
+  const [status, setStatus] = useState("");
+  const replay = async () => {
+    setStatus("Replaying…");
+    const result = await explainRun(workspace.toSource(), run.replay);
+    setReport(result);
+    setStatus(
+      result
+        ? ""
+        : "This run no longer violates an invariant. The course may have changed since it was shared.",
+    );
   };
   const goBack = () => {
     location.href = location.href.split("#")[0] ?? "";
     location.reload();
   };
   return (
-    <article class="sent">
-      <h4>This is somebody else's code, with a run that fails.</h4>
+    <article class="shared-run">
+      <h4>This link contains someone else's code and a failing run.</h4>
       <p>
-        {run.part}: {run.test}. To look at the run, your browser runs their code. Your own work stays as it
-        is.
+        {run.part}: {run.test}. Viewing the trace runs their code in your browser. Your own code is not
+        affected.
       </p>
-      <p class="again">
-        {told ? (
-          <Picture run={told} part={run.part} test={run.test} isOpen />
+      <p class="run-actions">
+        {report ? (
+          <ViewerButton report={report} part={run.part} test={run.test} isOpen />
         ) : (
-          <button type="button" class="main" onClick={look}>
-            Look at the run
+          <button type="button" class="main" onClick={replay}>
+            View the trace
           </button>
         )}
         <button type="button" onClick={goBack}>
-          Back to my own work
+          Back to my code
         </button>
-        <span role="status">{said}</span>
+        <span role="status">{status}</span>
       </p>
     </article>
   );

@@ -8,11 +8,11 @@ const texts = {
   "exercises/05-partitioning/ring.ts": "export const ring = 1;\n",
 };
 
-test("what goes into a tar comes out again", () => {
+test("files survive a round trip through an archive", () => {
   expect(unpackTar(packTar(texts))).toEqual(texts);
 });
 
-test("tar itself unpacks it", () => {
+test("the tar command can extract the archive", () => {
   const unpacked = execFileSync("tar", ["-xOf", "-"], { input: packTar(texts), encoding: "utf8" });
   expect(unpacked).toBe(Object.values(texts).join(""));
 });

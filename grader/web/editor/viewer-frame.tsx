@@ -2,45 +2,45 @@ import { useEffect, useState } from "preact/hooks";
 import type { FailureReport } from "../../replay/failure-report.ts";
 import { packViewerData } from "../../replay/viewer/serialize.ts";
 
-/** A frame of its own has no storage, and the picture asks it for light or dark. */
-const noStorage =
+/** A sandboxed frame has no localStorage, but the viewer reads its theme from there. */
+const storageStub =
   'Object.defineProperty(window, "localStorage", { value: { getItem: () => null, setItem() {} } });';
 
 function showModal(dialog: HTMLDialogElement | null): void {
   if (dialog && !dialog.open) dialog.showModal();
 }
 
-interface PictureProps {
-  readonly run: FailureReport;
+interface ViewerButtonProps {
+  readonly report: FailureReport;
   readonly part: string;
   readonly test: string;
-  /** Whether it is to be seen at once. */
+  /** Whether to open the viewer immediately. */
   readonly isOpen?: boolean;
 }
 
-/** The page that the command writes, in a frame that nothing leaves. */
-export function Picture({ run, part, test, isOpen = false }: PictureProps) {
-  const [page, setPage] = useState("");
-  const draw = async () => {
-    const { parts } = await import("virtual:picture");
-    const data = { part, test, ...run.picture };
-    setPage(`<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><style>${parts.style}</style>
-<body><script>${noStorage}</script><script type="application/json" id="data">${packViewerData(data)}</script><script>${parts.script}</script>`);
+/** Renders a button that opens the trace viewer in a sandboxed frame. */
+export function ViewerButton({ report, part, test, isOpen = false }: ViewerButtonProps) {
+  const [html, setHtml] = useState("");
+  const openViewer = async () => {
+    const { assets } = await import("virtual:viewer-assets");
+    const data = { part, test, ...report.picture };
+    setHtml(`<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><style>${assets.style}</style>
+<body><script>${storageStub}</script><script type="application/json" id="data">${packViewerData(data)}</script><script>${assets.script}</script>`);
   };
   useEffect(() => {
-    if (isOpen) draw();
+    if (isOpen) openViewer();
   }, []);
   return (
     <>
-      <button type="button" onClick={draw}>
-        Look at the run
+      <button type="button" onClick={openViewer}>
+        View the trace
       </button>
-      {page !== "" && (
-        <dialog class="picture" ref={showModal} onClose={() => setPage("")}>
+      {html !== "" && (
+        <dialog class="viewer" ref={showModal} onClose={() => setHtml("")}>
           <form method="dialog">
             <button type="submit">Back to the code</button>
           </form>
-          <iframe title="The run" sandbox="allow-scripts" srcdoc={page} />
+          <iframe title="Trace viewer" sandbox="allow-scripts" srcdoc={html} />
         </dialog>
       )}
     </>

@@ -1,3 +1,3 @@
-declare module "virtual:picture" {
-  export const parts: { readonly script: string; readonly style: string };
+declare module "virtual:viewer-assets" {
+  export const assets: { readonly script: string; readonly style: string };
 }

@@ -1,23 +1,23 @@
 import type { FailureReport } from "../../replay/failure-report.ts";
-import type { Answer, Request } from "../runtime/worker.ts";
+import type { BrowserWorkerEvent, BrowserWorkerRequest } from "../runtime/worker.ts";
 
 /**
- * How long a test may say nothing, in ms: before any has hung, and after one has. A page knows only the clock and not the processor's
- * time, so a test is not blamed before a second run of it has been as silent: see `#locate` in runner.ts.
+ * The time a worker may stay silent during a test, in ms: initially, and after one test has hung. A page can't measure
+ * CPU time, so a test fails only if it also times out when rerun. See `#locateHang` in runner.ts.
  */
-export const testMs = [4000, 2000];
-const retellMs = 60_000;
+export const testTimeoutsMs = [4000, 2000];
+const explainTimeoutMs = 60_000;
 
-/** A worker, and the words that it says one after another. */
+/** The page's handle on a grading worker, with a watchdog timer that restarts on every message. */
 export class WorkerClient {
   readonly #worker: Worker;
-  /** What was asked before the worker could hear: its modules wait for WebAssembly, and messages do not wait for them. */
-  #early: Request[] | undefined = [];
+  /** Requests held back until the worker is ready. It would miss messages sent while it is loading WebAssembly. */
+  #queued: BrowserWorkerRequest[] | undefined = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #limitMs = testMs[0] as number;
-  hear: (answer: Answer) => void = () => {};
-  /** Called when the worker has said nothing for too long. */
-  onSilence: () => void = () => {};
+  #timeoutMs = testTimeoutsMs[0] as number;
+  onEvent: (event: BrowserWorkerEvent) => void = () => {};
+  /** Called when the worker has been silent for longer than the timeout. */
+  onTimeout: () => void = () => {};
   onCrash: (message: string) => void = () => {};
 
   constructor(name = "") {
@@ -25,47 +25,52 @@ export class WorkerClient {
       type: "module",
       name,
     });
-    this.#worker.onmessage = ({ data }: { data: Answer }) => {
-      for (const request of this.#early ?? []) this.#worker.postMessage(request);
-      this.#early = undefined;
+    this.#worker.onmessage = ({ data }: { data: BrowserWorkerEvent }) => {
+      for (const request of this.#queued ?? []) this.#worker.postMessage(request);
+      this.#queued = undefined;
       if (data.event === "ready") return;
-      this.#listen();
-      this.hear(data);
+      this.#restartTimer();
+      this.onEvent(data);
     };
     this.#worker.onerror = (event) => this.onCrash(event.message);
   }
-  ask(request: Request): void {
-    if (this.#early) {
-      this.#early.push(request);
+
+  send(request: BrowserWorkerRequest): void {
+    if (this.#queued) {
+      this.#queued.push(request);
       return;
     }
     this.#worker.postMessage(request);
-    this.#listen();
+    this.#restartTimer();
   }
-  /** How long it may say nothing from now on. */
-  set limitMs(ms: number) {
-    this.#limitMs = ms;
-    this.#listen();
+
+  /** Sets the timeout and restarts the watchdog. */
+  set timeoutMs(ms: number) {
+    this.#timeoutMs = ms;
+    this.#restartTimer();
   }
-  #listen(): void {
+
+  #restartTimer(): void {
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.onSilence(), this.#limitMs);
+    this.#timer = setTimeout(() => this.onTimeout(), this.#timeoutMs);
   }
-  /** Has a failing run made short and told. The run has come to an end before, so only a busy machine is slow here. */
-  retell(replay: string): Promise<FailureReport | undefined> {
-    return new Promise((done) => {
-      this.#limitMs = retellMs;
-      this.onSilence = () => done(undefined);
-      this.hear = (entry) => entry.event === "retold" && done(entry.retold);
-      this.ask({ ask: "retell", replay });
+
+  /** Shrinks and explains a failing run. The timeout is generous, because this run is already known to terminate. */
+  explain(replay: string): Promise<FailureReport | undefined> {
+    return new Promise((resolve) => {
+      this.#timeoutMs = explainTimeoutMs;
+      this.onTimeout = () => resolve(undefined);
+      this.onEvent = (event) => event.event === "explained" && resolve(event.report);
+      this.send({ type: "explain", replay });
     });
   }
 
-  rest(): void {
+  stopTimer(): void {
     clearTimeout(this.#timer);
   }
-  end(): void {
-    this.rest();
+
+  terminate(): void {
+    this.stopTimer();
     this.#worker.terminate();
   }
 }

@@ -1,97 +1,108 @@
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
 import { findNotStartedParts } from "../../runner/score.ts";
 import { isLocalServer } from "../client/local-api.ts";
-import { browserShelf, type FileStorage, folderShelf, noShelf, type Texts } from "./file-storage.ts";
-import { canClaim, claimsFile, firstClaims } from "./properties-pane.tsx";
+import {
+  createBrowserStorage,
+  createFolderStorage,
+  createMemoryStorage,
+  type FileContents,
+  type FileStorage,
+} from "./file-storage.ts";
+import { fetchStarterProperties, propertiesFile, supportsProperties } from "./properties-pane.tsx";
 
-const stubs = import.meta.glob<Texts>("../../suites/[0-9][0-9]-*/stubs.json", { import: "default" });
+const stubs = import.meta.glob<FileContents>("../../suites/[0-9][0-9]-*/stubs.json", { import: "default" });
 const libraries = Object.keys(import.meta.glob("../../../lib/*/index.ts")).map(
   (path) => path.split("/").at(-2) ?? "",
 );
 
-/** The files of a chapter as a reader has them: the stubs, with what they wrote over them. */
+/** A chapter's files as the editor sees them: the stubs, overlaid with the reader's edits. */
 export class WorkspaceFiles {
   readonly slug: string;
-  readonly #stubs: Texts;
-  readonly #shelf: FileStorage;
-  #own: { [file: string]: string } = {};
+  readonly #stubs: FileContents;
+  readonly #storage: FileStorage;
+  #edits: { [file: string]: string } = {};
 
-  private constructor(slug: string, stubs: Texts, shelf: FileStorage) {
+  private constructor(slug: string, stubs: FileContents, storage: FileStorage) {
     this.slug = slug;
     this.#stubs = stubs;
-    this.#shelf = shelf;
-    for (const [file, text] of Object.entries(shelf.texts)) this.#take(file, text);
+    this.#storage = storage;
+    for (const [file, text] of Object.entries(storage.texts)) this.#update(file, text);
   }
 
-  /** A reader's own work, or what somebody sent them. */
-  static async open(slug: string, sent?: Texts): Promise<WorkspaceFiles> {
+  /** Opens the reader's own files or, if `shared` is given, the files from a shared link. */
+  static async open(slug: string, shared?: FileContents): Promise<WorkspaceFiles> {
     const texts = await stubs[`../../suites/${slug}/stubs.json`]?.();
-    const claims = canClaim ? await firstClaims(slug) : {};
-    const own = () => (isLocalServer ? folderShelf(slug) : browserShelf(slug));
-    return new WorkspaceFiles(slug, { ...texts, ...claims }, sent ? noShelf(sent) : await own());
+    const properties = supportsProperties ? await fetchStarterProperties(slug) : {};
+    const openStorage = () => (isLocalServer ? createFolderStorage(slug) : createBrowserStorage(slug));
+    return new WorkspaceFiles(
+      slug,
+      { ...texts, ...properties },
+      shared ? createMemoryStorage(shared) : await openStorage(),
+    );
   }
 
-  /** Calls back with the name of a file that another program has changed. */
-  onOutside(heard: (file: string) => void): void {
-    this.#shelf.onOutside((file, text) => {
+  /** Calls the listener with the name of each file that another program changes. */
+  onExternalChange(listener: (file: string) => void): void {
+    this.#storage.onExternalChange((file, text) => {
       if (text === this.text(file)) return;
-      this.#take(file, text);
-      heard(file);
+      this.#update(file, text);
+      listener(file);
     });
   }
 
   /** The files that differ from the stubs. */
-  get changed(): Texts {
-    return { ...this.#own };
+  get changed(): FileContents {
+    return { ...this.#edits };
   }
 
+  /** The names of the editable files. */
   get files(): string[] {
-    return [...new Set([...Object.keys(this.#stubs), ...Object.keys(this.#own)])].filter(
+    return [...new Set([...Object.keys(this.#stubs), ...Object.keys(this.#edits)])].filter(
       (file) => file !== "index.ts" && file !== "protocol.ts",
     );
   }
 
-  /** The contract. A reader cannot change it. */
+  /** The text of protocol.ts, which is read-only. */
   get protocol(): string {
     return this.#stubs["protocol.ts"] ?? "";
   }
 
   text(file: string): string {
-    return this.#own[file] ?? this.#stubs[file] ?? "";
+    return this.#edits[file] ?? this.#stubs[file] ?? "";
   }
 
   isChanged(file: string): boolean {
-    return this.#own[file] !== undefined;
+    return this.#edits[file] !== undefined;
   }
 
   write(file: string, text: string): void {
-    this.#take(file, text);
-    this.#shelf.keep(file, text, !this.isChanged(file));
+    this.#update(file, text);
+    this.#storage.save(file, text, !this.isChanged(file));
   }
 
-  #take(file: string, text: string): void {
-    if (text === this.#stubs[file]) delete this.#own[file];
-    else this.#own[file] = text;
+  #update(file: string, text: string): void {
+    if (text === this.#stubs[file]) delete this.#edits[file];
+    else this.#edits[file] = text;
   }
 
   reset(file: string): void {
     this.write(file, this.#stubs[file] ?? "");
   }
 
-  /** Parts whose stubs all stand as they were. */
-  get untouched(): ReadonlySet<string> {
+  /** The parts whose stubs are still unchanged. */
+  get notStarted(): ReadonlySet<string> {
     return findNotStartedParts(
       Object.values(this.#stubs),
       this.files.map((file) => this.text(file)),
     );
   }
 
-  /** All as the grader wants it. */
-  written(): SubmissionSource {
+  /** Returns the files in the form that the compiler takes. */
+  toSource(): SubmissionSource {
     return {
       slug: this.slug,
       files: this.files
-        .filter((file) => file !== claimsFile)
+        .filter((file) => file !== propertiesFile)
         .sort()
         .map((file) => ({ file, path: `exercises/${this.slug}/${file}`, text: this.text(file) })),
       indexes: [this.#stubs["index.ts"] ?? ""],

@@ -1,55 +1,65 @@
 import { clearReachedTodos, getReachedTodos, resetStepBudget } from "#lib/exercise";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { record, type ScenarioTable } from "./record-run.ts";
+import { recordRun, type ScenarioTable } from "./record-run.ts";
 import type { FigureRequest, RunParams } from "./worker-protocol.ts";
 
-/** What a chapter computes for its figures beside runs: functions of the work and of what the reader chose. */
-export type FigureComputations = { readonly [name: string]: (work: never, input: never) => unknown };
+/**
+ * The functions that a chapter's `-compute.ts` exports for its figures. Each takes a submission and the figure's input.
+ */
+export type FigureComputations = { readonly [name: string]: (submission: never, input: never) => unknown };
 
 type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
-const chapters = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
+const scenarioModules = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
   scenarios: ScenarioTable;
 }>;
-const computed = import.meta.glob("./chapters/*-compute.ts") as Modules<{ computations: FigureComputations }>;
+const computeModules = import.meta.glob("./chapters/*-compute.ts") as Modules<{
+  computations: FigureComputations;
+}>;
 
-/** Brings a piece of work to life, as the grader does. */
-export async function instantiate(work: CompiledSubmission): Promise<object> {
-  const needed = work.libraries.map(async (id) => {
+/** Loads a compiled submission the same way the grader does, and returns its exports. */
+export async function instantiate(submission: CompiledSubmission): Promise<object> {
+  const modules = submission.libraries.map(async (id) => {
     const [, kind, name] = /^#(lib|protocol)\/(.*)$/.exec(id) ?? [];
     const path = kind === "lib" ? `lib/${name}/index.ts` : `exercises/${name}/protocol.ts`;
     return [id, await libraries[`../../../${path}`]?.()] as const;
   });
-  return await loadSubmission(work, Object.fromEntries(await Promise.all(needed)));
+  return await loadSubmission(submission, Object.fromEntries(await Promise.all(modules)));
 }
 
-/** Answers with this piece of work. Rejects with `Unwritten` if the work lacks a part that the answer needs. */
-export async function computeResult(work: object, { slug, name, input }: FigureRequest): Promise<unknown> {
+/**
+ * Computes a figure's data using this submission. Rejects with `NotImplementedError` if that reaches an unimplemented
+ * stub.
+ */
+export async function computeResult(
+  submission: object,
+  { slug, name, input }: FigureRequest,
+): Promise<unknown> {
   const compute =
     name === "run"
-      ? await runsOf(slug)
-      : (await computed[`./chapters/${slug}-compute.ts`]?.())?.computations[name];
-  if (!compute) throw new Error(`${slug}-compute.ts has no ${name}`);
+      ? await loadRecorder(slug)
+      : (await computeModules[`./chapters/${slug}-compute.ts`]?.())?.computations[name];
+  if (!compute) throw new Error(`${slug}-compute.ts has no computation named ${name}`);
   clearReachedTodos();
   resetStepBudget();
   try {
-    return compute(work as never, input as never);
+    return compute(submission as never, input as never);
   } finally {
     const [part] = getReachedTodos();
-    // biome-ignore lint/correctness/noUnsafeFinally: whatever came of it, it came of a missing part.
+    // biome-ignore lint/correctness/noUnsafeFinally: a missing part invalidates any result or error.
     if (part !== undefined) throw new NotImplementedError(part);
   }
 }
 
-async function runsOf(slug: string) {
-  const { scenarios = {} } = (await chapters[`../../suites/${slug}/scenarios.ts`]?.()) ?? {};
-  return (work: object, input: RunParams) => record(scenarios, work, input);
+async function loadRecorder(slug: string) {
+  const { scenarios = {} } = (await scenarioModules[`../../suites/${slug}/scenarios.ts`]?.()) ?? {};
+  return (submission: object, input: RunParams) => recordRun(scenarios, submission, input);
 }
 
-/** A body that the answer needs is still to be written. */
+/** Thrown when a figure needs a part that the reader hasn't implemented yet. */
 export class NotImplementedError extends Error {
-  override readonly name = "Unwritten";
+  override readonly name = "NotImplementedError";
   constructor(part: string) {
     super(`your ${part} is not written yet`);
   }

@@ -3,25 +3,27 @@ import { useState } from "preact/hooks";
 import { type Figure, FigureFrame, type FigureProps } from "./frame.tsx";
 import { useFigureResult } from "./worker-client.ts";
 
+/** The definition of a figure that plots the result of a computation. */
 export interface ComputedFigureOptions<Input, Value> {
-  /** A function in the chapter's `-compute.ts`. It gets the reader's choices, and gives the value that is drawn. */
+  /** The name of a function in the chapter's `-compute.ts` that maps the input to the value to draw. */
   readonly compute: string;
+  /** The input that is shown first. */
   readonly initial: Input;
-  /** All that a reader can choose, as far as a book without code has to know the answers. */
+  /** The inputs to precompute for the static book, which has no solution to run. */
   readonly inputs: readonly Input[];
-  /** Sliders and buttons. */
-  controls?(input: Input, change: (input: Input) => void): ComponentChildren;
-  draw(value: Value, input: Input, change: (input: Input) => void): ComponentChildren;
-  /** The figure's point, said of what is drawn. */
+  /** Renders the sliders and buttons that change the input. */
+  controls?(input: Input, setInput: (input: Input) => void): ComponentChildren;
+  draw(value: Value, input: Input, setInput: (input: Input) => void): ComponentChildren;
+  /** Returns a sentence that interprets the result. */
   describe(value: Value, input: Input): string;
 }
 
-/** A drawing of something that the reader's work computes. What the reader chooses is computed anew. */
+/** Creates a figure that draws a value computed by the reader's code, and recomputes it when the input changes. */
 export function createComputedFigure<Input, Value>(options: ComputedFigureOptions<Input, Value>): Figure {
   const { compute: name, initial, inputs } = options;
-  const isKnown = inputs.some((input) => JSON.stringify(input) === JSON.stringify(initial));
+  const isListed = inputs.some((input) => JSON.stringify(input) === JSON.stringify(initial));
   return {
-    queries: (isKnown ? inputs : [initial, ...inputs]).map((input) => ({ name, input })),
+    queries: (isListed ? inputs : [initial, ...inputs]).map((input) => ({ name, input })),
     View: (props) => <ComputedFigureView {...options} {...props} />,
   };
 }
@@ -35,16 +37,16 @@ function ComputedFigureView<Input, Value>({
   draw,
   describe,
 }: ComputedFigureOptions<Input, Value> & FigureProps) {
-  const [input, change] = useState<{ readonly now: Input }>({ now: initial });
-  const choose = (now: Input) => change({ now });
-  const { answer, error } = useFigureResult<Value>({ slug, figure, name, input: input.now });
+  const [{ input }, setState] = useState({ input: initial });
+  const setInput = (next: Input) => setState({ input: next });
+  const { result, error } = useFigureResult<Value>({ slug, figure, name, input });
   return (
-    <FigureFrame answer={answer} error={error}>
-      {controls?.(input.now, choose)}
-      {answer && draw(answer.value, input.now, choose)}
-      {answer && (
-        <p class="says" role="status">
-          {describe(answer.value, input.now)}
+    <FigureFrame result={result} error={error}>
+      {controls?.(input, setInput)}
+      {result && draw(result.value, input, setInput)}
+      {result && (
+        <p class="summary" role="status">
+          {describe(result.value, input)}
         </p>
       )}
     </FigureFrame>

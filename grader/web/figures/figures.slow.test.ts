@@ -23,7 +23,7 @@ if (missingBrowserReason !== undefined) {
 }
 
 describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", () => {
-  /** A copy of the course: the tests write exercises, and nobody's own may be lost. */
+  /** The tests write to exercises/, so they run in a copy of the project. */
   const copy = mkdtempSync(join(tmpdir(), "workbook-figures-"));
   let server: ReturnType<typeof spawn>;
   let browser: Browser;
@@ -32,14 +32,14 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   let problems: string[] = [];
 
   beforeAll(async () => {
-    const isLeft = /^(node_modules|\.git|\.workbook)($|\/)/;
-    cpSync(root, copy, { recursive: true, filter: (path) => !isLeft.test(relative(root, path)) });
+    const excluded = /^(node_modules|\.git|\.workbook)($|\/)/;
+    cpSync(root, copy, { recursive: true, filter: (path) => !excluded.test(relative(root, path)) });
     symlinkSync(realpathSync(join(root, "node_modules")), join(copy, "node_modules"));
     server = spawn("node", ["grader/cli.mjs", "start"], { cwd: copy, stdio: ["ignore", "pipe", "inherit"] });
-    const said = await new Promise<string>((done) =>
+    const output = await new Promise<string>((done) =>
       server.stdout?.once("data", (data) => done(String(data))),
     );
-    base = /http:\S+/.exec(said)?.[0] ?? said;
+    base = /http:\S+/.exec(output)?.[0] ?? output;
     browser = await openBrowser();
   });
   afterAll(async () => {
@@ -55,168 +55,170 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     page.on("pageerror", (error) => problems.push(error.message));
     await page.goto(`${base}/${slug}.html`, { waitUntil: "load" });
   }
-  /** A figure that has had its first answer. */
+  /** Scrolls to a figure and waits for its first result. */
   async function figure(name: string): Promise<Locator> {
-    const place = page.locator(`[data-live="${name}"]`);
-    await place.scrollIntoViewIfNeeded();
-    await place.locator("footer").waitFor({ timeout: 120_000 });
-    return place;
+    const container = page.locator(`[data-live="${name}"]`);
+    await container.scrollIntoViewIfNeeded();
+    await container.locator("footer").waitFor({ timeout: 120_000 });
+    return container;
   }
-  async function end(): Promise<void> {
+  async function closePage(): Promise<void> {
     await page.close();
     expect(problems).toEqual([]);
   }
-  const replayOf = (place: Locator) => place.getByRole("textbox", { name: "replay" });
+  const getReplayInput = (container: Locator) => container.getByRole("textbox", { name: "replay" });
 
   test.each(listChapters(root))(
-    "%s: every figure shows itself, on a phone and in the dark, too",
+    "%s: every figure renders accessibly on a phone, in light and dark mode",
     async (slug) => {
       await open(slug, { viewport: { width: 390, height: 844 }, colorScheme: "dark" });
       const names = await page
         .locator("[data-live]")
-        .evaluateAll((all) => all.map((it) => it.getAttribute("data-live")));
+        .evaluateAll((all) => all.map((element) => element.getAttribute("data-live")));
       for (const name of names) {
-        const place = await figure(name as string);
+        const container = await figure(name as string);
         expect(
-          await place.locator("svg, table, .keys, .calls, .machines").count(),
+          await container.locator("svg, table, .keys, .calls, .machines").count(),
           `${name}`,
         ).toBeGreaterThan(0);
-        expect(await place.locator("p.says, p.fallen").innerText(), `${name}`).toMatch(/\w/);
+        expect(await container.locator("p.summary, p.violated").innerText(), `${name}`).toMatch(/\w/);
       }
       expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(390);
-      if (names.length === 0) return await end();
+      if (names.length === 0) return await closePage();
       await page.addScriptTag({ path: axe });
       for (const colorScheme of ["dark", "light"] as const) {
         await page.emulateMedia({ colorScheme });
-        expect(await page.evaluate(seriousViolations(".live")), colorScheme).toEqual([]);
+        expect(await page.evaluate(buildAxeScript(".live")), colorScheme).toEqual([]);
       }
-      await end();
+      await closePage();
     },
   );
 
-  test("a run is played, and stepped through with the arrow keys", async () => {
+  test("a run can be played and stepped through with the arrow keys", async () => {
     await open("12-raft");
-    const place = await figure("12/cut-leader");
-    const time = place.getByRole("slider", { name: "Time" });
-    await place.getByRole("button", { name: "Play" }).click();
-    await place.getByRole("button", { name: "Pause" }).click();
-    const moment = async () => Number(/\d+/.exec((await time.getAttribute("aria-valuetext")) ?? "")?.[0]);
-    const before = await moment();
+    const container = await figure("12/cut-leader");
+    const time = container.getByRole("slider", { name: "Time" });
+    await container.getByRole("button", { name: "Play" }).click();
+    await container.getByRole("button", { name: "Pause" }).click();
+    const readTime = async () => Number(/\d+/.exec((await time.getAttribute("aria-valuetext")) ?? "")?.[0]);
+    const before = await readTime();
     expect(before).toBeGreaterThan(190);
     await time.press("ArrowRight");
-    expect(await moment()).toBeGreaterThan(before);
+    expect(await readTime()).toBeGreaterThan(before);
     await time.press("ArrowLeft");
     await time.press("ArrowLeft");
-    expect(await moment()).toBeLessThanOrEqual(before);
-    await end();
+    expect(await readTime()).toBeLessThanOrEqual(before);
+    await closePage();
   });
 
-  test("a lost reply costs a seat, and a server that remembers costs none", async () => {
+  test("a lost reply causes a duplicate booking unless the server deduplicates", async () => {
     await open("01-first-node");
-    const place = await figure("01/lost-message");
-    await place.getByRole("button", { name: "Lose Counted from s1 to c1" }).nth(1).dispatchEvent("click");
-    await place.getByRole("alert").getByText("at most once").waitFor();
-    await place.getByRole("button", { name: "a server that remembers" }).click();
-    await place.getByRole("status").getByText("hears that 8 are left").waitFor();
-    await end();
+    const container = await figure("01/lost-message");
+    await container.getByRole("button", { name: "Lose Counted from s1 to c1" }).nth(1).dispatchEvent("click");
+    await container.getByRole("alert").getByText("at most once").waitFor();
+    await container.getByRole("button", { name: "a server that remembers" }).click();
+    await container.getByRole("status").getByText("hears that 8 are left").waitFor();
+    await closePage();
   });
 
-  test("with the keyboard alone, a reader finds the crash that parts two participants", async () => {
+  test("a crash that makes two participants disagree can be injected with the keyboard", async () => {
     await open("10-two-phase-commit");
-    const place = await figure("10/log-first");
-    await place.getByRole("button", { name: "c syncs, then speaks" }).focus();
+    const container = await figure("10/log-first");
+    await container.getByRole("button", { name: "c syncs, then speaks" }).focus();
     await page.keyboard.press("Tab");
     const focused = () =>
       page.evaluate("document.activeElement.getAttribute('aria-label')") as Promise<string>;
-    // Right after its first Commit: the third thing that c sends.
+    // Crash c right after its first Commit, which is its third send.
     for (let sends = 0; sends < 3; ) {
       await page.keyboard.press("ArrowRight");
       if ((await focused()) === "Crash c after it sends") sends++;
     }
     await page.keyboard.press("Enter");
-    await place.getByRole("alert").getByText("one outcome").waitFor();
-    await end();
+    await container.getByRole("alert").getByText("one outcome").waitFor();
+    await closePage();
   });
 
-  test("a run is told step by step, and follows what the reader does to it", async () => {
+  test("the step-by-step narration follows the reader's edits", async () => {
     await open("10-two-phase-commit");
-    const place = await figure("10/crash");
-    const told = (text: string) => place.locator("[aria-live]").getByText(text).waitFor();
-    await place.getByRole("button", { name: "Step through" }).press("Enter");
-    await told("c starts.");
+    const container = await figure("10/crash");
+    const waitForNarration = (text: string) => container.locator("[aria-live]").getByText(text).waitFor();
+    await container.getByRole("button", { name: "Step through" }).press("Enter");
+    await waitForNarration("c starts.");
     await page.keyboard.press("ArrowRight");
-    await told("sends “Prepare” to p1 and p2");
-    expect(await place.locator(".arrow").count()).toBe(2);
+    await waitForNarration("sends “Prepare” to p1 and p2");
+    expect(await container.locator(".arrow").count()).toBe(2);
     await page.keyboard.press("ArrowRight");
-    await told("p1 gets “Prepare” from c");
-    await place.getByRole("button", { name: "Crash p1 after it writes" }).dispatchEvent("click");
-    await told("p1 writes to its disk.");
-    await place.getByRole("button", { name: "Next" }).click();
-    await told("p1 crashes before it can sync");
-    await end();
+    await waitForNarration("p1 receives “Prepare” from c");
+    await container.getByRole("button", { name: "Crash p1 after it writes" }).dispatchEvent("click");
+    await waitForNarration("p1 writes to its disk.");
+    await container.getByRole("button", { name: "Next" }).click();
+    await waitForNarration("p1 crashes before it can sync");
+    await closePage();
   });
 
-  test("a message that is dragged arrives later", async () => {
+  test("dragging a message delays it", async () => {
     await open("08-clocks");
-    const place = await figure("08/letters");
-    const grip = place.locator(".grip").first();
-    const { x = 0, y = 0 } = (await grip.boundingBox()) ?? {};
+    const container = await figure("08/letters");
+    const handle = container.locator(".drag-handle").first();
+    const { x = 0, y = 0 } = (await handle.boundingBox()) ?? {};
     await page.mouse.move(x + 13, y + 13);
     await page.mouse.down();
     await page.mouse.move(x + 150, y + 13, { steps: 5 });
     await page.mouse.up();
-    await place.getByText(/^Letter from n1 to n2 is \d+ ms late/).waitFor();
-    expect(await replayOf(place).inputValue()).toMatch(/^08\/letters-by-number:1:delay\(n1>n2,0\)=\d+$/);
-    await end();
+    await container.getByText(/^Letter from n1 to n2 is \d+ ms late/).waitFor();
+    expect(await getReplayInput(container).inputValue()).toMatch(
+      /^08\/letters-by-number:1:delay\(n1>n2,0\)=\d+$/,
+    );
+    await closePage();
   });
 
-  test("a figure's run opens in the terminal, and a replay string from there in the figure", async () => {
+  test("replay strings work in both the figure and the terminal", async () => {
     await open("12-raft");
-    const place = await figure("12/cut-leader");
-    await place.getByRole("button", { name: /^n3, leader/ }).dispatchEvent("click");
-    await place.getByText("n3 is cut off from 190 to 1600 ms").waitFor();
-    const replay = await replayOf(place).inputValue();
+    const container = await figure("12/cut-leader");
+    await container.getByRole("button", { name: /^n3, leader/ }).dispatchEvent("click");
+    await container.getByText("n3 is isolated from 190 to 1600 ms").waitFor();
+    const replay = await getReplayInput(container).inputValue();
     expect(replay).toBe("12/five:1:cut(n3,190)=1410");
-    const told = await promisify(execFile)(
+    const replayed = await promisify(execFile)(
       "node",
       ["grader/cli.mjs", "replay", replay, "--against", "solutions"],
       { cwd: copy, maxBuffer: 1e8 },
     );
-    expect(told.stdout).toContain("n3 and the others cannot reach each other for 1410 ms");
-    await replayOf(place).fill("12/five:1:stop(n3,300)=200");
+    expect(replayed.stdout).toContain("n3 and the others cannot reach each other for 1410 ms");
+    await getReplayInput(container).fill("12/five:1:stop(n3,300)=200");
     await page.keyboard.press("Enter");
-    await place.getByText("n3 is down from 300 to 500 ms").waitFor();
-    await replayOf(place).fill("five:1");
+    await container.getByText("n3 is down from 300 to 500 ms").waitFor();
+    await getReplayInput(container).fill("five:1");
     await page.keyboard.press("Enter");
-    await place.getByText(/isn't a replay string/).waitFor();
-    await end();
+    await container.getByText(/isn't a replay string/).waitFor();
+    await closePage();
   });
 
-  test("an exercise is edited while its figure is open", async () => {
+  test("a figure reruns when its exercise is saved", async () => {
     await open("01-first-node");
-    const place = await figure("01/lost-message");
-    await place.getByText("your 01.2 is not written yet").waitFor();
+    const container = await figure("01/lost-message");
+    await container.getByText("your 01.2 is not written yet").waitFor();
     const exercise = join(copy, "exercises/01-first-node/server.ts");
     const solution = readFileSync(join(root, "solutions/01-first-node/server.ts"), "utf8");
     writeFileSync(exercise, solution);
-    await place.getByText("Runs your code").waitFor();
+    await container.getByText("Runs your code").waitFor();
     const endless = solution.replace(
       "    const value = countOf",
       "    for (;;) {}\n    const value = countOf",
     );
     const line = endless.split("\n").indexOf("    for (;;) {}") + 1;
     writeFileSync(exercise, endless);
-    await place.getByText(`exercises/01-first-node/server.ts:${line}`).waitFor();
+    await container.getByText(`exercises/01-first-node/server.ts:${line}`).waitFor();
     writeFileSync(exercise, solution);
-    await place.getByRole("status").getByText("hears that 8 are left").waitFor();
-    await end();
+    await container.getByRole("status").getByText("hears that 8 are left").waitFor();
+    await closePage();
   });
 
-  test("with the keyboard alone, a reader claims what must hold, and sees which wrong answers that catches", async () => {
+  test("properties can be written and checked with the keyboard", async () => {
     const file = join(copy, "exercises/05-partitioning/properties.ts");
     await open("05-partitioning");
-    await page.getByRole("button", { name: "Say what must hold in 05.1" }).press("Enter");
-    // The list of claims ends with the line in which the cursor stands.
+    await page.getByRole("button", { name: "Write properties for 05.1" }).press("Enter");
+    // The cursor starts on the line that closes the list of properties.
     await page.locator(".cm-content:focus").waitFor();
     await page.locator(".cm-activeLine").getByText("];", { exact: true }).waitFor();
     await page.keyboard.insertText(
@@ -226,9 +228,9 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
       'example("all keys have one hash", () => hashKey("a") === hashKey("b")),\n',
     );
     await page.keyboard.press("Control+Enter");
-    const place = page.locator("#bench .claims");
-    await place.getByText(/^Caught so far: /).waitFor();
-    const text = await place.innerText();
+    const container = page.locator("#workspace .properties");
+    await container.getByText(/^Caught so far: /).waitFor();
+    const text = await container.innerText();
     expect(text).toMatch(/no hash is below 0\s+catches 1 of 11 wrong answers: 7\n/);
     expect(text).toMatch(
       /✗ all keys have one hash\s+This claim refuses a right design, which did this:\s+hashKey\(a\) = \d+/,
@@ -236,7 +238,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     expect(text).toContain("negative hash");
     expect(text).not.toMatch(/eight.bit.hash/);
     expect(readFileSync(file, "utf8")).toContain("all keys have one hash");
-    await page.getByText("trying…").waitFor({ state: "detached" });
+    await page.getByText("checking…").waitFor({ state: "detached" });
     await page.addScriptTag({ path: axe });
     for (const [width, colorScheme] of [
       [1280, "light"],
@@ -244,26 +246,26 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     ] as const) {
       await page.setViewportSize({ width, height: 844 });
       await page.emulateMedia({ colorScheme });
-      expect(await page.evaluate(seriousViolations("#bench")), colorScheme).toEqual([]);
+      expect(await page.evaluate(buildAxeScript("#workspace")), colorScheme).toEqual([]);
       expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(width);
     }
-    // The file is the one that `npm run properties` tries, and another program may write it too.
+    // The editor shares this file with `npm run properties`, and picks up external changes.
     writeFileSync(file, "export const properties = () => 4;");
     await page.locator(".cm-content").getByText("() => 4").waitFor();
-    await page.getByRole("button", { name: "Try claims" }).click();
-    await place.getByText(/should give a list of claims, but it gives 4/).waitFor();
-    await end();
+    await page.getByRole("button", { name: "Check properties" }).click();
+    await container.getByText(/should give a list of claims, but it gives 4/).waitFor();
+    await closePage();
   });
 
-  test("with the keyboard alone, a reader answers a question, and goes on to the next one", async () => {
+  test("the quiz can be taken with the keyboard", async () => {
     await open("15-htap");
-    const place = page.locator(".ask");
-    await place.scrollIntoViewIfNeeded();
-    await place.locator("li > button").first().press("Enter");
-    expect(await place.getByRole("status").getByRole("link").getAttribute("href")).toMatch(/^#15\d-/);
+    const container = page.locator(".quiz");
+    await container.scrollIntoViewIfNeeded();
+    await container.locator("li > button").first().press("Enter");
+    expect(await container.getByRole("status").getByRole("link").getAttribute("href")).toMatch(/^#15\d-/);
     await page.keyboard.press("Enter");
-    await place.locator("li > button:enabled").first().waitFor();
-    await end();
+    await container.locator("li > button:enabled").first().waitFor();
+    await closePage();
   });
 
   test("ten runs are the same in a browser and in Node", async () => {
@@ -283,18 +285,21 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     await figure("12/majority");
     for (const [slug, replay] of runs) {
       const request: FigureRequest = { slug, figure: "", name: "run", input: { replay, untilMs: 4_000 } };
-      const work = await instantiate(compile(slug, [join(root, "solutions", slug)]));
-      const own = (await computeResult(work, request)) as RecordedRun;
-      const answer = `import("/figures/worker-client.ts").then(({ ask }) => ask(${JSON.stringify(request)}))`;
-      const { answer: its } = (await page.evaluate(answer)) as { answer: { value: RecordedRun } };
-      expect([its.value.hash, its.value.eventCount], replay).toEqual([own.hash, own.eventCount]);
-      expect(own.eventCount).toBeGreaterThan(50);
+      const submission = await instantiate(compile(slug, [join(root, "solutions", slug)]));
+      const inNode = (await computeResult(submission, request)) as RecordedRun;
+      const script = `import("/figures/worker-client.ts").then(({ requestFigure }) => requestFigure(${JSON.stringify(request)}))`;
+      const { result: inBrowser } = (await page.evaluate(script)) as { result: { value: RecordedRun } };
+      expect([inBrowser.value.hash, inBrowser.value.eventCount], replay).toEqual([
+        inNode.hash,
+        inNode.eventCount,
+      ]);
+      expect(inNode.eventCount).toBeGreaterThan(50);
     }
-    await end();
+    await closePage();
   });
 });
 
-/** What keeps readers out of a place on the page, as far as axe-core can tell. */
-const seriousViolations = (place: string) => `axe.run("${place}").then(({ violations }) => violations
+/** Returns a script that lists the serious accessibility violations that axe-core finds under a selector. */
+const buildAxeScript = (selector: string) => `axe.run("${selector}").then(({ violations }) => violations
   .filter(({ impact }) => impact === "serious" || impact === "critical")
-  .map(({ id, nodes }) => id + ": " + nodes.slice(0, 3).map((it) => it.target + " " + it.failureSummary).join(" | ")))`;
+  .map(({ id, nodes }) => id + ": " + nodes.slice(0, 3).map((node) => node.target + " " + node.failureSummary).join(" | ")))`;

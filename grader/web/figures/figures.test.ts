@@ -13,16 +13,16 @@ const chapters = import.meta.glob("./chapters/*.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 
-async function answer(request: FigureRequest): Promise<unknown> {
+async function compute(request: FigureRequest): Promise<unknown> {
   const { slug, wrong } = request;
-  const layers = findOverlay(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
-  return await computeResult(await instantiate(compile(slug, layers)), request);
+  const overlay = findOverlay(root, slug, wrong ? `wrong/${wrong}` : "solutions") ?? [];
+  return await computeResult(await instantiate(compile(slug, overlay)), request);
 }
 
 describe.each(listChapters(root))("%s", async (slug) => {
   const { figures = {} } = (await chapters[`./chapters/${slug}.tsx`]?.()) ?? {};
 
-  test("the text has a place for each figure, and no other", () => {
+  test("the chapter's placeholders match its figures", () => {
     const text = readFileSync(join(root, "chapters", `${slug}.md`), "utf8");
     const named = [...text.matchAll(/^```text live=(\d\d)\/([\w-]+)$/gm)].map(([, number, name]) => [
       number,
@@ -32,23 +32,23 @@ describe.each(listChapters(root))("%s", async (slug) => {
     expect(named.every(([number]) => number === slug.slice(0, 2))).toBe(true);
   });
 
-  test.each(Object.keys(figures))("%s asks what the solution can answer", async (name) => {
+  test.each(Object.keys(figures))("the solution can compute the queries of %s", async (name) => {
     const queries = figures[name]?.queries ?? [];
     expect(queries.length).toBeGreaterThan(0);
     for (const request of inject("thorough") ? queries : queries.slice(0, 2)) {
-      const value = await answer({ ...request, slug, figure: name });
-      // What a worker gives back, and a recording keeps, is plain data.
+      const value = await compute({ ...request, slug, figure: name });
+      // Results must be plain data, because they are posted from a worker and stored as JSON.
       expect(JSON.parse(JSON.stringify(value))).toEqual(JSON.parse(JSON.stringify(structuredClone(value))));
       if (request.name !== "run" || request.wrong !== undefined) continue;
-      // The terminal tells a run to its end, where nothing may be missing either.
+      // `npm run replay` continues the run to its end, so the full run must pass as well.
       const { replay } = request.input as RunParams;
-      const whole = { ...request, slug, figure: name, input: { replay, untilMs: 1e6 } };
-      expect(((await answer(whole)) as RecordedRun).failure?.message).toBeUndefined();
+      const fullRun = { ...request, slug, figure: name, input: { replay, untilMs: 1e6 } };
+      expect(((await compute(fullRun)) as RecordedRun).failure?.message).toBeUndefined();
     }
   });
 });
 
-/** What a reader finds out: with the same faults, one of a figure's two runs breaks a claim, and the other one does not. */
+/** Each figure's lesson: under the same faults, the wrong answer violates an invariant and the solution doesn't. */
 test.each([
   ["01-first-node", "seats:1:drop(s1>c1,1)", undefined, "at most once"],
   ["01-first-node", "seats-once:1:drop(s1>c1,1)", undefined, undefined],
@@ -84,9 +84,9 @@ test.each([
   ["16-nosql-models", "deleted:1:calm", undefined, undefined],
   ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", "reads-install-nothing", "one store"],
   ["18-from-one-node-to-many", "one-step-apart:1:drop(g1>new,0)", undefined, undefined],
-])("%s/%s with the mistake %s: %s", async (slug, run, wrong, claim) => {
+])("%s/%s with wrong answer %s: %s", async (slug, run, wrong, invariant) => {
   const input = { replay: `${slug.slice(0, 2)}/${run}`, untilMs: 1_200 };
-  const { failure } = (await answer({ slug, figure: "", name: "run", input, wrong })) as RecordedRun;
-  if (claim === undefined) expect(failure).toBeUndefined();
-  else expect(failure?.claim ?? "").toContain(claim);
+  const { failure } = (await compute({ slug, figure: "", name: "run", input, wrong })) as RecordedRun;
+  if (invariant === undefined) expect(failure).toBeUndefined();
+  else expect(failure?.invariant ?? "").toContain(invariant);
 });

@@ -1,42 +1,47 @@
 import type { ComponentChildren, JSX } from "preact";
 import type { FigureQuery, FigureRequest, FigureResult } from "./worker-protocol.ts";
 
+/** The props that identify a figure: its chapter and its name. */
 export type FigureProps = Pick<FigureRequest, "slug" | "figure">;
 
-/** One figure of a chapter. Its file exports them all, by the names that the text uses. */
+/** An interactive figure. Each file in chapters/ exports its figures under the names that the Markdown uses. */
 export interface Figure {
-  /** What the figure asks at first and after each of its buttons: a book without code to run has recorded answers to these. */
+  /** The queries for the initial state and for each preset. Their results are precomputed for the static book. */
   readonly queries: readonly FigureQuery[];
-  /** What a reader can ask next, with one click in what this question has brought. */
-  next?(request: FigureQuery, value: unknown): readonly FigureQuery[];
+  /** Returns the queries that are one click away from this result, which are precomputed as well. */
+  listFollowUps?(request: FigureQuery, value: unknown): readonly FigureQuery[];
   readonly View: (props: FigureProps) => JSX.Element;
 }
 
 interface FrameProps {
-  readonly answer: Omit<FigureResult, "value"> | undefined;
+  readonly result: Omit<FigureResult, "value"> | undefined;
   readonly error: string;
-  /** True if one line of the solution was changed for this figure. */
+  /** Whether the figure runs one of the chapter's wrong answers. */
   readonly isWrongAnswer?: boolean;
   readonly footer?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-/** What every figure has around it: whose code it runs, and what went wrong. */
-export function FigureFrame({ answer, error, isWrongAnswer, footer, children }: FrameProps) {
-  const whose = { yours: "your code", solution: "the solution's code", recording: "a recorded run" };
+/** Wraps a figure with its loading state, any error, and a footer that says whose code it runs. */
+export function FigureFrame({ result, error, isWrongAnswer, footer, children }: FrameProps) {
+  const sourceLabels = {
+    yours: "your code",
+    solution: "the reference solution",
+    recording: "a recorded run",
+  };
   return (
-    <div class="live" data-by={answer?.by}>
-      {answer ? children : <p class="waiting">{error || "…"}</p>}
-      {error && answer && (
-        <p class="fallen" role="alert">
+    <div class="live" data-source={result?.source}>
+      {result ? children : <p class="waiting">{error || "…"}</p>}
+      {error && result && (
+        <p class="violated" role="alert">
           {error}
         </p>
       )}
-      {answer && (
+      {result && (
         <footer>
-          <span title={answer.why}>
-            Runs {isWrongAnswer ? "a solution with one mistake" : whose[answer.by]}
-            {answer.why && `: ${answer.why}`}
+          <span title={result.fallbackReason}>
+            Runs {isWrongAnswer ? "a solution with one bug" : sourceLabels[result.source]}
+            {result.fallbackReason && `: ${result.fallbackReason}`}
           </span>
           {footer}
         </footer>
@@ -45,7 +50,7 @@ export function FigureFrame({ answer, error, isWrongAnswer, footer, children }: 
   );
 }
 
-/** Buttons of which one is pressed. */
+/** Renders a group of buttons, of which one is selected. */
 export function Choices<Name extends string>({
   names,
   chosen,
@@ -56,7 +61,7 @@ export function Choices<Name extends string>({
   choose(name: Name): void;
 }) {
   return (
-    <fieldset class="choices" aria-label="Which run">
+    <fieldset class="choices" aria-label="Options">
       {names.map((name) => (
         <button type="button" key={name} aria-pressed={name === chosen} onClick={() => choose(name)}>
           {name}
@@ -70,12 +75,12 @@ interface SliderProps {
   readonly label: string;
   readonly value: number;
   readonly values: readonly number[];
-  /** The value as people read it. */
+  /** The value formatted for display. */
   readonly text?: string;
   change(value: number): void;
 }
 
-/** Chooses one of some values. */
+/** Renders a slider over a list of discrete values. */
 export function Slider({ label, value, values, text = String(value), change }: SliderProps) {
   return (
     <label class="slider">
@@ -93,7 +98,7 @@ export function Slider({ label, value, values, text = String(value), change }: S
   );
 }
 
-/** The whole numbers from the first to the last, both included. */
+/** Returns the numbers from `first` to `last`, inclusive. */
 export function range(first: number, last: number, step = 1): number[] {
   return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
 }

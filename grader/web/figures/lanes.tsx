@@ -12,14 +12,14 @@ import {
 } from "./layout.ts";
 import { DragHandle, linesOf, Message } from "./message.tsx";
 import { type NarrationStep, narrate } from "./narration.ts";
-import { press, rovingFocusProps } from "./roving-focus.ts";
+import { getButtonProps, rovingFocusProps } from "./roving-focus.ts";
 import type { RunViewProps } from "./run-views.tsx";
 import { Stepper } from "./stepper.tsx";
 import type { Timeline, TimelineBand } from "./timeline.ts";
 import { useWidth } from "./width.ts";
 import type { MessageFlight, NodeStep } from "./worker-protocol.ts";
 
-/** How a chapter's runs look on lanes. */
+/** A chapter's settings for drawing runs on lanes. */
 export interface LanesStyle {
   /** Who has a lane, in this order. */
   readonly lanes: readonly string[];
@@ -32,7 +32,7 @@ export interface LanesStyle {
   event?(timeline: Timeline, step: NodeStep): string;
 }
 
-/** What a reader may do: lose a message, drag it to a later time, crash a node after any of its effects. */
+/** A fault that the reader may inject: losing a message, delaying it, or crashing a node after any effect. */
 export type AllowedEdit = "lose" | "delay" | "crash";
 
 interface LanesProps extends RunViewProps {
@@ -71,16 +71,16 @@ export function Lanes(props: LanesProps) {
   const { lanes } = style;
   const [root, width] = useWidth<HTMLDivElement>();
   const isVertical = width < 560;
-  const [head, footer, side] = isVertical ? [30, 16, 30] : [46, 16, 20];
+  const [head, foot, side] = isVertical ? [30, 16, 30] : [46, 16, 20];
   const gap = isVertical
     ? (width - 2 * side - (style.event ? 50 : 0)) / Math.max(1, lanes.length - 1)
     : lanePx;
   const layout = useMemo(
     () =>
       layOutRun(
-        { ...timeline.run, flights: timeline.run.flights.filter((it) => style.message(it)) },
+        { ...timeline.run, flights: timeline.run.flights.filter((flight) => style.message(flight)) },
         lanes,
-        isVertical ? lanes.length * lanePx : width - head - footer,
+        isVertical ? lanes.length * lanePx : width - head - foot,
         allowedEdits.includes("crash") ? effectPx : 0,
       ),
     [timeline, lanes, isVertical, width],
@@ -89,21 +89,12 @@ export function Lanes(props: LanesProps) {
     const [x, y] = [head + along, side + lane * gap];
     return isVertical ? { x: y, y: x } : { x, y };
   };
-  const [chosen, setChosen] = useState<string>();
-  const event = layout.marks.find((it) => nameOf(it) === chosen);
-  const past = useMemo(() => event && findCausalPast(layout, event), [layout, event]);
-  const choose = (mark: HandlerMark) => setChosen(mark === event ? undefined : nameOf(mark));
+  const { past, choose } = useCausalPast(layout);
   const [pulled, pull] = useState<DraggedArrow>();
-  const narration = useMemo(() => scenesOf(props, layout), [layout]);
-  const [wanted, go] = useState<number>();
-  // An act may have made the run shorter.
-  const told = wanted === undefined ? undefined : Math.min(wanted, narration.length - 1);
-  const [scene, ...later] = told === undefined ? [] : narration.slice(told);
-  const ahead = new Set(later.map(({ about }) => about));
-  const isSent = ({ sender }: LaneArrow) => !sender || !ahead.has(sender.step);
+  const { narration, stepIndex, go, scene, ahead } = useNarration(props, layout);
   useEffect(() => {
     root.current?.querySelector(".now")?.scrollIntoView({ block: "nearest", inline: "center" });
-  }, [told]);
+  }, [stepIndex]);
   const drawing: LaneDrawing = { ...props, layout, isVertical, at, past, choose, scene, ahead, pulled, pull };
   const rails = lanes.map((id, lane) => ({
     id,
@@ -112,7 +103,7 @@ export function Lanes(props: LanesProps) {
     text: "",
   }));
   const labels = useMemo(() => placeLabels([...linesOf(drawing), ...rails]), [layout]);
-  const along = head + layout.length + footer;
+  const along = head + layout.length + foot;
   const height = isVertical ? along : 2 * side + (lanes.length - 1) * gap + (style.event ? 10 : 0);
   return (
     <div>
@@ -123,7 +114,7 @@ export function Lanes(props: LanesProps) {
           style={{ minWidth: isVertical ? 0 : along }}
           height={height}
           role="group"
-          aria-label="What happened; the arrow keys go from one thing to the next"
+          aria-label="Space-time diagram. Use the arrow keys to move between events and messages."
           {...rovingFocusProps}
         >
           {rails.map(({ id, start: from, end: to }) => (
@@ -135,25 +126,52 @@ export function Lanes(props: LanesProps) {
             </g>
           ))}
           <Bands {...drawing} />
-          {layout.arrows.map((arrow, i) => {
-            const { from, to, count, endMs } = arrow.flight;
-            if (!isSent(arrow)) return null;
-            return (
-              <Message key={`${from} ${to} ${count} ${endMs}`} {...drawing} arrow={arrow} label={labels[i]} />
-            );
-          })}
-          {layout.marks.map((mark) => (
-            <Handler key={nameOf(mark)} {...drawing} mark={mark} />
-          ))}
-          {props.edits &&
-            allowedEdits.includes("delay") &&
-            layout.arrows.map(
-              (arrow) => isSent(arrow) && !arrow.flight.isLost && <DragHandle {...drawing} arrow={arrow} />,
-            )}
+          <Events {...drawing} labels={labels} />
         </svg>
       </div>
-      <Stepper narration={narration} at={told} go={go} />
+      <Stepper narration={narration} at={stepIndex} go={go} />
     </div>
+  );
+}
+
+/** Tracks the selected event and returns its causal past. */
+function useCausalPast(layout: LaneLayout) {
+  const [chosen, setChosen] = useState<string>();
+  const event = layout.marks.find((mark) => nameOf(mark) === chosen);
+  const past = useMemo(() => event && findCausalPast(layout, event), [layout, event]);
+  return { past, choose: (mark: HandlerMark) => setChosen(mark === event ? undefined : nameOf(mark)) };
+}
+
+/** Tracks the current step of the narration, and which events are still ahead of it. */
+function useNarration(props: LanesProps, layout: LaneLayout) {
+  const narration = useMemo(() => scenesOf(props, layout), [layout]);
+  const [requested, go] = useState<number>();
+  // An edit may have shortened the run.
+  const stepIndex = requested === undefined ? undefined : Math.min(requested, narration.length - 1);
+  const [scene, ...later] = stepIndex === undefined ? [] : narration.slice(stepIndex);
+  return { narration, stepIndex, go, scene, ahead: new Set(later.map(({ subject }) => subject)) };
+}
+
+function Events({ labels, ...drawing }: LaneDrawing & { readonly labels: ReturnType<typeof placeLabels> }) {
+  const { layout, ahead, allowedEdits } = drawing;
+  const isSent = ({ sender }: LaneArrow) => !sender || !ahead.has(sender.step);
+  return (
+    <>
+      {layout.arrows.map((arrow, i) => {
+        const { from, to, count, endMs } = arrow.flight;
+        if (!isSent(arrow)) return null;
+        return (
+          <Message key={`${from} ${to} ${count} ${endMs}`} {...drawing} arrow={arrow} label={labels[i]} />
+        );
+      })}
+      {layout.marks.map((mark) => (
+        <Handler key={nameOf(mark)} {...drawing} mark={mark} />
+      ))}
+      {allowedEdits.includes("delay") &&
+        layout.arrows.map(
+          (arrow) => isSent(arrow) && !arrow.flight.isLost && <DragHandle {...drawing} arrow={arrow} />,
+        )}
+    </>
   );
 }
 
@@ -164,7 +182,7 @@ function scenesOf({ timeline: { run }, style }: LanesProps, { marks, arrows }: L
   const marked = new Set(marks.map(({ step }) => step));
   return narrate(run, {
     steps: run.steps.filter(
-      (it) => marked.has(it) || (it.kind === "restart" && style.lanes.includes(it.node)),
+      (step) => marked.has(step) || (step.kind === "restart" && style.lanes.includes(step.node)),
     ),
     flights: arrows.map(({ flight }) => flight),
     getLabel: (flight) => style.message(flight)?.text,
@@ -201,33 +219,22 @@ function bandsOf({ timeline, style }: LaneDrawing): TimelineBand[] {
   const { steps, endMs } = timeline.run;
   const down = steps.flatMap((step, i) => {
     if (step.kind !== "crash" || !style.lanes.includes(step.node)) return [];
-    const back = steps.find((it, j) => j > i && it.node === step.node && it.kind === "restart");
+    const back = steps.find((other, j) => j > i && other.node === step.node && other.kind === "restart");
     return [{ node: step.node, fromMs: step.ms, toMs: back?.ms ?? endMs, className: "down" }];
   });
   return [...(style.bands?.(timeline) ?? []), ...down];
 }
 
 /** An event of a node, and behind it what the node did: it can crash after any of that. */
-function Handler({
-  timeline,
-  edits,
-  style,
-  allowedEdits,
-  isVertical,
-  at,
-  past,
-  choose,
-  scene,
-  ahead,
-  mark,
-}: LaneDrawing & { readonly mark: HandlerMark }) {
+function Handler(props: LaneDrawing & { readonly mark: HandlerMark }) {
+  const { timeline, edits, style, allowedEdits, isVertical, at, past, choose, scene, ahead, mark } = props;
   const { step, effects } = mark;
   if (ahead.has(step)) return null;
   const spot = at(mark);
-  const halo = scene?.about === step && <circle class="now" cx={spot.x} cy={spot.y} r={12} />;
+  const halo = scene?.subject === step && <circle class="now" cx={spot.x} cy={spot.y} r={12} />;
   const text = style.event?.(timeline, step);
   const crash = (after: number, what: string) =>
-    press(
+    getButtonProps(
       `Crash ${step.node} ${what}`,
       allowedEdits.includes("crash") ? () => edits.decide("crash", step.node, step.count, after) : undefined,
     );
@@ -261,7 +268,10 @@ function Handler({
         );
       })}
       {(step.kind !== "start" || effects.length > 0) && (
-        <g class="event" {...press(`Show what led to this event of ${step.node}`, () => choose(mark))}>
+        <g
+          class="event"
+          {...getButtonProps(`Show the causal past of this event on ${step.node}`, () => choose(mark))}
+        >
           <circle class="hit" cx={spot.x} cy={spot.y} r={effects.length > 0 ? 6 : 12} />
           <circle cx={spot.x} cy={spot.y} r={4} />
         </g>

@@ -16,13 +16,13 @@ const flight = (
   const message = { type: "Note" };
   return { from, to, message, count: 0, sentMs: ms, endMs: ms + 10, isLost: false, sentBy, receivedBy };
 };
-/** a tells b, and b tells c. Meanwhile c does something of its own. */
+/** In this run, a sends to b and b sends to c. Meanwhile, c handles an unrelated event. */
 const run: RecordedRun = {
   nodes: ["a", "b", "c"],
   endMs: 500,
   hash: "",
   eventCount: 4,
-  deviations: [],
+  faults: [],
   steps: [
     step("a", 0, 0, "write", "sync", "send"),
     step("c", 0, 0, "write"),
@@ -32,11 +32,11 @@ const run: RecordedRun = {
   flights: [flight("a", "b", 0, [0, 2], 0), flight("b", "c", 10, [0, 1], 1)],
   changes: [],
   timers: [],
-  claims: [],
+  invariants: [],
   failure: undefined,
 };
 
-test("what a node does at one moment stands side by side, and a message leaves from its own place", () => {
+test("a handler's effects are laid out in sequence, and an arrow starts at its send effect", () => {
   const { marks, arrows, length } = layOutRun(run, run.nodes, 600, 10);
   expect(marks[0]?.effects.map(({ along }) => along)).toEqual([10, 20, 30]);
   expect(arrows[0]?.from.along).toBe(30);
@@ -46,7 +46,7 @@ test("what a node does at one moment stands side by side, and a message leaves f
   expect(alongs).toEqual([...alongs].sort((a, b) => a - b));
 });
 
-test("without room for effects, a message leaves from the event, and an event without a message is left out", () => {
+test("with effects hidden, arrows start at the event and events without messages are omitted", () => {
   const { marks, arrows } = layOutRun(run, run.nodes, 600, 0);
   expect(marks.map(({ step, effects }) => [step.node, effects])).toEqual([
     ["a", []],
@@ -56,7 +56,7 @@ test("without room for effects, a message leaves from the event, and an event wi
   expect(arrows.map(({ from }) => from)).toEqual([marks[0], marks[1]]);
 });
 
-test("what a node does after the last message is left out, unless a crash follows", () => {
+test("events after the last message are omitted, unless a crash follows", () => {
   const count = (...more: NodeStep[]) =>
     layOutRun({ ...run, steps: [...run.steps, ...more] }, run.nodes, 600, 10).marks.length;
   const late = step("a", 90, 1, "write");
@@ -64,7 +64,7 @@ test("what a node does after the last message is left out, unless a crash follow
   expect(count(late, { ...late, kind: "crash" })).toBe(count() + 2);
 });
 
-test("a message's text makes way for other lines, and never covers another text", () => {
+test("a label avoids other lines and never overlaps another label", () => {
   const line = { start: { x: 0, y: 0 }, end: { x: 60, y: 0 }, text: "Prepare" };
   const over = { start: { x: 0, y: -10 }, end: { x: 60, y: -10 }, text: "" };
   const [above, below] = [-10, 10].map((px) => ({ share: 0.5, below: px }));
@@ -72,12 +72,12 @@ test("a message's text makes way for other lines, and never covers another text"
   expect(placeLabels([line, line, line])).toEqual([above, below, undefined]);
 });
 
-test("the scale leads from a moment to its place, and back", () => {
+test("the scale converts between time and position in both directions", () => {
   const { scale } = layOutRun(run, run.nodes, 600, 10);
   for (const ms of [0, 4, 10, 15, 20, 30]) expect(scale.ms(scale.px(ms))).toBeCloseTo(ms);
 });
 
-test("only what can have led to an event is its past", () => {
+test("the causal past contains only what happened before the event", () => {
   const layout = layOutRun(run, run.nodes, 600, 10);
   const [a, ownC, b, c] = layout.marks;
   const [first, second] = layout.arrows;

@@ -1,18 +1,19 @@
 import { TimeScale } from "./scale.ts";
 import type { MessageFlight, NodeStep, RecordedRun } from "./worker-protocol.ts";
 
-/** A place in a diagram of lanes: how far along, and on which lane. */
+/** A position in a lane diagram: the distance along the time axis in pixels, and the lane index. */
 export interface LanePosition {
   readonly along: number;
   readonly lane: number;
 }
 
-/** One handler of a node: where it begins, and a place behind each of its effects that can be seen. */
+/** One handler invocation: its position, followed by the position of each visible effect. */
 export interface HandlerMark extends LanePosition {
   readonly step: NodeStep;
   readonly effects: readonly (LanePosition & { readonly index: number })[];
 }
 
+/** A message drawn from the handler that sent it to the handler that received it. */
 export interface LaneArrow {
   readonly flight: MessageFlight;
   readonly from: LanePosition;
@@ -21,7 +22,7 @@ export interface LaneArrow {
   readonly receiver: HandlerMark | undefined;
 }
 
-/** Where everything stands that happened on the lanes. */
+/** The positions of all events and messages in a lane diagram. */
 export interface LaneLayout {
   readonly marks: readonly HandlerMark[];
   readonly arrows: readonly LaneArrow[];
@@ -29,11 +30,11 @@ export interface LaneLayout {
   readonly length: number;
 }
 
-const seen = new Set(["send", "write", "sync"]);
+const visibleEffects = new Set(["send", "write", "sync"]);
 
 /**
- * Places a run on lanes, with time along them. What happens to one node at one moment stands side by side, `beadPx` for each effect; a long
- * wait takes little more room than a short one. The diagram fills the length, or is longer if it must be.
+ * Lays out a run on lanes. A handler's effects are spaced `effectPx` apart, or hidden if that is 0. Time is compressed,
+ * so long waits take little more space than short ones. The diagram fills `length`, and grows beyond it if needed.
  */
 export function layOutRun(
   run: RecordedRun,
@@ -42,40 +43,44 @@ export function layOutRun(
   effectPx: number,
 ): LaneLayout {
   const flights = run.flights.filter(({ from, to }) => lanes.includes(from) && lanes.includes(to));
-  const busy = new Set(
+  const activeHandlers = new Set(
     flights.flatMap(({ from, sentBy: [sender], to, receivedBy }) => [
       `${from} ${sender}`,
       `${to} ${receivedBy}`,
     ]),
   );
   const moments = [
-    ...flights.flatMap((it) => [it.sentMs, endOf(it, run)]),
+    ...flights.flatMap((flight) => [flight.sentMs, getArrivalMs(flight, run)]),
     ...run.steps.filter(({ kind }) => kind === "crash" || kind === "restart").map(({ ms }) => ms),
   ];
-  const isInStory = (ms: number) => moments.some((it) => it <= ms) && moments.some((it) => it >= ms);
-  // An event without a message has nothing to say where effects are not drawn, nor before or after all messages and crashes.
+  const isInRange = (ms: number) =>
+    moments.some((moment) => moment <= ms) && moments.some((moment) => moment >= ms);
+  // Omit events that neither send nor receive, if effects are hidden or if they fall outside the interesting range.
   const steps = run.steps.filter(
     ({ node, kind, count, ms }) =>
       lanes.includes(node) &&
-      ((effectPx > 0 && isInStory(ms)) || kind === "crash" || busy.has(`${node} ${count}`)),
+      ((effectPx > 0 && isInRange(ms)) || kind === "crash" || activeHandlers.has(`${node} ${count}`)),
   );
-  const rooms = new Map<number, Map<string, number>>();
+  const widths = new Map<number, Map<string, number>>();
   const offsets = steps.map(({ ms, node, effects }) => {
-    const room = rooms.get(ms) ?? new Map<string, number>();
-    const before = room.get(node) ?? 0;
-    const count = effectPx === 0 ? 0 : 1 + effects.filter((it) => seen.has(it)).length;
-    rooms.set(ms, room.set(node, before + effectPx * count));
+    const width = widths.get(ms) ?? new Map<string, number>();
+    const before = width.get(node) ?? 0;
+    const count = effectPx === 0 ? 0 : 1 + effects.filter((effect) => visibleEffects.has(effect)).length;
+    widths.set(ms, width.set(node, before + effectPx * count));
     return before;
   });
-  for (const flight of flights) if (!rooms.has(endOf(flight, run))) rooms.set(endOf(flight, run), new Map());
-  const scale = spread(rooms, length);
-  const lastMs = Math.max(0, ...rooms.keys());
-  const end = Math.max(length, scale.px(lastMs) + Math.max(0, ...(rooms.get(lastMs)?.values() ?? [])));
+  for (const flight of flights)
+    if (!widths.has(getArrivalMs(flight, run))) widths.set(getArrivalMs(flight, run), new Map());
+  const scale = buildScale(widths, length);
+  const lastMs = Math.max(0, ...widths.keys());
+  const end = Math.max(length, scale.px(lastMs) + Math.max(0, ...(widths.get(lastMs)?.values() ?? [])));
   const byHandler = new Map<string, HandlerMark>();
   const marks = steps.map((step, i): HandlerMark => {
     const lane = lanes.indexOf(step.node);
     const along = scale.px(step.ms) + (offsets[i] as number);
-    const visible = step.effects.flatMap((it, index) => (effectPx > 0 && seen.has(it) ? [index] : []));
+    const visible = step.effects.flatMap((effect, index) =>
+      effectPx > 0 && visibleEffects.has(effect) ? [index] : [],
+    );
     const effects = visible.map((index, n) => ({ index, lane, along: along + (n + 1) * effectPx }));
     const mark = { step, lane, along, effects };
     if (step.kind !== "crash") byHandler.set(`${step.node} ${step.count}`, mark);
@@ -95,18 +100,18 @@ export function layOutRun(
         sender,
         receiver,
         from: from ?? { along: scale.px(flight.sentMs), lane: lanes.indexOf(flight.from) },
-        to: receiver ?? { along: scale.px(endOf(flight, run)), lane: lanes.indexOf(flight.to) },
+        to: receiver ?? { along: scale.px(getArrivalMs(flight, run)), lane: lanes.indexOf(flight.to) },
       };
     }),
   };
 }
 
-/** What is still on its way at the end is drawn as if it arrived soon. */
-function endOf({ sentMs, endMs }: MessageFlight, run: RecordedRun): number {
+/** Returns when a message arrives. One that is still in flight when the run ends is drawn as arriving after 10 ms. */
+function getArrivalMs({ sentMs, endMs }: MessageFlight, run: RecordedRun): number {
   return endMs > run.endMs ? sentMs + 10 : endMs;
 }
 
-/** An event, and all that can have led to it: what its node did before, and what came by messages. */
+/** Returns an event and everything that happened before it, in Lamport's sense. */
 export function findCausalPast(
   { marks, arrows }: LaneLayout,
   event: HandlerMark,
@@ -115,7 +120,7 @@ export function findCausalPast(
   const add = (mark: HandlerMark | undefined) => {
     if (!mark || past.has(mark)) return;
     past.add(mark);
-    add(marks.findLast((it, i) => it.lane === mark.lane && i < marks.indexOf(mark)));
+    add(marks.findLast((other, i) => other.lane === mark.lane && i < marks.indexOf(mark)));
     for (const arrow of arrows) {
       if (arrow.receiver !== mark) continue;
       past.add(arrow);
@@ -126,20 +131,20 @@ export function findCausalPast(
   return past;
 }
 
-/** `rooms` says of each moment how many px each node needs for what happens to it then. */
-function spread(rooms: ReadonlyMap<number, ReadonlyMap<string, number>>, length: number): TimeScale {
-  const moments = [...rooms]
-    .map(([ms, room]) => ({ ms, room: Math.max(0, ...room.values()) }))
+/** Builds the time scale. `widths` holds, for each timestamp, the pixels that each node needs for its events. */
+function buildScale(widths: ReadonlyMap<number, ReadonlyMap<string, number>>, length: number): TimeScale {
+  const moments = [...widths]
+    .map(([ms, width]) => ({ ms, width: Math.max(0, ...width.values()) }))
     .sort((a, b) => a.ms - b.ms);
   const waits = moments
     .slice(1)
     .map(({ ms }, i) => Math.min(2.5, Math.sqrt((ms - (moments[i]?.ms ?? 0)) / 10)));
-  const taken = moments.reduce((sum, { room }) => sum + room, 0);
-  const unit = Math.max(30, (length - taken) / waits.reduce((sum, it) => sum + it, 0.01));
+  const usedPx = moments.reduce((sum, { width }) => sum + width, 0);
+  const unit = Math.max(30, (length - usedPx) / waits.reduce((sum, wait) => sum + wait, 0.01));
   let px = 0;
   return new TimeScale(
     moments.map(({ ms }, i) => {
-      if (i > 0) px += (moments[i - 1]?.room ?? 0) + unit * (waits[i - 1] ?? 0);
+      if (i > 0) px += (moments[i - 1]?.width ?? 0) + unit * (waits[i - 1] ?? 0);
       return [ms, px];
     }),
   );

@@ -2,7 +2,7 @@ import { usePlayheadValue } from "./playhead.ts";
 import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
 
-/** How a chapter's logs look. */
+/** A chapter's settings for drawing replicated logs. */
 export interface LogsStyle {
   /** The servers that have a log, in this order. */
   nodes(timeline: Timeline): readonly string[];
@@ -14,7 +14,7 @@ export interface LogsStyle {
   commitIndex(timeline: Timeline, node: string, ms: number): number;
 }
 
-/** The entries of a server's log, as texts. */
+/** Returns the formatted entries of a server's log at this time. */
 export function readLog(timeline: Timeline, id: string, ms: number): string[] {
   // Some logs begin with entry 0, and others with entry 1.
   const first = timeline.run.changes.some(({ field }) => field === "log[0]") ? 0 : 1;
@@ -32,15 +32,15 @@ export function Logs({ timeline, playhead, style }: RunViewProps & { readonly st
   const ms = version === 0 ? 0 : (timeline.times[version - 1] as number);
   const nodes = style.nodes(timeline);
   const logs = nodes.map((id) => readLog(timeline, id, ms));
-  const last = Math.max(4, ...logs.map((it) => it.length));
+  const last = Math.max(4, ...logs.map((log) => log.length));
   const indexes = Array.from({ length: Math.min(last, 12) }, (_, i) => Math.max(1, last - 11) + i);
   return (
     <table class="logs">
       <thead>
         <tr>
           <th />
-          {indexes.map((it) => (
-            <th key={it}>{it}</th>
+          {indexes.map((index) => (
+            <th key={index}>{index}</th>
           ))}
         </tr>
       </thead>
@@ -54,12 +54,12 @@ export function Logs({ timeline, playhead, style }: RunViewProps & { readonly st
               <th scope="row" class={term === undefined ? "" : `leads t${term % 10}`}>
                 {id}
               </th>
-              {indexes.map((it) => {
-                const written = logs[i]?.[it - 1];
+              {indexes.map((index) => {
+                const written = logs[i]?.[index - 1];
                 const entry = written === undefined ? undefined : style.entry(written);
-                const className = entry ? `t${entry.term % 10}${it <= sure ? " committed" : ""}` : "none";
+                const className = entry ? `t${entry.term % 10}${index <= sure ? " committed" : ""}` : "none";
                 return (
-                  <td key={it} title={written} class={className}>
+                  <td key={index} title={written} class={className}>
                     {entry?.text}
                   </td>
                 );

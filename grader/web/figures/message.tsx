@@ -3,17 +3,17 @@ import { crossPath } from "../../replay/viewer/client/shapes.ts";
 import { getTextAngle, interpolate, type LabeledLine, type LabelPlacement, type Point } from "./labels.ts";
 import type { LaneDrawing } from "./lanes.tsx";
 import type { LaneArrow } from "./layout.ts";
-import { press } from "./roving-focus.ts";
+import { getButtonProps } from "./roving-focus.ts";
 import type { MessageFlight } from "./worker-protocol.ts";
 
 type MessageProps = LaneDrawing & { readonly arrow: LaneArrow };
 
-/** What a replay string decides about this message, and a way to change it. */
+/** Returns the faults that are injected into this message, and functions that change them. */
 function decisionsOf({ timeline, edits, arrow: { flight } }: MessageProps) {
   const entity = `${flight.from}>${flight.to}`;
   const decided = (kind: "drop" | "delay") =>
-    timeline.run.deviations.find(
-      (it) => it.kind === kind && it.entity === entity && it.count === flight.count,
+    timeline.run.faults.find(
+      (fault) => fault.kind === kind && fault.entity === entity && fault.count === flight.count,
     )?.value;
   const lateMs = decided("delay") ?? 0;
   return {
@@ -61,7 +61,7 @@ export function Message(props: MessageProps & { readonly label: LabelPlacement |
     : allowedEdits.includes("lose") && !flight.isLost
       ? [`Lose ${name}`, () => lose(true)]
       : allowedEdits.includes("delay")
-        ? [`Let ${name} arrive 20 ms later`, () => delay(20)]
+        ? [`Delay ${name} by 20 ms`, () => delay(20)]
         : [name, undefined];
   const start = at(from);
   const end = at(pulled?.arrow === arrow ? { ...to, along: pulled.along } : to);
@@ -72,8 +72,8 @@ export function Message(props: MessageProps & { readonly label: LabelPlacement |
   const isAside = scene?.flights.includes(flight) === false;
   const shade = past?.has(arrow) === false ? "faded" : isAside ? "earlier" : "";
   return (
-    <g class={`arrow ${className} ${shade}${isLost ? " lost" : ""}`} {...press(offer, action)}>
-      {scene?.about === flight && <circle class="now" cx={tip.x} cy={tip.y} r={12} />}
+    <g class={`arrow ${className} ${shade}${isLost ? " lost" : ""}`} {...getButtonProps(offer, action)}>
+      {scene?.subject === flight && <circle class="now" cx={tip.x} cy={tip.y} r={12} />}
       <line class="hit" x1={start.x} y1={start.y} x2={tip.x} y2={tip.y} />
       <line x1={start.x} y1={start.y} x2={tip.x} y2={tip.y} />
       <path
@@ -109,7 +109,7 @@ export function DragHandle(props: MessageProps) {
   const { x, y } = at(to);
   return (
     <circle
-      class="grip"
+      class="drag-handle"
       cx={x}
       cy={y}
       r={13}

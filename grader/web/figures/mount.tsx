@@ -5,17 +5,20 @@ import type { Figure } from "./frame.tsx";
 type Chapter = { readonly figures: { readonly [name: string]: Figure } };
 const chapters = import.meta.glob("./chapters/*.tsx") as { readonly [path: string]: () => Promise<Chapter> };
 
-/** Puts a live figure where the text has a place for it: `data-live="12/cut-leader"`. What stood there stays for paper. */
-export async function mount(place: HTMLElement): Promise<void> {
-  const [number = "", name = ""] = (place.dataset.live ?? "").split("/");
-  const path = Object.keys(chapters).find((it) => it.startsWith(`./chapters/${number}-`));
+/** Renders a figure into its placeholder, such as `data-live="12/cut-leader"`. The caption is kept for printing. */
+export async function mount(placeholder: HTMLElement): Promise<void> {
+  const [number = "", name = ""] = (placeholder.dataset.container ?? "").split("/");
+  const path = Object.keys(chapters).find((candidate) => candidate.startsWith(`./chapters/${number}-`));
   const figure = path && (await chapters[path]?.())?.figures[name];
-  if (!path || !figure) throw new Error(`The text has a figure ${place.dataset.live}, and there is none`);
-  const live = document.createElement("div");
-  place.append(live);
-  place.classList.add("is-live");
+  if (!path || !figure)
+    throw new Error(
+      `The chapter refers to figure ${placeholder.dataset.container}, but figures/chapters/ doesn't define it`,
+    );
+  const container = document.createElement("div");
+  placeholder.append(container);
+  placeholder.classList.add("is-live");
   render(
     <figure.View slug={path.slice("./chapters/".length, -".tsx".length)} figure={`${number}/${name}`} />,
-    live,
+    container,
   );
 }

@@ -7,35 +7,39 @@ import { narrate } from "./narration.ts";
 import type { RecordedRun } from "./worker-protocol.ts";
 
 const slug = "10-two-phase-commit";
-const work = await instantiate(compile(slug, findOverlay(projectRoot, slug, "solutions") ?? []));
+const submission = await instantiate(compile(slug, findOverlay(projectRoot, slug, "solutions") ?? []));
 
-async function told(faults: string): Promise<string[]> {
+async function narrateTransfer(faults: string): Promise<string[]> {
   const input = { replay: `10/transfer:1:${faults}`, untilMs: 900 };
-  const run = (await computeResult(work, { slug, figure: "", name: "run", input })) as RecordedRun;
+  const run = (await computeResult(submission, { slug, figure: "", name: "run", input })) as RecordedRun;
   const narration = narrate(run, { ...run, getLabel: ({ message }) => (message.yes ? "yes" : undefined) });
   return narration.map(({ text }) => text);
 }
 
-test("a step says what a node gets and what it does, in the figure's own words", async () => {
-  const texts = await told("calm");
-  expect(texts).toContain("p1 gets “Prepare” from c. p1 writes to its disk, syncs, and sends “yes” to c.");
+test("a step describes what a node receives and does, using the figure's labels", async () => {
+  const texts = await narrateTransfer("calm");
+  expect(texts).toContain(
+    "p1 receives “Prepare” from c. p1 writes to its disk, syncs, and sends “yes” to c.",
+  );
   expect(texts.join(" ")).toContain("sends “Prepare” to p1 and p2");
   expect(texts).not.toContain("p1 starts.");
 });
 
-test("a lost message is told after its sending, and before the timer that follows", async () => {
-  expect((await told("drop(p1>c,0)")).join(" ")).toMatch(
-    /sends “yes” to c.*The network loses “yes” on its way from p1 to c\..*A timer of c runs out\./,
+test("a lost message is narrated after it is sent and before the resulting timeout", async () => {
+  expect((await narrateTransfer("drop(p1>c,0)")).join(" ")).toMatch(
+    /sends “yes” to c.*The network loses “yes” on its way from p1 to c\..*A timer fires on c\./,
   );
 });
 
-test("a crash cuts a step short, and says whether a write is in danger", async () => {
-  expect((await told("crash(p1,1)=1")).join(" ")).toMatch(
-    /p1 writes to its disk\. p1 crashes before it can sync\..*p1 starts again\./,
+test("a crash interrupts a step, and the narration mentions unsynced writes", async () => {
+  expect((await narrateTransfer("crash(p1,1)=1")).join(" ")).toMatch(
+    /p1 writes to its disk\. p1 crashes before it can sync\..*p1 restarts\./,
   );
-  expect((await told("crash(p1,1)=2")).join(" ")).toContain("its disk and syncs. p1 crashes, and loses");
+  expect((await narrateTransfer("crash(p1,1)=2")).join(" ")).toContain(
+    "its disk and syncs. p1 crashes, and loses",
+  );
 });
 
 test("the network isn't blamed for a message to a node that is down", async () => {
-  expect(await told("crash(p1,1)=4")).toContain("p1 is down, so “Commit” from c is lost.");
+  expect(await narrateTransfer("crash(p1,1)=4")).toContain("p1 is down, so “Commit” from c is lost.");
 });

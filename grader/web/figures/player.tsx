@@ -35,8 +35,8 @@ export function TimelinePlayer({ timeline, playhead, className, untilMs, pace = 
     last.current = timeline;
   }, [timeline]);
   const { nodes, endMs, failure } = timeline.run;
-  const ms = usePlayheadValue(playhead, (it) => Math.round(Math.min(it.ms, endMs)));
-  const isPlaying = usePlayheadValue(playhead, (it) => it.isPlaying);
+  const ms = usePlayheadValue(playhead, (head) => Math.round(Math.min(head.ms, endMs)));
+  const isPlaying = usePlayheadValue(playhead, (head) => head.isPlaying);
   const x = (at: number) => (1000 * Math.min(at, endMs)) / untilMs;
   const height = nodes.length * row;
   return (
@@ -75,32 +75,43 @@ export function TimelinePlayer({ timeline, playhead, className, untilMs, pace = 
               height={row - 5}
             />
           ))}
-          {failure && <line class="falls" x1={x(failure.ms)} x2={x(failure.ms)} y1={0} y2={height} />}
+          {failure && <line class="violation" x1={x(failure.ms)} x2={x(failure.ms)} y1={0} y2={height} />}
         </svg>
-        <input
-          type="range"
-          aria-label="Time"
-          aria-valuetext={`${ms} ms`}
-          min={0}
-          max={untilMs}
-          step={1}
-          value={ms}
-          onInput={(event) => {
-            playhead.stop();
-            playhead.set(Math.min(endMs, Number(event.currentTarget.value)));
-          }}
-          onKeyDown={(event) => {
-            const way = { ArrowRight: 1, ArrowLeft: -1 }[event.key] as 1 | -1 | undefined;
-            if (!way) return;
-            event.preventDefault();
-            playhead.stop();
-            // From the time that is shown, because a step from 194.6 to 195 ms would seem to go nowhere.
-            playhead.set(timeline.next(Math.round(playhead.ms), way));
-          }}
-        />
+        <TimeSlider timeline={timeline} playhead={playhead} untilMs={untilMs} ms={ms} />
       </div>
       <span class="value">{ms} ms</span>
     </div>
+  );
+}
+
+function TimeSlider({
+  timeline,
+  playhead,
+  untilMs,
+  ms,
+}: Omit<RunViewProps, "edits"> & { readonly ms: number }) {
+  return (
+    <input
+      type="range"
+      aria-label="Time"
+      aria-valuetext={`${ms} ms`}
+      min={0}
+      max={untilMs}
+      step={1}
+      value={ms}
+      onInput={(event) => {
+        playhead.stop();
+        playhead.set(Math.min(timeline.run.endMs, Number(event.currentTarget.value)));
+      }}
+      onKeyDown={(event) => {
+        const direction = { ArrowRight: 1, ArrowLeft: -1 }[event.key] as 1 | -1 | undefined;
+        if (!direction) return;
+        event.preventDefault();
+        playhead.stop();
+        // Start from the displayed time, because a step from 194.6 to 195 ms would appear to do nothing.
+        playhead.set(timeline.next(Math.round(playhead.ms), direction));
+      }}
+    />
   );
 }
 
@@ -110,7 +121,7 @@ export function PlayerSteps({ timeline: { run }, playhead }: RunViewProps) {
   const [at, setAt] = useState<number>();
   useEffect(() => playhead.listen(() => setAt(undefined)), [playhead]);
   useEffect(() => setAt(undefined), [run]);
-  const next = usePlayheadValue(playhead, ({ ms }) => narration.findIndex((it) => it.ms >= ms));
+  const next = usePlayheadValue(playhead, ({ ms }) => narration.findIndex((step) => step.ms >= ms));
   const go = (to: number | undefined) => {
     playhead.stop();
     if (to !== undefined) playhead.set(narration[to]?.ms ?? 0);

@@ -1,8 +1,10 @@
 import { useEffect, useState } from "preact/hooks";
 
-const isCalm = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
+const prefersReducedMotion = () => matchMedia("(prefers-reduced-motion: reduce)").matches;
 
-/** The moment that a figure shows. What moves listens to it, and is not drawn anew with everything else. */
+/**
+ * The virtual time that a figure displays. Animated elements subscribe to it, which avoids rerendering on every frame.
+ */
 export class Playhead {
   ms: number;
   isPlaying = false;
@@ -13,6 +15,7 @@ export class Playhead {
     this.ms = ms;
   }
 
+  /** Calls the listener on every change. Returns a function that unsubscribes. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -30,39 +33,39 @@ export class Playhead {
   }
 
   /**
-   * Goes on to the end. `rate` says how much virtual time passes in a second now, and `next` where something happens next: a reader who
-   * wants no motion is taken there in single steps.
+   * Plays until `endMs`. `rate` returns the speed at a given time, in virtual ms per second. If the reader prefers
+   * reduced motion, the playhead instead jumps between the event times that `next` returns.
    */
   play(endMs: number, rate: (ms: number) => number, next: (ms: number) => number): void {
     cancelAnimationFrame(this.#frame);
     this.isPlaying = true;
-    const pauseMs = isCalm() ? 500 : 0;
+    const pauseMs = prefersReducedMotion() ? 500 : 0;
     let last = performance.now();
-    const go = (time: number) => {
-      this.#frame = requestAnimationFrame(go);
+    const tick = (time: number) => {
+      this.#frame = requestAnimationFrame(tick);
       if (time - last < pauseMs) return;
-      const passedMs = Math.min(50, time - last);
+      const elapsedMs = Math.min(50, time - last);
       last = time;
-      const to = pauseMs > 0 ? next(this.ms) : this.ms + (passedMs / 1000) * rate(this.ms);
+      const to = pauseMs > 0 ? next(this.ms) : this.ms + (elapsedMs / 1000) * rate(this.ms);
       if (to >= endMs) {
         this.ms = endMs;
         this.stop();
       } else this.set(to);
     };
-    this.#frame = requestAnimationFrame(go);
+    this.#frame = requestAnimationFrame(tick);
   }
 }
 
-/** What is read off at the playhead. The component is drawn anew only when that has changed. */
+/** Returns a value derived from the playhead, and rerenders the component only when that value changes. */
 export function usePlayheadValue<Value extends string | number | boolean>(
   playhead: Playhead,
   read: (playhead: Playhead) => Value,
 ): Value {
-  const now = read(playhead);
-  const [, setSeen] = useState(now);
+  const value = read(playhead);
+  const [, setValue] = useState(value);
   useEffect(() => {
-    setSeen(read(playhead));
-    return playhead.listen(() => setSeen(read(playhead)));
+    setValue(read(playhead));
+    return playhead.listen(() => setValue(read(playhead)));
   });
-  return now;
+  return value;
 }

@@ -1,9 +1,10 @@
-// A process that makes the recordings of ./precompute.ts, and sends them to its parent. It is JavaScript, because it is what loads the rest.
+// The child process that runs precompute.ts and sends the results to its parent. It is plain JavaScript because it
+// starts the TypeScript loader.
 import { join } from "node:path";
 import { createServer } from "vite";
 
 const [root] = process.argv.slice(2);
-// A server and not `runnerImport`, because the recordings load more modules while they are made.
+// `runnerImport` won't do here, because precomputing imports more modules after the first one has loaded.
 const server = await createServer({
   root,
   configFile: false,
@@ -11,7 +12,7 @@ const server = await createServer({
   optimizeDeps: { noDiscovery: true },
   server: { middlewareMode: true, hmr: false, ws: false, watch: null },
 });
-const { recordings } = await server.ssrLoadModule(join(import.meta.dirname, "precompute.ts"));
-const recorded = Object.entries(await recordings(root));
-process.send(recorded.map(([figure, answers]) => [figure, JSON.stringify(answers)]));
+const { precomputeFigures } = await server.ssrLoadModule(join(import.meta.dirname, "precompute.ts"));
+const recorded = Object.entries(await precomputeFigures(root));
+process.send(recorded.map(([figure, results]) => [figure, JSON.stringify(results)]));
 await server.close();

@@ -8,28 +8,29 @@ const chapters = import.meta.glob("./chapters/*.tsx") as {
   readonly [path: string]: () => Promise<{ readonly figures: { readonly [name: string]: Figure } }>;
 };
 
-/** What the solutions answer to all that a reader can ask with one click, by the figures' names in the text. */
-export async function recordings(root: string): Promise<{ readonly [figure: string]: object }> {
-  const found: { [figure: string]: { [request: string]: unknown } } = {};
+/** Runs every figure's queries and their follow-ups against the solutions. Returns the results keyed by figure name. */
+export async function precomputeFigures(root: string): Promise<{ readonly [figure: string]: object }> {
+  const byFigure: { [figure: string]: { [request: string]: unknown } } = {};
   for (const [path, load] of Object.entries(chapters)) {
     const slug = path.slice("./chapters/".length, -".tsx".length);
-    const works = new Map<string, Promise<object>>();
-    for (const [name, { queries, next }] of Object.entries((await load()).figures)) {
+    const submissions = new Map<string, Promise<object>>();
+    for (const [name, { queries, listFollowUps }] of Object.entries((await load()).figures)) {
       const figure = `${slug.slice(0, 2)}/${name}`;
-      const answers: { [request: string]: unknown } = {};
-      found[figure] = answers;
-      const answer = async (ask: FigureQuery) => {
-        const whose = ask.wrong ? `wrong/${ask.wrong}` : "solutions";
-        const work = works.get(whose) ?? instantiate(compile(slug, findOverlay(root, slug, whose) ?? []));
-        works.set(whose, work);
-        answers[toRecordingKey(ask)] ??= await computeResult(await work, { ...ask, slug, figure });
-        return answers[toRecordingKey(ask)];
+      const results: { [request: string]: unknown } = {};
+      byFigure[figure] = results;
+      const compute = async (query: FigureQuery) => {
+        const target = query.wrong ? `wrong/${query.wrong}` : "solutions";
+        const submission =
+          submissions.get(target) ?? instantiate(compile(slug, findOverlay(root, slug, target) ?? []));
+        submissions.set(target, submission);
+        results[toRecordingKey(query)] ??= await computeResult(await submission, { ...query, slug, figure });
+        return results[toRecordingKey(query)];
       };
       for (const request of queries) {
-        const value = await answer(request);
-        for (const other of next?.(request, value) ?? []) await answer(other);
+        const value = await compute(request);
+        for (const other of listFollowUps?.(request, value) ?? []) await compute(other);
       }
     }
   }
-  return found;
+  return byFigure;
 }

@@ -3,29 +3,34 @@ import type { Invariant, SimEvent } from "#lib/sim";
 import { formatValue, Trace, type TraceRow } from "#lib/trace";
 import type { MessageFlight, NodeStep, RecordedRun, RunParams, TimerSpan } from "./worker-protocol.ts";
 
+/** The scenarios that a chapter exports, keyed by export name. */
 export type ScenarioTable = { readonly [name: string]: Scenario<object> };
 
-/** Makes the run that the reader ordered, from its beginning. */
-export function record(scenarios: ScenarioTable, work: object, { replay, untilMs }: RunParams): RecordedRun {
-  const { scenario: name, seed, injectedFaults: deviations } = parseReplay(replay);
-  const scenario = Object.values(scenarios).find((it) => it.name === name);
-  if (!scenario) throw new Error(`There is no scenario ${name}`);
+/** Simulates a replay string up to `untilMs`, and returns the run as plain data for drawing. */
+export function recordRun(
+  scenarios: ScenarioTable,
+  submission: object,
+  { replay, untilMs }: RunParams,
+): RecordedRun {
+  const { scenario: name, seed, injectedFaults: faults } = parseReplay(replay);
+  const scenario = Object.values(scenarios).find((candidate) => candidate.name === name);
+  if (!scenario) throw new Error(`This chapter has no scenario named ${name}`);
   const recorder = new Trace({ states: true });
-  const watch = new Watch();
-  let claims: readonly Invariant[] = [];
-  const watched: Scenario<object> = {
+  const effectRecorder = new EffectRecorder();
+  let invariants: readonly Invariant[] = [];
+  const instrumented: Scenario<object> = {
     ...scenario,
     build: (setting) => {
       const cluster: Cluster<object> = scenario.build(setting);
-      claims = cluster.invariants ?? [];
-      return { ...cluster, invariants: [watch, ...claims] };
+      invariants = cluster.invariants ?? [];
+      return { ...cluster, invariants: [effectRecorder, ...invariants] };
     },
   };
-  const result = run(watched, work, {
+  const result = run(instrumented, submission, {
     seed,
     recorder,
     untilMs,
-    ...(deviations && { injectedFaults: deviations }),
+    ...(faults && { injectedFaults: faults }),
   });
   const rows = [...recorder.rows()];
   const endMs = Math.min(untilMs, result.virtualMs);
@@ -35,28 +40,32 @@ export function record(scenarios: ScenarioTable, work: object, { replay, untilMs
     endMs,
     hash: result.hash,
     eventCount: result.eventCount,
-    deviations: result.injectedFaults ?? [],
-    flights: flightsOf(rows, watch, endMs),
-    steps: watch.steps,
+    faults: result.injectedFaults ?? [],
+    flights: listFlights(rows, effectRecorder, endMs),
+    steps: effectRecorder.steps,
     changes: recorder.states.map(({ row, actor, field, text }) => ({
       ms: rows[row]?.ms ?? 0,
       node: actor,
       field,
       text,
     })),
-    timers: watch.timers,
-    claims: claims.map((it) => it.name),
-    failure: failure && { claim: failure.invariant, message: failure.message, ms: failure.ms },
+    timers: effectRecorder.timers,
+    invariants: invariants.map((invariant) => invariant.name),
+    failure: failure && { invariant: failure.invariant, message: failure.message, ms: failure.ms },
   };
 }
 
-/** Keeps what a trace does not have: the effects of each handler, and what each node waits for. It claims nothing. */
-class Watch implements Invariant {
+/**
+ * Records each handler's effects and each node's timers, which a trace lacks. It is an invariant only in order to
+ * observe events, and never fails.
+ */
+class EffectRecorder implements Invariant {
   readonly name = "";
   readonly steps: NodeStep[] = [];
   readonly timers: (TimerSpan & { endMs: number })[] = [];
-  /** The handler of each event that was a message, and the handler and effect of each sending, in their order. */
-  readonly taken: number[] = [];
+  /** The index of the receiving handler for each delivery, in order. */
+  readonly received: number[] = [];
+  /** The handler and effect indexes of each send, in order. */
   readonly sent: (readonly [handler: number, effect: number])[] = [];
   readonly #counts = new Map<string, number>();
   readonly #open = new Map<string, TimerSpan & { endMs: number }>();
@@ -65,15 +74,15 @@ class Watch implements Invariant {
     const actor = inApp ? `${node}'s app` : node;
     const count = this.#counts.get(actor) ?? 0;
     if (kind !== "crash") this.#counts.set(actor, count + 1);
-    if (kind === "message") this.taken.push(count);
+    if (kind === "message") this.received.push(count);
     for (const [i, { effect }] of effects.entries()) if (effect === "send") this.sent.push([count, i]);
     if (inApp) return;
     this.steps.push({ ms, node, kind, count, effects: effects.map(({ effect }) => effect) });
-    if (kind === "timer") this.#close(node, nameOf(timer), ms);
-    if (kind === "crash") for (const it of this.#open.values()) if (it.node === node) it.endMs = ms;
+    if (kind === "timer") this.#close(node, getTimerName(timer), ms);
+    if (kind === "crash") for (const span of this.#open.values()) if (span.node === node) span.endMs = ms;
     for (const effect of effects) {
       if (effect.effect !== "setTimer" && effect.effect !== "cancelTimer") continue;
-      const name = nameOf(effect.timer);
+      const name = getTimerName(effect.timer);
       this.#close(node, name, ms);
       if (effect.effect === "cancelTimer") continue;
       const dueMs = ms + effect.delayMs;
@@ -90,15 +99,19 @@ class Watch implements Invariant {
   }
 }
 
-function nameOf(timer: unknown): string {
+function getTimerName(timer: unknown): string {
   return formatValue((timer as { type?: unknown } | null)?.type ?? timer);
 }
 
-function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: number): MessageFlight[] {
+function listFlights(
+  rows: readonly TraceRow[],
+  { sent, received }: EffectRecorder,
+  endMs: number,
+): MessageFlight[] {
   const counts = new Map<string, number>();
   const flights = new Map<number, Mutable<MessageFlight>>();
   const down = new Set<string>();
-  let [sentCount, takenCount] = [0, 0];
+  let [sentCount, receivedCount] = [0, 0];
   for (const { number, kind, ms, actor: from, peer: to = "", payload, cause } of rows) {
     if (kind === "crash") down.add(from);
     if (kind === "restart") down.delete(from);
@@ -107,8 +120,8 @@ function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: num
       const count = counts.get(`${from}>${to}`) ?? 0;
       counts.set(`${from}>${to}`, count + 1);
       const message = payload as MessageFlight["message"];
-      const onItsWay = { sentMs: ms, endMs: endMs + 1, isLost: false, sentBy, receivedBy: undefined };
-      flights.set(number, { from, to, message, count, ...onItsWay });
+      const inFlight = { sentMs: ms, endMs: endMs + 1, isLost: false, sentBy, receivedBy: undefined };
+      flights.set(number, { from, to, message, count, ...inFlight });
     }
     let flight = kind === "message" || kind === "lost" ? flights.get(cause) : undefined;
     if (!flight) continue;
@@ -119,8 +132,8 @@ function flightsOf(rows: readonly TraceRow[], { sent, taken }: Watch, endMs: num
     }
     flight.isLost = kind === "lost";
     if (down.has(flight.to)) flight.isReceiverDown = true;
-    flight.receivedBy = flight.isLost ? undefined : taken[takenCount++];
-    // What the network loses is lost at once: it is drawn as if it came half the way.
+    flight.receivedBy = flight.isLost ? undefined : received[receivedCount++];
+    // The network drops a message instantly. Give it 10 ms so that it can be drawn traveling part of the way.
     flight.endMs = flight.isLost && ms === flight.sentMs ? ms + 10 : ms;
   }
   return [...flights.values()].filter(({ from, to }) => from !== to);

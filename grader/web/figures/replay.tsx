@@ -1,32 +1,32 @@
 import { useState } from "preact/hooks";
 import { parseReplay } from "#lib/nemesis";
 
-/** The run in one line. It can be copied into the terminal, and another one can be pasted in. */
+/** Renders the replay string in an input, so the reader can copy it to the terminal or paste in another. */
 export function ReplayInput({ value, change }: { readonly value: string; change(replay: string): void }) {
-  const [error, setTrouble] = useState("");
-  const read = (text: string) => {
+  const [parseError, setParseError] = useState("");
+  const submit = (text: string) => {
     try {
       parseReplay(text);
-      setTrouble("");
+      setParseError("");
       change(text.trim());
     } catch (error) {
-      setTrouble((error as Error).message);
+      setParseError((error as Error).message);
     }
   };
   return (
     <label
       class="replay"
-      title="npm run replay -- '…' tells this run in the terminal. Another replay string may stand here."
+      title="Pass this to npm run replay to see the run in the terminal, or paste another replay string here."
     >
       <span>replay</span>
       <input
         value={value}
         spellcheck={false}
-        aria-invalid={error !== ""}
+        aria-invalid={parseError !== ""}
         onFocus={(event) => event.currentTarget.select()}
-        onChange={(event) => read(event.currentTarget.value)}
+        onChange={(event) => submit(event.currentTarget.value)}
       />
-      {error && <em>{error}</em>}
+      {parseError && <em>{parseError}</em>}
     </label>
   );
 }

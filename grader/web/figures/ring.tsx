@@ -1,12 +1,12 @@
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { Point } from "./labels.ts";
 import { usePlayheadValue } from "./playhead.ts";
-import { press, rovingFocusProps } from "./roving-focus.ts";
+import { getButtonProps, rovingFocusProps } from "./roving-focus.ts";
 import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
 import type { MessageFlight, RecordedRun } from "./worker-protocol.ts";
 
-/** How a chapter's nodes and messages look on the ring. */
+/** A chapter's settings for drawing nodes and messages on a ring. */
 export interface RingStyle {
   /** A class for its color, and a word below its name. */
   node(timeline: Timeline, id: string, ms: number): { readonly className: string; readonly text: string };
@@ -22,11 +22,9 @@ interface RingProps extends RunViewProps {
   readonly click: "stop" | "cut";
 }
 
-/** Which pairs of nodes can't reach each other at this moment: "n1|n2". */
-function cutsAt({ deviations, nodes }: RecordedRun, ms: number): string[] {
-  const open = deviations.filter(
-    ({ kind, count, value }) => kind === "cut" && count <= ms && ms < count + value,
-  );
+/** Returns the pairs of nodes that are partitioned at this time, in the form "n1|n2". */
+function cutsAt({ faults, nodes }: RecordedRun, ms: number): string[] {
+  const open = faults.filter(({ kind, count, value }) => kind === "cut" && count <= ms && ms < count + value);
   return open.flatMap(({ entity }) => {
     const [one = "", other] = entity.split("|");
     const group = one.split("&");
@@ -64,7 +62,7 @@ export function Ring(props: RingProps) {
       class="ring"
       viewBox={`0 ${top} ${width} ${height}`}
       role="group"
-      aria-label="Nodes and messages; the arrow keys choose one"
+      aria-label="Nodes and messages. Use the arrow keys to select one."
       {...rovingFocusProps}
     >
       {pairs.map(([a, b]) => {
@@ -73,7 +71,11 @@ export function Ring(props: RingProps) {
         const middle = { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 };
         const act = () => edits.toggle("cut", pairOf(a, b));
         return (
-          <g key={a + b} class={isCut ? "link cut" : "link"} {...press(`Cut the link of ${a} and ${b}`, act)}>
+          <g
+            key={a + b}
+            class={isCut ? "link cut" : "link"}
+            {...getButtonProps(`Partition ${a} and ${b}`, act)}
+          >
             <line class="hit" x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
             <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} />
             {isCut && <path d={`M${middle.x - 5} ${middle.y - 5}l10 10m0-10l-10 10`} />}
@@ -103,7 +105,7 @@ export function InFlightSummary({ timeline, playhead }: RunViewProps) {
     }
     return [...counts].map(([type, count]) => `${count} × ${type}`).join(", ");
   });
-  return <div class="on-the-way">On the way: {text || "nothing"}</div>;
+  return <div class="on-the-way">In flight: {text || "nothing"}</div>;
 }
 
 function NodeMark({
@@ -137,11 +139,11 @@ function NodeMark({
     <g
       class={`node ${className}`}
       transform={`translate(${spot.x} ${spot.y})`}
-      {...press(`${id}, ${className}, ${text}. ${click === "stop" ? "Stop it" : "Cut it off"}`, () =>
+      {...getButtonProps(`${id}, ${className}, ${text}. ${click === "stop" ? "Stop it" : "Isolate it"}`, () =>
         edits.toggle(click, id),
       )}
     >
-      <circle class="patience" ref={arc} r={size + 5} transform="rotate(-90)" />
+      <circle class="timer-arc" ref={arc} r={size + 5} transform="rotate(-90)" />
       <circle class="body" r={size} />
       <text class="name" y={-2}>
         {id}
@@ -154,7 +156,7 @@ function NodeMark({
 const shapes = { dot: "M-4.5 0a4.5 4.5 0 1 0 9 0a4.5 4.5 0 1 0-9 0z", big: "M-7-5h14v10h-14z" };
 const diamond = "M0-6.5L6.5 0L0 6.5L-6.5 0z";
 
-/** Messages are moved without drawing anything anew: there may be hundreds, in every frame. */
+/** Animates messages by updating the DOM directly, because there may be hundreds in every frame. */
 function Flights({
   timeline,
   playhead,
@@ -233,7 +235,7 @@ function place(
   const share = ((ms - sentMs) / (endMs - sentMs)) * (isLost ? 0.5 : 1);
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const length = Math.hypot(dx, dy);
-  // From edge to edge, and beside the line, so that what goes and what comes do not meet.
+  // Offset the message from the link, so that messages traveling in opposite directions don't overlap.
   const along = (size + share * (length - 2 * size)) / length;
   const aside = 6 / length;
   const x = from.x + along * dx - dy * aside;

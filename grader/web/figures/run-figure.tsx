@@ -9,55 +9,56 @@ import { Timeline } from "./timeline.ts";
 import { useFigureResult } from "./worker-client.ts";
 import type { FigureQuery, RecordedRun, RunParams } from "./worker-protocol.ts";
 
-interface RunChoice {
+interface RunPreset {
   readonly replay: string;
-  /** One of the chapter's wrong answers. */
+  /** The name of a wrong answer to run instead of the reader's code. */
   readonly wrong?: string;
 }
 
+/** The definition of a figure that shows a simulated run. */
 export interface RunFigureOptions {
-  /** The runs that buttons offer, by the buttons' names. The first is shown first. */
-  readonly runs: { readonly [name: string]: RunChoice };
+  /** The preset runs, keyed by button label. The first one is shown initially. */
+  readonly runs: { readonly [name: string]: RunPreset };
   readonly untilMs: number;
-  /** The moment that is shown first; the last one unless told. */
+  /** The virtual time that is shown initially. Defaults to `untilMs`. */
   readonly fromMs?: number;
-  /** The figure's point, said of this moment. */
+  /** Returns a sentence that interprets the run at this time. */
   describe(timeline: Timeline, ms: number): string;
   readonly view: RunView;
 }
 
-/** A run that the reader changes: the chapter says which one, and draws it. */
+/** Creates a figure that shows a simulated run and lets the reader inject faults into it. */
 export function createRunFigure(options: RunFigureOptions): Figure {
   const { untilMs, fromMs = 0, runs, view } = options;
   return {
-    queries: Object.values(runs).map(({ replay, wrong }) => askFor(replay, wrong, untilMs)),
-    next({ input, wrong }, value) {
+    queries: Object.values(runs).map(({ replay, wrong }) => toRunQuery(replay, wrong, untilMs)),
+    listFollowUps({ input, wrong }, value) {
       const { replay } = input as RunParams;
-      const given = parseReplay(replay).injectedFaults ?? [];
+      const baseFaults = parseReplay(replay).injectedFaults ?? [];
       const others = [
-        ...given.map((it) => given.filter((other) => other !== it)),
-        ...view.listEdits(value as RecordedRun, fromMs).map((act) => withAct(given, act)),
+        ...baseFaults.map((fault) => baseFaults.filter((other) => other !== fault)),
+        ...view.listEdits(value as RecordedRun, fromMs).map((fault) => addFault(baseFaults, fault)),
       ];
-      return others.map((deviations) => askFor(withFaults(replay, deviations), wrong, untilMs));
+      return others.map((faults) => toRunQuery(replaceFaults(replay, faults), wrong, untilMs));
     },
     View: (props) => <RunFigureView {...options} {...props} />,
   };
 }
 
-function askFor(replay: string, wrong: string | undefined, untilMs: number): FigureQuery {
+function toRunQuery(replay: string, wrong: string | undefined, untilMs: number): FigureQuery {
   return { name: "run", input: { replay, untilMs } satisfies RunParams, wrong };
 }
 
-function withFaults(replay: string, deviations: readonly InjectedFault[]): string {
-  return formatReplay({ ...parseReplay(replay), injectedFaults: deviations });
+function replaceFaults(replay: string, faults: readonly InjectedFault[]): string {
+  return formatReplay({ ...parseReplay(replay), injectedFaults: faults });
 }
 
-const isSame = (a: InjectedFault, b: InjectedFault) =>
+const hasSameTarget = (a: InjectedFault, b: InjectedFault) =>
   a.kind === b.kind && a.entity === b.entity && a.count === b.count;
 
-/** Of two decisions about one thing, the later one counts. */
-function withAct(deviations: readonly InjectedFault[], act: InjectedFault): InjectedFault[] {
-  return [...deviations.filter((it) => !isSame(it, act)), act];
+/** Adds a fault, replacing any earlier fault with the same target. */
+function addFault(faults: readonly InjectedFault[], fault: InjectedFault): InjectedFault[] {
+  return [...faults.filter((other) => !hasSameTarget(other, fault)), fault];
 }
 
 function RunFigureView({
@@ -69,87 +70,114 @@ function RunFigureView({
   describe,
   view,
 }: RunFigureOptions & FigureProps) {
-  const [choice, setChoice] = useState(Object.values(runs)[0] as RunChoice);
+  const [choice, setChoice] = useState(Object.values(runs)[0] as RunPreset);
   const { replay, wrong } = choice;
-  const { answer, error } = useFigureResult<RecordedRun>({ slug, figure, ...askFor(replay, wrong, untilMs) });
-  const timeline = useMemo(() => answer && new Timeline(answer.value), [answer]);
+  const { result, error } = useFigureResult<RecordedRun>({
+    slug,
+    figure,
+    ...toRunQuery(replay, wrong, untilMs),
+  });
+  const timeline = useMemo(() => result && new Timeline(result.value), [result]);
   const [playhead] = useState(() => new Playhead(fromMs ?? untilMs));
   const run = timeline?.run;
-  const deviations = run?.deviations ?? [];
-  const change = (next: readonly InjectedFault[]) =>
-    setChoice({ ...choice, replay: withFaults(replay, next) });
+  const faults = run?.faults ?? [];
+  const setFaults = (next: readonly InjectedFault[]) =>
+    setChoice({ ...choice, replay: replaceFaults(replay, next) });
   const names = Object.keys(runs);
   const chosen = names.find((name) => {
     const other = runs[name];
     return other?.wrong === wrong && other?.replay.split(":")[0] === replay.split(":")[0];
   });
-  const first = () => {
+  const rewind = () => {
     playhead.stop();
     playhead.set(fromMs ?? untilMs);
   };
-  const edits: RunEdits = {
-    toggle(kind, entity) {
-      // Recordings know only what happens from the first moment on.
-      if (answer?.by === "recording") first();
-      const ms = Math.round(playhead.ms);
-      const open = deviations.find(
-        (it) => it.kind === kind && it.entity === entity && it.count <= ms && ms < it.count + it.value,
-      );
-      const others = deviations.filter((it) => it !== open);
-      if (!open) edits.decide(kind, entity, ms, untilMs - ms);
-      else change(ms > open.count ? [...others, { ...open, value: ms - open.count }] : others);
-    },
-    decide(kind, entity, count, value) {
-      // And they know one act at a time.
-      const given =
-        answer?.by === "recording"
-          ? (parseReplay(runs[chosen ?? ""]?.replay ?? replay).injectedFaults ?? [])
-          : deviations;
-      const act = { kind, entity, count, value: value ?? 0 };
-      change(value === undefined ? given.filter((it) => !isSame(it, act)) : withAct(given, act));
-    },
-  };
+  const presetReplay = runs[chosen ?? ""]?.replay ?? replay;
+  const isRecording = result?.source === "recording";
+  const edits = createEdits({ faults, presetReplay, isRecording, playhead, untilMs, rewind, setFaults });
   return (
     <FigureFrame
-      answer={answer}
+      result={result}
       isWrongAnswer={wrong !== undefined}
       error={error}
-      footer={<ReplayInput value={replay} change={(it) => setChoice({ ...choice, replay: it })} />}
+      footer={<ReplayInput value={replay} change={(edited) => setChoice({ ...choice, replay: edited })} />}
     >
       {names.length > 1 && (
         <Choices
           names={names}
           chosen={chosen}
           choose={(name) => {
-            first();
-            // The same faults, so that the two can be compared.
-            setChoice({ ...runs[name], replay: withFaults(runs[name]?.replay ?? "", deviations) });
+            rewind();
+            // Keep the current faults, so that the presets can be compared.
+            setChoice({ ...runs[name], replay: replaceFaults(runs[name]?.replay ?? "", faults) });
           }}
         />
       )}
       {timeline && <view.View timeline={timeline} playhead={playhead} untilMs={untilMs} edits={edits} />}
-      {timeline && <Says timeline={timeline} playhead={playhead} describe={describe} />}
-      {run && deviations.length > 0 && (
-        <ul class="acts" aria-label="What goes wrong">
-          {deviations.map((it) => (
-            <li key={JSON.stringify(it)}>
-              {wordsOf(it, run)}
-              <button
-                type="button"
-                aria-label={`Undo: ${wordsOf(it, run)}`}
-                onClick={() => change(deviations.filter((other) => other !== it))}
-              >
-                ×
-              </button>
-            </li>
-          ))}
-        </ul>
-      )}
+      {timeline && <RunSummary timeline={timeline} playhead={playhead} describe={describe} />}
+      {run && faults.length > 0 && <FaultList run={run} setFaults={setFaults} />}
     </FigureFrame>
   );
 }
 
-function Says({
+interface EditContext {
+  readonly faults: readonly InjectedFault[];
+  /** The replay string of the selected preset, without the reader's edits. */
+  readonly presetReplay: string;
+  readonly isRecording: boolean;
+  readonly playhead: Playhead;
+  readonly untilMs: number;
+  rewind(): void;
+  setFaults(faults: readonly InjectedFault[]): void;
+}
+
+function createEdits(context: EditContext): RunEdits {
+  const { faults, presetReplay, isRecording, playhead, untilMs, rewind, setFaults } = context;
+  const decide: RunEdits["decide"] = (kind, entity, count, value) => {
+    // Recordings cover only one edit at a time, so each edit starts over from the preset.
+    const baseFaults = isRecording ? (parseReplay(presetReplay).injectedFaults ?? []) : faults;
+    const fault = { kind, entity, count, value: value ?? 0 };
+    setFaults(
+      value === undefined
+        ? baseFaults.filter((other) => !hasSameTarget(other, fault))
+        : addFault(baseFaults, fault),
+    );
+  };
+  const toggle: RunEdits["toggle"] = (kind, entity) => {
+    // Recordings cover only faults that start at the figure's initial time.
+    if (isRecording) rewind();
+    const ms = Math.round(playhead.ms);
+    const active = faults.find(
+      (fault) =>
+        fault.kind === kind && fault.entity === entity && fault.count <= ms && ms < fault.count + fault.value,
+    );
+    const others = faults.filter((fault) => fault !== active);
+    if (!active) decide(kind, entity, ms, untilMs - ms);
+    else setFaults(ms > active.count ? [...others, { ...active, value: ms - active.count }] : others);
+  };
+  return { decide, toggle };
+}
+
+function FaultList({ run, setFaults }: { readonly run: RecordedRun } & Pick<EditContext, "setFaults">) {
+  return (
+    <ul class="faults" aria-label="Injected faults">
+      {run.faults.map((fault) => (
+        <li key={JSON.stringify(fault)}>
+          {describeFault(fault, run)}
+          <button
+            type="button"
+            aria-label={`Undo: ${describeFault(fault, run)}`}
+            onClick={() => setFaults(run.faults.filter((other) => other !== fault))}
+          >
+            ×
+          </button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function RunSummary({
   timeline,
   playhead,
   describe,
@@ -159,28 +187,30 @@ function Says({
     failure && ms >= failure.ms ? "" : describe(timeline, ms),
   );
   return text === "" && failure ? (
-    <p class="fallen" role="alert">
-      {formatViolation(failure.claim)} <span>{failure.message}</span>
+    <p class="violated" role="alert">
+      {formatViolation(failure.invariant)} <span>{failure.message}</span>
     </p>
   ) : (
-    <p class="says" role="status">
+    <p class="summary" role="status">
       {text}
     </p>
   );
 }
 
-function wordsOf({ kind, entity, count, value }: InjectedFault, { flights }: RecordedRun): string {
-  const who = entity.replace(/[|&]/g, " and ");
+function describeFault({ kind, entity, count, value }: InjectedFault, { flights }: RecordedRun): string {
+  const nodes = entity.replace(/[|&]/g, " and ");
   const [from, to] = entity.split(">");
-  const flight = flights.find((it) => it.from === from && it.to === to && it.count === count);
+  const flight = flights.find(
+    (candidate) => candidate.from === from && candidate.to === to && candidate.count === count,
+  );
   const message = `${flight?.message.type ?? "A message"} from ${from} to ${to}`;
   const time = `from ${count} to ${count + value} ms`;
-  if (kind === "stop") return `${who} is down ${time}`;
-  if (kind === "cut" && entity.includes("|")) return `${who} can't talk ${time}`;
-  if (kind === "cut") return `${who} ${entity.includes("&") ? "are" : "is"} cut off ${time}`;
+  if (kind === "stop") return `${nodes} is down ${time}`;
+  if (kind === "cut" && entity.includes("|")) return `${nodes} are partitioned ${time}`;
+  if (kind === "cut") return `${nodes} ${entity.includes("&") ? "are" : "is"} isolated ${time}`;
   if (kind === "drop") return `${message} is lost`;
   if (kind === "delay") return `${message} is ${value} ms late`;
-  if (kind === "skew") return `${who}'s clock is ${value} ms ahead`;
-  if (kind === "crash") return `${who} crashes`;
+  if (kind === "skew") return `${nodes}'s clock is ${value} ms ahead`;
+  if (kind === "crash") return `${nodes} crashes`;
   return `${kind} ${entity} ${count}`;
 }

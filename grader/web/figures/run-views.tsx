@@ -8,7 +8,7 @@ import { InFlightSummary, Ring, type RingStyle } from "./ring.tsx";
 import type { Timeline } from "./timeline.ts";
 import type { RecordedRun } from "./worker-protocol.ts";
 
-/** What a reader changes in a run. The run is made again each time, so all of it can be undone. */
+/** The ways in which a reader can edit a run's faults. Each edit reruns the simulation from the start. */
 export interface RunEdits {
   /** Begins a `cut` or a `stop` at the moment that is shown, or ends it if it goes on. */
   toggle(kind: "cut" | "stop", entity: string): void;
@@ -19,7 +19,7 @@ export interface RunEdits {
 export interface RunViewProps {
   readonly timeline: Timeline;
   readonly playhead: Playhead;
-  /** How much of the run is shown, even if a broken claim ended it before. */
+  /** The length of the time axis, even if an invariant violation ends the run earlier. */
   readonly untilMs: number;
   readonly edits: RunEdits;
 }
@@ -37,7 +37,8 @@ export function createLanesView(style: LanesStyle, allowedEdits: readonly Allowe
     View: (props) => <Lanes {...props} style={style} allowedEdits={allowedEdits} />,
     listEdits({ flights, steps }) {
       const shown = flights.filter(
-        (it) => style.lanes.includes(it.from) && style.lanes.includes(it.to) && style.message(it),
+        (flight) =>
+          style.lanes.includes(flight.from) && style.lanes.includes(flight.to) && style.message(flight),
       );
       const messages = shown.flatMap(({ from, to, count }) => {
         const message = { entity: `${from}>${to}`, count };

@@ -1,4 +1,4 @@
-/** Where moments stand on a line: some are given, and those between them lie evenly. */
+/** A piecewise linear mapping between virtual time and pixels, defined by a list of points. */
 export class TimeScale {
   readonly #points: readonly (readonly [ms: number, px: number])[];
 
@@ -6,18 +6,20 @@ export class TimeScale {
     this.#points = points;
   }
 
+  /** Converts a time to a position. */
   px(ms: number): number {
-    return this.#read(ms, 0, 1);
+    return this.#interpolate(ms, 0, 1);
   }
 
+  /** Converts a position to a time. */
   ms(px: number): number {
-    return this.#read(px, 1, 0);
+    return this.#interpolate(px, 1, 0);
   }
 
-  #read(value: number, from: 0 | 1, to: 0 | 1): number {
+  #interpolate(value: number, from: 0 | 1, to: 0 | 1): number {
     const points = this.#points;
     const found = points.findIndex((point) => point[from] >= value);
-    // Behind the last point it goes on as before it.
+    // Beyond the last point, extrapolate from the last segment.
     const after = Math.max(1, found < 0 ? points.length - 1 : found);
     const [a, b] = [points[after - 1], points[after]];
     if (!a || !b) return a?.[to] ?? 0;

@@ -2,14 +2,14 @@ import { range, Slider } from "./frame.tsx";
 import type { LanesStyle } from "./lanes.tsx";
 import { createLanesView, type RunView } from "./run-views.tsx";
 
-/** The whole run, and a slider that sets the clock of one node wrong. */
-export function createSkewView(style: LanesStyle, node: string, mostMs: number): RunView {
+/** Creates a lane view with a slider that sets one node's clock ahead by up to `maxMs`. */
+export function createSkewView(style: LanesStyle, node: string, maxMs: number): RunView {
   const lanes = createLanesView(style, []);
-  const values = range(0, mostMs, 10);
+  const values = range(0, maxMs, 10);
   return {
     View(props) {
       const { timeline, edits } = props;
-      const skew = timeline.run.deviations.find(({ kind }) => kind === "skew");
+      const skew = timeline.run.faults.find(({ kind }) => kind === "skew");
       return (
         <>
           <Slider

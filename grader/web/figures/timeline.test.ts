@@ -8,7 +8,7 @@ const run: RecordedRun = {
   endMs: 100,
   hash: "",
   eventCount: 3,
-  deviations: [],
+  faults: [],
   steps: [
     { node: "a", ms: 0, count: 0, kind: "start", effects: [] },
     { node: "a", ms: 30, count: 1, kind: "message", effects: [] },
@@ -25,12 +25,12 @@ const run: RecordedRun = {
     { ms: 40, node: "a", field: "role", text: undefined },
   ],
   timers: [{ node: "a", name: "election", fromMs: 0, dueMs: 60, endMs: 30 }],
-  claims: [],
+  invariants: [],
   failure: undefined,
 };
 const timeline = new Timeline(run);
 
-test("a field has the value that it was given last", () => {
+test("a field has the value that was last assigned to it", () => {
   expect([-1, 0, 29, 30, 40].map((ms) => timeline.field("a", "role", ms))).toEqual([
     undefined,
     "follower",
@@ -44,22 +44,22 @@ test("a node is down from its crash until its restart", () => {
   expect([39, 40, 69, 70].map((ms) => timeline.isUp("a", ms))).toEqual([true, false, false, true]);
 });
 
-test("a message flies from its sending until just before it arrives", () => {
+test("a message is in flight from when it is sent until just before it arrives", () => {
   expect([0, 20, 30, 49, 50].map((ms) => timeline.inFlight(ms))).toEqual([[0], [0, 1], [0], [0], []]);
 });
 
-test("what is left of a wait goes from 1 to 0, and is 0 once the wait was ended", () => {
+test("a timer's remaining fraction falls from 1, and is 0 once it is canceled", () => {
   expect([0, 15, 30].map((ms) => timeline.timerRemaining("a", "election", ms))).toEqual([1, 0.75, 0]);
 });
 
-test("a step leads to the next event, or to the one before", () => {
+test("next finds the following or the previous event", () => {
   expect(timeline.next(0, 1)).toBe(30);
   expect(timeline.next(50, -1)).toBe(40);
   expect(timeline.next(40, -1)).toBe(30);
   expect(timeline.next(70, 1)).toBe(100);
 });
 
-test("bands say from when to when a node looked how", () => {
+test("bands cover the intervals in which a node has a class name", () => {
   const bands = timeline.bands((node, ms) =>
     node === "a" && timeline.field(node, "role", ms) === "leader" ? "t1" : "",
   );

@@ -4,21 +4,21 @@ import type { Plugin } from "vite";
 
 type Recordings = readonly (readonly [figure: string, json: string])[];
 
-/** Records what the figures show, for a book that was built: it has no solution to run. */
-export function figures(root: string): Plugin {
+/** Creates the plugin that precomputes figure data for the static book, which can't include the solutions. */
+export function figuresPlugin(root: string): Plugin {
   let recorder: ChildProcess | undefined;
   let recorded: Promise<Recordings | undefined>;
   return {
     name: "workbook:figures",
     apply: "build",
-    // The recordings take longer than all the rest of a build, so they begin at once, on another core.
+    // Precomputing is the slowest part of the build, so start it right away in a separate process.
     buildStart() {
-      recorded = new Promise((done) => {
+      recorded = new Promise((resolve) => {
         recorder = fork(join(import.meta.dirname, "precompute-main.mjs"), [root], {
           execArgv: ["--min-semi-space-size=16"],
           serialization: "advanced",
         });
-        recorder.once("message", done).once("close", () => done(undefined));
+        recorder.once("message", resolve).once("close", () => resolve(undefined));
       });
     },
     buildEnd(error) {

@@ -1,114 +1,116 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { SubmissionSource } from "../../compiler/compile-files.ts";
-import { isLocalServer, onSaved } from "../client/local-api.ts";
-import type { Asked, Said } from "./worker.ts";
+import { isLocalServer, onFileSaved } from "../client/local-api.ts";
+import type { FigureWorkerRequest, FigureWorkerResponse } from "./worker.ts";
 import type { FigureRequest, FigureResult } from "./worker-protocol.ts";
 
-/** Loops are counted, so only a regular expression or a built-in can take longer than this. */
-const patienceMs = 10_000;
+/** Loops are limited by the step counter, so only a regular expression or a built-in can run this long. */
+const timeoutMs = 10_000;
 
-type Reply = { readonly answer?: FigureResult; readonly error?: string };
+type Reply = { readonly result?: FigureResult; readonly error?: string };
 
-/** What the reader has written of this chapter in the page, if anything. */
-async function writtenIn(slug: string): Promise<SubmissionSource | undefined> {
+/** Returns the chapter's code from the in-page editor, or undefined if the reader hasn't changed anything there. */
+async function readEditorSource(slug: string): Promise<SubmissionSource | undefined> {
   if ((localStorage.getItem(`work/${slug}`) ?? "{}") === "{}") return undefined;
   const { WorkspaceFiles } = await import("../editor/workspace-files.ts");
-  return (await WorkspaceFiles.open(slug)).written();
+  return (await WorkspaceFiles.open(slug)).toSource();
 }
 
-/** One worker for all figures of a page. */
-class Desk {
-  readonly #waiting = new Map<number, (reply: Reply) => void>();
+/** Manages the single worker that all figures on a page share. */
+class FigureWorkerClient {
+  readonly #pending = new Map<number, (reply: Reply) => void>();
   #worker: Worker | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #lastId = 0;
   #stopListening: (() => void) | undefined;
 
-  async ask(request: FigureRequest): Promise<Reply> {
-    const written = await writtenIn(request.slug);
+  async send(request: FigureRequest): Promise<Reply> {
+    const editorSource = await readEditorSource(request.slug);
     const id = ++this.#lastId;
-    this.#worker ??= this.#open();
+    this.#worker ??= this.#startWorker();
     this.#worker.postMessage({
       ...request,
       id,
-      book: document.baseURI,
-      isHome: isLocalServer,
-      written,
-    } satisfies Asked);
-    return new Promise((resolve) => this.#waiting.set(id, resolve));
+      baseUrl: document.baseURI,
+      isLocalServer,
+      editorSource,
+    } satisfies FigureWorkerRequest);
+    return new Promise((resolve) => this.#pending.set(id, resolve));
   }
 
-  /** The next question gets a new worker, and with it the code as it is then. */
+  /**
+   * Terminates the worker and fails its pending requests. The next request starts a new worker with the latest code.
+   */
   close(error: string): void {
     clearTimeout(this.#timer);
     this.#worker?.terminate();
     this.#worker = undefined;
-    const waiting = [...this.#waiting.values()];
-    this.#waiting.clear();
-    for (const resolve of waiting) resolve({ error });
+    const pending = [...this.#pending.values()];
+    this.#pending.clear();
+    for (const resolve of pending) resolve({ error });
   }
 
-  #open(): Worker {
-    this.#stopListening ??= onChange(() => this.close(changed));
+  #startWorker(): Worker {
+    this.#stopListening ??= onCodeChange(() => this.close(codeChangedMessage));
     const worker = new Worker(new URL("./worker.ts", import.meta.url), { type: "module" });
-    worker.onmessage = ({ data }: MessageEvent<Said>) => {
+    worker.onmessage = ({ data }: MessageEvent<FigureWorkerResponse>) => {
       clearTimeout(this.#timer);
       if ("running" in data) {
-        this.#timer = setTimeout(() => this.close(hangs), patienceMs);
+        this.#timer = setTimeout(() => this.close(timeoutMessage), timeoutMs);
         return;
       }
-      this.#waiting.get(data.id)?.(data);
-      this.#waiting.delete(data.id);
+      this.#pending.get(data.id)?.(data);
+      this.#pending.delete(data.id);
     };
-    worker.onerror = (event) => this.close(event.message || "The figure's code does not load.");
+    worker.onerror = (event) => this.close(event.message || "The figure's code failed to load.");
     return worker;
   }
 }
 
-const hangs = `The code did not come back within ${patienceMs / 1000} s: is there a regular expression or a built-in that never ends?`;
-const changed = "The code has changed.";
-const desk = new Desk();
-/** Asks once. */
-export const ask = (request: FigureRequest): Promise<Reply> => desk.ask(request);
+const timeoutMessage = `The code timed out after ${timeoutMs / 1000} s. Is a regular expression or a built-in function running forever?`;
+const codeChangedMessage = "The code has changed.";
+const client = new FigureWorkerClient();
+/** Sends one request to the shared worker. */
+export const requestFigure = (request: FigureRequest): Promise<Reply> => client.send(request);
 
-/** Calls when the reader's code may be another one: a file was saved, or what is written in the page was graded. */
-function onChange(call: () => void): () => void {
-  const stop = onSaved(call);
-  addEventListener("graded", call);
+/** Calls the listener when a file is saved or the editor's code is graded. Returns a function that unsubscribes. */
+function onCodeChange(listener: () => void): () => void {
+  const stop = onFileSaved(listener);
+  addEventListener("graded", listener);
   return () => {
     stop();
-    removeEventListener("graded", call);
+    removeEventListener("graded", listener);
   };
 }
 
 /**
- * Asks whenever the question, or the code that answers it, changes. While an answer is on its way, only the latest question waits, so a
- * slider may ask as often as it moves.
+ * Returns the result of a request, and recomputes it when the request or the reader's code changes. At most one request
+ * is in flight, and only the latest one waits behind it, so a slider can update on every move.
  */
 export function useFigureResult<Value>(request: FigureRequest): {
-  readonly answer: (Omit<FigureResult, "value"> & { readonly value: Value }) | undefined;
+  readonly result: (Omit<FigureResult, "value"> & { readonly value: Value }) | undefined;
   readonly error: string;
 } {
   const [reply, setReply] = useState<Reply>({});
-  const [version, setEdition] = useState(0);
+  const [version, setVersion] = useState(0);
   const latest = useRef("");
   const isBusy = useRef(false);
   const key = JSON.stringify(request);
-  useEffect(() => onChange(() => setEdition((it) => it + 1)), []);
-  // Another edition of the code may give another answer.
+  useEffect(() => onCodeChange(() => setVersion((count) => count + 1)), []);
+  // `version` is a dependency because new code can give a different result for the same request.
   useEffect(() => {
     latest.current = key;
     if (isBusy.current) return;
     const next = async () => {
       isBusy.current = true;
-      const asked = latest.current;
-      const got = await ask(JSON.parse(asked));
+      const sentKey = latest.current;
+      const response = await requestFigure(JSON.parse(sentKey));
       isBusy.current = false;
-      if (asked !== latest.current || got.error === changed) return void next();
-      // While something is wrong, the last drawing stays.
-      setReply((before) => ({ ...before, error: "", ...got }));
+      if (sentKey !== latest.current || response.error === codeChangedMessage) return void next();
+      // On an error, keep showing the last successful result.
+      setReply((previous) => ({ ...previous, error: "", ...response }));
     };
     next();
   }, [key, version]);
-  return { answer: reply.answer as never, error: reply.error ?? "" };
+  return { result: reply.result as never, error: reply.error ?? "" };
 }

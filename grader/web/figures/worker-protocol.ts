@@ -1,76 +1,78 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { Effect } from "#lib/sim";
 
-/** What a figure wants to know. */
+/** A figure's request for data. */
 export interface FigureRequest {
-  /** The chapter whose work is asked: "12-raft". */
+  /** The chapter's slug, such as "12-raft". */
   readonly slug: string;
-  /** Who asks, by the name in the text: "12/cut-leader". */
+  /** The figure's name in the Markdown, such as "12/cut-leader". */
   readonly figure: string;
-  /** `run` for a run of a scenario, or the name of a function in the chapter's `-compute.ts`. */
+  /** Either `run`, to simulate a scenario, or the name of a function in the chapter's `-compute.ts`. */
   readonly name: string;
-  /** What the reader has chosen, as plain data. */
+  /** The figure's current settings, as JSON-serializable data. */
   readonly input: unknown;
-  /** The name of one of the chapter's wrong answers, if that is to be asked instead of the reader's work. */
+  /** The name of a wrong answer to run instead of the reader's code. */
   readonly wrong?: string | undefined;
 }
 
-/** A question of a figure that knows its place. */
+/** A request without the fields that identify the figure. */
 export type FigureQuery = Omit<FigureRequest, "slug" | "figure">;
 
+/** The data that was computed for a figure, and its origin. */
 export interface FigureResult {
   readonly value: unknown;
-  /** Whose code gave it. */
-  readonly by: "yours" | "solution" | "recording";
-  /** Why it was not the reader's. */
-  readonly why: string;
+  /** The code that produced the value, or "recording" if it was precomputed. */
+  readonly source: "yours" | "solution" | "recording";
+  /** The reason the reader's code couldn't be used, or an empty string. */
+  readonly fallbackReason: string;
 }
 
-/** Which run a figure shows: a replay string, so that the run opens in the terminal too, and how much of the run. */
+/** The input of a `run` request: a replay string, and the virtual time at which to stop. */
 export interface RunParams {
   readonly replay: string;
   readonly untilMs: number;
 }
 
+/** One message's trip across the network, ending in delivery or loss. */
 export interface MessageFlight {
-  /** n1, or "n1's app" for the program beside it. */
+  /** The sender: a node such as "n1", or its application, "n1's app". */
   readonly from: string;
   readonly to: string;
   readonly message: { readonly type?: string; readonly [field: string]: unknown };
-  /** The how-manieth from one to the other, from 0, as replay strings count. */
+  /** The message's zero-based index among those from this sender to this receiver, as used in replay strings. */
   readonly count: number;
   readonly sentMs: number;
   readonly endMs: number;
   readonly isLost: boolean;
-  /** True if it was lost while its receiver was down. */
+  /** Whether the message was lost while its receiver was down. */
   readonly isReceiverDown?: boolean;
-  /** The handler that sent it, and which effect of that handler it was, from 0. */
+  /** The zero-based indexes of the sending handler and of the send among that handler's effects. */
   readonly sentBy: readonly [handler: number, effect: number];
-  /** The handler that took it; undefined if none did. */
+  /** The index of the receiving handler, or undefined if the message wasn't delivered. */
   readonly receivedBy: number | undefined;
 }
 
-/** Something that a node did, or that befell it, at one moment. */
+/** One event at a node: a handler invocation or a crash. */
 export interface NodeStep {
   readonly ms: number;
   readonly node: string;
   readonly kind: "start" | "message" | "timer" | "crash" | "restart";
-  /** The how-manieth handler of the node, as `crash(n1,5)` counts. */
+  /** The zero-based index of this handler invocation on its node, like the 5 in `crash(n1,5)`. */
   readonly count: number;
-  /** What it did, one effect after another. A crash may have cut them short. */
+  /** The handler's effects in order. The list is incomplete if a crash interrupted the handler. */
   readonly effects: readonly Effect["effect"][];
 }
 
-/** One thing that a node remembers, in memory or on its disk, from this moment on. */
+/** A change to one field of a node's memory or disk. */
 export interface FieldChange {
   readonly ms: number;
   readonly node: string;
   readonly field: string;
-  /** Its value as people read it; undefined if it is gone. */
+  /** The formatted new value, or undefined if the field was deleted. */
   readonly text: string | undefined;
 }
 
-/** How long a node waits for something. */
+/** A timer's lifetime. `endMs` is earlier than `dueMs` if the timer was canceled or reset, or its node crashed. */
 export interface TimerSpan {
   readonly node: string;
   readonly name: string;
@@ -79,22 +81,22 @@ export interface TimerSpan {
   readonly endMs: number;
 }
 
-/** A run as plain data, ready to be drawn at any of its moments. */
+/** A simulated run as plain data, with everything needed to draw it at any point in time. */
 export interface RecordedRun {
   readonly nodes: readonly string[];
   readonly endMs: number;
   readonly hash: string;
   readonly eventCount: number;
-  readonly deviations: readonly InjectedFault[];
+  readonly faults: readonly InjectedFault[];
   readonly flights: readonly MessageFlight[];
   readonly steps: readonly NodeStep[];
   readonly changes: readonly FieldChange[];
   readonly timers: readonly TimerSpan[];
-  readonly claims: readonly string[];
-  readonly failure: { readonly claim: string; readonly message: string; readonly ms: number } | undefined;
+  readonly invariants: readonly string[];
+  readonly failure: { readonly invariant: string; readonly message: string; readonly ms: number } | undefined;
 }
 
-/** By what a recorded answer is found again. */
+/** Returns the key under which a query's precomputed result is stored. */
 export function toRecordingKey({ name, input, wrong }: FigureQuery): string {
   return JSON.stringify([name, input, wrong]);
 }

@@ -2,80 +2,89 @@ import type { CompiledSubmission, SubmissionSource } from "../../compiler/compil
 import { computeResult, instantiate, NotImplementedError } from "./compute.ts";
 import { type FigureRequest, type FigureResult, toRecordingKey } from "./worker-protocol.ts";
 
-/** A question with a number, where the book lies, whether the reader's files are there too, and what the reader has written in the page. */
-export type Asked = FigureRequest & {
+/** A figure request with a correlation ID, the book's URL, and the code from the in-page editor, if any. */
+export type FigureWorkerRequest = FigureRequest & {
   readonly id: number;
-  readonly book: string;
-  readonly isHome: boolean;
-  readonly written?: SubmissionSource | undefined;
+  readonly baseUrl: string;
+  readonly isLocalServer: boolean;
+  readonly editorSource?: SubmissionSource | undefined;
 };
-/** First `running`, because loading may take long and is no fault of the reader's code; then the answer, or what went wrong. */
-export type Said = { readonly id: number } & (
+/**
+ * A message from the worker. It sends `running` once the code has loaded, so that loading time doesn't count toward the
+ * timeout, and then either the result or an error.
+ */
+export type FigureWorkerResponse = { readonly id: number } & (
   | { readonly running: true }
-  | { readonly answer: FigureResult }
+  | { readonly result: FigureResult }
   | { readonly error: string }
 );
 
 const scope = globalThis as unknown as {
-  onmessage: (event: { data: Asked }) => void;
-  postMessage(said: Said): void;
+  onmessage: (event: { data: FigureWorkerRequest }) => void;
+  postMessage(response: FigureWorkerResponse): void;
 };
 
 scope.onmessage = async ({ data }) => {
   const { id } = data;
   try {
-    scope.postMessage({ id, answer: await answer(data) });
+    scope.postMessage({ id, result: await handleRequest(data) });
   } catch (error) {
     scope.postMessage({ id, error: (error as Error).message });
   }
 };
 
-const works = new Map<string, Promise<object | undefined>>();
+const submissions = new Map<string, Promise<object | undefined>>();
 
-/** The reader's own work answers if it can, then the solution. A book without either has recordings. */
-async function answer(asked: Asked): Promise<FigureResult> {
-  const { id, figure, wrong } = asked;
-  let why = "";
-  for (const whose of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
-    const work = await workOf(asked, whose);
-    if (!work) continue;
+/** Computes the result with the reader's code if possible, and falls back to the solution and then to a recording. */
+async function handleRequest(request: FigureWorkerRequest): Promise<FigureResult> {
+  const { id, figure, wrong } = request;
+  let fallbackReason = "";
+  for (const target of wrong === undefined ? ["exercises", "solutions"] : [`wrong/${wrong}`]) {
+    const submission = await getSubmission(request, target);
+    if (!submission) continue;
     scope.postMessage({ id, running: true });
     try {
-      const by = whose === "exercises" ? "yours" : "solution";
-      return { value: await computeResult(work, asked), by, why };
+      const source = target === "exercises" ? "yours" : "solution";
+      return { value: await computeResult(submission, request), source, fallbackReason };
     } catch (error) {
-      if (!(error instanceof NotImplementedError) || whose !== "exercises") throw error;
-      why = error.message;
+      if (!(error instanceof NotImplementedError) || target !== "exercises") throw error;
+      fallbackReason = error.message;
     }
   }
-  const recordings = await (await fetch(new URL(`figures/${figure}.json`, asked.book))).json();
-  const value = recordings[toRecordingKey(asked)];
+  const recordings = await (await fetch(new URL(`figures/${figure}.json`, request.baseUrl))).json();
+  const value = recordings[toRecordingKey(request)];
   if (value === undefined)
-    throw new Error("This was not recorded. Start the workbook on your machine to try it.");
-  return { value, by: "recording", why };
+    throw new Error(
+      "This combination wasn't precomputed. Run npm start in a clone of the workbook to try it.",
+    );
+  return { value, source: "recording", fallbackReason };
 }
 
-/** What was written in the page comes first. Only `npm start` has files besides. */
-function workOf({ slug, book, isHome, written }: Asked, whose: string): Promise<object | undefined> {
-  const key = `${slug} ${whose}`;
-  const work = works.get(key) ?? load(slug, whose, isHome ? book : undefined, written);
-  works.set(key, work);
-  return work;
+/** Loads and caches a submission. Code from the in-page editor takes precedence over the local server's files. */
+function getSubmission(
+  { slug, baseUrl, isLocalServer, editorSource }: FigureWorkerRequest,
+  target: string,
+): Promise<object | undefined> {
+  const key = `${slug} ${target}`;
+  const submission =
+    submissions.get(key) ?? load(slug, target, isLocalServer ? baseUrl : undefined, editorSource);
+  submissions.set(key, submission);
+  return submission;
 }
 
 async function load(
   slug: string,
-  whose: string,
-  home: string | undefined,
-  written?: SubmissionSource,
+  target: string,
+  serverUrl: string | undefined,
+  editorSource?: SubmissionSource,
 ): Promise<object | undefined> {
-  if (written && whose === "exercises") {
+  if (editorSource && target === "exercises") {
     const { compileFiles } = await import("../../compiler/compile-files.ts");
-    return await instantiate(compileFiles(written));
+    return await instantiate(compileFiles(editorSource));
   }
-  if (home === undefined) return undefined;
-  const work = (await (
-    await fetch(new URL(`compiled/${slug}/${whose}.json`, home))
+  if (serverUrl === undefined) return undefined;
+  const submission = (await (
+    await fetch(new URL(`compiled/${slug}/${target}.json`, serverUrl))
   ).json()) as CompiledSubmission | null;
-  return work ? await instantiate(work) : undefined;
+  return submission ? await instantiate(submission) : undefined;
 }

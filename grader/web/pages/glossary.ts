@@ -1,17 +1,19 @@
 import type { MarkdownIt } from "markdown-it";
 import { slugifyHeading } from "../../docgen/markdown.ts";
-import { type Found, linkPieces } from "./inline-links.ts";
+import { insertLinks, type LinkRange } from "./inline-links.ts";
 
-/** A word of the glossary. */
-export interface Term {
+/** An entry in the glossary. */
+export interface GlossaryTerm {
   readonly name: string;
   readonly id: string;
-  /** What it means, as Markdown. */
-  readonly meaning: string;
+  /** The definition, in Markdown. */
+  readonly definition: string;
 }
 
-/** Words that texts use in their everyday sense as well, where a card would mislead. A link of the author's own still has one. */
-const everyday = new Set(
+/**
+ * Terms that are also everyday words, where an automatic link could mislead. Explicit links to them still get a popup.
+ */
+const ambiguousTerms = new Set(
   (
     "application chosen commit configuration conflict context effect eventually fresh hint history index level lock log message " +
     "no-op operation outcome part phase position reply request restart safe schedule scenario seed session solution term token " +
@@ -19,30 +21,32 @@ const everyday = new Set(
   ).split(" "),
 );
 
-/** The words of chapters/glossary.md: each is a heading of the third level, with what it means below. */
-export function termsIn(glossary: string): Term[] {
+/** Parses chapters/glossary.md, in which each term is a level-3 heading followed by its definition. */
+export function parseGlossary(glossary: string): GlossaryTerm[] {
   return glossary
     .split(/^### /m)
     .slice(1)
     .map((entry) => {
       const [name = "", ...lines] = entry.split("\n");
-      // The meaning is read on other pages as well.
-      const meaning = lines.join("\n").trim().replaceAll("](#", "](glossary.md#");
-      return { name: name.trim(), id: slugifyHeading(name), meaning };
+      // Definitions appear in popups on other pages, so links within the glossary need its file name.
+      const definition = lines.join("\n").trim().replaceAll("](#", "](glossary.md#");
+      return { name: name.trim(), id: slugifyHeading(name), definition };
     });
 }
 
-/** Leads from the first mention of each word to the glossary. */
-export function termLinks(md: MarkdownIt, terms: readonly Term[]): void {
+/** Adds a markdown-it rule that links the first mention of each term to the glossary. */
+export function linkGlossaryTerms(md: MarkdownIt, terms: readonly GlossaryTerm[]): void {
   const byName = new Map(terms.map((term) => [term.name.toLowerCase(), term]));
-  const names = [...byName.keys()].filter((name) => !everyday.has(name)).sort((a, b) => b.length - a.length);
+  const names = [...byName.keys()]
+    .filter((name) => !ambiguousTerms.has(name))
+    .sort((a, b) => b.length - a.length);
   const pattern = names
     .map((name) => name.replace(/[.*+?^${}()|[\]\\]/g, "\\$&").replaceAll(" ", "\\s"))
     .join("|");
   const mention = new RegExp(`(?<![\\p{L}\\p{N}-])(${pattern})s?(?![\\p{L}\\p{N}-])`, "giu");
   md.core.ruler.push("terms", (state) => {
     if (terms.length === 0 || state.env.isGlossary) return;
-    const met = new Set<Term>();
+    const linked = new Set<GlossaryTerm>();
     let heading = "";
     for (const token of state.tokens) {
       if (token.type === "heading_open") heading = token.tag;
@@ -50,16 +54,16 @@ export function termLinks(md: MarkdownIt, terms: readonly Term[]): void {
       if (token.type !== "inline" || heading !== "") continue;
       for (const child of token.children ?? []) {
         const [, id] = /^glossary\.md#(.*)$/.exec(String(child.attrGet("href") ?? "")) ?? [];
-        const term = terms.find((one) => one.id === id);
+        const term = terms.find((candidate) => candidate.id === id);
         if (!term) continue;
         child.attrSet("class", "term");
-        met.add(term);
+        linked.add(term);
       }
-      linkPieces(state, token, (text) =>
-        [...text.matchAll(mention)].flatMap((match): Found[] => {
+      insertLinks(state, token, (text) =>
+        [...text.matchAll(mention)].flatMap((match): LinkRange[] => {
           const term = byName.get((match[1] ?? "").toLowerCase().replace(/\s/g, " "));
-          if (!term || met.has(term)) return [];
-          met.add(term);
+          if (!term || linked.has(term)) return [];
+          linked.add(term);
           const attributes: [string, string][] = [
             ["class", "term"],
             ["href", `glossary.md#${term.id}`],
@@ -68,6 +72,6 @@ export function termLinks(md: MarkdownIt, terms: readonly Term[]): void {
         }),
       );
     }
-    state.env.terms = met;
+    state.env.terms = linked;
   });
 }

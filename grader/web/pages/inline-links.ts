@@ -1,47 +1,56 @@
 import type { StateCore, Token } from "markdown-it";
 
-export interface Found {
+/** A range of characters to turn into a link, with the link's attributes. */
+export interface LinkRange {
   readonly from: number;
   readonly to: number;
   readonly attributes: readonly [string, string][];
 }
 
-/** Makes links of pieces of a paragraph's text: `find` is asked about each text that is not in a link already. */
-export function linkPieces(state: StateCore, inline: Token, find: (text: string) => readonly Found[]): void {
+/**
+ * Inserts links into an inline token. `find` returns the ranges to link in each stretch of text outside existing links.
+ */
+export function insertLinks(
+  state: StateCore,
+  inline: Token,
+  find: (text: string) => readonly LinkRange[],
+): void {
   let depth = 0;
-  inline.children = withWholeTexts(inline.children ?? []).flatMap((token) => {
+  inline.children = mergeTextTokens(inline.children ?? []).flatMap((token) => {
     if (token.type === "link_open") depth++;
     if (token.type === "link_close") depth--;
     if (token.type !== "text" || depth > 0) return [token];
     const pieces: Token[] = [];
-    let at = 0;
-    const text = (content: string) => {
+    let offset = 0;
+    const pushText = (content: string) => {
       if (content === "") return;
       pieces.push(Object.assign(new state.Token("text", "", 0), { content }));
     };
     for (const { from, to, attributes } of find(token.content)) {
-      text(token.content.slice(at, from));
+      pushText(token.content.slice(offset, from));
       pieces.push(
-        Object.assign(new state.Token("link_open", "a", 1), { attrs: attributes.map((it) => [...it]) }),
+        Object.assign(new state.Token("link_open", "a", 1), {
+          attrs: attributes.map((attribute) => [...attribute]),
+        }),
       );
-      text(token.content.slice(from, to));
+      pushText(token.content.slice(from, to));
       pieces.push(new state.Token("link_close", "a", -1));
-      at = to;
+      offset = to;
     }
-    text(token.content.slice(at));
+    pushText(token.content.slice(offset));
     return pieces;
   });
 }
 
-/** "Line" and "12" may stand in two lines of the source: to a reader that is one text. */
-function withWholeTexts(tokens: readonly Token[]): Token[] {
-  const whole: Token[] = [];
+/** Merges text across soft line breaks, so that a phrase such as "line 12" matches even when it is wrapped. */
+function mergeTextTokens(tokens: readonly Token[]): Token[] {
+  const merged: Token[] = [];
   for (const token of tokens) {
-    const last = whole.at(-1);
+    const last = merged.at(-1);
     if (token.type === "softbreak") token.content = "\n";
     const isText = token.type === "text" || token.type === "softbreak";
     if (isText && last?.type === "text") last.content += token.content;
-    else whole.push(token);
+    else merged.push(token);
   }
-  return whole;
+  return merged;
 }

@@ -5,25 +5,28 @@ import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
 import { escapeHtml } from "../../course/escape-html.ts";
 import { slugifyHeading } from "../../docgen/markdown.ts";
-import { type Term, termLinks } from "./glossary.ts";
-import { columns, formulaOf } from "./text-tables.ts";
-import { runLinks } from "./trace-links.ts";
-import { runTable } from "./trace-table.ts";
+import { type GlossaryTerm, linkGlossaryTerms } from "./glossary.ts";
+import { renderFormula, renderTextTable } from "./text-tables.ts";
+import { linkTraceLines } from "./trace-links.ts";
+import { renderTraceTable } from "./trace-table.ts";
 
-export interface Section {
+/** A heading of a page. */
+export interface PageSection {
   readonly id: string;
   readonly level: number;
   readonly title: string;
 }
-export interface Page {
+
+/** A Markdown document rendered as HTML, with the metadata that its page needs. */
+export interface RenderedPage {
   readonly title: string;
   readonly html: string;
-  readonly sections: readonly Section[];
-  /** Words of the glossary that it mentions, with what they mean as HTML. */
-  readonly terms: { readonly [id: string]: { readonly name: string; readonly meaning: string } };
+  readonly sections: readonly PageSection[];
+  /** The glossary terms that the page mentions, with their definitions as HTML. */
+  readonly terms: { readonly [id: string]: { readonly name: string; readonly definition: string } };
 }
 
-/** Colors are those of style.css, which knows light and dark, and serves the editor as well. */
+/** The theme refers to CSS variables in style.css, which handles light and dark mode and also colors the editor. */
 const theme = createCssVariablesTheme({ name: "book", variablePrefix: "--code-" });
 const highlighter = createHighlighterCore({
   engine: createJavaScriptRegexEngine(),
@@ -31,47 +34,49 @@ const highlighter = createHighlighterCore({
   themes: [theme],
 });
 
-/** Turns chapters into HTML. Each kind of fence has a look of its own. */
-export async function renderer(
-  terms: readonly Term[],
-): Promise<(text: string, isGlossary?: boolean) => Page> {
+/**
+ * Creates a function that renders a chapter's Markdown, including its special fences for traces, figures and snippets.
+ */
+export async function createRenderer(
+  terms: readonly GlossaryTerm[],
+): Promise<(text: string, isGlossary?: boolean) => RenderedPage> {
   const shiki = await highlighter;
-  const sections: Section[] = [];
+  const sections: PageSection[] = [];
   const md = new createMarkdown({ html: false, linkify: false }).use(anchor, {
-    // As on GitHub, so that one link serves both.
+    // Use GitHub's heading IDs, so the same links work there and in the book.
     slugify: slugifyHeading,
     permalink: anchor.permalink.headerLink({ safariReaderFix: true }),
     callback: (token, { slug, title }) => {
       sections.push({ id: slug, level: Number(token.tag.slice(1)), title });
     },
   });
-  md.use(runLinks).use(termLinks, terms).use(corners);
-  const code = (text: string, lang: string) =>
+  md.use(linkTraceLines).use(linkGlossaryTerms, terms).use(demoteEmptyHeaders);
+  const highlight = (text: string, lang: string) =>
     shiki.codeToHtml(text.trimEnd(), {
       lang,
       theme: "book",
-      // By default a line gets half a second, and on a busy machine the page comes out differently.
+      // Shiki gives up on a line after 500 ms by default, which would make the output depend on machine load.
       tokenizeTimeLimit: 0,
     });
 
   md.renderer.rules.fence = (tokens, index) => {
     const { info, content } = tokens[index] as Token;
     const [lang = "", ...words] = info.split(/\s+/);
-    const given = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
-    const quote = given.get("quote");
-    const live = given.get("live");
-    if (live) return liveFigure(live, content);
-    if (given.has("trace"))
-      return runTable(content, given, String(tokens[index]?.attrGet("aria-label") ?? ""));
-    if (given.has("figure")) return columns(content);
-    const formula = formulaOf(content);
+    const attributes = new Map(words.map((word) => word.split(/=(.*)/s).slice(0, 2) as [string, string]));
+    const snippet = attributes.get("quote");
+    const live = attributes.get("live");
+    if (live) return renderFigurePlaceholder(live, content);
+    if (attributes.has("trace"))
+      return renderTraceTable(content, attributes, String(tokens[index]?.attrGet("aria-label") ?? ""));
+    if (attributes.has("figure")) return renderTextTable(content);
+    const formula = renderFormula(content);
     if (formula) return formula;
     if (lang === "ts") {
-      const [file = "", names] = (quote ?? "").split("#");
-      const caption = quote ? `<figcaption><code>${escapeHtml(file)}</code></figcaption>` : "";
-      return `<figure class="code" ${names ? `aria-label="${escapeHtml(names)}"` : ""}>${caption}${code(content, "ts")}</figure>\n`;
+      const [file = "", names] = (snippet ?? "").split("#");
+      const caption = snippet ? `<figcaption><code>${escapeHtml(file)}</code></figcaption>` : "";
+      return `<figure class="code" ${names ? `aria-label="${escapeHtml(names)}"` : ""}>${caption}${highlight(content, "ts")}</figure>\n`;
     }
-    const kind = given.has("verdict") ? "terminal" : "plain";
+    const kind = attributes.has("verdict") ? "terminal" : "plain";
     return `<pre class="${kind}" tabindex="0"><code>${escapeHtml(content)}</code></pre>\n`;
   };
   md.renderer.rules.code_block = (tokens, index) =>
@@ -90,18 +95,23 @@ export async function renderer(
 
   return (text, isGlossary = false) => {
     sections.length = 0;
-    const env: { isGlossary: boolean; terms?: ReadonlySet<Term> } = { isGlossary };
+    const env: { isGlossary: boolean; terms?: ReadonlySet<GlossaryTerm> } = { isGlossary };
     const html = md.render(text, env);
-    const met = [...(env.terms ?? [])].map(
-      ({ id, name, meaning }) =>
-        [id, { name, meaning: md.renderInline(meaning, { isGlossary: true }) }] as const,
+    const mentioned = [...(env.terms ?? [])].map(
+      ({ id, name, definition }) =>
+        [id, { name, definition: md.renderInline(definition, { isGlossary: true }) }] as const,
     );
-    return { title: sections[0]?.title ?? "", html, sections: [...sections], terms: Object.fromEntries(met) };
+    return {
+      title: sections[0]?.title ?? "",
+      html,
+      sections: [...sections],
+      terms: Object.fromEntries(mentioned),
+    };
   };
 }
 
-/** The corner of a table may have no words: then it is the head of nothing. */
-function corners(md: MarkdownIt): void {
+/** Turns empty table headers into ordinary cells, because an empty <th> confuses screen readers. */
+function demoteEmptyHeaders(md: MarkdownIt): void {
   md.core.ruler.push("corners", ({ tokens }) => {
     for (const [i, token] of tokens.entries()) {
       if (token.type !== "th_open" || tokens[i + 1]?.content !== "") continue;
@@ -110,8 +120,8 @@ function corners(md: MarkdownIt): void {
   });
 }
 
-/** The place of a figure that is played with, and what it asks: its first sentence stands out. */
-function liveFigure(name: string, text: string): string {
+/** Renders the placeholder for an interactive figure, with the first sentence of its caption in bold. */
+function renderFigurePlaceholder(name: string, text: string): string {
   const [, question = "", rest = ""] =
     /^(.*?[.?!])( .*)?$/.exec(
       text

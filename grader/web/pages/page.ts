@@ -1,54 +1,60 @@
 import { escapeHtml } from "../../course/escape-html.ts";
 import type { CourseChapter } from "./course.ts";
-import type { Page } from "./markdown.ts";
+import type { RenderedPage } from "./markdown.ts";
 
-interface Frame {
+interface DocumentOptions {
   readonly title: string;
-  /** The page's name, as in the list of chapters. */
+  /** The page name, such as "05-partitioning" or "index". */
   readonly name: string;
   readonly course: readonly CourseChapter[];
-  /** What stands between the list of chapters and the end of the page. */
+  /** The HTML that follows the header and the chapter list. */
   readonly body: string;
-  /** Data for scripts, by the element's id. */
+  /** Data to embed as JSON script elements, keyed by element ID. */
   readonly data?: { readonly [id: string]: unknown };
 }
 
-/** A whole page around a chapter's text. */
-export function pageHtml(name: string, page: Page, course: readonly CourseChapter[]): string {
-  const at = course.findIndex((it) => it.name === name);
-  const link = (chapter: CourseChapter | undefined, rel: string, word: string) =>
+/** Renders the complete HTML document for a chapter. */
+export function renderChapterPage(
+  name: string,
+  page: RenderedPage,
+  course: readonly CourseChapter[],
+): string {
+  const index = course.findIndex((chapter) => chapter.name === name);
+  const link = (chapter: CourseChapter | undefined, rel: string, label: string) =>
     chapter
-      ? `<a rel="${rel}" href="./${chapter.name}.html"><small>${word}</small>${titleOf(chapter)}</a>`
+      ? `<a rel="${rel}" href="./${chapter.name}.html"><small>${label}</small>${formatChapterTitle(chapter)}</a>`
       : "<span></span>";
   const sections = page.sections
-    .filter((it) => it.level === 2)
-    .map((it) => `<li><a href="#${it.id}">${escapeHtml(it.title.replaceAll("`", ""))}</a></li>`)
+    .filter((section) => section.level === 2)
+    .map(
+      (section) => `<li><a href="#${section.id}">${escapeHtml(section.title.replaceAll("`", ""))}</a></li>`,
+    )
     .join("");
-  const isAsked = (course[at]?.parts.length ?? 0) > 0;
+  const hasQuiz = (course[index]?.parts.length ?? 0) > 0;
   const body = `<main id="text" tabindex="-1">
 <article>${page.html}
-${isAsked ? `<section class="ask" data-chapter="${name}"><h2 id="ask">What comes next?</h2><p>Can you foresee what happens? Each question comes back after a few days.</p></section>` : ""}</article>
-<nav class="around" aria-label="Before and after">${link(course[at - 1], "prev", "Before")}${link(course[at + 1], "next", "Next")}</nav>
+${hasQuiz ? `<section class="quiz" data-chapter="${name}"><h2 id="quiz">What comes next?</h2><p>Predict what happens next in each run. Questions come back for review after a few days.</p></section>` : ""}</article>
+<nav class="pager" aria-label="Previous and next chapter">${link(course[index - 1], "prev", "Previous")}${link(course[index + 1], "next", "Next")}</nav>
 </main>
-<aside id="bench" aria-label="Exercises" hidden></aside>
+<aside id="workspace" aria-label="Exercises" hidden></aside>
 <nav id="sections" aria-label="On this page"><ol>${sections}</ol></nav>`;
-  return frameHtml({ title: page.title, name, course, body, data: { terms: page.terms } });
+  return renderDocument({ title: page.title, name, course, body, data: { terms: page.terms } });
 }
 
-/** What every page has: its head, the bar at the top, the chapters, and the search. */
-export function frameHtml({ title, name, course, body, data = {} }: Frame): string {
+/** Renders the layout that all pages share: the head, the top bar, the chapter list and the search dialog. */
+export function renderDocument({ title, name, course, body, data = {} }: DocumentOptions): string {
   const list = course
-    .map((it) => {
-      const [, number = ""] = /^(\d\d)/.exec(it.name) ?? [];
-      const current = it.name === name ? ' aria-current="page"' : "";
-      return `<li><a href="./${it.name}.html"${current}><span class="number">${number}</span><span>${it.title}</span><span class="score" data-chapter="${it.name}"></span></a></li>`;
+    .map((chapter) => {
+      const [, number = ""] = /^(\d\d)/.exec(chapter.name) ?? [];
+      const current = chapter.name === name ? ' aria-current="page"' : "";
+      return `<li><a href="./${chapter.name}.html"${current}><span class="number">${number}</span><span>${chapter.title}</span><span class="score" data-chapter="${chapter.name}"></span></a></li>`;
     })
     .join("\n");
-  const parts = Object.fromEntries(course.map((it) => [it.name, it.parts]));
+  const parts = Object.fromEntries(course.map((chapter) => [chapter.name, chapter.parts]));
   const scripts = Object.entries({ course: parts, ...data }).map(
-    ([id, value]) => `<script type="application/json" id="${id}">${safeJson(value)}</script>`,
+    ([id, value]) => `<script type="application/json" id="${id}">${toScriptJson(value)}</script>`,
   );
-  const isGraded = course.some((it) => it.name === name && it.parts.length > 0);
+  const isGraded = course.some((chapter) => chapter.name === name && chapter.parts.length > 0);
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -61,28 +67,28 @@ export function frameHtml({ title, name, course, body, data = {} }: Frame): stri
 <script>{const t=localStorage.getItem("theme");if(t)document.documentElement.dataset.theme=t}</script>
 <script type="module" src="./client/main.ts"></script>
 </head>
-<body${name === "index" ? ' class="front"' : ""}>
-<a class="skip" href="#text">Skip to the text</a>
+<body${name === "index" ? ' class="cover-page"' : ""}>
+<a class="skip" href="#text">Skip to content</a>
 <header>
   <button type="button" id="menu" aria-expanded="false" aria-controls="chapters">Chapters</button>
   <a class="home" href="./index.html">The Distributed Databases Workbook</a>
-  ${isGraded ? `<button type="button" id="write" data-chapter="${name}" aria-keyshortcuts="e">Write <kbd>e</kbd></button>` : ""}
+  ${isGraded ? `<button type="button" id="write" data-chapter="${name}" aria-keyshortcuts="e">Editor <kbd>e</kbd></button>` : ""}
   <button type="button" id="search" aria-keyshortcuts="/">Search <kbd>/</kbd></button>
-  <button type="button" id="theme" aria-label="Light or dark"><svg viewBox="0 0 16 16" aria-hidden="true"><circle cx="8" cy="8" r="6"/><path d="M8 2a6 6 0 0 1 0 12z"/></svg></button>
+  <button type="button" id="theme" aria-label="Toggle dark mode"><svg viewBox="0 0 16 16" aria-hidden="true"><circle cx="8" cy="8" r="6"/><path d="M8 2a6 6 0 0 1 0 12z"/></svg></button>
 </header>
 <nav id="chapters" aria-label="Chapters"><ol>${list}</ol></nav>
 ${body}
-<dialog id="finder" aria-label="Search"><input type="search" placeholder="Search all chapters" aria-label="Search all chapters"><ol></ol><p role="status"></p></dialog>
+<dialog id="search-dialog" aria-label="Search"><input type="search" placeholder="Search all chapters" aria-label="Search all chapters"><ol></ol><p role="status"></p></dialog>
 ${scripts.join("\n")}
 </body>
 </html>
 `;
 }
 
-export function titleOf({ name, title }: CourseChapter): string {
+function formatChapterTitle({ name, title }: CourseChapter): string {
   return /^\d\d/.test(name) ? `${name.slice(0, 2)} ${title}` : title;
 }
 
-function safeJson(value: unknown): string {
+function toScriptJson(value: unknown): string {
   return JSON.stringify(value).replaceAll("<", "\\u003c");
 }

@@ -1,102 +1,107 @@
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { chapterPath } from "../../course/paths.ts";
-import { type CourseChapter, courseOf, openingOf } from "./course.ts";
-import { coverHtml } from "./cover.ts";
-import { termsIn } from "./glossary.ts";
-import { type Page, renderer } from "./markdown.ts";
-import { pageHtml } from "./page.ts";
+import { type CourseChapter, loadCourse, readIntroduction } from "./course.ts";
+import { renderCover } from "./cover.ts";
+import { parseGlossary } from "./glossary.ts";
+import { createRenderer, type RenderedPage } from "./markdown.ts";
+import { renderChapterPage } from "./page.ts";
 
 const chapterFile = /^[a-z0-9-]+\.md$/;
 
-/** The chapter whose first run the cover shows: it answers the question that the README opens with. */
-const onCover = "04-quorum-store";
+/** The cover shows this chapter's first trace, which answers the README's opening question. */
+const coverChapter = "04-quorum-store";
 
-type Known = { readonly mtimeMs: number; readonly page: Page };
+type CachedPage = { readonly mtimeMs: number; readonly page: RenderedPage };
 
-/** The pages of the book, each made of its chapter's Markdown as it is now. */
-export class Pages {
+/** Renders the book's pages from Markdown on demand, and caches each until its file changes. */
+export class BookPages {
   readonly #root: string;
-  #known = new Map<string, Known>();
-  #render: { readonly mtimeMs: number; readonly make: ReturnType<typeof renderer> } | undefined;
+  #cache = new Map<string, CachedPage>();
+  #cachedRenderer:
+    | { readonly mtimeMs: number; readonly render: ReturnType<typeof createRenderer> }
+    | undefined;
 
   constructor(root: string) {
     this.#root = root;
   }
 
-  /** "index", then "05-partitioning" and the like, in the order of the chapters. */
-  names(): string[] {
-    return ["index", ...this.#chapters()];
+  /** Returns the page names in reading order, starting with "index". */
+  listNames(): string[] {
+    return ["index", ...this.#listChapters()];
   }
 
-  async html(name: string): Promise<string> {
-    const course = await this.#course();
-    if (name !== "index") return pageHtml(name, await this.#page(name), course);
-    const render = await this.#renderer();
-    // A handout may not have this chapter.
-    const text = this.names().includes(onCover) ? readFileSync(this.#path(onCover), "utf8") : "";
+  /** Renders the page with this name as a complete HTML document. */
+  async renderHtml(name: string): Promise<string> {
+    const course = await this.#loadCourse();
+    if (name !== "index") return renderChapterPage(name, await this.#renderPage(name), course);
+    const render = await this.#getRenderer();
+    // A handout might not include this chapter.
+    const text = this.listNames().includes(coverChapter)
+      ? readFileSync(this.#getPath(coverChapter), "utf8")
+      : "";
     const [beginning = ""] = /^.*?^```text trace=.*?^```$/ms.exec(text) ?? [];
-    const [run] = /<figure class="run.*?<\/figure>/s.exec(render(beginning).html) ?? [];
-    return coverHtml(render(openingOf(this.#root)), run, course);
+    const [traceHtml] = /<figure class="run.*?<\/figure>/s.exec(render(beginning).html) ?? [];
+    return renderCover(render(readIntroduction(this.#root)), traceHtml, course);
   }
 
-  /** What the search looks through, as JSON: one entry a section. */
-  async search(): Promise<string> {
+  /** Returns the search index as JSON, with one entry per section. */
+  async buildSearchIndex(): Promise<string> {
     const entries: object[] = [];
-    for (const name of this.#chapters()) {
-      const { title, html } = await this.#page(name);
+    for (const name of this.#listChapters()) {
+      const { title, html } = await this.#renderPage(name);
       for (const section of html.split(/(?=<h[1-3] )/)) {
         const [, id = "", heading = ""] = /^<h\d id="([^"]*)"[^>]*>(.*?)<\/h\d>/s.exec(section) ?? [];
         entries.push({
           id: `${name}.html#${id}`,
           chapter: title,
-          title: plain(heading),
-          text: plain(section.replace(/^<h\d.*?<\/h\d>/s, "")),
+          title: toPlainText(heading),
+          text: toPlainText(section.replace(/^<h\d.*?<\/h\d>/s, "")),
         });
       }
     }
     return JSON.stringify(entries);
   }
 
-  #chapters(): string[] {
+  #listChapters(): string[] {
     return readdirSync(chapterPath(this.#root))
       .filter((name) => chapterFile.test(name))
       .map((name) => name.slice(0, -".md".length))
       .sort((a, b) => Number(a === "glossary") - Number(b === "glossary") || (a < b ? -1 : 1));
   }
 
-  #course(): Promise<CourseChapter[]> {
-    return courseOf(this.#root, this.#chapters());
+  #loadCourse(): Promise<CourseChapter[]> {
+    return loadCourse(this.#root, this.#listChapters());
   }
 
-  async #page(name: string): Promise<Page> {
-    const render = await this.#renderer();
-    const path = this.#path(name);
+  async #renderPage(name: string): Promise<RenderedPage> {
+    const render = await this.#getRenderer();
+    const path = this.#getPath(name);
     const { mtimeMs } = statSync(path);
-    const known = this.#known.get(name);
-    if (known?.mtimeMs === mtimeMs) return known.page;
+    const cached = this.#cache.get(name);
+    if (cached?.mtimeMs === mtimeMs) return cached.page;
     const page = render(readFileSync(path, "utf8"), name === "glossary");
-    this.#known.set(name, { mtimeMs, page });
+    this.#cache.set(name, { mtimeMs, page });
     return page;
   }
 
-  /** All pages explain words, so a new glossary makes them all anew. */
-  async #renderer(): ReturnType<typeof renderer> {
-    const path = this.#path("glossary");
+  /** Returns the Markdown renderer. Pages embed glossary definitions, so a change to the glossary clears the cache. */
+  async #getRenderer(): ReturnType<typeof createRenderer> {
+    const path = this.#getPath("glossary");
     const { mtimeMs } = statSync(path);
-    if (this.#render?.mtimeMs !== mtimeMs) {
-      this.#render = { mtimeMs, make: renderer(termsIn(readFileSync(path, "utf8"))) };
-      this.#known = new Map();
+    if (this.#cachedRenderer?.mtimeMs !== mtimeMs) {
+      this.#cachedRenderer = { mtimeMs, render: createRenderer(parseGlossary(readFileSync(path, "utf8"))) };
+      this.#cache = new Map();
     }
-    return await this.#render.make;
+    return await this.#cachedRenderer.render;
   }
 
-  #path(name: string): string {
+  #getPath(name: string): string {
     return chapterPath(this.#root, `${name}.md`);
   }
 }
 
-/** The words of a piece of HTML. Runs are drawings: of them only prose is looked through. */
-function plain(html: string): string {
+/** Extracts the searchable text from HTML, leaving out traces and SVG images. */
+function toPlainText(html: string): string {
   return html
     .replace(/<figure class="run".*?<\/figure>|<svg.*?<\/svg>/gs, " ")
     .replace(/<[^>]+>/g, "")

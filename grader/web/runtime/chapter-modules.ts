@@ -1,21 +1,24 @@
+/* The browser's replacement for runner/worker/chapter-modules.ts. Vite bundles the suites as lazy imports. */
 import type { ScenariosModule } from "../../runner/worker/chapter-modules.ts";
-import { workOf as boundWork } from "./submission.ts";
+import { getSubmission } from "./submission.ts";
 
 const suites = import.meta.glob("../../suites/[0-9][0-9]-*/[0-9]-*.test.ts");
 const scenarios = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts");
 
-export async function workOf(_slug: string): Promise<unknown> {
-  return boundWork();
+/** Returns the exports of the submission that this worker has loaded. */
+export async function importSubmission(_slug: string): Promise<unknown> {
+  return getSubmission();
 }
 
-export async function runsOf(slug: string): Promise<ScenariosModule> {
+/** Imports a chapter's scenarios.ts. */
+export async function importScenarios(slug: string): Promise<ScenariosModule> {
   return (await scenarios[`../../suites/${slug}/scenarios.ts`]?.()) as ScenariosModule;
 }
 
-/** Loads the suite of a part: "05.2" is `2-ring.test.ts`. */
+/** Imports the test file of a part, which registers its tests. For part "05.2", that is `2-ring.test.ts`. */
 export async function loadSuite(slug: string, part: string): Promise<void> {
-  const start = `../../suites/${slug}/${part.slice(3)}-`;
-  const found = Object.keys(suites).find((path) => path.startsWith(start));
-  if (!found) throw new Error(`There is no suite for ${part}`);
+  const prefix = `../../suites/${slug}/${part.slice(3)}-`;
+  const found = Object.keys(suites).find((path) => path.startsWith(prefix));
+  if (!found) throw new Error(`No test file found for part ${part} of ${slug}`);
   await suites[found]?.();
 }

@@ -1,7 +1,7 @@
-/** Brings a text to life. Its errors name the path, and the line in it. */
-export function evaluate(text: string, path: string): unknown {
-  // Indirectly, so that it sees nothing of this module.
-  // biome-ignore lint/security/noGlobalEval: a browser has no other way to bring a text to life, and the text is its reader's.
+/** Evaluates JavaScript source in the global scope. Stack traces attribute it to `path`. */
+export function evaluate(source: string, path: string): unknown {
+  // An indirect eval can't see this module's variables.
+  // biome-ignore lint/security/noGlobalEval: this is how the browser runs the reader's own code.
   const evaluateGlobally = eval;
-  return evaluateGlobally(`${text}\n//# sourceURL=${path}`);
+  return evaluateGlobally(`${source}\n//# sourceURL=${path}`);
 }

@@ -1,6 +1,6 @@
 import { formatValue } from "#lib/trace";
 
-/** Stands for Node's `format` in a browser. */
+/** Formats console arguments. This is the browser's replacement for `format` from node:util. */
 export function format(...values: unknown[]): string {
   return values.map((value) => (typeof value === "string" ? value : formatValue(value))).join(" ");
 }

@@ -1,32 +1,40 @@
 /*
- * Stands for ../run/site.ts in a browser, where the page can't look into a worker that hangs. A run that hung is made again in
- * a worker named "trace": it says now and then how many loops and functions it has passed. Another, "trace:4096", says each after that.
+ * The browser's replacement for runner/worker/last-location.ts. The page can't read the memory of a hung worker, so it
+ * finds the hang by rerunning the test twice. A worker named "trace" posts every 4,096th location that it passes.
+ * A worker named "trace:N" then posts every location after the Nth, and the last one posted is where it hangs.
  */
 
-const sparse = 4096;
-const { name, postMessage } = globalThis as unknown as { name: string; postMessage(heard: Heard): void };
+const sampleInterval = 4096;
+const { name, postMessage } = globalThis as unknown as {
+  name: string;
+  postMessage(event: LocationEvent): void;
+};
 
-/** Where the work was, as a number, and how many such places it had passed. */
-export interface Heard {
-  readonly event: "site";
-  readonly number: number;
+/** A message from the worker saying that the submission has entered a loop iteration or a function. */
+export interface LocationEvent {
+  readonly event: "location";
+  /** The index into the submission's list of instrumented locations. */
+  readonly index: number;
+  /** The number of steps executed so far. */
   readonly count: number;
 }
 
-class Telling {
+/** Stands in for the typed array, and turns writes to element 0 into messages. */
+class LocationReporter {
   [index: number]: number;
   #count = 0;
   readonly #from = Number(name.split(":")[1] ?? Number.POSITIVE_INFINITY);
   get 0(): number {
     return -1;
   }
-  set 0(number: number) {
+  set 0(index: number) {
     const count = ++this.#count;
-    if (count > this.#from || (this.#from === Number.POSITIVE_INFINITY && count % sparse === 0))
-      postMessage({ event: "site", number, count });
+    if (count > this.#from || (this.#from === Number.POSITIVE_INFINITY && count % sampleInterval === 0))
+      postMessage({ event: "location", index, count });
   }
 }
 
+/** Instrumented code writes the index of its current location to element 0. */
 export const lastLocation: { [index: number]: number } = name.startsWith("trace")
-  ? new Telling()
+  ? new LocationReporter()
   : new Int32Array(1);

@@ -1,10 +1,14 @@
-/* Stands for "rolldown/parseAst" in a browser: the same parser, as WebAssembly without threads, so that no server has to send headers for it. */
+/*
+ * The browser's replacement for "rolldown/parseAst". It is a single-threaded WebAssembly build of the same parser, so
+ * the web server doesn't have to send cross-origin isolation headers.
+ */
 import { parseSync } from "@oxc-parser/binding-wasm32-wasip1";
 
-export function parseAst(text: string, { lang }: { lang: "ts" }): unknown {
-  const { program, errors } = parseSync("file.ts", text, { lang, preserveParens: false, astType: "ts" });
+/** Parses TypeScript source into an AST, and throws on the first syntax error. */
+export function parseAst(source: string, { lang }: { lang: "ts" }): unknown {
+  const { program, errors } = parseSync("file.ts", source, { lang, preserveParens: false, astType: "ts" });
   const [first] = errors;
   if (first) throw Object.assign(new Error(first.message), { pos: first.labels[0]?.start });
-  // It comes as text, whatever its type says.
+  // Despite its declared type, `program` is a JSON string.
   return JSON.parse(program as unknown as string).node;
 }

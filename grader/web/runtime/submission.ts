@@ -1,13 +1,15 @@
-/* What `#work/NN-slug` is in a browser: whatever was bound before the suite was loaded. */
+/* Holds the submission that `#work/NN-slug` resolves to in the browser. */
 type Exports = { readonly [name: string]: unknown };
 
-let bound: Exports | undefined;
+let current: Exports | undefined;
 
-export function setWork(work: Exports): void {
-  bound = work;
+/** Sets the submission's exports. Call this before importing a suite. */
+export function setSubmission(submission: Exports): void {
+  current = submission;
 }
 
-export function workOf(): Exports {
-  if (!bound) throw new Error("A suite was loaded before the work was bound");
-  return bound;
+/** Returns the submission's exports, and throws if none have been set. */
+export function getSubmission(): Exports {
+  if (!current) throw new Error("A suite was imported before setSubmission was called");
+  return current;
 }

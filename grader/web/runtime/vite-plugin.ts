@@ -1,10 +1,10 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { Plugin } from "vite";
-import { exercisePath, suitePath } from "../../course/paths.ts";
+import { exercisePath, folders } from "../../course/paths.ts";
 
-/** What Node has and a browser has not, and what stands for it there. */
-const standIns: { readonly [id: string]: string } = {
+/** The browser replacement for each Node-only module, keyed by package name or by path relative to grader/. */
+const shims: { readonly [id: string]: string } = {
   vitest: "vitest-shim.ts",
   "rolldown/parseAst": "parser-shim.ts",
   "node:util": "format-shim.ts",
@@ -13,44 +13,42 @@ const standIns: { readonly [id: string]: string } = {
   "runner/worker/last-location.ts": "last-location.ts",
 };
 
-/** Lets the suites and what runs them be bundled for a browser's worker. */
+/**
+ * Creates the plugin that makes the suites and the test runner work in a Web Worker. It substitutes shims for Node-only
+ * modules, resolves `#work/NN-slug` to the loaded submission, and provides the trace viewer's assets.
+ */
 export function browserRuntimePlugin(root: string): Plugin {
-  const grader = join(root, "grader");
-  const here = join(grader, "web", "runtime");
+  const grader = join(root, folders.grader);
+  const runtimeFolder = join(root, folders.web, "runtime");
   return {
-    name: "workbook:tab",
+    name: "workbook:browser-runtime",
     enforce: "pre",
     resolveId(id, importer = "") {
-      if (id === "virtual:picture") return "\0picture";
-      if (!importer.startsWith(grader) || importer.startsWith(here)) return undefined;
+      if (id === "virtual:viewer-assets") return "\0viewer-assets";
+      if (!importer.startsWith(grader) || importer.startsWith(runtimeFolder)) return undefined;
       const name = id.startsWith(".") ? relative(grader, join(dirname(importer), id)) : id;
-      const standIn = standIns[name.replaceAll("\\", "/")];
-      if (standIn !== undefined) return join(here, standIn);
-      return id.startsWith("#work/") ? `\0tab:${id.slice(6)}` : undefined;
+      const shim = shims[name.replaceAll("\\", "/")];
+      if (shim !== undefined) return join(runtimeFolder, shim);
+      return id.startsWith("#work/") ? `\0submission:${id.slice("#work/".length)}` : undefined;
     },
     async load(id) {
-      if (id === "\0picture") {
+      if (id === "\0viewer-assets") {
         const { loadViewerAssets } = await import("../../replay/viewer/assets.ts");
-        return `export const parts = ${JSON.stringify(await loadViewerAssets())};`;
+        return `export const assets = ${JSON.stringify(await loadViewerAssets())};`;
       }
-      if (!id.startsWith("\0tab:")) return undefined;
-      // The names that a chapter's work has are those of its index.
-      const index = readFileSync(exercisePath(root, id.slice(5), "index.ts"), "utf8");
+      if (!id.startsWith("\0submission:")) return undefined;
+      // ES module exports must be static, so take their names from the chapter's index.ts.
+      const index = readFileSync(exercisePath(root, id.slice("\0submission:".length), "index.ts"), "utf8");
       const names = [...index.matchAll(/^export \{([^}]*)\} from/gm)]
         .flatMap(([, list = ""]) => list.split(","))
         .map((name) => name.trim())
         .filter((name) => name !== "" && !name.startsWith("type "));
-      const lines = [...new Set(names)].map((name) => `export const ${name} = work.${name};`);
+      const lines = [...new Set(names)].map((name) => `export const ${name} = submission.${name};`);
       return [
-        `import { workOf } from ${JSON.stringify(join(here, "submission.ts"))};`,
-        "const work = workOf();",
+        `import { getSubmission } from ${JSON.stringify(join(runtimeFolder, "submission.ts"))};`,
+        "const submission = getSubmission();",
         ...lines,
       ].join("\n");
     },
   };
-}
-
-/** The chapters that have suites: "05-partitioning". */
-export function chaptersOf(root: string): string[] {
-  return readdirSync(suitePath(root)).filter((name) => /^\d\d-/.test(name));
 }

@@ -1,21 +1,23 @@
 /*
- * Stands for "vitest" in a browser: a suite is a thin file that names its tests, and these are noted here. See ../run/outcome.ts for how
- * one is judged.
+ * The browser's replacement for "vitest". Suites use only `test`, so this just collects their tests for worker.ts to
+ * run.
  */
 
-export interface Test {
+/** A test that a suite has registered. */
+export interface RegisteredTest {
   readonly title: string;
   run(): unknown;
 }
 
-let tests: Test[] = [];
+let tests: RegisteredTest[] = [];
 
+/** Registers a test without running it. */
 export function test(title: string, run: () => unknown): void {
   tests.push({ title, run });
 }
 
-/** The tests that were named since this was last asked. */
-export function takeTests(): Test[] {
+/** Returns the tests registered since the last call, and clears the list. */
+export function takeTests(): RegisteredTest[] {
   const taken = tests;
   tests = [];
   return taken;

@@ -1,4 +1,7 @@
-/* Prepares, runs and judges a piece of work: what a fork is for Node. One worker serves one piece of work, and is ended. */
+/*
+ * The Web Worker that compiles a submission and runs its tests: the browser's counterpart of runner/worker/main.ts.
+ * Each worker loads one submission and is then discarded.
+ */
 
 import { compileFiles, listLocations, type SubmissionSource } from "../../compiler/compile-files.ts";
 import type { FailureReport } from "../../replay/failure-report.ts";
@@ -11,81 +14,81 @@ import { setProgressListener } from "../../runner/worker/progress.ts";
 import { type RunSettings, setSettings } from "../../runner/worker/settings.ts";
 import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
 import { loadSuite } from "./chapter-modules.ts";
-import type { Heard } from "./last-location.ts";
-import { setWork } from "./submission.ts";
+import type { LocationEvent } from "./last-location.ts";
+import { setSubmission } from "./submission.ts";
 import { takeTests } from "./vitest-shim.ts";
 
-/** What the page asks for. */
-export type Request =
-  | { readonly ask: "work"; readonly written: SubmissionSource; readonly settings: RunSettings }
-  | { readonly ask: "part"; readonly part: string; readonly finished: readonly string[] }
-  | { readonly ask: "retell"; readonly replay: string };
+/** A request from the page. The first one must be "load". */
+export type BrowserWorkerRequest =
+  | { readonly type: "load"; readonly source: SubmissionSource; readonly settings: RunSettings }
+  | { readonly type: "grade"; readonly part: string; readonly finished: readonly string[] }
+  | { readonly type: "explain"; readonly replay: string };
 
-/** What it hears: lines of a journal, as a fork writes them; and runs told anew. */
-export type Answer =
+/** A message to the page: either a journal entry like those that a Node worker writes, or a browser-specific event. */
+export type BrowserWorkerEvent =
   | JournalEntry
   | { readonly event: "ready" }
-  | Heard
-  | { readonly event: "prepared"; readonly ms: number; readonly sites: readonly string[] }
-  | { readonly event: "retold"; readonly replay: string; readonly retold: FailureReport | undefined };
+  | LocationEvent
+  | { readonly event: "loaded"; readonly ms: number; readonly locations: readonly string[] }
+  | { readonly event: "explained"; readonly replay: string; readonly report: FailureReport | undefined };
 
 const scope = globalThis as unknown as {
-  onmessage: (event: { data: Request }) => void;
-  postMessage(answer: Answer): void;
+  onmessage: (event: { data: BrowserWorkerRequest }) => void;
+  postMessage(event: BrowserWorkerEvent): void;
 };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
-const say = (answer: Answer) => scope.postMessage(answer);
+const post = (event: BrowserWorkerEvent) => scope.postMessage(event);
 
 let slug = "";
-let last: Promise<unknown> = Promise.resolve();
+let queue: Promise<unknown> = Promise.resolve();
 
 scope.onmessage = ({ data }) => {
-  // An error here is the grader's own: it goes to the page's onerror.
-  last = last
-    .then(() => answer(data))
+  // An error here is a bug in the grader. Rethrow it outside the promise so that the page's onerror sees it.
+  queue = queue
+    .then(() => handleRequest(data))
     .catch((error) =>
       setTimeout(() => {
         throw error;
       }),
     );
 };
-say({ event: "ready" });
+post({ event: "ready" });
 
-async function answer(request: Request): Promise<void> {
-  if (request.ask === "work") await take(request.written, request.settings);
-  else if (request.ask === "part") await grade(request.part, new Set(request.finished));
+async function handleRequest(request: BrowserWorkerRequest): Promise<void> {
+  if (request.type === "load") await load(request.source, request.settings);
+  else if (request.type === "grade") await gradePart(request.part, new Set(request.finished));
   else {
-    let retold: FailureReport | undefined;
-    for await (const telling of minimizeFailure(request.replay, slug)) retold = telling;
-    say({ event: "retold", replay: request.replay, retold });
+    let report: FailureReport | undefined;
+    for await (const candidate of minimizeFailure(request.replay, slug)) report = candidate;
+    post({ event: "explained", replay: request.replay, report });
   }
 }
 
-async function take(written: SubmissionSource, settings: RunSettings): Promise<void> {
+async function load(source: SubmissionSource, settings: RunSettings): Promise<void> {
   const start = performance.now();
-  slug = written.slug;
+  slug = source.slug;
   setSettings(settings);
-  setOutputListener((line) => say({ event: "output", line }));
-  setProgressListener((soFar) => say({ event: "progress", progress: soFar }));
-  setLoadingListener((file) => say({ event: "loading", file }));
-  const work = compileFiles(written);
-  const needed: { [name: string]: unknown } = {};
-  for (const name of work.libraries) needed[name] = await libraries[pathOf(name)]?.();
-  setWork(await loadSubmission(work, needed));
-  say({ event: "prepared", ms: performance.now() - start, sites: listLocations(work) });
+  setOutputListener((line) => post({ event: "output", line }));
+  setProgressListener((progress) => post({ event: "progress", progress: progress }));
+  setLoadingListener((file) => post({ event: "loading", file }));
+  const compiled = compileFiles(source);
+  const modules: { [name: string]: unknown } = {};
+  for (const name of compiled.libraries) modules[name] = await libraries[toLibraryPath(name)]?.();
+  setSubmission(await loadSubmission(compiled, modules));
+  post({ event: "loaded", ms: performance.now() - start, locations: listLocations(compiled) });
 }
 
-/** "#lib/sim" is ../../../lib/sim/index.ts. */
-function pathOf(name: string): string {
+/** Maps an import specifier such as "#lib/sim" to its key in `libraries`. */
+function toLibraryPath(name: string): string {
   const [, kind, rest] = /^#(\w+)\/(.*)$/.exec(name) ?? [];
   return kind === "lib" ? `../../../lib/${rest}/index.ts` : `../../../exercises/${rest}/protocol.ts`;
 }
 
-async function grade(part: string, finished: ReadonlySet<string>): Promise<void> {
+async function gradePart(part: string, finished: ReadonlySet<string>): Promise<void> {
   await loadSuite(slug, part);
   for (const { title, run } of takeTests()) {
     if (finished.has(title)) continue;
-    say({ event: "start", test: title });
+    post({ event: "start", test: title });
     beginTest();
     const errors: SerializedError[] = [];
     try {
@@ -93,9 +96,9 @@ async function grade(part: string, finished: ReadonlySet<string>): Promise<void>
     } catch (error) {
       errors.push(error as SerializedError);
     }
-    say({ event: "end", test: title, outcome: endTest(errors).outcome });
+    post({ event: "end", test: title, outcome: endTest(errors).outcome });
   }
   const count = countOmittedLines();
-  if (count > 0) say({ event: "more-output", count });
-  say({ event: "done" });
+  if (count > 0) post({ event: "more-output", count });
+  post({ event: "done" });
 }

@@ -5,39 +5,39 @@ import type { Connect, HtmlTagDescriptor, Plugin } from "vite";
 import { compile } from "../../compiler/compile-folder.ts";
 import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { listChapters } from "../../course/chapters.ts";
-import { exercisePath, statePath } from "../../course/paths.ts";
+import { exercisePath, folders, statePath } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
 import { onOwnCode } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { formatDay } from "../../practice/quiz/spaced-repetition.ts";
 import { readReport, writeFileAtomic } from "../../report/json.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
-import { type Reading, type ReadSection, withSection } from "./reading-progress.ts";
+import { markSectionRead, type ReadingProgress, type ReadSection } from "./reading-progress.ts";
 
-/** What the page is told: a file that was saved, or a new report of `npm run grade`. */
-const events = ["work", "report"].map((name) => `workbook:${name}`);
+/** The events forwarded to the page: a source file was saved, or `npm run grade` wrote a new report. */
+const events = ["saved", "report"].map((name) => `workbook:${name}`);
 
-/** Tells the page that it is at home, and hands on what Vite's socket says, as events of the window. */
-const bridge: HtmlTagDescriptor = {
+/** A script that re-dispatches events from Vite's WebSocket as window events. */
+const bridgeScript: HtmlTagDescriptor = {
   tag: "script",
   attrs: { type: "module" },
   children: `import { createHotContext } from "/@vite/client";
-const hot = createHotContext("/home");
+const hot = createHotContext("/local-api");
 for (const name of ${JSON.stringify(events)}) hot.on(name, (detail) => dispatchEvent(new CustomEvent(name, { detail })));`,
   injectTo: "head-prepend",
 };
 
 /**
- * Makes a server of Vite's the home of a reader's files: the page reads and writes exercises/, runs what stands there, and hears
- * what other programs save.
+ * Creates the plugin that connects the book to the learner's checkout. It lets pages read and write exercises/, run the
+ * code there, and react when another program saves a file.
  */
 export function localApiPlugin(root: string): Plugin {
   return {
-    name: "workbook:home",
+    name: "workbook:local-api",
     apply: "serve",
     transformIndexHtml: {
       order: "post",
-      handler: (html) => ({ html: html.replace("<html ", "<html data-home "), tags: [bridge] }),
+      handler: (html) => ({ html: html.replace("<html ", "<html data-local "), tags: [bridgeScript] }),
     },
     configureServer(server) {
       const report = statePath(root, "report.json");
@@ -45,74 +45,87 @@ export function localApiPlugin(root: string): Plugin {
       const onReport = (file: string) => file === report && server.ws.send("workbook:report", {});
       server.watcher.on("add", onReport).on("change", onReport);
       server.middlewares.use(rejectCrossOrigin);
-      server.middlewares.use(files(root));
-      server.middlewares.use(ownQuestions(root));
+      server.middlewares.use(serveFiles(root));
+      server.middlewares.use(serveOwnQuestions(root));
     },
     hotUpdate: {
-      // The page asks for the new code at once, so everything else must know of it by then.
+      // The page refetches the code as soon as it is notified, so other plugins must invalidate it first.
       order: "post",
       handler({ file, server }) {
-        const folders = ["exercises", "lib", "solutions", "grader"].map((name) => join(root, name));
-        if (this.environment.name === "client" && folders.some((folder) => file.startsWith(folder)))
-          server.ws.send("workbook:work", { file: file.slice(root.length + 1) });
+        if (this.environment.name === "client" && isSourceFile(root, file))
+          server.ws.send("workbook:saved", { file: file.slice(root.length + 1) });
       },
     },
   };
 }
 
-/** Where GitHub shows what listens on a port of a codespace, in which a class can open the handout; undefined elsewhere. */
+/** Returns whether a change to this file can affect the result of running a submission. */
+export function isSourceFile(root: string, file: string): boolean {
+  const { exercises, lib, solutions, grader } = folders;
+  return [exercises, lib, solutions, grader].some((folder) => file.startsWith(join(root, folder)));
+}
+
+/** Returns the host name under which GitHub Codespaces forwards a port, or undefined outside a codespace. */
 export function getForwardedHost(port: number | undefined): string | undefined {
   const { CODESPACE_NAME: name, GITHUB_CODESPACES_PORT_FORWARDING_DOMAIN: domain } = process.env;
   return name && domain ? `${name}-${port}.${domain}` : undefined;
 }
 
-/** Answers only the book's own pages: any other site that the reader visits could ask this machine as well. */
+/** Rejects cross-origin and DNS-rebinding requests, since any site that the reader visits can send requests here. */
 export const rejectCrossOrigin: Connect.NextHandleFunction = (request, response, next) => {
   const { host = "", origin } = request.headers;
   const forwarded = getForwardedHost(request.socket?.localPort);
   const site = request.headers["sec-fetch-site"];
-  const isLink = request.headers["sec-fetch-mode"] === "navigate" && request.method === "GET";
-  const isOurs =
+  const isNavigation = request.headers["sec-fetch-mode"] === "navigate" && request.method === "GET";
+  const isAllowed =
     (/^(127\.0\.0\.1|localhost)(:\d+)?$/.test(host) || host === forwarded) &&
     (origin === undefined || origin === `http://${host}` || origin === `https://${forwarded}`) &&
-    (site !== "cross-site" || isLink);
-  if (isOurs) return next();
+    (site !== "cross-site" || isNavigation);
+  if (isAllowed) return next();
   response.statusCode = 403;
-  response.end("The book answers only its own pages, at the address that npm start shows.\n");
+  response.end(
+    "Cross-origin requests are not allowed. Open the book at the address that npm start printed.\n",
+  );
 };
 
 /**
- * `GET /exercises/05-partitioning.json` and `PUT /exercises/05-partitioning/hash.ts` for the editor, `GET /compiled/05-partitioning/exercises.json`
- * for the figures, `GET /report.json` for the points of the last `npm run grade`, `/quiz-progress.json` for what the reader
- * has foreseen, and `/reading.json` for the sections that were read.
+ * Creates the middleware for the learner's files and progress:
+ *
+ * - `GET /exercises/SLUG.json` and `PUT /exercises/SLUG/FILE.ts` read and write exercises for the editor.
+ * - `GET /compiled/SLUG/TARGET.json` returns compiled code for the figures. See `findOverlay` for the targets.
+ * - `GET /report.json` returns the points from the last `npm run grade`.
+ * - `GET` and `POST` on `/quiz-progress.json` and `/reading.json` read and update quiz and reading progress.
  */
-function files(root: string): Connect.NextHandleFunction {
+function serveFiles(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
     const { url = "", method } = request;
-    const answer = (value: unknown) => {
+    const sendJson = (value: unknown) => {
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(value));
     };
     try {
-      if (url === "/report.json") return answer(scoresIn(root));
+      if (url === "/report.json") return sendJson(readScores(root));
       if (url === "/quiz-progress.json") {
-        const memory = new QuizProgress(root);
+        const progress = new QuizProgress(root);
         if (method === "POST") {
           const { id, isRight } = JSON.parse(await text(request)) as { id: string; isRight: boolean };
-          memory.recordAnswer(id, isRight, formatDay(new Date()));
+          progress.recordAnswer(id, isRight, formatDay(new Date()));
         }
-        return answer(memory.reviews);
+        return sendJson(progress.reviews);
       }
       if (url === "/reading.json") {
-        if (method !== "POST") return answer(readingIn(root));
+        if (method !== "POST") return sendJson(readReadingProgress(root));
         const read = JSON.parse(await text(request)) as ReadSection;
-        writeFileAtomic(readingPath(root), JSON.stringify(withSection(readingIn(root), read)));
+        writeFileAtomic(
+          getReadingPath(root),
+          JSON.stringify(markSectionRead(readReadingProgress(root), read)),
+        );
         return response.end();
       }
-      const [, worked = "", whose = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
-      if (worked !== "") {
-        const layers = findOverlay(root, worked, whose);
-        return answer(layers ? compile(worked, layers) : null);
+      const [, compiledSlug = "", target = ""] = /^\/compiled\/([\w-]+)\/([\w/-]+)\.json$/.exec(url) ?? [];
+      if (compiledSlug !== "") {
+        const overlay = findOverlay(root, compiledSlug, target);
+        return sendJson(overlay ? compile(compiledSlug, overlay) : null);
       }
       const [, slug = "", file] = /^\/exercises\/(\d\d-[\w-]+)(?:\.json|\/([\w-]+\.ts))$/.exec(url) ?? [];
       const folder = exercisePath(root, slug);
@@ -120,7 +133,7 @@ function files(root: string): Connect.NextHandleFunction {
       if (file === undefined) {
         const names = readdirSync(folder).filter((name) => /^[\w-]+\.ts$/.test(name));
         const texts = names.map((name) => [name, readFileSync(join(folder, name), "utf8")]);
-        return answer(Object.fromEntries(texts));
+        return sendJson(Object.fromEntries(texts));
       }
       if (method !== "PUT" || request.headers.origin === undefined) return next();
       writeFileAtomic(join(folder, file), await text(request));
@@ -131,8 +144,11 @@ function files(root: string): Connect.NextHandleFunction {
   };
 }
 
-/** `POST /own-question/12-raft.json` with a question: the same one about a run of the reader's code, or null if there is no such run. */
-function ownQuestions(root: string): Connect.NextHandleFunction {
+/**
+ * Creates the middleware for `POST /own-question/SLUG.json`. It regenerates the posted quiz question from a run of the
+ * learner's own code, and responds with null if that code produces no suitable run.
+ */
+function serveOwnQuestions(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
     const [, slug] = /^\/own-question\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
     const isFromPage = request.method === "POST" && request.headers.origin !== undefined;
@@ -142,32 +158,35 @@ function ownQuestions(root: string): Connect.NextHandleFunction {
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(own));
     } catch (error) {
-      // Not to `next`, because Vite would lay the error over a page that can go on with the ordinary question.
+      // Passing the error to `next` would show Vite's error overlay, but the page can fall back to the stock question.
       response.statusCode = 500;
       response.end(String(error));
     }
   };
 }
 
-/** `exercises`, `solutions` or `wrong/NAME`. A handout has no solutions. */
-export function findOverlay(root: string, slug: string, whose: string): Overlay | undefined {
-  const [kind = "", name] = whose.split("/");
-  if (!isFolder(join(root, name ? "solutions" : kind, slug))) return undefined;
+/**
+ * Returns the overlay for a target: `exercises`, `solutions` or `wrong/NAME`. Returns undefined if the target doesn't
+ * exist, as in a handout, which has no solutions.
+ */
+export function findOverlay(root: string, slug: string, target: string): Overlay | undefined {
+  const [kind = "", name] = target.split("/");
+  if (!isFolder(join(root, name ? folders.solutions : kind, slug))) return undefined;
   return name ? buildVariantOverlay(root, slug, name) : [join(root, kind, slug)];
 }
 
-const readingPath = (root: string) => statePath(root, "reading-progress.json");
+const getReadingPath = (root: string) => statePath(root, "reading-progress.json");
 
-/** What was read. A file that can't be read tells nothing, and is written anew. */
-function readingIn(root: string): Reading {
+/** Reads the saved progress. A missing or corrupt file counts as empty, and the next update overwrites it. */
+function readReadingProgress(root: string): ReadingProgress {
   try {
-    return JSON.parse(readFileSync(readingPath(root), "utf8")) as Reading;
+    return JSON.parse(readFileSync(getReadingPath(root), "utf8")) as ReadingProgress;
   } catch {
     return {};
   }
 }
 
-function scoresIn(root: string): object[] {
+function readScores(root: string): object[] {
   const chapters = readReport(root)?.chapters ?? [];
   return chapters.flatMap(({ parts }) => parts.map(({ part, points }) => ({ part, points })));
 }

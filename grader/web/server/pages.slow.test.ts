@@ -6,47 +6,49 @@ import { expect, test } from "vitest";
 
 const root = join(import.meta.dirname, "../../..");
 
-test("`npm start` says where the book is, and serves nothing else", async () => {
+test("`npm start` prints the book's address and serves nothing but the book", async () => {
   const child = spawn("node", ["grader/cli.mjs", "start"], { cwd: root });
   try {
-    const said = await new Promise<string>((done) => child.stdout.once("data", (data) => done(String(data))));
+    const output = await new Promise<string>((resolve) =>
+      child.stdout.once("data", (data) => resolve(String(data))),
+    );
     const [, port = ""] =
-      /^The book is at http:\/\/127\.0\.0\.1:(\d+) until you press Ctrl\+C\.\n$/.exec(said) ?? [];
-    const statusOf = (path: string, headers = {}, body?: string) =>
-      new Promise<number | undefined>((done) => {
+      /^The book is at http:\/\/127\.0\.0\.1:(\d+) until you press Ctrl\+C\.\n$/.exec(output) ?? [];
+    const getStatus = (path: string, headers = {}, body?: string) =>
+      new Promise<number | undefined>((resolve) => {
         const method = body === undefined ? "GET" : "PUT";
-        const asked = request({ host: "127.0.0.1", port, path, headers, method }, (answer) => {
-          answer.resume();
-          done(answer.statusCode);
+        const pending = request({ host: "127.0.0.1", port, path, headers, method }, (response) => {
+          response.resume();
+          resolve(response.statusCode);
         });
-        asked.end(body);
+        pending.end(body);
       });
-    expect(await statusOf("/")).toBe(200);
-    expect(await statusOf("/01-first-node.html")).toBe(200);
-    expect(await statusOf("/", { origin: "https://example.com" })).toBe(403);
-    expect(await statusOf("/", { host: "example.com" })).toBe(403);
-    const kept = ["package.json", ".git/config", ".gitignore", "solutions/05-partitioning/hash.ts"];
-    const answers = [
+    expect(await getStatus("/")).toBe(200);
+    expect(await getStatus("/01-first-node.html")).toBe(200);
+    expect(await getStatus("/", { origin: "https://example.com" })).toBe(403);
+    expect(await getStatus("/", { host: "example.com" })).toBe(403);
+    const privateFiles = ["package.json", ".git/config", ".gitignore", "solutions/05-partitioning/hash.ts"];
+    const spoilers = [
       "grader/suites/05-partitioning/wrong/1-hash.md",
       "grader/suites/01-first-node/right/changes.md",
       "grader/suites/05-partitioning/equivalent-mutants.md",
       "grader/suites/05-partitioning/properties.ts",
     ];
-    for (const path of ["/etc/passwd", ...[...kept, ...answers].map((name) => join(root, name))])
-      for (const way of [
+    for (const path of ["/etc/passwd", ...[...privateFiles, ...spoilers].map((name) => join(root, name))])
+      for (const url of [
         `/@fs${path}`,
         `/@fs${path}?raw`,
         `/@fs${path}?import&raw`,
         `/@fs${path}?url&inline`,
       ])
-        expect(await statusOf(way), way).toBe(403);
-    for (const name of kept)
-      for (const way of [`/${name}`, `/../../${name}`, `/images/..%2f..%2f${name}`, `/%2e%2e/%2e%2e/${name}`])
-        expect(await statusOf(way), way).toBeGreaterThanOrEqual(400);
-    // The page writes the reader's files, and no other page does. What is written here is what stands there.
+        expect(await getStatus(url), url).toBe(403);
+    for (const name of privateFiles)
+      for (const url of [`/${name}`, `/../../${name}`, `/images/..%2f..%2f${name}`, `/%2e%2e/%2e%2e/${name}`])
+        expect(await getStatus(url), url).toBeGreaterThanOrEqual(400);
+    // Only the book's own pages may write exercises. The test writes the file's current content, so nothing changes.
     const own = { origin: `http://127.0.0.1:${port}` };
     const stub = readFileSync(join(root, "exercises/05-partitioning/hash.ts"), "utf8");
-    expect(await statusOf("/exercises/05-partitioning/hash.ts", own, stub)).toBe(200);
+    expect(await getStatus("/exercises/05-partitioning/hash.ts", own, stub)).toBe(200);
     for (const [path, headers] of [
       ["/exercises/05-partitioning/hash.ts", {}],
       ["/exercises/05-partitioning/hash.ts", { origin: "https://example.com" }],
@@ -54,9 +56,9 @@ test("`npm start` says where the book is, and serves nothing else", async () => 
       ["/exercises/05-partitioning/..%2fhash.ts", own],
       ["/exercises/99-nowhere/hash.ts", own],
     ] as const)
-      expect(await statusOf(path, headers, stub), path).toBeGreaterThanOrEqual(400);
-    expect(await statusOf("/%")).toBeGreaterThanOrEqual(400);
-    expect(await statusOf("/99-nowhere.html")).toBe(404);
+      expect(await getStatus(path, headers, stub), path).toBeGreaterThanOrEqual(400);
+    expect(await getStatus("/%")).toBeGreaterThanOrEqual(400);
+    expect(await getStatus("/99-nowhere.html")).toBe(404);
   } finally {
     child.kill();
   }

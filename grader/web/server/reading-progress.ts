@@ -1,19 +1,23 @@
-/** By chapter: the sections that a reader has seen to their end, and how many there are. */
-export interface Reading {
+/** For each chapter, the IDs of the sections that the reader has finished, and the total number of sections. */
+export interface ReadingProgress {
   readonly [chapter: string]: { readonly read: readonly string[]; readonly of: number };
 }
 
-/** A section that was read just now. */
+/** A section that the reader has just finished. */
 export interface ReadSection {
-  /** "05-partitioning" */
+  /** The chapter's slug, such as "05-partitioning". */
   readonly chapter: string;
-  /** The id of its heading: "052-ring". */
+  /** The ID of the section's heading, such as "052-ring". */
   readonly section: string;
+  /** The number of sections in the chapter. */
   readonly of: number;
 }
 
-/** The same with one section more. */
-export function withSection(reading: Reading, { chapter, section, of }: ReadSection): Reading {
+/** Returns a copy of the progress with the section added. */
+export function markSectionRead(
+  reading: ReadingProgress,
+  { chapter, section, of }: ReadSection,
+): ReadingProgress {
   const read = new Set(reading[chapter]?.read).add(section);
   return { ...reading, [chapter]: { read: [...read], of } };
 }

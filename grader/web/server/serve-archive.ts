@@ -6,28 +6,31 @@ import { bookArchiveFile, extractArchive } from "../../course/book-archive.ts";
 import { statePath } from "../../course/paths.ts";
 import { localApiPlugin } from "./local-api.ts";
 
-/** How Vite serves the book of a handout: its files as they were built, and beside them what the reader writes. */
+/**
+ * Returns the Vite configuration for serving a handout's prebuilt book together with the local API. Extracts the
+ * archive on first use.
+ */
 export function createArchiveServerConfig(root: string): InlineConfig {
-  const packed = readFileSync(join(root, bookArchiveFile));
+  const archive = readFileSync(join(root, bookArchiveFile));
   const books = statePath(root, "books");
-  const folder = join(books, createHash("sha256").update(packed).digest("hex").slice(0, 12));
+  const folder = join(books, createHash("sha256").update(archive).digest("hex").slice(0, 12));
   if (!existsSync(folder)) {
     rmSync(books, { recursive: true, force: true });
-    extractArchive(packed, folder);
+    extractArchive(archive, folder);
   }
   return {
     configFile: false,
     root: folder,
     publicDir: folder,
     appType: "custom",
-    plugins: [localApiPlugin(root), pages(folder)],
+    plugins: [localApiPlugin(root), archivePagesPlugin(folder)],
     optimizeDeps: { noDiscovery: true },
     server: { host: "127.0.0.1", cors: false, fs: { allow: [join(root, "node_modules/vite")] } },
   };
 }
 
-/** Vite gives each page the script that knows of saved files. It serves everything else unchanged. */
-function pages(folder: string): Plugin {
+/** Passes pages through Vite's HTML transforms, which add the local API's script. Other files are served unchanged. */
+function archivePagesPlugin(folder: string): Plugin {
   return {
     name: "workbook:pages",
     configureServer(server) {

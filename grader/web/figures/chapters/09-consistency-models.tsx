@@ -113,7 +113,7 @@ const points = createComputedFigure<readonly Call[], readonly number[] | null>({
   draw(order, calls, change) {
     const found = order ? pointsOf(calls, order) : undefined;
     return (
-      <div class={`calls${order ? "" : " fallen"}`}>
+      <div class={`calls${order ? "" : " violated"}`}>
         {calls.map((call) => {
           const lasts = (call.to ?? wholeMs) - call.from;
           const move = (from: number) =>

@@ -1,9 +1,10 @@
+/** A tick mark's value and label. */
 export type AxisTick = readonly [value: number, text: string];
 
-/** A little more than a letter is wide, in px, so that texts also keep a distance. */
+/** The width of a letter in pixels, rounded up to leave space between labels. */
 const letterPx = 7;
 
-/** The line below a plot, from 0 to the last tick. On a phone, a tick between the first and the last may have no room for its text. */
+/** Renders a horizontal axis from 0 to the last tick. Intermediate labels are hidden if they would overlap. */
 export function Axis({
   ticks,
   width,
@@ -15,8 +16,8 @@ export function Axis({
 }) {
   const max = ticks.at(-1)?.[0] ?? 1;
   const x = (value: number) => 10 + (value / max) * (width - 20);
-  const lastFrom = width - 10 - (ticks.at(-1)?.[1].length ?? 0) * letterPx;
-  let freeFrom = 0;
+  const lastLabelX = width - 10 - (ticks.at(-1)?.[1].length ?? 0) * letterPx;
+  let nextFreeX = 0;
   return (
     <g>
       <line class="axis" x1={0} x2={width} y1={y} y2={y} />
@@ -24,8 +25,8 @@ export function Axis({
         const isLast = value === max;
         const textPx = text.length * letterPx;
         const from = i === 0 ? x(value) : x(value) - textPx / 2;
-        const hasRoom = i === 0 || isLast || (from >= freeFrom && from + textPx <= lastFrom);
-        if (hasRoom) freeFrom = from + textPx;
+        const hasRoom = i === 0 || isLast || (from >= nextFreeX && from + textPx <= lastLabelX);
+        if (hasRoom) nextFreeX = from + textPx;
         return (
           <g key={text}>
             <line class="axis" x1={x(value)} x2={x(value)} y1={y} y2={y + 5} />

@@ -1,33 +1,33 @@
-import { press, rovingFocusProps } from "../roving-focus.ts";
+import { getButtonProps, rovingFocusProps } from "../roving-focus.ts";
 import { useWidth } from "../width.ts";
 import { Legend } from "./legend.tsx";
 
 interface Bar {
   readonly name: string;
-  /** What the bar says, if its name and value don't say it all. */
+  /** The tooltip and accessible label. The label defaults to the name and the value. */
   readonly about?: string;
   readonly value: number;
-  /** A part of the value, which stands out on top. */
+  /** A portion of the value to highlight at the top of the bar. */
   readonly part?: number;
-  /** A class for its color. */
+  /** The CSS class that colors the bar. */
   readonly className: string;
-  /** What a click on the bar does. */
+  /** Called when the bar is clicked. */
   readonly press?: () => void;
 }
 
 interface BarsProps {
   readonly bars: readonly Bar[];
-  /** A value to compare with. */
+  /** A horizontal reference line. */
   readonly line: { readonly at: number; readonly text: string };
   readonly max: number;
-  /** What the color of a bar means, by its class. */
+  /** The legend text for each CSS class. */
   readonly legend?: { readonly [className: string]: string };
 }
 
 const letterPx = 6.4;
 
-/** The words of a name, in as many lines as it takes below a bar of this width; none if even a word is too long. */
-function linesOf(name: string, width: number): string[] {
+/** Word-wraps a label to the given width in pixels. Returns no lines if a single word doesn't fit. */
+function wrapLabel(name: string, width: number): string[] {
   const max = Math.floor(width / letterPx);
   const lines: string[] = [];
   for (const word of name.split(" ")) {
@@ -40,22 +40,23 @@ function linesOf(name: string, width: number): string[] {
   return lines;
 }
 
-const amount = (value: number) => value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
+const formatValue = (value: number) =>
+  value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 });
 
 const [plotHeight, lineHeight] = [176, 15];
 
-/** Values beside each other. */
+/** Renders a vertical bar chart. */
 export function Bars({ bars, line, max, legend }: BarsProps) {
   const [root, width] = useWidth<SVGSVGElement>();
   const step = width / Math.max(4, bars.length);
-  const lines = bars.map(({ name }) => linesOf(name, step));
-  const isTurned = lines.some((it) => it.length === 0);
-  const feet = isTurned
+  const lines = bars.map(({ name }) => wrapLabel(name, step));
+  const isRotated = lines.some((label) => label.length === 0);
+  const labelHeights = isRotated
     ? bars.map(({ name }) => letterPx * name.length + 6)
-    : lines.map((it) => lineHeight * it.length);
-  const height = plotHeight + Math.max(0, ...feet) + 9;
+    : lines.map((label) => lineHeight * label.length);
+  const height = plotHeight + Math.max(0, ...labelHeights) + 9;
   const y = (value: number) => plotHeight - (Math.min(value, max) / max) * (plotHeight - 18);
-  const hasNumbers = bars.every(({ value }) => linesOf(amount(value), step - 6).length > 0);
+  const hasNumbers = bars.every(({ value }) => wrapLabel(formatValue(value), step - 6).length > 0);
   const size = Math.min(step - 3, 44);
   return (
     <div>
@@ -66,7 +67,7 @@ export function Bars({ bars, line, max, legend }: BarsProps) {
         height={height}
         viewBox={`0 0 ${width} ${height}`}
         role="group"
-        aria-label="Values; the arrow keys go from one to the next"
+        aria-label="Bar chart. Use the arrow keys to move between bars."
         {...rovingFocusProps}
       >
         <line class="mark" x1={0} x2={width} y1={y(line.at)} y2={y(line.at)} />
@@ -75,7 +76,7 @@ export function Bars({ bars, line, max, legend }: BarsProps) {
             key={i}
             class={`bar ${className}${value === 0 ? " none" : ""}`}
             transform={`translate(${(i + 0.5) * step} 0)`}
-            {...press(about ?? `${name}: ${Number(value.toFixed(2))}`, action)}
+            {...getButtonProps(about ?? `${name}: ${Number(value.toFixed(2))}`, action)}
           >
             <rect class="hit" x={-step / 2} width={step} y={0} height={height} />
             <rect x={-size / 2} width={size} y={y(value)} height={y(0) - y(value)} rx={3} />
@@ -89,12 +90,12 @@ export function Bars({ bars, line, max, legend }: BarsProps) {
                 rx={3}
               />
             )}
-            {isTurned && step >= lineHeight && (
+            {isRotated && step >= lineHeight && (
               <text class="turned" transform={`translate(4 ${plotHeight + 6}) rotate(-90)`}>
                 {name}
               </text>
             )}
-            {!isTurned &&
+            {!isRotated &&
               lines[i]?.map((line, j) => (
                 <text key={line} y={plotHeight + lineHeight * (j + 1) + 2}>
                   {line}
@@ -102,7 +103,7 @@ export function Bars({ bars, line, max, legend }: BarsProps) {
               ))}
             {hasNumbers && (
               <text class="amount" y={y(value) - 5}>
-                {amount(value)}
+                {formatValue(value)}
               </text>
             )}
             <title>{about}</title>
@@ -114,7 +115,7 @@ export function Bars({ bars, line, max, legend }: BarsProps) {
   );
 }
 
-/** A few values below each other, which as upright bars would leave most of the figure empty. */
+/** Renders a horizontal bar chart, which suits a small number of values. */
 export function HorizontalBars({
   bars,
   max,
@@ -130,7 +131,7 @@ export function HorizontalBars({
             <th scope="row">{name}</th>
             <td>
               <i style={{ "--share": Math.min(1, value / max) }} />
-              {amount(value)}
+              {formatValue(value)}
             </td>
           </tr>
         ))}

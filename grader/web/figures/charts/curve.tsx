@@ -2,24 +2,24 @@ import { useWidth } from "../width.ts";
 import { Axis, type AxisTick } from "./axis.tsx";
 
 interface CurveProps {
-  /** From left to right; `share` is from 0 to 1. */
+  /** The points from left to right. `share` is between 0 and 1. */
   readonly points: readonly { readonly at: number; readonly share: number }[];
   readonly ticks: readonly AxisTick[];
-  /** Whether much is good. */
+  /** Set to "good" if high values are desirable. */
   readonly className?: "good";
-  /** What a share of 1 means. */
+  /** The label for a share of 1. */
   readonly maxLabel: string;
   readonly label: string;
 }
 
-const [height, foot, head] = [190, 26, 24];
+const [height, bottomMargin, topMargin] = [190, 26, 24];
 
-/** How a share changes, as a line with the area below it. */
+/** Renders an area chart of a fraction between 0 and 1. */
 export function Curve({ points, ticks, className, maxLabel, label }: CurveProps) {
   const [root, width] = useWidth<SVGSVGElement>();
   const max = ticks.at(-1)?.[0] ?? 1;
   const x = (at: number) => 10 + (at / max) * (width - 20);
-  const y = (share: number) => height - foot - share * (height - foot - head);
+  const y = (share: number) => height - bottomMargin - share * (height - bottomMargin - topMargin);
   const line = points.map(({ at, share }) => `${x(at)} ${y(share)}`).join("L");
   return (
     <svg
@@ -30,7 +30,7 @@ export function Curve({ points, ticks, className, maxLabel, label }: CurveProps)
       role="img"
       aria-label={label}
     >
-      <Axis ticks={ticks} width={width} y={height - foot} />
+      <Axis ticks={ticks} width={width} y={height - bottomMargin} />
       <line class="grid" x1={10} x2={width - 10} y1={y(1)} y2={y(1)} />
       <text x={10} y={y(1) - 7}>
         {maxLabel}

@@ -7,15 +7,15 @@ interface DotsProps {
   readonly label: string;
 }
 
-const [height, foot, binCount] = [190, 26, 64];
+const [height, bottomMargin, binCount] = [190, 26, 64];
 
-/** A dot for each value, those that are nearly equal on top of each other. */
+/** Renders a dot plot, in which similar values are stacked like a histogram. */
 export function Dots({ values, ticks, label }: DotsProps) {
   const max = ticks.at(-1)?.[0] ?? 1;
   const [root, width] = useWidth<SVGSVGElement>();
-  // On a phone the dots get smaller, so that the heap keeps its shape.
+  // Dots scale with the width, so the distribution keeps its shape on small screens.
   const size = (width - 20) / binCount - 0.5;
-  const tallest = Math.floor((height - foot - 8) / (size + 0.5));
+  const maxStack = Math.floor((height - bottomMargin - 8) / (size + 0.5));
   const yTicks = new Map<number, number>();
   const x = (value: number) => 10 + (value / max) * (width - 20);
   return (
@@ -27,15 +27,15 @@ export function Dots({ values, ticks, label }: DotsProps) {
       role="img"
       aria-label={label}
     >
-      <Axis ticks={ticks} width={width} y={height - foot} />
+      <Axis ticks={ticks} width={width} y={height - bottomMargin} />
       {values.map((value, i) => {
         let bin = Math.round((value / max) * binCount);
-        // A full column goes on beside itself: the last bin may have all.
-        const way = bin > binCount / 2 ? -1 : 1;
-        while (yTicks.get(bin) === tallest) bin += way;
+        // A full column overflows toward the center, since all values may fall into one bin.
+        const direction = bin > binCount / 2 ? -1 : 1;
+        while (yTicks.get(bin) === maxStack) bin += direction;
         const under = yTicks.get(bin) ?? 0;
         yTicks.set(bin, under + 1);
-        const [cx, cy] = [x((bin / binCount) * max), height - foot - 8 - under * (size + 0.5)];
+        const [cx, cy] = [x((bin / binCount) * max), height - bottomMargin - 8 - under * (size + 0.5)];
         return (
           <circle
             key={i}

@@ -1,4 +1,4 @@
-/** What the colors of a figure mean, by their classes. */
+/** Renders a color legend from a map of CSS class to text. */
 export function Legend({ names }: { readonly names: { readonly [className: string]: string } }) {
   return (
     <ul class="legend">

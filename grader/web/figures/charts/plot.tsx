@@ -2,7 +2,7 @@ import { useWidth } from "../width.ts";
 import { Axis, type AxisTick } from "./axis.tsx";
 import { Legend } from "./legend.tsx";
 
-/** Some values, joined by a line or as single dots. */
+/** A data series, drawn as a line or as separate points. */
 interface Series {
   readonly name: string;
   readonly isLine?: boolean;
@@ -11,21 +11,21 @@ interface Series {
 
 interface PlotProps {
   readonly series: readonly Series[];
-  /** Below, from 0 to the last. */
+  /** The ticks of the x-axis, which runs from 0 to the last tick. */
   readonly ticks: readonly AxisTick[];
-  /** On the left. What lies above the last one is cut off. */
+  /** The ticks of the y-axis. Values above the last tick are clipped. */
   readonly yTicks: readonly AxisTick[];
   readonly label: string;
 }
 
-const [height, foot, head] = [230, 26, 18];
+const [height, bottomMargin, topMargin] = [230, 26, 18];
 
-/** Several series over the same two axes, with their names above. */
+/** Renders several series on shared axes, with a legend. */
 export function Plot({ series, ticks, yTicks, label }: PlotProps) {
   const [root, width] = useWidth<SVGSVGElement>();
   const [right, top] = [ticks, yTicks].map((all) => all.at(-1)?.[0] ?? 1) as [number, number];
   const x = (value: number) => 10 + (value / right) * (width - 20);
-  const y = (value: number) => height - foot - (value / top) * (height - foot - head);
+  const y = (value: number) => height - bottomMargin - (value / top) * (height - bottomMargin - topMargin);
   return (
     <>
       <Legend names={Object.fromEntries(series.map(({ name }, i) => [`t${i + 1}`, name]))} />
@@ -37,17 +37,23 @@ export function Plot({ series, ticks, yTicks, label }: PlotProps) {
         role="img"
         aria-label={label}
       >
-        <Axis ticks={ticks} width={width} y={height - foot} />
+        <Axis ticks={ticks} width={width} y={height - bottomMargin} />
         {yTicks.map(([value, text]) => (
           <line key={text} class="grid" x1={0} x2={width} y1={y(value)} y2={y(value)} />
         ))}
         {series.map(({ name, isLine, points }, i) => (
           <g key={name} class={`t${i + 1}`}>
             {isLine ? (
-              <path class="line" d={`M${points.map((it) => `${x(it[0])} ${y(it[1])}`).join("L")}`} />
+              <path class="line" d={`M${points.map((point) => `${x(point[0])} ${y(point[1])}`).join("L")}`} />
             ) : (
-              points.map((it, j) => (
-                <circle key={j} class="point" cx={x(it[0])} cy={y(it[1])} r={points.length > 50 ? 2.5 : 4} />
+              points.map((point, j) => (
+                <circle
+                  key={j}
+                  class="point"
+                  cx={x(point[0])}
+                  cy={y(point[1])}
+                  r={points.length > 50 ? 2.5 : 4}
+                />
               ))
             )}
           </g>

@@ -1,0 +1,78 @@
+import type { PartRubric } from "../../course/rubric.ts";
+import { gradeShortcut } from "./code-mirror.ts";
+import { protocolFile } from "./hooks.ts";
+import type { GradingState } from "./results-pane.tsx";
+import type { WorkspaceFiles } from "./workspace-files.ts";
+
+const listFormat = new Intl.ListFormat("en");
+const formatPartTitle = ({ part, title }: PartRubric) => `${part} ${title}`;
+
+interface FileTabsProps {
+  readonly workspace: WorkspaceFiles;
+  readonly files: readonly string[];
+  readonly selected: string;
+  /** Returns the parts that are implemented in a file. */
+  findParts(file: string): readonly PartRubric[];
+  onSelect(file: string): void;
+}
+
+/** Renders one tab per file, with a dot on each file that differs from its stub. */
+export function FileTabs({ workspace, files, selected, findParts, onSelect }: FileTabsProps) {
+  return (
+    <div class="tabs" role="tablist" aria-label="Files">
+      {files.map((name) => (
+        <button
+          type="button"
+          role="tab"
+          key={name}
+          aria-selected={name === selected}
+          title={findParts(name).map(formatPartTitle).join(", ") || "Not graded"}
+          class={name === protocolFile ? "read-only" : ""}
+          onClick={() => onSelect(name)}
+        >
+          {name.replace(/\.ts$/, "")}
+          {workspace.isChanged(name) && <i role="img" aria-label="changed" />}
+        </button>
+      ))}
+    </div>
+  );
+}
+
+interface GradeBarProps {
+  readonly file: string;
+  /** The parts that are implemented in the open file. */
+  readonly parts: readonly PartRubric[];
+  readonly state: GradingState;
+  onGrade(wholeChapter: boolean): void;
+}
+
+/** Renders the grading buttons and the elapsed time. */
+export function GradeBar({ file, parts, state, onGrade }: GradeBarProps) {
+  const [first] = parts;
+  const label =
+    parts.length > 1
+      ? listFormat.format(parts.map(({ part }) => part))
+      : first
+        ? formatPartTitle(first)
+        : "all";
+  return (
+    <div class="actions">
+      <button
+        type="button"
+        class="main"
+        onClick={() => onGrade(false)}
+        disabled={!first && file !== protocolFile}
+      >
+        Grade {label} <kbd>{gradeShortcut}</kbd>
+      </button>
+      <button type="button" onClick={() => onGrade(true)}>
+        Whole chapter
+      </button>
+      <span class="time" aria-live="polite">
+        {state.kind === "running" && "running…"}
+        {state.kind === "done" &&
+          `${(state.ms / 1000).toFixed(1)} s${state.isFinal ? "" : ", shrinking the failure…"}`}
+      </span>
+    </div>
+  );
+}
