@@ -6,13 +6,13 @@ import { listFailedRuns } from "./failed-runs.ts";
 import { attachViewer, removeViewerFiles } from "./viewer-files.ts";
 
 /**
- * The verdict with each failing run made as short as it can be, told and drawn. What does not come to an end is left as it
- * was: the verdict itself does not depend on this.
+ * Returns the verdict with each failing run shrunk, formatted as a failure trace, and written to a trace viewer page. A
+ * run that can't be reproduced keeps its original outcome. Points and statuses never change.
  */
 export async function explainFailures(
   grader: Grader,
   verdict: ChapterVerdict,
-  layers: Overlay,
+  overlay: Overlay,
 ): Promise<ChapterVerdict> {
   const { root } = grader;
   const slug = verdict.rubric.chapter;
@@ -21,7 +21,7 @@ export async function explainFailures(
   const failed = listFailedRuns(verdict.parts);
   if (failed.length === 0) return verdict;
   const inputs = failed.map(({ replay }) => replay);
-  const results = await grader.runTask(explainTask, { chapter: slug, overlay: layers, inputs });
+  const results = await grader.runTask(explainTask, { chapter: slug, overlay, inputs });
   const explained = new Map<TestVerdict, TestVerdict>();
   for (const [i, run] of failed.entries()) {
     const report = results[i]?.output;

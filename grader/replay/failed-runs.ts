@@ -1,19 +1,22 @@
 import type { PartVerdict, TestVerdict } from "../runner/score.ts";
 
-/** A test that failed in a run which can be made again. */
+/** A failed test whose run can be reproduced from a replay string. */
 export interface FailedRun {
   readonly part: PartVerdict;
   readonly test: TestVerdict;
   readonly replay: string;
 }
 
-/** The failed runs of a verdict, those that are told in full first: the search for short ones may not get to all. */
+/**
+ * Lists the failed runs, starting with the first of each part. Those are the ones that the report shows in full, and
+ * the shrinking budget may run out before the others.
+ */
 export function listFailedRuns(parts: readonly PartVerdict[]): FailedRun[] {
-  const found = parts.map((part) =>
+  const runsByPart = parts.map((part) =>
     part.tests.flatMap((test) => {
       const { replay } = test.outcome;
       return test.status === "failed" && replay !== undefined ? [{ part, test, replay }] : [];
     }),
   );
-  return [...found.flatMap((runs) => runs.slice(0, 1)), ...found.flatMap((runs) => runs.slice(1))];
+  return [...runsByPart.flatMap((runs) => runs.slice(0, 1)), ...runsByPart.flatMap((runs) => runs.slice(1))];
 }

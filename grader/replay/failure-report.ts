@@ -1,17 +1,23 @@
 import type { RunViewerData } from "./viewer/data.ts";
 
-/** A failing run, made again as short as it could be made. */
+/**
+ * The explanation of one failing run, usually after shrinking. All fields but `viewerData` go into the test's outcome.
+ */
 export interface FailureReport {
+  /** The description of the violated invariant. */
   readonly invariant: string;
+  /** A description of the violation, with real values. */
   readonly message: string;
-  /** "file:line" in the learner's work. */
+  /** The location in the submission as "file:line", if it threw. */
   readonly where?: string;
-  /** What had to go wrong, a sentence each. */
+  /** The injected faults, one sentence each. */
   readonly faults: readonly string[];
-  /** What happened, a line an event. */
+  /** The failure trace, one line per event. */
   readonly trace: readonly string[];
-  /** What the nodes knew in the end. */
+  /** The state of the relevant nodes at the end of the run, one line per node. */
   readonly finalStates: readonly string[];
+  /** The replay string of the run that this report describes. */
   readonly replay: string;
-  readonly picture: RunViewerData;
+  /** The data for the trace viewer page. */
+  readonly viewerData: RunViewerData;
 }

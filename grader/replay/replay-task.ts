@@ -9,33 +9,41 @@ import { rerun, rerunExploration } from "./rerun.ts";
 export const replayTask = defineTask<string, { lines: string[]; isViolated: boolean }>(
   import.meta.filename,
   async (replay, { chapter }) => {
-    const { lines, failure } = await told(replay, chapter);
+    const { lines, failure } = await formatRerun(replay, chapter);
     return { lines, isViolated: failure !== undefined };
   },
 );
 
-type Fallen = Pick<Failure, "invariant" | "message" | "error">;
+type FailureSummary = Pick<Failure, "invariant" | "message" | "error">;
 
-async function told(line: string, slug: string): Promise<{ lines: string[]; failure?: Fallen }> {
-  const name = parseExplorationReplay(line);
+async function formatRerun(
+  replay: string,
+  slug: string,
+): Promise<{ lines: string[]; failure?: FailureSummary }> {
+  const name = parseExplorationReplay(replay);
   if (name !== undefined) {
-    const found = await rerunExploration(name, slug);
-    if (!found) return { lines: ["✓ no state was found in which a claim is broken."] };
-    const { invariant: claim, message, error } = found.violation;
-    const failure = { invariant: claim, message, error };
-    return { lines: [...formatTrace(found.trace), ...verdictLines(failure)], failure };
+    const counterexample = await rerunExploration(name, slug);
+    if (!counterexample) return { lines: ["✓ The model checker found no invariant violation."] };
+    const { invariant, message, error } = counterexample.violation;
+    const failure = { invariant, message, error };
+    return { lines: [...formatTrace(counterexample.trace), ...formatVerdict(failure)], failure };
   }
-  const { result, trace } = await rerun(line, slug);
+  const { result, trace } = await rerun(replay, slug);
   const { failure, eventCount, virtualMs, hash, completed } = result;
   const verdict = failure
-    ? verdictLines(failure)
-    : ["", `✓ no claim was broken; ${pluralize(completed, "operation")} completed.`];
-  const account = `${pluralize(eventCount, "event")}, ${virtualMs} ms of virtual time, trace hash ${hash}`;
-  return { lines: [...formatTrace(trace), ...verdict, "", account], ...(failure && { failure }) };
+    ? formatVerdict(failure)
+    : ["", `✓ No invariant was violated; ${pluralize(completed, "operation")} completed.`];
+  const statistics = `${pluralize(eventCount, "event")}, ${virtualMs} ms of virtual time, trace hash ${hash}`;
+  return { lines: [...formatTrace(trace), ...verdict, "", statistics], ...(failure && { failure }) };
 }
 
-function verdictLines({ invariant: claim, message, error }: Fallen): string[] {
+function formatVerdict({ invariant, message, error }: FailureSummary): string[] {
   const stack = error instanceof Error ? error.stack : undefined;
-  const { message: sentence, where } = explainError({ name: "AssertionFailure", message, stack });
-  return ["", formatViolation(claim), `  ${sentence}`, ...(where === undefined ? [] : [`  where ${where}`])];
+  const { message: explanation, where } = explainError({ name: "AssertionFailure", message, stack });
+  return [
+    "",
+    formatViolation(invariant),
+    `  ${explanation}`,
+    ...(where === undefined ? [] : [`  where ${where}`]),
+  ];
 }

@@ -2,25 +2,26 @@ import type { Overlay } from "../compiler/overlay.ts";
 import type { Grader } from "../runner/grader.ts";
 import { replayTask } from "./replay-task.ts";
 
-/** What a replay has to say. */
+/** The result of replaying a run. */
 export interface ReplayOutput {
+  /** The full trace, followed by the verdict. */
   readonly lines: readonly string[];
-  /** Whether the run broke a claim. */
-  readonly isBroken: boolean;
-  /** Why nothing, or not everything, could be told; empty if all is well. */
-  readonly failure: string;
+  /** Whether the run violated an invariant or reached a `todo`. */
+  readonly isViolated: boolean;
+  /** The reason that the run couldn't be replayed, or an empty string if it could. */
+  readonly error: string;
 }
 
-/** Makes one recorded run again, from its string, and gives it back as text. */
+/** Reproduces the run that a replay string identifies, in a worker, and returns it as text. */
 export async function replay(
   grader: Grader,
-  layers: Overlay,
-  line: string,
+  overlay: Overlay,
+  replayString: string,
   slug: string,
 ): Promise<ReplayOutput> {
-  const [result] = await grader.runTask(replayTask, { chapter: slug, overlay: layers, inputs: [line] });
+  const [result] = await grader.runTask(replayTask, { chapter: slug, overlay, inputs: [replayString] });
   const { output, failure } = result ?? {};
   // Reaching a todo() is an outcome of the run, which the trace already shows, and not a failure to replay it.
-  const isBroken = output?.isViolated === true || failure?.status === "not-started";
-  return { lines: output?.lines ?? [], isBroken, failure: isBroken ? "" : (failure?.message ?? "") };
+  const isViolated = output?.isViolated === true || failure?.status === "not-started";
+  return { lines: output?.lines ?? [], isViolated, error: isViolated ? "" : (failure?.message ?? "") };
 }

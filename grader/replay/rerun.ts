@@ -4,7 +4,7 @@ import { MisuseError, type NodeId } from "#lib/sim";
 import { Trace } from "#lib/trace";
 import { importScenarios, importSubmission } from "../runner/worker/chapter-modules.ts";
 
-/** A run that was made again, and everything about it. */
+/** A reproduced run, with the scenario and submission that are needed to shrink it. */
 export interface RerunResult {
   readonly scenario: Scenario<unknown>;
   readonly submission: unknown;
@@ -12,7 +12,7 @@ export interface RerunResult {
   readonly trace: Trace;
 }
 
-/** The shortest path to a broken claim, as a run. */
+/** A model-checker counterexample, recorded as a trace. */
 export interface CounterexampleRun {
   readonly replay: string;
   readonly nodes: readonly NodeId[];
@@ -20,43 +20,46 @@ export interface CounterexampleRun {
   readonly trace: Trace;
 }
 
-/** Makes the run of a replay string again, in a fork, on the work that the fork was given. */
-export async function rerun(line: string, slug: string): Promise<RerunResult> {
-  const replay = parseReplay(line);
+/** Reproduces the run that a replay string identifies. It must be called in a worker, whose submission it uses. */
+export async function rerun(replayString: string, slug: string): Promise<RerunResult> {
+  const replay = parseReplay(replayString);
   const { scenarios } = await importScenarios(slug);
-  const scenario = named(Object.values(scenarios), replay.scenario, "scenario");
-  const work = await importSubmission(slug);
-  return { scenario, submission: work, ...recordRun(scenario, work, replay) };
+  const scenario = findByName(Object.values(scenarios), replay.scenario, "scenario");
+  const submission = await importSubmission(slug);
+  return { scenario, submission, ...recordRun(scenario, submission, replay) };
 }
 
-/** Explores again; undefined if no claim is broken. */
+/** Runs the named exploration, and returns its counterexample or undefined if there is none. */
 export async function rerunExploration(name: string, slug: string): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
-  const exploration = named(Object.values(explorations), name, "exploration");
-  return foundBy(exploration, await importSubmission(slug));
+  const exploration = findByName(Object.values(explorations), name, "exploration");
+  return runExploration(exploration, await importSubmission(slug));
 }
 
 /**
- * The shortest way to break a claim that an exploration of the chapter makes, if one does: it may be shorter than a run that was made
- * short.
+ * Searches the chapter's explorations for a counterexample to the given invariant. The model checker finds a shortest
+ * path, which is often shorter than a shrunk run.
  */
 export async function findCounterexample(
-  claim: string,
+  invariant: string,
   slug: string,
 ): Promise<CounterexampleRun | undefined> {
   const { explorations = {} } = await importScenarios(slug);
-  const work = await importSubmission(slug);
+  const submission = await importSubmission(slug);
   for (const exploration of Object.values(explorations)) {
-    const { invariants: claims = [], stateInvariants: holds = [] } = exploration.options(work);
-    if (![...claims, ...holds].some(({ name }) => name === claim)) continue;
-    const found = foundBy(exploration, work);
-    if (found?.violation.invariant === claim) return found;
+    const { invariants = [], stateInvariants = [] } = exploration.options(submission);
+    if (![...invariants, ...stateInvariants].some(({ name }) => name === invariant)) continue;
+    const found = runExploration(exploration, submission);
+    if (found?.violation.invariant === invariant) return found;
   }
   return undefined;
 }
 
-function foundBy(exploration: NamedExploration<unknown>, work: unknown): CounterexampleRun | undefined {
-  const options = exploration.options(work);
+function runExploration(
+  exploration: NamedExploration<unknown>,
+  submission: unknown,
+): CounterexampleRun | undefined {
+  const options = exploration.options(submission);
   const { violation } = explore(options);
   if (!violation) return undefined;
   const trace = new Trace({ states: true });
@@ -69,20 +72,24 @@ function foundBy(exploration: NamedExploration<unknown>, work: unknown): Counter
   };
 }
 
-/** One run with everything that can be kept of it. */
+/** Runs a scenario while recording its trace, including node states. */
 export function recordRun(
   scenario: Scenario<unknown>,
-  work: unknown,
-  { seed, injectedFaults: deviations }: Pick<ReplaySpec, "seed" | "injectedFaults">,
+  submission: unknown,
+  { seed, injectedFaults }: Pick<ReplaySpec, "seed" | "injectedFaults">,
 ): { result: RunResult; trace: Trace } {
   const trace = new Trace({ states: true });
-  const given = deviations ? { injectedFaults: deviations } : {};
-  return { result: run(scenario, work, { seed, recorder: trace, ...given }), trace };
+  const faultOptions = injectedFaults ? { injectedFaults } : {};
+  return { result: run(scenario, submission, { seed, recorder: trace, ...faultOptions }), trace };
 }
 
-function named<Run extends { readonly name: string }>(runs: readonly Run[], name: string, what: string): Run {
+function findByName<Run extends { readonly name: string }>(
+  runs: readonly Run[],
+  name: string,
+  kind: string,
+): Run {
   const found = runs.find((candidate) => candidate.name === name);
   if (found) return found;
   const names = runs.map((candidate) => candidate.name).join(", ") || "none";
-  throw new MisuseError(`There is no ${what} ${name}: there are ${names}.`);
+  throw new MisuseError(`Unknown ${kind} "${name}". This chapter has: ${names}.`);
 }

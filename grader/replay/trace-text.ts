@@ -1,41 +1,41 @@
 import type { TraceLine } from "#lib/trace";
 
-/** GitHub shows 104 characters of code beside its margins, and a printed page 96. */
+/** The maximum width of a trace in a chapter. A printed page fits 96 columns, and GitHub shows 104. */
 export const maxTraceWidth = 96;
-/** Stands before what a node did, if that has a line of its own. */
+/** The prefix of a note that is on its own line. */
 const noteMark = "└ ";
 
 /**
- * Lines of a run as a document shows them. What a node did stands beside the message, or below it where there is no room. What is too
- * long goes on in the next line, a little further in. `readRun` takes it apart again.
+ * Lays out trace lines for a chapter. A note goes next to its event if it fits and below it otherwise, and long lines
+ * wrap with an indent. `parseTraceText` is the inverse.
  */
 export function formatTraceText(lines: readonly TraceLine[]): string[] {
   const whoWidth = Math.max(0, ...lines.map(({ who }) => who.length));
   const numberWidth = Math.max(3, ...lines.map(({ number }) => String(number).length));
   const start = numberWidth + 12 + whoWidth + 2;
-  const isBeside = ({ what, note }: TraceLine, width = 0) =>
+  const fitsBeside = ({ what, note }: TraceLine, width = 0) =>
     note !== "" && start + Math.max(width, what.length) + 2 + note.length <= maxTraceWidth;
-  const column = Math.max(0, ...lines.filter((line) => isBeside(line)).map(({ what }) => what.length));
+  const column = Math.max(0, ...lines.filter((line) => fitsBeside(line)).map(({ what }) => what.length));
   return lines.flatMap((line, i) => {
     const { number, ms, who, what, note } = line;
     const before = lines[i - 1];
     const gap = before && number !== before.number + 1 ? ["     …"] : [];
     const head = `${String(number).padStart(numberWidth)}  ${String(ms).padStart(5)} ms  `;
-    // A sentence about the whole run needs no column for who did it.
-    if (who === "") return [...gap, ...wrapped(head, what)];
+    // A line about the whole run has no participants, so it can use their column.
+    if (who === "") return [...gap, ...wrapLine(head, what)];
     const first = `${head}${who.padEnd(whoWidth)}  `;
-    // Notes stand below each other where there is room for it.
-    if (isBeside(line, column)) return [...gap, `${first}${what.padEnd(column)}  ${note}`];
-    if (isBeside(line)) return [...gap, `${first}${what}  ${note}`];
-    const below = note ? wrapped(" ".repeat(start), noteMark + note) : [];
-    return [...gap, ...wrapped(first, what), ...below];
+    // Align the notes in one column when they fit.
+    if (fitsBeside(line, column)) return [...gap, `${first}${what.padEnd(column)}  ${note}`];
+    if (fitsBeside(line)) return [...gap, `${first}${what}  ${note}`];
+    const below = note ? wrapLine(" ".repeat(start), noteMark + note) : [];
+    return [...gap, ...wrapLine(first, what), ...below];
   });
 }
 
-function wrapped(head: string, text: string): string[] {
+function wrapLine(head: string, text: string): string[] {
   const lines: string[] = [];
   let line = head;
-  // "term = 3" stays together.
+  // Never break inside "term = 3", or next to a bracket.
   for (const [i, word] of text.split(/(?<![=:{[]) (?![=}\]])/).entries()) {
     if (i > 0 && line.length + 1 + word.length > maxTraceWidth) {
       lines.push(line);
@@ -45,14 +45,14 @@ function wrapped(head: string, text: string): string[] {
   return [...lines, line];
 }
 
-/** A line of a run that a document shows, taken apart; undefined where lines are left out. */
+/** A parsed trace line, or undefined for a "…" that stands for omitted lines. */
 export type ParsedTraceLine = TraceLine | undefined;
 
-/** What `runText` wrote. */
+/** Parses the output of `formatTraceText` back into lines. */
 export function parseTraceText(text: string): ParsedTraceLine[] {
   const source = text.trimEnd().split("\n");
   const heads = source.map((line) => /^ *(\d+) +(\d+) ms {2}/.exec(line));
-  // Who did something is followed by spaces up to the column in which all messages begin.
+  // The participants column is padded to its longest entry, so that entry tells us where the event column starts.
   const whoWidth = Math.max(
     0,
     ...source.map((line, i) => {
@@ -62,27 +62,27 @@ export function parseTraceText(text: string): ParsedTraceLine[] {
       return who ? who[0].length : 0;
     }),
   );
-  const read: (TraceLine | undefined)[] = [];
+  const parsed: (TraceLine | undefined)[] = [];
   for (const [i, line] of source.entries()) {
     const [head = "", number, ms] = heads[i] ?? [];
-    const last = read.at(-1);
+    const last = parsed.at(-1);
     if (head) {
       const rest = line.slice(head.length);
-      const isOfAll = rest.startsWith("✗");
-      const who = isOfAll ? "" : rest.slice(0, whoWidth).trim();
-      const [what = "", ...notes] = (isOfAll ? rest : rest.slice(whoWidth + 2)).split(/ {2,}/);
-      read.push({ number: Number(number), ms: Number(ms), who, what, note: notes.join("  ") });
-    } else if (/^ *…( \d+ of \d+ lines omitted)?$/.test(line)) read.push(undefined);
+      const isGlobal = rest.startsWith("✗");
+      const who = isGlobal ? "" : rest.slice(0, whoWidth).trim();
+      const [what = "", ...notes] = (isGlobal ? rest : rest.slice(whoWidth + 2)).split(/ {2,}/);
+      parsed.push({ number: Number(number), ms: Number(ms), who, what, note: notes.join("  ") });
+    } else if (/^ *…( \d+ of \d+ lines omitted)?$/.test(line)) parsed.push(undefined);
     else if (last) {
-      const more = line.trim();
-      const isNote = more.startsWith(noteMark);
-      const note = isNote ? more.slice(noteMark.length) : last.note && `${last.note} ${more}`;
-      read[read.length - 1] = {
+      const continuation = line.trim();
+      const isNote = continuation.startsWith(noteMark);
+      const note = isNote ? continuation.slice(noteMark.length) : last.note && `${last.note} ${continuation}`;
+      parsed[parsed.length - 1] = {
         ...last,
-        what: isNote || last.note ? last.what : `${last.what} ${more}`,
+        what: isNote || last.note ? last.what : `${last.what} ${continuation}`,
         note,
       };
     }
   }
-  return read;
+  return parsed;
 }

@@ -9,36 +9,40 @@ import type { FailedRun } from "./failed-runs.ts";
 import type { FailureReport } from "./failure-report.ts";
 import { renderTraceHtml } from "./viewer/trace-html.ts";
 
-/** The verdict on a test as its shortest run tells it, with a picture of that run. */
+/** Writes the trace viewer page for a failing run, and returns the test's verdict with the report merged in. */
 export async function attachViewer(
   root: string,
   { part, test }: FailedRun,
-  retold: FailureReport,
+  report: FailureReport,
 ): Promise<TestVerdict> {
-  const { picture, ...told } = retold;
+  const { viewerData, ...outcome } = report;
   const { rubric } = part;
-  const path = join(picturesOf(root), `${rubric.part}-${shortHash(test.name)}.html`);
-  const page = await renderTraceHtml({ part: `${rubric.part} ${rubric.title}`, test: test.name, ...picture });
+  const path = join(ensureViewerFolder(root), `${rubric.part}-${hashTitle(test.name)}.html`);
+  const page = await renderTraceHtml({
+    part: `${rubric.part} ${rubric.title}`,
+    test: test.name,
+    ...viewerData,
+  });
   writeFileAtomic(path, page);
-  return { ...test, outcome: { ...test.outcome, ...told, viewer: displayPath(path) } };
+  return { ...test, outcome: { ...test.outcome, ...outcome, viewer: displayPath(path) } };
 }
 
-/** Removes the pictures of parts that are graded again: one of a test that passes now would mislead. */
+/** Deletes the viewer pages of the given parts, so that no stale page remains for a test that now passes. */
 export function removeViewerFiles(root: string, parts: readonly string[]): void {
-  const folder = picturesOf(root);
+  const folder = ensureViewerFolder(root);
   if (!existsSync(folder)) return;
   for (const name of readdirSync(folder)) {
     if (parts.some((part) => name.startsWith(`${part}-`))) rmSync(join(folder, name), { force: true });
   }
 }
 
-function picturesOf(root: string): string {
+function ensureViewerFolder(root: string): string {
   const folder = statePath(root, "traces");
   mkdirSync(folder, { recursive: true });
   return folder;
 }
 
-/** Four characters tell the tests of a part apart. */
-function shortHash(text: string): string {
+/** Returns four hex digits, which is enough to tell apart the tests of one part. */
+function hashTitle(text: string): string {
   return createHash("sha256").update(text).digest("hex").slice(0, 4);
 }

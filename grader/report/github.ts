@@ -1,39 +1,42 @@
 import { appendFileSync } from "node:fs";
 import type { GradeReport, PartReport } from "./json.ts";
 
-/** In a workflow of GitHub, notes failures beside the code, and the points on the page of the run. Elsewhere it does nothing. */
+/**
+ * Reports results to GitHub Actions. Appends a table of points to the job summary, and returns the workflow commands
+ * that annotate failures in the code, for the caller to print. Outside GitHub Actions it returns an empty array.
+ */
 export function annotateGitHub(report: GradeReport, env: NodeJS.ProcessEnv): string[] {
   if (env.GITHUB_ACTIONS !== "true") return [];
-  if (env.GITHUB_STEP_SUMMARY) appendFileSync(env.GITHUB_STEP_SUMMARY, summary(report));
-  return report.chapters.flatMap(({ parts }) => parts.flatMap(annotation));
+  if (env.GITHUB_STEP_SUMMARY) appendFileSync(env.GITHUB_STEP_SUMMARY, formatSummary(report));
+  return report.chapters.flatMap(({ parts }) => parts.flatMap(formatAnnotation));
 }
 
-/** The first failure of a part: GitHub shows only ten in a step. */
-function annotation({ part, title, tests }: PartReport): string[] {
+/** Annotates only a part's first failure, because GitHub shows at most ten errors per step. */
+function formatAnnotation({ part, title, tests }: PartReport): string[] {
   const failed = tests.find(({ status }) => status === "failed");
   if (!failed) return [];
   const [, file, line] = /(exercises\/[\w-]+\/[\w-]+\.ts):(\d+)/.exec(failed.message) ?? [];
-  const place = file === undefined ? "" : `file=${file},line=${line},`;
+  const location = file === undefined ? "" : `file=${file},line=${line},`;
   return [
-    `::error ${place}title=${property(`${part} ${title}`)}::${data(`${failed.name}\n${failed.message}`)}`,
+    `::error ${location}title=${escapeProperty(`${part} ${title}`)}::${escapeData(`${failed.name}\n${failed.message}`)}`,
   ];
 }
 
-function data(text: string): string {
+function escapeData(text: string): string {
   return text.replaceAll("%", "%25").replaceAll("\r", "%0D").replaceAll("\n", "%0A");
 }
 
-function property(text: string): string {
-  return data(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
+function escapeProperty(text: string): string {
+  return escapeData(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 }
 
-const signs = { passed: "✓", failed: "✗", "not-started": "○", error: "?" } as const;
+const statusSymbols = { passed: "✓", failed: "✗", "not-started": "○", error: "?" } as const;
 
-function summary({ points, maxPoints, chapters }: GradeReport): string {
+function formatSummary({ points, maxPoints, chapters }: GradeReport): string {
   const rows = chapters.flatMap(({ parts }) =>
     parts.map(
       ({ part, title, status, points, maxPoints, stretch }) =>
-        `| ${signs[status]} ${part} ${title}${stretch ? " (stretch)" : ""} | ${points} of ${maxPoints} |`,
+        `| ${statusSymbols[status]} ${part} ${title}${stretch ? " (stretch)" : ""} | ${points} of ${maxPoints} |`,
     ),
   );
   return [

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { statePath } from "../course/paths.ts";
 import { writeFileAtomic } from "./json.ts";
 
-/** Remembers which hints a learner has seen. */
+/** Tracks how many of each part's three hints the learner has seen, in `.workbook/hints.json`. */
 export class HintStore {
   readonly #path: string;
   readonly #seen: { [part: string]: number };
@@ -12,15 +12,17 @@ export class HintStore {
     this.#seen = existsSync(this.#path) ? readSeen(this.#path) : {};
   }
 
+  /** Returns the number of hints seen for a part, from 0 to 3. */
   seenCount(part: string): number {
     return Math.min(3, Math.max(0, this.#seen[part] ?? 0));
   }
 
+  /** Returns the number of hints that the learner hasn't seen yet. */
   remaining(part: string): number {
     return 3 - this.seenCount(part);
   }
 
-  /** Notes that one hint more has been seen, and gives back how many that makes. */
+  /** Marks the next hint as seen, saves the file, and returns the new count. */
   advance(part: string): number {
     this.#seen[part] = Math.min(3, this.seenCount(part) + 1);
     writeFileAtomic(this.#path, `${JSON.stringify(this.#seen, null, 2)}\n`);
@@ -28,11 +30,11 @@ export class HintStore {
   }
 }
 
-/** A memory that cannot be read is an empty one: the worst is a hint seen twice. */
+/** Treats an unreadable file as empty. At worst, the learner sees a hint twice. */
 function readSeen(path: string): { [part: string]: number } {
   try {
-    const found: unknown = JSON.parse(readFileSync(path, "utf8"));
-    return typeof found === "object" && found !== null ? (found as { [part: string]: number }) : {};
+    const parsed: unknown = JSON.parse(readFileSync(path, "utf8"));
+    return typeof parsed === "object" && parsed !== null ? (parsed as { [part: string]: number }) : {};
   } catch {
     return {};
   }

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { statePath } from "../course/paths.ts";
 import { type ChapterVerdict, type PartVerdict, sum, type TestVerdict } from "../runner/score.ts";
 
-/** What other programs read; report.schema.json describes it. */
+/** The machine-readable result of grading, as described by report.schema.json. */
 export interface GradeReport {
   readonly schema: 1;
   readonly seed: number;
@@ -12,6 +12,7 @@ export interface GradeReport {
   readonly chapters: readonly ChapterReport[];
 }
 
+/** The result for one chapter. Its points exclude stretch parts. */
 export interface ChapterReport {
   readonly chapter: string;
   readonly points: number;
@@ -19,6 +20,7 @@ export interface ChapterReport {
   readonly parts: readonly PartReport[];
 }
 
+/** The result for one part of a chapter. */
 export interface PartReport {
   readonly part: string;
   readonly title: string;
@@ -29,18 +31,21 @@ export interface PartReport {
   readonly tests: readonly TestReport[];
 }
 
+/** The result of one test. */
 export interface TestReport {
   readonly name: string;
   readonly status: TestVerdict["status"];
-  /** Empty for a test that passed. */
+  /** The failure message. It is empty if the test passed. */
   readonly message: string;
+  /** The replay string of the failing run, for `npm run replay`. */
   readonly replay?: string;
-  /** The run, a line an event, if the test failed in one. */
+  /** The failure trace, one line per event, if the test failed in a simulated run. */
   readonly trace?: readonly string[];
-  /** The page that shows the run. */
+  /** The path of the trace viewer page for the failing run. */
   readonly viewer?: string;
 }
 
+/** Builds the JSON report, converting scores from hundredths of a point to points. */
 export function buildReport(seed: number, chapters: readonly ChapterVerdict[]): GradeReport {
   return {
     schema: 1,
@@ -51,12 +56,12 @@ export function buildReport(seed: number, chapters: readonly ChapterVerdict[]): 
       chapter: chapter.rubric.chapter,
       points: chapter.points / 100,
       maxPoints: chapter.maxPoints / 100,
-      parts: chapter.parts.map(partReport),
+      parts: chapter.parts.map(buildPartReport),
     })),
   };
 }
 
-function partReport({ rubric, points, maxPoints, status, tests }: PartVerdict): PartReport {
+function buildPartReport({ rubric, points, maxPoints, status, tests }: PartVerdict): PartReport {
   const { part, title, stretch = false } = rubric;
   return {
     part,
@@ -65,42 +70,42 @@ function partReport({ rubric, points, maxPoints, status, tests }: PartVerdict): 
     maxPoints: maxPoints / 100,
     stretch,
     status,
-    tests: tests.map(testReport),
+    tests: tests.map(buildTestReport),
   };
 }
 
-function testReport(test: TestVerdict): TestReport {
-  const { replay, trace: story, viewer: picture } = test.outcome;
+function buildTestReport(test: TestVerdict): TestReport {
+  const { replay, trace, viewer } = test.outcome;
   return {
     name: test.name,
     status: test.status,
     message: formatTestMessage(test),
     ...(replay === undefined ? {} : { replay }),
-    ...(story === undefined ? {} : { trace: story }),
-    ...(picture === undefined ? {} : { viewer: picture }),
+    ...(trace === undefined ? {} : { trace }),
+    ...(viewer === undefined ? {} : { viewer }),
   };
 }
 
-/** What is said about a test, as one text: the claim, the sentence, the place. */
+/** Formats a test's invariant, message and source location as one string, which is empty if the test passed. */
 export function formatTestMessage({ status, outcome }: TestVerdict): string {
   if (status === "passed") return "";
-  const { message: sentence, invariant: claim, where } = outcome;
-  const first = where === undefined ? sentence : `${sentence} (${where})`;
-  return [...(claim === undefined || sentence.includes(claim) ? [] : [claim]), first].join("\n");
+  const { message, invariant, where } = outcome;
+  const located = where === undefined ? message : `${message} (${where})`;
+  return [...(invariant === undefined || message.includes(invariant) ? [] : [invariant]), located].join("\n");
 }
 
-/** Writes all of it or nothing: a reader never meets half a report. */
+/** Writes a file through a temporary file and a rename, so that a reader never sees partial contents. */
 export function writeFileAtomic(path: string, text: string | Buffer): void {
   mkdirSync(dirname(path), { recursive: true });
-  const draft = `${path}.${process.pid}.new`;
-  const file = openSync(draft, "w");
+  const tempPath = `${path}.${process.pid}.new`;
+  const file = openSync(tempPath, "w");
   writeFileSync(file, text);
   fsyncSync(file);
   closeSync(file);
-  renameSync(draft, path);
+  renameSync(tempPath, path);
 }
 
-/** The last report, if there is one that can be read. */
+/** Returns the report of the last grading run, or undefined if it is missing or unreadable. */
 export function readReport(root: string): GradeReport | undefined {
   try {
     return JSON.parse(readFileSync(statePath(root, "report.json"), "utf8")) as GradeReport;

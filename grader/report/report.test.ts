@@ -34,10 +34,10 @@ const todo: TestOutcome = {
   kind: "NotImplemented",
   message: 'todo("90.1") was reached',
 };
-const broken: TestOutcome = {
+const violated: TestOutcome = {
   status: "failed",
   kind: "AssertionFailure",
-  message: "c1 was told 5, and 2 + 2 is 4.",
+  message: "c1 added 2 and 2: expected 4, got 5.",
   invariant: "sums are right (invariant 1)",
   faults: ["the 1st message from n1 to c1 is lost"],
   trace: ["1   c1 → n1   Add 2 2", "2   n1 → c1   5"],
@@ -47,7 +47,7 @@ const broken: TestOutcome = {
   viewer: ".workbook/traces/90.1-0001.html",
 };
 
-function verdictOf(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
+function buildVerdict(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
   const parts = chapter.parts.map((one) =>
     scorePart(one, {
       outcomes: new Map(Object.entries(outcomes)),
@@ -61,26 +61,26 @@ function verdictOf(outcomes: { [test: string]: TestOutcome }): ChapterVerdict {
   return scoreChapter(chapter, parts, []);
 }
 
-const all = (outcome: TestOutcome) =>
+const allTests = (outcome: TestOutcome) =>
   Object.fromEntries(["one", "two", "three", "four", "five", "six"].map((name) => [name, outcome]));
 
-test("a report has the shape that its schema says", () => {
-  for (const outcomes of [all(passed), all(todo), all(broken), {}]) {
-    const report = JSON.parse(JSON.stringify(buildReport(1, [verdictOf(outcomes)])));
+test("the JSON report conforms to its schema", () => {
+  for (const outcomes of [allTests(passed), allTests(todo), allTests(violated), {}]) {
+    const report = JSON.parse(JSON.stringify(buildReport(1, [buildVerdict(outcomes)])));
     expect(isValid(report), JSON.stringify(isValid.errors)).toBe(true);
   }
   expect(isValid({ ...buildReport(1, []), extra: 1 })).toBe(false);
 });
 
-test("points are shared out exactly, and stretch points counted beside", () => {
+test("points are divided exactly, and stretch points are counted separately", () => {
   expect(splitPoints({ points: 10, tests: ["a", "b", "c"] })).toEqual([333, 334, 333]);
-  const { points, maxPoints, stretchPoints, maxStretchPoints } = verdictOf(all(passed));
+  const { points, maxPoints, stretchPoints, maxStretchPoints } = buildVerdict(allTests(passed));
   expect([points, maxPoints, stretchPoints, maxStretchPoints]).toEqual([1300, 1300, 400, 400]);
-  expect(verdictOf({ ...all(passed), two: broken }).parts[0]?.points).toBe(666);
+  expect(buildVerdict({ ...allTests(passed), two: violated }).parts[0]?.points).toBe(666);
 });
 
 test("a test without a result has not passed", () => {
-  const verdict = verdictOf({ one: passed, two: passed });
+  const verdict = buildVerdict({ one: passed, two: passed });
   expect(verdict.parts.map(({ status, points }) => [status, points])).toEqual([
     ["failed", 667],
     ["failed", 0],
@@ -88,16 +88,16 @@ test("a test without a result has not passed", () => {
   ]);
 });
 
-test("a part is not started if it has nothing but bodies to write", () => {
-  expect(verdictOf(all(todo)).parts[0]?.status).toBe("not-started");
-  expect(verdictOf({ ...all(todo), one: passed }).parts[0]?.status).toBe("failed");
-  expect(verdictOf({ ...all(todo), one: broken }).parts[0]?.status).toBe("failed");
+test("a part is not started if all its tests reach a todo", () => {
+  expect(buildVerdict(allTests(todo)).parts[0]?.status).toBe("not-started");
+  expect(buildVerdict({ ...allTests(todo), one: passed }).parts[0]?.status).toBe("failed");
+  expect(buildVerdict({ ...allTests(todo), one: violated }).parts[0]?.status).toBe("failed");
 });
 
-test("a verdict tells the claim, what went wrong, the story, the place, the picture, the replay and the hint, in this order", () => {
-  const around = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 2 };
-  const verdict = verdictOf({ ...all(passed), two: broken });
-  expect(`${formatChapter(verdict, around).join("\n")}\n`).toBe(`
+test("a failure shows the invariant, message, faults, trace and footer, in that order", () => {
+  const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 2 };
+  const verdict = buildVerdict({ ...allTests(passed), two: violated });
+  expect(`${formatChapter(verdict, context).join("\n")}\n`).toBe(`
 90 Counting                         9.6 of 13 points, and 4 of 4 stretch points
 
   ✗ 90.1 Add                                                   6.6 of 10 points
@@ -106,7 +106,7 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
 
       Invariant 1 violated: sums are right.
 
-      c1 was told 5, and 2 + 2 is 4.
+      c1 added 2 and 2: expected 4, got 5.
 
       1 injected fault:
         1. the 1st message from n1 to c1 is lost
@@ -124,15 +124,15 @@ test("a verdict tells the claim, what went wrong, the story, the place, the pict
   ✓ 90.2 Add                                                             3 of 3
   ✓ 90.3 Add (stretch)                                                   4 of 4
 `);
-  expect(formatNextStep([verdict], () => around)).toBe(
-    "Next: fix 90.1 in exercises/90-counter/add.ts, or ask: npm run hint 90.1.",
+  expect(formatNextStep([verdict], () => context)).toBe(
+    "Next: fix 90.1 in exercises/90-counter/add.ts, or get a hint: npm run hint 90.1.",
   );
   expect(formatProgress([verdict])).toBe("[#############################...........] 9.6 of 13 points");
 });
 
-const around = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 0 };
+const context = { folder: "exercises/90-counter", isOwnSubmission: true, hintsLeft: () => 0 };
 
-test("a heading names no invariant if the message does, because the two could contradict each other", () => {
+test("a heading omits its invariant numbers if the message cites one", () => {
   const name = "a suspect may answer (invariants 3 and 4)";
   const heading = (outcome: Partial<TestOutcome>) =>
     formatTestHeading({
@@ -146,48 +146,48 @@ test("a heading names no invariant if the message does, because the two could co
   expect(heading({ invariant: "the dead stay dead (invariants 6 to 8)" })).toBe("a suspect may answer");
 });
 
-test("of many deviations the last ones are told, and where the others are", () => {
-  const deviations = Array.from(
+test("a long list of faults keeps the last ones and says where to find the rest", () => {
+  const faults = Array.from(
     { length: 63 },
     (_, i) => `message ${i + 1} from n1 to c1 ${"is very ".repeat(6)}late`,
   );
   const text = (outcome: TestOutcome) =>
-    formatChapter(verdictOf({ ...all(passed), two: outcome }), around).join("\n");
-  const lines = text({ ...broken, faults: deviations }).split("\n");
+    formatChapter(buildVerdict({ ...allTests(passed), two: outcome }), context).join("\n");
+  const lines = text({ ...violated, faults }).split("\n");
   const head = lines.findIndex((line) => line.includes("63 injected faults:"));
-  expect(lines[head + 1]).toBe("        … 56 before these: the picture shows all");
+  expect(lines[head + 1]).toBe("        … 56 earlier faults omitted; see the trace viewer");
   expect(lines[head + 2]).toContain("57. message 57");
   expect(lines[head + 14]).toContain("63. message 63");
   expect(lines[head + 16]).toBe("");
-  const { viewer: _, ...undrawn } = broken;
-  expect(text({ ...undrawn, faults: deviations })).toContain("… 56 before these: the replay shows all");
-  expect(text({ ...broken, faults: deviations.slice(0, 4) })).toContain("4. message 4");
+  const { viewer: _, ...withoutViewer } = violated;
+  expect(text({ ...withoutViewer, faults })).toContain("… 56 earlier faults omitted; see the replay");
+  expect(text({ ...violated, faults: faults.slice(0, 4) })).toContain("4. message 4");
 });
 
-test("a part that waits for another one says which comes first", () => {
-  const verdict = verdictOf({ ...all(todo), one: passed, two: passed, three: passed });
-  expect(formatChapter(verdict, around).join("\n")).toContain(
+test("a part that is blocked by another says which to write first", () => {
+  const verdict = buildVerdict({ ...allTests(todo), one: passed, two: passed, three: passed });
+  expect(formatChapter(verdict, context).join("\n")).toContain(
     'write 90.1 first: this part reached its todo("90.1")',
   );
 });
 
-test("a test that is not told in full has the end of its message, from the beginning of a sentence on, and its replay", () => {
-  const long = `n1 said ${"this and that ".repeat(20)}and stopped. Then { a: 1 } came ${"once more ".repeat(10)}again: it should be 5, and it is 4`;
+test("a summarized failure shows the last sentences of its message and its replay command", () => {
+  const long = `n1 said ${"this and that ".repeat(20)}and stopped. Then { a: 1 } came ${"once more ".repeat(10)}again: expected 5, got 4`;
   const lines = formatChapter(
-    verdictOf({
-      ...all(passed),
-      one: { ...broken, replay: "90/add:1" },
-      two: { ...broken, message: long, replay: "90/add:2", where: "add.ts:9" },
-      three: { ...broken, where: "exercises/90-counter/add.ts:8" },
+    buildVerdict({
+      ...allTests(passed),
+      one: { ...violated, replay: "90/add:1" },
+      two: { ...violated, message: long, replay: "90/add:2", where: "add.ts:9" },
+      three: { ...violated, where: "exercises/90-counter/add.ts:8" },
     }),
-    around,
+    context,
   );
   const text = lines.join("\n");
   expect(text).toContain(`
     ✗ two
       why      … Then { a: 1 } came once more once more once more once more
                once more once more once more once more once more once more
-               again: it should be 5, and it is 4 (add.ts:9)
+               again: expected 5, got 4 (add.ts:9)
       replay   npm run replay -- '90/add:2'
     ✗ three: for the same reason, at exercises/90-counter/add.ts:8
       replay   npm run replay -- '90/add:41'
@@ -196,37 +196,37 @@ test("a test that is not told in full has the end of its message, from the begin
   expect(Math.max(...widths)).toBeLessThanOrEqual(78);
 });
 
-test("a long sentence is told from its beginning, and cut if it has a very long value", () => {
-  const linesOf = (sentence: string) => {
-    const two = { ...broken, message: sentence, where: "add.ts:9" };
-    const lines = formatChapter(verdictOf({ ...all(passed), one: broken, two }), around);
+test("a summary starts at a sentence boundary and truncates very long values", () => {
+  const getReasonLines = (message: string) => {
+    const two = { ...violated, message, where: "add.ts:9" };
+    const lines = formatChapter(buildVerdict({ ...allTests(passed), one: violated, two }), context);
     const from = lines.indexOf("    ✗ two") + 1;
     return lines.slice(
       from,
       lines.findIndex((line, i) => i > from && line.startsWith("      replay")),
     );
   };
-  const told = linesOf(`It began. n1 said ${"this and that ".repeat(20)}and it should be 5.`);
-  expect(told[0]).toMatch(/^ {6}why {6}… n1 said this and that/);
-  expect(told.at(-1)).toMatch(/5\. \(add\.ts:9\)$/);
-  const before = linesOf(
-    `n1 is 4, but it should be 5. It was asked ${"this and that, ".repeat(30)}and more.`,
+  const reason = getReasonLines(`It began. n1 said ${"this and that ".repeat(20)}and it should be 5.`);
+  expect(reason[0]).toMatch(/^ {6}why {6}… n1 said this and that/);
+  expect(reason.at(-1)).toMatch(/5\. \(add\.ts:9\)$/);
+  const before = getReasonLines(
+    `n1: expected 5, got 4. It was asked ${"this and that, ".repeat(30)}and more.`,
   );
-  expect(before[0]).toMatch(/^ {6}why {6}n1 is 4, but it should be 5/);
-  const cut = linesOf(`It began. n1 should have [${"1, ".repeat(400)}1]`);
-  expect(cut[0]).toMatch(/^ {6}why {6}… n1 should have \[1, 1/);
-  expect([cut.length, cut.at(-1)?.endsWith(" …")]).toEqual([8, true]);
+  expect(before[0]).toMatch(/^ {6}why {6}n1: expected 5, got 4/);
+  const truncated = getReasonLines(`It began. n1 should have [${"1, ".repeat(400)}1]`);
+  expect(truncated[0]).toMatch(/^ {6}why {6}… n1 should have \[1, 1/);
+  expect([truncated.length, truncated.at(-1)?.endsWith(" …")]).toEqual([8, true]);
 });
 
-test("tests that have the same to say share it, and a replay stays with its test", () => {
-  const same = { ...broken, where: "add.ts:7" };
-  const verdict = verdictOf({
-    ...all(passed),
+test("tests with the same message are grouped, each with its own replay command", () => {
+  const same = { ...violated, where: "add.ts:7" };
+  const verdict = buildVerdict({
+    ...allTests(passed),
     one: same,
     two: same,
     three: { ...same, replay: "90/add:42" },
   });
-  expect(formatChapter(verdict, around).join("\n")).toContain(`
+  expect(formatChapter(verdict, context).join("\n")).toContain(`
     ✗ 2 more: for the same reason
         two
           replay   npm run replay -- '90/add:41'
@@ -235,54 +235,59 @@ test("tests that have the same to say share it, and a replay stays with its test
 `);
 });
 
-test("of a file that does not load there is one sentence, and a count", () => {
-  const refused: TestOutcome = {
+test("a load error is shown once, with a count of the other tests", () => {
+  const notLoaded: TestOutcome = {
     status: "failed",
     kind: "NotLoaded",
     message: "add.ts:9 does not parse: no.",
   };
   const text = formatChapter(
-    verdictOf({ ...all(passed), one: refused, two: refused, three: refused }),
-    around,
+    buildVerdict({ ...allTests(passed), one: notLoaded, two: notLoaded, three: notLoaded }),
+    context,
   ).join("\n");
   expect(text).toContain("\n    ✗ 2 more: for the same reason\n");
   expect(text.match(/\b(two|three)\b/g)).toBe(null);
 });
 
 test("full marks lead to the next part, and after the last one to the next chapter", () => {
-  const whole = verdictOf(all(passed));
+  const whole = buildVerdict(allTests(passed));
   const next = (count: number, nextChapter?: string) => {
     const verdict = scoreChapter(chapter, whole.parts.slice(0, count), []);
-    return formatNextStep([verdict], () => ({ ...around, ...(nextChapter ? { nextChapter } : {}) }));
+    return formatNextStep([verdict], () => ({ ...context, ...(nextChapter ? { nextChapter } : {}) }));
   };
   expect(next(1)).toBe("Full marks. Next: 90.2 Add, exercises/90-counter/add.ts.");
   expect(next(3, "91-more")).toBe("Full marks. Next: chapter 91, chapters/91-more.md.");
   expect(next(3)).toBe("Full marks. Next: “Break it” at the end of the chapter, or another chapter.");
 });
 
-test("a stretch part alone has a bar of its own", () => {
-  const stretch = (outcome: TestOutcome) => scoreChapter(chapter, verdictOf(all(outcome)).parts.slice(2), []);
-  expect(formatChapter(stretch(passed), around)[1]).toMatch(/^90 Counting {2,}4 of 4 stretch points$/);
+test("a stretch part graded alone gets its own progress bar", () => {
+  const stretch = (outcome: TestOutcome) =>
+    scoreChapter(chapter, buildVerdict(allTests(outcome)).parts.slice(2), []);
+  expect(formatChapter(stretch(passed), context)[1]).toMatch(/^90 Counting {2,}4 of 4 stretch points$/);
   expect(formatProgress([stretch(passed)])).toBe(`[${"#".repeat(40)}] 4 of 4 stretch points`);
-  expect(formatProgress([stretch(broken)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
+  expect(formatProgress([stretch(violated)])).toBe(`[${".".repeat(40)}] 0 of 4 stretch points`);
 });
 
-test("where a part is done in many files, the next step does not blame one", () => {
+test("the next step doesn't blame one file if a part spans several", () => {
   const spreads = rubric({ ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] });
   const step = (one: TestOutcome) => {
-    const found = { outcomes: new Map(Object.entries({ ...all(passed), one })), output: [], omittedLines: 0 };
-    const judged = spreads.parts.map((it) =>
-      scorePart(it, { ...found, typeErrors: [], isNotStarted: false }),
+    const findings = {
+      outcomes: new Map(Object.entries({ ...allTests(passed), one })),
+      output: [],
+      omittedLines: 0,
+    };
+    const scored = spreads.parts.map((partRubric) =>
+      scorePart(partRubric, { ...findings, typeErrors: [], isNotStarted: false }),
     );
-    return formatNextStep([scoreChapter(spreads, judged, [])], () => around);
+    return formatNextStep([scoreChapter(spreads, scored, [])], () => context);
   };
-  const { invariant: _, ...rule } = broken;
-  expect(step(rule)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a file that works with it.");
-  expect(step(broken)).toBe("Next: fix what 90.1 found, in the file to which the story leads.");
+  const { invariant: _, ...unitFailure } = violated;
+  expect(step(unitFailure)).toBe("Next: fix 90.1 in exercises/90-counter/add.ts or a related file.");
+  expect(step(violated)).toBe("Next: fix the bug that 90.1 found; the trace shows where to look.");
   expect(step(todo)).toContain("fix 90.1 in");
 });
 
-test("points have one decimal at most, and nothing lost is rounded away", () => {
+test("points are rounded down to one decimal place", () => {
   expect([800, 801, 999, 1266, 1000, 4, 750].map(formatPoints)).toEqual([
     "8",
     "8",
@@ -294,22 +299,22 @@ test("points have one decimal at most, and nothing lost is rounded away", () => 
   ]);
 });
 
-test("a rubric with a slip is refused", () => {
-  const with90 = (change: object) => () =>
+test("an invalid rubric is rejected", () => {
+  const buildWith = (change: object) => () =>
     rubric({ ...chapter, parts: [{ ...chapter.parts[0], ...change } as never] });
-  expect(with90({ part: "05.1" })).toThrow("is not called 90.N");
-  expect(with90({ points: 0 })).toThrow("has no points");
-  expect(with90({ tests: ["one", "one"] })).toThrow("two tests with one title");
-  expect(with90({ hints: ["a", "b", " "] })).toThrow("needs three hints");
+  expect(buildWith({ part: "05.1" })).toThrow("is not called 90.N");
+  expect(buildWith({ points: 0 })).toThrow("has no points");
+  expect(buildWith({ tests: ["one", "one"] })).toThrow("two tests with one title");
+  expect(buildWith({ hints: ["a", "b", " "] })).toThrow("needs three hints");
 });
 
-test("a part whose stubs stand as they were is not started, whatever other code answers", () => {
+test("a part with unchanged stubs is not started, even if some of its tests pass", () => {
   const [part] = chapter.parts;
   if (!part) throw new Error("the rubric has no part");
   const [first = "", ...others] = part.tests;
   const outcomes = new Map([[first, passed], ...others.map((name) => [name, todo] as const)]);
-  const found = { outcomes, output: [], omittedLines: 0, typeErrors: [] };
-  const verdict = scorePart(part, { ...found, isNotStarted: true });
+  const findings = { outcomes, output: [], omittedLines: 0, typeErrors: [] };
+  const verdict = scorePart(part, { ...findings, isNotStarted: true });
   expect([verdict.status, verdict.points]).toEqual(["not-started", 0]);
-  expect(scorePart(part, { ...found, isNotStarted: false }).status).toBe("failed");
+  expect(scorePart(part, { ...findings, isNotStarted: false }).status).toBe("failed");
 });

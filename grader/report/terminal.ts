@@ -1,6 +1,7 @@
 import colors from "picocolors";
 import { formatViolation, pluralize } from "#lib/trace";
 import { displayPath } from "../compiler/overlay.ts";
+import { folders } from "../course/paths.ts";
 import {
   type ChapterVerdict,
   formatPoints,
@@ -11,79 +12,88 @@ import {
 } from "../runner/score.ts";
 import { terminalWidth, wrap, wrapHanging, wrapTail } from "./wrap.ts";
 
-/** Where a learner stands besides the verdict itself. */
+/** The information besides the verdict that the terminal report needs. */
 export interface TerminalContext {
-  /** The folder that was graded, and whether it is the learner's own. */
+  /** The folder that was graded. */
   readonly folder: string;
+  /** Whether that folder holds the learner's own code. Hints are offered only if it does. */
   readonly isOwnSubmission: boolean;
-  /** Whose work it is otherwise, as on the command line. */
+  /** The value of `--against`, if given, to be repeated in replay commands. */
   readonly against?: string;
+  /** Returns the number of hints for a part that the learner hasn't seen. */
   hintsLeft(part: string): number;
-  /** Whether campaigns that found nothing tell what they did. */
+  /** Whether to print the notes of passing tests, such as the statistics of a fuzz run. */
   readonly showTestNotes?: boolean;
-  /** The chapter that comes after this one: "05-partitioning". */
+  /** The slug of the next chapter, such as "05-partitioning". */
   readonly nextChapter?: string;
 }
 
 const barWidth = Math.min(40, terminalWidth - 28);
-// Escapes only where a person looks: a pipe and NO_COLOR get the same words without them.
-const isForPeople =
-  Boolean(process.env.FORCE_COLOR) || (process.stdout.isTTY === true && !process.env.NO_COLOR);
-const { bold, cyan, dim, green, red, yellow } = colors.createColors(isForPeople);
+// Use color only on a terminal. Pipes and NO_COLOR get the same text without escape codes.
+const useColor = Boolean(process.env.FORCE_COLOR) || (process.stdout.isTTY === true && !process.env.NO_COLOR);
+const { bold, cyan, dim, green, red, yellow } = colors.createColors(useColor);
 
-/** A chapter's verdict: a quiet line for what is right, and for what is not the claim, the story, and where to look. */
-export function formatChapter(verdict: ChapterVerdict, around: TerminalContext): string[] {
+/**
+ * Formats a chapter's verdict. A part that passed gets one line, and one that failed gets the violated invariant, the
+ * failure trace and the commands for investigating it.
+ */
+export function formatChapter(verdict: ChapterVerdict, context: TerminalContext): string[] {
   const { chapter, title } = verdict.rubric;
-  const lines = ["", bold(spread(`${chapter.slice(0, 2)} ${title}`, formatTotals(verdict))), ""];
-  for (const part of verdict.parts) lines.push(...partLines(part, around));
-  if (verdict.typeErrors.length > 0) lines.push("", ...typeLines(verdict.typeErrors));
+  const lines = ["", bold(justify(`${chapter.slice(0, 2)} ${title}`, formatTotals(verdict))), ""];
+  for (const part of verdict.parts) lines.push(...formatPart(part, context));
+  if (verdict.typeErrors.length > 0) lines.push("", ...formatTypeErrors(verdict.typeErrors));
   return lines.filter((line, index) => line !== "" || (lines[index + 1] ?? "") !== "");
 }
 
-/** "6 of 10 points", with stretch points beside them, or alone if there are no others. */
+/** Formats a chapter's score, such as "6 of 10 points". Stretch points are listed separately. */
 export function formatTotals({ points, maxPoints, stretchPoints, maxStretchPoints }: ChapterVerdict): string {
   if (maxPoints === 0)
     return `${formatPoints(stretchPoints)} of ${formatPoints(maxStretchPoints)} stretch points`;
-  const beside =
+  const stretch =
     maxStretchPoints === 0
       ? ""
       : `, and ${formatPoints(stretchPoints)} of ${formatPoints(maxStretchPoints)} stretch points`;
-  return `${formatPoints(points)} of ${formatPoints(maxPoints)} points${beside}`;
+  return `${formatPoints(points)} of ${formatPoints(maxPoints)} points${stretch}`;
 }
 
-function partLines(part: PartVerdict, around: TerminalContext): string[] {
+function formatPart(part: PartVerdict, context: TerminalContext): string[] {
   const { rubric, status, points, maxPoints } = part;
   const name = `${rubric.part} ${rubric.title}${rubric.stretch ? " (stretch)" : ""}`;
   const score = `${formatPoints(points)} of ${formatPoints(maxPoints)}`;
-  const extras = [...typeLines(part.typeErrors), ...outputLines(part)];
+  const extras = [...formatTypeErrors(part.typeErrors), ...formatOutput(part)];
   if (status === "passed") {
-    const accounts = around.showTestNotes ? part.tests.map((test) => test.outcome.message) : [];
-    const told = accounts.filter((text) => text !== "").flatMap((text) => wrap(text, 6));
-    return [`  ${green("✓")} ${spread(name, score, 4)}`, ...told, ...extras];
+    const notes = context.showTestNotes ? part.tests.map((test) => test.outcome.message) : [];
+    const blocks = notes.filter((text) => text !== "").flatMap((text) => wrap(text, 6));
+    return [`  ${green("✓")} ${justify(name, score, 4)}`, ...blocks, ...extras];
   }
   if (status === "not-started") {
-    return [`  ${dim("·")} ${spread(name, "not started", 4)}`, ...caughtLines(part), ...extras];
+    return [`  ${dim("·")} ${justify(name, "not started", 4)}`, ...formatBlockedNote(part), ...extras];
   }
   const lines = [
     "",
-    `  ${red("✗")} ${bold(spread(name, status === "error" ? "could not be graded" : `${score} points`, 4))}`,
+    `  ${red("✗")} ${bold(justify(name, status === "error" ? "could not be graded" : `${score} points`, 4))}`,
     "",
   ];
-  const lost = part.tests.filter((test) => test.status !== "passed");
+  const failing = part.tests.filter((test) => test.status !== "passed");
   const [first, ...rest] = [
-    ...lost.filter((test) => test.status !== "not-started"),
-    ...lost.filter((test) => test.status === "not-started"),
+    ...failing.filter((test) => test.status !== "not-started"),
+    ...failing.filter((test) => test.status === "not-started"),
   ];
-  // A rule says what is wrong; a run shows what comes of it. If there is one, both are told in full.
-  const isNews = ({ outcome }: TestVerdict) => outcome.replay && outcome.message !== first?.outcome.message;
-  const shown = first?.outcome.replay ? undefined : rest.find(isNews);
-  const told = [first, shown].flatMap((test) => (test ? [testLines(test, around)] : []));
-  lines.push(...told.flatMap((one, i) => (i > 0 ? ["", ...one] : one)), ...hintLines(part, around));
+  // A unit test says what is wrong, and a simulated run shows the consequences. If the first failure has no run, also
+  // show in full the first one that does.
+  const hasDistinctRun = ({ outcome }: TestVerdict) =>
+    outcome.replay && outcome.message !== first?.outcome.message;
+  const withRun = first?.outcome.replay ? undefined : rest.find(hasDistinctRun);
+  const blocks = [first, withRun].flatMap((test) => (test ? [formatFailure(test, context)] : []));
   lines.push(
-    ...otherLines(
+    ...blocks.flatMap((item, i) => (i > 0 ? ["", ...item] : item)),
+    ...formatHintCommand(part, context),
+  );
+  lines.push(
+    ...formatOtherFailures(
       first,
-      rest.filter((test) => test !== shown),
-      around,
+      rest.filter((test) => test !== withRun),
+      context,
     ),
     ...extras,
     "",
@@ -91,189 +101,193 @@ function partLines(part: PartVerdict, around: TerminalContext): string[] {
   return lines;
 }
 
-function testLines(test: TestVerdict, around: TerminalContext): string[] {
-  const {
-    message: sentence,
-    invariant: claim,
-    trace: story = [],
-    finalStates: knew = [],
-    where,
-    viewer: picture,
-  } = test.outcome;
-  const lines = [...crossed(formatTestHeading(test)), ""];
-  if (claim) lines.push(...wrap(formatViolation(claim), 6), "");
-  lines.push(...wrap(sentence, 6), ...deviationLines(test), "");
-  if (story.length > 0) lines.push(...story.map((line) => `        ${line}`), "");
-  if (knew.length > 0) lines.push(...knew.map((line) => `        ${line}`), "");
+function formatFailure(test: TestVerdict, context: TerminalContext): string[] {
+  const { message, invariant, trace = [], finalStates = [], where, viewer } = test.outcome;
+  const lines = [...formatFailedTitle(formatTestHeading(test)), ""];
+  if (invariant) lines.push(...wrap(formatViolation(invariant), 6), "");
+  lines.push(...wrap(message, 6), ...formatFaults(test), "");
+  if (trace.length > 0) lines.push(...trace.map((line) => `        ${line}`), "");
+  if (finalStates.length > 0) lines.push(...finalStates.map((line) => `        ${line}`), "");
   if (where) lines.push(`      where    ${cyan(where)}`);
-  if (picture) lines.push(`      viewer   ${cyan(picture)}`);
-  return [...lines, ...againLines(test, around, 6)];
+  if (viewer) lines.push(`      viewer   ${cyan(viewer)}`);
+  return [...lines, ...formatReplayCommand(test, context, 6)];
 }
 
-/** In a run that was made as calm as it can be, each deviation matters. More than this has only a run that could not be. */
-const mostDeviationLines = 16;
+/** The maximum number of lines for injected faults. Only a run that didn't shrink well needs more. */
+const maxFaultLines = 16;
 
-/** What had to go wrong: the explanation comes before what happened. */
-function deviationLines({ outcome: { faults: deviations, viewer: picture } }: TestVerdict): string[] {
-  if (deviations === undefined || deviations.length === 0) return [];
-  const told = deviations.map((text, i) => wrapHanging(`        ${i + 1}. `, text));
-  const head = ["", `      ${pluralize(deviations.length, "injected fault")}:`];
-  if (told.flat().length <= mostDeviationLines) return [...head, ...told.flat()];
-  // The last ones struck just before the claim fell. One line is for what is left out.
-  const from = told.findIndex((_, i) => told.slice(i).flat().length < mostDeviationLines);
-  const where = picture === undefined ? "the replay" : "the picture";
-  return [...head, `        … ${from} before these: ${where} shows all`, ...told.slice(from).flat()];
+/** Lists the injected faults that the failure depends on. */
+function formatFaults({ outcome: { faults, viewer } }: TestVerdict): string[] {
+  if (faults === undefined || faults.length === 0) return [];
+  const blocks = faults.map((text, i) => wrapHanging(`        ${i + 1}. `, text));
+  const head = ["", `      ${pluralize(faults.length, "injected fault")}:`];
+  if (blocks.flat().length <= maxFaultLines) return [...head, ...blocks.flat()];
+  // Keep the last faults, which are closest to the violation, and reserve one line to say that others are omitted.
+  const from = blocks.findIndex((_, i) => blocks.slice(i).flat().length < maxFaultLines);
+  const where = viewer === undefined ? "the replay" : "the trace viewer";
+  return [...head, `        … ${from} earlier faults omitted; see ${where}`, ...blocks.slice(from).flat()];
 }
 
-/** How the run of a test is made again. */
-function againLines(
+/** Formats the command that reproduces a test's failing run, if it has one. */
+function formatReplayCommand(
   { outcome: { replay } }: TestVerdict,
   { against }: TerminalContext,
   indent: number,
 ): string[] {
   if (replay === undefined) return [];
-  const whose = against === undefined ? "" : ` --against ${against}`;
-  return [`${" ".repeat(indent)}replay   npm run replay -- '${replay}'${whose}`];
+  const againstFlag = against === undefined ? "" : ` --against ${against}`;
+  return [`${" ".repeat(indent)}replay   npm run replay -- '${replay}'${againstFlag}`];
 }
 
-function hintLines({ rubric }: PartVerdict, around: TerminalContext): string[] {
-  const left = around.hintsLeft(rubric.part);
-  if (left === 0 || !around.isOwnSubmission) return [];
+function formatHintCommand({ rubric }: PartVerdict, context: TerminalContext): string[] {
+  const left = context.hintsLeft(rubric.part);
+  if (left === 0 || !context.isOwnSubmission) return [];
   return [`      hint     npm run hint ${rubric.part}        (${left} left)`];
 }
 
-const mostReasonLines = 4;
+const maxReasonLines = 4;
 
-/** What each other test says, shortly, and how to make its run again; those that have the same to say share it. */
-function otherLines(
+/** Summarizes the failures that aren't shown in full, grouping tests that failed for the same reason. */
+function formatOtherFailures(
   first: TestVerdict | undefined,
   others: readonly TestVerdict[],
-  around: TerminalContext,
+  context: TerminalContext,
 ): string[] {
   const groups = new Map<string, TestVerdict[]>();
   for (const test of others) {
-    const why = briefReason(test, first);
-    groups.set(why, [...(groups.get(why) ?? []), test]);
+    const reason = formatBriefReason(test, first);
+    groups.set(reason, [...(groups.get(reason) ?? []), test]);
   }
   const lines: string[] = [];
-  for (const [why, [test, ...more]] of groups) {
+  for (const [reason, [test, ...more]] of groups) {
     if (!test) continue;
     const title = more.length === 0 ? formatTestHeading(test) : `${more.length + 1} more`;
-    const together = crossed(`${title}: ${why}`);
-    const isShort = together.length === 1;
-    lines.push(...(isShort ? together : crossed(title)));
-    // What does not load takes everything along: the names say nothing.
-    const isUnread = first?.outcome.kind === "NotLoaded" && test.outcome.message === first.outcome.message;
-    if (more.length > 0 && !isUnread) {
-      for (const one of [test, ...more])
-        lines.push(...listed(formatTestHeading(one)), ...againLines(one, around, 10));
+    const oneLine = formatFailedTitle(`${title}: ${reason}`);
+    const isShort = oneLine.length === 1;
+    lines.push(...(isShort ? oneLine : formatFailedTitle(title)));
+    // A load error fails every test, so listing their titles would add nothing.
+    const isLoadError = first?.outcome.kind === "NotLoaded" && test.outcome.message === first.outcome.message;
+    if (more.length > 0 && !isLoadError) {
+      for (const item of [test, ...more])
+        lines.push(...formatListedTitle(formatTestHeading(item)), ...formatReplayCommand(item, context, 10));
     }
-    if (!isShort) lines.push(...wrapTail("      why      ", why, mostReasonLines));
-    if (more.length === 0) lines.push(...againLines(test, around, 6));
+    if (!isShort) lines.push(...wrapTail("      why      ", reason, maxReasonLines));
+    if (more.length === 0) lines.push(...formatReplayCommand(test, context, 6));
   }
   return lines.length > 0 ? ["", ...lines] : [];
 }
 
-/** Why a test failed; if it is why the first one did, then only that. */
-function briefReason({ outcome }: TestVerdict, first: TestVerdict | undefined): string {
-  const { message: sentence, where } = outcome;
-  const isSame = sentence === first?.outcome.message;
-  const place = where === undefined || (isSame && where === first?.outcome.where) ? "" : `, at ${where}`;
-  return isSame ? `for the same reason${place}` : `${firstLine(sentence)}${place && ` (${where})`}`;
+/** Returns the first line of a test's message, or "for the same reason" if the first failure had the same message. */
+function formatBriefReason({ outcome }: TestVerdict, first: TestVerdict | undefined): string {
+  const { message, where } = outcome;
+  const isSame = message === first?.outcome.message;
+  const location = where === undefined || (isSame && where === first?.outcome.where) ? "" : `, at ${where}`;
+  return isSame ? `for the same reason${location}` : `${getFirstLine(message)}${location && ` (${where})`}`;
 }
 
-function crossed(title: string): string[] {
+function formatFailedTitle(title: string): string[] {
   const [head = "", ...tail] = wrap(title, 6);
   return [`    ${red("✗")} ${head.trimStart()}`, ...tail];
 }
 
-function listed(title: string): string[] {
+function formatListedTitle(title: string): string[] {
   const [head = "", ...tail] = wrap(title, 10);
   return [`        ${head.trimStart()}`, ...tail];
 }
 
-/** In a part that is not started nothing is said, unless tests stopped at the `todo` of another part. */
-function caughtLines({ rubric, tests }: PartVerdict): string[] {
+/** Explains why a part counts as not started if its tests stopped at another part's `todo`. */
+function formatBlockedNote({ rubric, tests }: PartVerdict): string[] {
   const other = tests.find((test) => !test.outcome.message.includes(`"${rubric.part}"`));
   const [todo, part] = /todo\("(\d\d\.\d+)"\)/.exec(other?.outcome.message ?? "") ?? [];
   if (part !== undefined) return [`      write ${part} first: this part reached its ${todo}`];
   return other ? [`      ${other.outcome.message}`] : [];
 }
 
-function typeLines(errors: readonly string[]): string[] {
+function formatTypeErrors(errors: readonly string[]): string[] {
   const lines = errors.slice(0, 3).map((error) => `    ${yellow("type")}  ${error}`);
   if (errors.length > 3) lines.push(`    ${yellow("type")}  … ${errors.length - 3} more: npx tsc -p .`);
   return lines;
 }
 
-function outputLines({ output, omittedLines: moreOutput }: PartVerdict): string[] {
+function formatOutput({ output, omittedLines }: PartVerdict): string[] {
   if (output.length === 0) return [];
-  const more = moreOutput > 0 ? [`      … ${pluralize(moreOutput, "more line")}`] : [];
+  const more = omittedLines > 0 ? [`      … ${pluralize(omittedLines, "more line")}`] : [];
   return ["", `    ${dim("printed by your code")}`, ...output.map((line) => `      ${line}`), ...more];
 }
 
-/** The one thing to do next. */
+/** Returns one sentence that tells the learner what to do next. */
 export function formatNextStep(
   verdicts: readonly ChapterVerdict[],
-  around: (slug: string) => TerminalContext,
+  context: (slug: string) => TerminalContext,
 ): string {
   for (const verdict of verdicts) {
     const { chapter } = verdict.rubric;
-    const { folder, hintsLeft } = around(chapter);
-    const open = verdict.parts.filter((part) => part.status !== "passed");
+    const { folder, hintsLeft } = context(chapter);
+    const unfinished = verdict.parts.filter((part) => part.status !== "passed");
     const part =
-      open.find((candidate) => !candidate.rubric.stretch) ?? (verdicts.length === 1 ? open[0] : undefined);
+      unfinished.find((candidate) => !candidate.rubric.stretch) ??
+      (verdicts.length === 1 ? unfinished[0] : undefined);
     if (!part) continue;
     const { rubric, status } = part;
     const file = [displayPath(`${folder}/${rubric.file}`), ...(rubric.also ?? [])].join(" or ");
-    if (status === "error") return `Next: tell the authors that ${rubric.part} could not be graded.`;
+    if (status === "error")
+      return `Next: report to the course's authors that ${rubric.part} could not be graded.`;
     if (status === "not-started")
-      return `Next: read chapters/${chapter}.md, section ${rubric.part}, and write ${file}.`;
-    const hint = hintsLeft(rubric.part) > 0 ? `, or ask: npm run hint ${rubric.part}` : "";
-    return `Next: fix ${whatToFix(part, file)}${hint}.`;
+      return `Next: read ${folders.chapters}/${chapter}.md, section ${rubric.part}, and write ${file}.`;
+    const hint = hintsLeft(rubric.part) > 0 ? `, or get a hint: npm run hint ${rubric.part}` : "";
+    return `Next: fix ${describeFixTarget(part, file)}${hint}.`;
   }
   const [only, ...others] = verdicts;
   if (!only || others.length > 0) return "Full marks in every chapter.";
-  return afterFullMarks(only, around(only.rubric.chapter));
+  return formatFullMarks(only, context(only.rubric.chapter));
 }
 
-/** A rule belongs to its part; what a run has found may be in any file, and its story leads there. */
-function whatToFix({ rubric, tests }: PartVerdict, file: string): string {
+/**
+ * Says where to look for the bug. If a part spans several files, an invariant violation may originate in any of them.
+ */
+function describeFixTarget({ rubric, tests }: PartVerdict, file: string): string {
   if (!rubric.spreads) return `${rubric.part} in ${file}`;
   const first = tests.find((test) => test.status === "failed");
   return first?.outcome.invariant === undefined
-    ? `${rubric.part} in ${file} or a file that works with it`
-    : `what ${rubric.part} found, in the file to which the story leads`;
+    ? `${rubric.part} in ${file} or a related file`
+    : `the bug that ${rubric.part} found; the trace shows where to look`;
 }
 
-/** After a part the chapter's next one, and after the last one the next chapter. */
-function afterFullMarks({ rubric, parts }: ChapterVerdict, { folder, nextChapter }: TerminalContext): string {
+/** Points to the chapter's next part or, after the last one, to the next chapter. */
+function formatFullMarks(
+  { rubric, parts }: ChapterVerdict,
+  { folder, nextChapter }: TerminalContext,
+): string {
   const last = parts.at(-1)?.rubric.part;
   const next = rubric.parts[rubric.parts.findIndex(({ part }) => part === last) + 1];
   if (next) return `Full marks. Next: ${next.part} ${next.title}, ${displayPath(`${folder}/${next.file}`)}.`;
   if (nextChapter === undefined)
     return "Full marks. Next: “Break it” at the end of the chapter, or another chapter.";
-  return `Full marks. Next: chapter ${nextChapter.slice(0, 2)}, chapters/${nextChapter}.md.`;
+  return `Full marks. Next: chapter ${nextChapter.slice(0, 2)}, ${folders.chapters}/${nextChapter}.md.`;
 }
 
-/** What was got of all that could be: of the stretch points if nothing else was graded. */
+/** Formats a progress bar for the points earned, or for the stretch points if only stretch parts were graded. */
 export function formatProgress(verdicts: readonly ChapterVerdict[]): string {
   const maxPoints = sum(verdicts.map((verdict) => verdict.maxPoints));
-  if (maxPoints > 0) return progressBar(sum(verdicts.map(({ points }) => points)), maxPoints);
-  const maxBeside = sum(verdicts.map(({ maxStretchPoints }) => maxStretchPoints));
-  return progressBar(sum(verdicts.map(({ stretchPoints }) => stretchPoints)), maxBeside, "stretch points");
+  if (maxPoints > 0) return formatProgressBar(sum(verdicts.map(({ points }) => points)), maxPoints);
+  const maxStretch = sum(verdicts.map(({ maxStretchPoints }) => maxStretchPoints));
+  return formatProgressBar(
+    sum(verdicts.map(({ stretchPoints }) => stretchPoints)),
+    maxStretch,
+    "stretch points",
+  );
 }
 
-/** "[######........] 40 of 100 points", with a bar that needs no colour. */
-function progressBar(points: number, maxPoints: number, what = "points"): string {
+/** Formats a bar that is readable without color: "[######........] 40 of 100 points". */
+function formatProgressBar(points: number, maxPoints: number, unit = "points"): string {
   const filled = maxPoints === 0 ? 0 : Math.floor((points / maxPoints) * barWidth);
-  return `[${"#".repeat(filled)}${".".repeat(barWidth - filled)}] ${formatPoints(points)} of ${formatPoints(maxPoints)} ${what}`;
+  return `[${"#".repeat(filled)}${".".repeat(barWidth - filled)}] ${formatPoints(points)} of ${formatPoints(maxPoints)} ${unit}`;
 }
 
-function spread(left: string, right: string, indent = 0): string {
+function justify(left: string, right: string, indent = 0): string {
   return `${left} ${" ".repeat(Math.max(1, terminalWidth - indent - left.length - right.length))}${right}`;
 }
 
-function firstLine(text: string): string {
+function getFirstLine(text: string): string {
   return text.split("\n")[0] ?? text;
 }

@@ -1,12 +1,12 @@
-// A pipe has no columns, and gets what most terminals get.
+/** The width that output is wrapped to, in columns. A pipe is treated as an 80-column terminal. */
 export const terminalWidth = Math.max(40, Math.min(78, (process.stdout.columns ?? 80) - 2));
 
-/** A text in lines that begin with so many spaces; a word that is longer than a line stays whole. */
+/** Wraps text to the terminal width, indenting each line. A word that is longer than a line isn't split. */
 export function wrap(text: string, indent: number): string[] {
   const margin = " ".repeat(indent);
   return text.split("\n").flatMap((paragraph) => {
-    const [step] = /^\d+\. /.exec(paragraph) ?? [];
-    if (step) return wrapHanging(margin + step, paragraph.slice(step.length));
+    const [listMarker] = /^\d+\. /.exec(paragraph) ?? [];
+    if (listMarker) return wrapHanging(margin + listMarker, paragraph.slice(listMarker.length));
     const lines: string[] = [];
     let line = "";
     for (const word of paragraph.split(" ")) {
@@ -21,28 +21,28 @@ export function wrap(text: string, indent: number): string[] {
   });
 }
 
-/** A paragraph whose lines stand below the first word. */
-export function wrapHanging(head: string, text: string): string[] {
-  const [first = "", ...others] = wrap(text, head.length);
-  return [head + first.trimStart(), ...others];
+/** Wraps text with a hanging indent: the first line starts with `prefix`, and the others are aligned after it. */
+export function wrapHanging(prefix: string, text: string): string[] {
+  const [first = "", ...others] = wrap(text, prefix.length);
+  return [prefix + first.trimStart(), ...others];
 }
 
-/** What says that something is wrong, and not only under which circumstances. */
-const point = /\b(should|[Ee]xpected)\b|\(invariants? /;
+/** Matches the part of a failure message that states what went wrong, as opposed to the setup that led there. */
+const keyPhrase = /\b(should|[Ee]xpected)\b|\(invariants? /;
 
 /**
- * The last sentences of a text, as many as fit into so many lines below a head: usually they have the point. If an earlier sentence has it, the
- * text is told from there. What is longer is told, too, and cut where it is twice as long.
+ * Wraps the last sentences of a message that fit in `maxLines` lines, since the conclusion usually comes last. The
+ * excerpt always starts early enough to include the last key phrase, and is truncated at twice `maxLines`.
  */
-export function wrapTail(head: string, text: string, mostLines: number): string[] {
+export function wrapTail(prefix: string, text: string, maxLines: number): string[] {
   const starts = [0, ...[...text.matchAll(/[.?] (?=[^\s(])/g)].map(({ index }) => index + 2)];
-  const hasPoint = starts.findLast((start) => point.test(text.slice(start))) ?? Number.POSITIVE_INFINITY;
-  const pieces = starts
-    .filter((start) => start <= hasPoint)
-    .map((start) => wrapHanging(head, `${start > 0 ? "… " : ""}${text.slice(start)}`));
-  const found = pieces.find((lines) => lines.length <= mostLines) ?? (pieces.at(-1) as string[]);
-  if (found.length <= 2 * mostLines) return found;
-  const lines = found.slice(0, 2 * mostLines);
+  const keyStart = starts.findLast((start) => keyPhrase.test(text.slice(start))) ?? Number.POSITIVE_INFINITY;
+  const candidates = starts
+    .filter((start) => start <= keyStart)
+    .map((start) => wrapHanging(prefix, `${start > 0 ? "… " : ""}${text.slice(start)}`));
+  const found = candidates.find((lines) => lines.length <= maxLines) ?? (candidates.at(-1) as string[]);
+  if (found.length <= 2 * maxLines) return found;
+  const lines = found.slice(0, 2 * maxLines);
   const last = lines.pop() as string;
   return [...lines, `${last.slice(0, terminalWidth - 2).trimEnd()} …`];
 }

@@ -1,14 +1,15 @@
 import { canonical } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 
-/** A promise of the exercise that was not kept. The message is for the learner. */
+/** The error thrown when a submission fails a check. Learners see its message, so write it for them. */
 export class AssertionFailure extends Error {
   override readonly name = "AssertionFailure";
-  /** The promise, as a sentence, if the message is about one run. */
+  /** The description of the violated invariant, if the failure is an invariant violation. */
   readonly invariant: string | undefined;
-  /** The run again, from one line. */
+  /** The replay string that reproduces the failing run, such as "05/move:41", if there is one. */
   readonly replay: string | undefined;
 
+  /** Creates a failure. Pass `run` to have the report name the invariant, and shrink and show the run. */
   constructor(message: string, run: { readonly invariant?: string; readonly replay?: string } = {}) {
     super(message);
     this.invariant = run.invariant;
@@ -16,17 +17,35 @@ export class AssertionFailure extends Error {
   }
 }
 
-/** The grader could not find out whether a promise was kept. That is no pass, and nothing that the work can be blamed for. */
+/**
+ * The error thrown when a checker gives up without a verdict. The test doesn't pass, but it is reported as a grading
+ * error and not as a bug in the submission.
+ */
 export class UndecidedError extends Error {
   override readonly name = "UndecidedError";
 }
 
-/** Fails with the sentence unless the claim holds. The sentence tells real values, and what should have been. */
+/**
+ * Asserts that a condition holds.
+ *
+ * @param message Says what happened, with real values, and what was expected.
+ * @throws AssertionFailure if `condition` is false.
+ * @example
+ * assertThat(leaders.length <= 1, `${leaders.join(" and ")} both lead term ${term} (invariant 1)`);
+ */
 export function assertThat(condition: boolean, message: string): asserts condition {
   if (!condition) throw new AssertionFailure(message);
 }
 
-/** Fails unless two JSON values are equal; the order of the fields of objects does not matter. */
+/**
+ * Asserts that two JSON values are deeply equal, ignoring the order of object fields.
+ *
+ * @param message Names the value being checked. End it with a noun phrase and no period, because ": expected X, got Y"
+ * is appended.
+ * @throws AssertionFailure if the values differ.
+ * @example
+ * assertEqual(4, 3, "The commit index of n1"); // throws "The commit index of n1: expected 3, got 4"
+ */
 export function assertEqual(actual: unknown, expected: unknown, message: string): void {
   if (canonical(actual) === canonical(expected)) return;
   throw new AssertionFailure(

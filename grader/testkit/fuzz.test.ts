@@ -7,74 +7,74 @@ import { runScenario } from "./fuzz.ts";
 class Echo {
   onMessage(): void {}
 }
-const work = { Echo: Echo as new () => AnyNode };
+const submission = { Echo: Echo as new () => AnyNode };
 
-/** A client that asks eight things, and a claim about how many it asked. */
-function asking(judge: (asked: number) => Violation | undefined) {
-  return scenario<typeof work>({
-    name: "00/asking",
+/** Creates a scenario with one client that issues up to eight requests, and an invariant on how many it issued. */
+function createScenario(check: (issued: number) => Violation | undefined) {
+  return scenario<typeof submission>({
+    name: "00/requests",
     faultsMs: 0,
     healMs: 100,
-    build({ shouldIssue: asks }) {
-      const asked = [0, 1, 2, 3, 4, 5, 6, 7].filter((index) => asks("c1", index));
+    build({ shouldIssue }) {
+      const issued = [0, 1, 2, 3, 4, 5, 6, 7].filter((index) => shouldIssue("c1", index));
       return {
         nodes: { n1: ({ Echo: Node }) => new Node() },
         applications: {
           c1: {
-            onStart: (ctx) => asked.map((index) => ctx.send("n1", index)).length,
+            onStart: (ctx) => issued.map((index) => ctx.send("n1", index)).length,
             onMessage: () => {},
           },
         },
-        invariants: [{ name: "all is well", onEnd: () => judge(asked.length) }],
-        completed: () => asked.length,
+        invariants: [{ name: "all is well", onEnd: () => check(issued.length) }],
+        completed: () => issued.length,
       };
     },
   });
 }
 
-const tooMany = { text: "The search had no end.", isUndecided: true };
+const undecided = { text: "The search was too large.", isUndecided: true };
 
-test("what cannot be decided is asked again with fewer operations", () => {
+test("retries an undecided run with fewer operations", () => {
   expect(
     runScenario(
-      asking((count) => (count > 4 ? tooMany : undefined)),
-      work,
+      createScenario((count) => (count > 4 ? undecided : undefined)),
+      submission,
     ).completed,
   ).toBe(4);
   expect(
     runScenario(
-      asking((count) => (count > 2 ? tooMany : undefined)),
-      work,
+      createScenario((count) => (count > 2 ? undecided : undefined)),
+      submission,
     ).completed,
   ).toBe(2);
 });
 
-test("what can never be decided is no pass, and nobody's fault", () => {
+test("throws UndecidedError if no retry reaches a verdict", () => {
   expect(() =>
     runScenario(
-      asking(() => tooMany),
-      work,
+      createScenario(() => undecided),
+      submission,
     ),
   ).toThrow(UndecidedError);
 });
 
-test("a claim that falls among fewer operations is told by what was left out", () => {
-  const story = asking((count) => (count > 4 ? tooMany : "It is not."));
+test("includes the skipped operations in the replay string of a failing retry", () => {
+  const failing = createScenario((count) => (count > 4 ? undecided : "The check failed."));
   const thrown = (() => {
     try {
-      return runScenario(story, work);
+      return runScenario(failing, submission);
     } catch (error) {
       return error;
     }
   })() as AssertionFailure;
   expect(thrown).toBeInstanceOf(AssertionFailure);
-  expect(thrown.replay).toBe("00/asking:1:skip(c1,1)+skip(c1,3)+skip(c1,5)+skip(c1,7)");
-  const { seed, injectedFaults: deviations = [] } = parseReplay(thrown.replay ?? "");
-  expect(run(story, work, { seed, injectedFaults: deviations }).failure?.message).toBe("It is not.");
+  expect(thrown.replay).toBe("00/requests:1:skip(c1,1)+skip(c1,3)+skip(c1,5)+skip(c1,7)");
+  const { seed, injectedFaults = [] } = parseReplay(thrown.replay ?? "");
+  expect(run(failing, submission, { seed, injectedFaults }).failure?.message).toBe("The check failed.");
 });
 
-test("a run that fails only once was not decided by its seed", () => {
+test("reports nondeterminism if a failure doesn't reproduce", () => {
   let runs = 0;
-  const story = asking(() => (runs++ === 0 ? "It is not." : undefined));
-  expect(() => runScenario(story, work)).toThrow(/failed the first time, but not the second time/);
+  const failing = createScenario(() => (runs++ === 0 ? "The check failed." : undefined));
+  expect(() => runScenario(failing, submission)).toThrow(/failed the first time, but not the second time/);
 });

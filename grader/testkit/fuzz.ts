@@ -7,149 +7,181 @@ import { defaultRuns, getSettings } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure, UndecidedError } from "./assert.ts";
 
+/** Options for {@link fuzz} and {@link runScenario}. */
 export interface FuzzOptions {
-  /** Fewer operations than this a run, on the average, would prove nothing; 1 unless told. */
+  /**
+   * The minimum average number of client operations that a run must complete. Without it, a submission that does
+   * nothing would satisfy every safety invariant.
+   *
+   * @default 1
+   */
   readonly minCompleted?: number;
 }
 
+/** Statistics about a fuzz run that found no violation. */
 export interface FuzzResult {
+  /** The number of seeds that were run. */
   readonly runCount: number;
+  /** The total number of client operations completed in all runs. */
   readonly completed: number;
-  /** In how many runs each fault struck. */
+  /** For each kind of fault, the number of runs in which it was injected at least once. */
   readonly runsByFault: ReadonlyMap<FaultKind, number>;
+  /** The hash of each run, in seed order. Equal hashes indicate identical runs. */
   readonly hashes: readonly string[];
 }
 
-/** The seeds of a campaign: base seed 0 gives 1, 2, 3 …, base seed 3 gives 3000001, 3000002 … */
+/** Returns the seeds for a fuzz run: 1, 2, 3, … for base seed 0, and 3000001, 3000002, … for base seed 3. */
 export function listSeeds(base: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => base * 1_000_000 + i + 1);
 }
 
 /**
- * Runs a scenario on as many seeds as the grader was told, and fails with the first run that breaks a claim. One run in
- * 50 is made twice, and one with a copy of the work for each life of each node: equal seeds must give equal runs.
+ * Runs a scenario on many seeds, and fails the test at the first run that violates an invariant. The base seed and the
+ * number of runs come from the grader's `--seed` and `--runs` options.
+ *
+ * It also checks determinism. Every 50th run is repeated, and one run is repeated with a separate copy of the
+ * submission's modules for each incarnation of each node. The repeated runs must have the same hashes.
+ *
+ * @throws AssertionFailure if a run fails, runs are nondeterministic, or too few operations complete.
+ * @throws UndecidedError if a checker can't reach a verdict even with a quarter of the operations.
+ * @throws Error if the scenario lists a kind of fault that 50 or more runs never inject, which is a bug in the suite.
+ * @example
+ * test("no write is lost under faults", async () => {
+ *   await fuzz(scenarios.move, submission, { minCompleted: 20 });
+ * });
  */
 export async function fuzz<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   options: FuzzOptions = {},
 ): Promise<FuzzResult> {
-  const { seed: base, runs: seeds } = getSettings();
-  const struck = new Map<FaultKind, number>();
+  const { seed: base, runs } = getSettings();
+  const runsByFault = new Map<FaultKind, number>();
   const hashes: string[] = [];
   const { minCompleted = 1 } = options;
   let completed = 0;
-  const most = Math.max(seeds, defaultRuns);
-  for (const [i, seed] of listSeeds(base, most).entries()) {
-    // In a few unlucky runs, even right work completes little. So a short campaign goes on before it blames the work for that.
-    if (i >= seeds && completed >= i * minCompleted) break;
-    if (i % Math.ceil(seeds / 50) === 0)
-      reportProgress(`${i} of ${i < seeds ? seeds : most} runs of ${scenario.name} were done`);
-    const result = decided(scenario, work, seed);
-    if (result.failure) throw brokenRun(scenario, work, result, result.failure);
-    if (i % 50 === 0) again(scenario, work, result);
+  const maxRuns = Math.max(runs, defaultRuns);
+  for (const [i, seed] of listSeeds(base, maxRuns).entries()) {
+    // Even correct code completes few operations in some runs, so extend a short fuzz run before failing it for that.
+    if (i >= runs && completed >= i * minCompleted) break;
+    if (i % Math.ceil(runs / 50) === 0)
+      reportProgress(`${i} of ${i < runs ? runs : maxRuns} runs of ${scenario.name} were done`);
+    const result = runUntilDecided(scenario, submission, seed);
+    if (result.failure) throw toRunError(scenario, submission, result, result.failure);
+    if (i % 50 === 0) assertDeterministic(scenario, submission, result);
     completed += result.completed;
-    for (const kind of result.faultCounts.keys()) struck.set(kind, (struck.get(kind) ?? 0) + 1);
+    for (const kind of result.faultCounts.keys()) runsByFault.set(kind, (runsByFault.get(kind) ?? 0) + 1);
     hashes.push(result.hash);
   }
-  await isFactory(scenario, work, listSeeds(base, 1)[0] as number);
+  await assertNoSharedState(scenario, submission, listSeeds(base, 1)[0] as number);
   const runCount = hashes.length;
-  notVacuous(scenario, runCount, completed, struck, runCount * minCompleted);
-  addTestNote(accountOf(scenario, runCount, completed, struck));
-  return { runCount, completed, runsByFault: struck, hashes };
+  assertNotVacuous(scenario, runCount, completed, runsByFault, runCount * minCompleted);
+  addTestNote(formatSummary(scenario, runCount, completed, runsByFault));
+  return { runCount, completed, runsByFault, hashes };
 }
 
-/** "05/move: 200 runs, 24,800 operations completed; struck in % of the runs: loss 48, crash 43". */
-function accountOf<Exercise>(
+/** Formats the test's note: "05/move: 200 runs, 24,800 operations completed; % of runs with each fault: loss 48". */
+function formatSummary<Exercise>(
   { name, faults = [] }: Scenario<Exercise>,
-  seeds: number,
+  runs: number,
   completed: number,
-  struck: ReadonlyMap<FaultKind, number>,
+  runsByFault: ReadonlyMap<FaultKind, number>,
 ): string {
-  const shares = faults.map((kind) => `${kind} ${Math.round((100 * (struck.get(kind) ?? 0)) / seeds)}`);
-  return `${name}: ${pluralize(seeds, "run")}, ${pluralize(completed, "operation")} completed; struck in % of the runs: ${shares.join(", ")}`;
+  const shares = faults.map((kind) => `${kind} ${Math.round((100 * (runsByFault.get(kind) ?? 0)) / runs)}`);
+  return `${name}: ${pluralize(runs, "run")}, ${pluralize(completed, "operation")} completed; % of runs with each fault: ${shares.join(", ")}`;
 }
 
-/** Runs a scenario once, with the seed that its story was written for. */
+/**
+ * Runs a scenario once. Use it for scripted scenarios, which are written for one particular seed.
+ *
+ * @param options `seed` defaults to 1.
+ * @throws AssertionFailure if the run fails or completes fewer than `minCompleted` operations.
+ * @throws UndecidedError if a checker can't reach a verdict even with a quarter of the operations.
+ * @example
+ * runScenario(scenarios.leaderCrashes, submission, { seed: 7 });
+ */
 export function runScenario<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   options: FuzzOptions & { readonly seed?: number } = {},
 ): RunResult {
-  const result = decided(scenario, work, options.seed ?? 1);
-  if (result.failure) throw brokenRun(scenario, work, result, result.failure);
+  const result = runUntilDecided(scenario, submission, options.seed ?? 1);
+  if (result.failure) throw toRunError(scenario, submission, result, result.failure);
   const { minCompleted = 1 } = options;
   if (result.completed < minCompleted) {
-    const wanted = minCompleted === 1 ? "one operation" : `${minCompleted} operations`;
-    const found = result.completed === 0 ? "none did" : `only ${result.completed} did`;
     throw new AssertionFailure(
-      `In ${scenario.name}, at least ${wanted} should complete, but ${found}: your code gave no answer`,
+      `Your code left requests unanswered in ${scenario.name}: expected at least ${pluralize(minCompleted, "completed operation")}, got ${result.completed}`,
       { replay: formatReplay(result) },
     );
   }
   return result;
 }
 
-/** One run; where a checker could not make up its mind, one with half of the operations, and then with a quarter. */
-function decided<Exercise extends object>(
+/** Runs one seed. If a checker gives up, retries with half of the operations and then with a quarter. */
+function runUntilDecided<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   seed: number,
 ): RunResult {
-  const whole = run(scenario, work, { seed });
-  if (whole.failure?.kind !== "undecided") return whole;
-  for (const oneIn of [2, 4]) {
-    // Recorded, so that it can be told by what is left out.
-    const smaller = run(scenario, work, { seed, operationStride: oneIn, recorder: new Trace() });
+  const full = run(scenario, submission, { seed });
+  if (full.failure?.kind !== "undecided") return full;
+  for (const operationStride of [2, 4]) {
+    // A recorded run lists its skipped operations, which the replay string needs.
+    const smaller = run(scenario, submission, { seed, operationStride, recorder: new Trace() });
     if (smaller.failure?.kind !== "undecided") return smaller;
   }
-  return whole;
+  return full;
 }
 
-/** What a failing run says. Its story is told from the replay string, when the verdict is there. */
-function brokenRun<Exercise extends object>(
+/** Converts a failed run to the error to throw. The trace is built later, from the error's replay string. */
+function toRunError<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   result: RunResult,
-  { kind, invariant: claim, message, error }: Failure,
+  { kind, invariant, message, error }: Failure,
 ): Error {
   if (kind === "undecided") {
     return new UndecidedError(
-      `It could not be decided whether ${claim}, in ${formatReplay(result)}: ${message}`,
+      `The checker couldn't decide whether ${invariant}, in run ${formatReplay(result)}: ${message}`,
     );
   }
-  const { seed, injectedFaults: deviations } = result;
-  const { failure } = run(scenario, work, { seed, ...(deviations && { injectedFaults: deviations }) });
+  const { seed, injectedFaults } = result;
+  const { failure } = run(scenario, submission, { seed, ...(injectedFaults && { injectedFaults }) });
   if (!failure)
-    return unequal(scenario.name, seed, "The run failed the first time, but not the second time.");
-  const broken = new AssertionFailure(message, { invariant: claim, replay: formatReplay(result) });
-  // What the work threw knows where; what the grader found has no place in the learner's code.
-  if (error instanceof Error && error.stack) broken.stack = error.stack;
-  return broken;
+    return createNondeterminismFailure(
+      scenario.name,
+      seed,
+      "The run failed the first time, but not the second time.",
+    );
+  const assertion = new AssertionFailure(message, { invariant, replay: formatReplay(result) });
+  // If the submission threw, keep its stack so that the report can point to the learner's line.
+  if (error instanceof Error && error.stack) assertion.stack = error.stack;
+  return assertion;
 }
 
-function again<Exercise extends object>(
+function assertDeterministic<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   first: RunResult,
 ): void {
-  const second = decided(scenario, work, first.seed);
+  const second = runUntilDecided(scenario, submission, first.seed);
   if (second.hash === first.hash) return;
-  throw unequal(first.scenario, first.seed, "Two runs with the same seed went differently.");
+  throw createNondeterminismFailure(first.scenario, first.seed, "Two runs with the same seed diverged.");
 }
 
-async function isFactory<Exercise extends object>(
+/** Checks that giving each incarnation its own instance of the submission's modules doesn't change a run. */
+async function assertNoSharedState<Exercise extends object>(
   scenario: Scenario<Exercise>,
-  work: Exercise,
+  submission: Exercise,
   seed: number,
 ): Promise<void> {
-  const realms = await loadModuleInstances(scenario.name.slice(0, 2), 40);
+  const instances = await loadModuleInstances(scenario.name.slice(0, 2), 40);
   let used = 0;
-  const source = () => realms[used++ % realms.length] as Exercise;
-  const apart = run(scenario, source, { seed, isFactory: true });
-  if (apart.hash === run(scenario, work, { seed }).hash) return;
+  const nextInstance = () => instances[used++ % instances.length] as Exercise;
+  const isolated = run(scenario, nextInstance, { seed, isFactory: true });
+  if (isolated.hash === run(scenario, submission, { seed }).hash) return;
   throw new AssertionFailure(
-    "A run went differently when each node had its own copy of your modules. So keep state in the node's fields or on its disk, and not in a variable of a module or in a static field: all nodes share these, and no crash clears them",
+    "A run diverged when each node had its own copy of your modules. Keep state in the node's fields or on its disk. Module-level variables and static fields are shared by all nodes and survive crashes",
     {
       invariant: "nodes share nothing but messages",
       replay: formatReplay({ scenario: scenario.name, seed }),
@@ -157,31 +189,35 @@ async function isFactory<Exercise extends object>(
   );
 }
 
-function unequal(scenario: string, seed: number, what: string): AssertionFailure {
+function createNondeterminismFailure(scenario: string, seed: number, evidence: string): AssertionFailure {
   return new AssertionFailure(
-    `${what} Something else than the seed decides, perhaps a variable of a module, which keeps its value after a run`,
+    `${evidence} Your code depends on something other than the seed, such as a module-level variable that keeps its value between runs`,
     { invariant: "the same seed gives the same run", replay: formatReplay({ scenario, seed }) },
   );
 }
 
-function notVacuous<Exercise>(
+/**
+ * Checks that the runs completed enough operations and injected each kind of fault, so that passing means something.
+ */
+function assertNotVacuous<Exercise>(
   scenario: Scenario<Exercise>,
-  seeds: number,
+  runs: number,
   completed: number,
-  struck: ReadonlyMap<FaultKind, number>,
+  runsByFault: ReadonlyMap<FaultKind, number>,
   minCompleted: number,
 ): void {
   if (completed < minCompleted) {
     throw new AssertionFailure(
-      `Only ${completed} operations completed in ${seeds} runs of ${scenario.name}, but at least ${minCompleted} should`,
+      `Too few operations completed in ${runs} runs of ${scenario.name}: expected at least ${minCompleted}, got ${completed}`,
     );
   }
-  // With few seeds, a fault may well not be drawn; and "disk" needs a crash between a write and its sync, which the design may not have.
-  const expected = seeds < 50 ? [] : (scenario.faults ?? []).filter((kind) => kind !== "disk");
-  const missing = expected.filter((kind) => !struck.has(kind));
+  // A short fuzz run may miss a kind of fault by chance. A "disk" fault needs a crash between a write and its sync,
+  // which some designs never allow.
+  const expected = runs < 50 ? [] : (scenario.faults ?? []).filter((kind) => kind !== "disk");
+  const missing = expected.filter((kind) => !runsByFault.has(kind));
   if (missing.length > 0) {
     throw new Error(
-      `The campaign ${scenario.name} proves nothing about ${missing.join(", ")}: it never struck in ${seeds} runs`,
+      `Scenario ${scenario.name} lists faults that were never injected in ${runs} runs: ${missing.join(", ")}. Remove them or lengthen the scenario`,
     );
   }
 }

@@ -1,6 +1,8 @@
 /**
- * What a suite is written with: claims that say in a sentence what should have been, campaigns that run a scenario on many seeds,
- * explorations of all states, every way in which a crash can fall into a handler, and the count of rounds that the work under test used.
+ * The toolkit for writing a chapter's test suite: assertions whose messages are written for learners, fuzzing, model
+ * checking, crash-point enumeration and step counting. See README.md for the design.
+ *
+ * @module
  */
 
 export { AssertionFailure, assertEqual, assertThat } from "./assert.ts";

@@ -11,34 +11,39 @@ import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure } from "./assert.ts";
 
 /**
- * Explores states of the work, as many as the exploration allows, and fails with the shortest way to one that breaks a claim. That all
- * states were visited is not asked for: how many there are is a matter of the design.
+ * Runs the model checker on a submission, and fails the test with a shortest counterexample if it finds one.
+ *
+ * Reaching the state limit isn't a failure, because the size of the state space depends on the learner's design.
+ *
+ * @throws AssertionFailure if an invariant is violated, a handler fails, or the submission is nondeterministic.
+ * @example
+ * test("no interleaving violates atomicity", () => void modelCheck(explorations.crashes, submission));
  */
 export function modelCheck<Exercise>(
   exploration: NamedExploration<Exercise>,
-  work: Exercise,
+  submission: Exercise,
 ): ExplorationResult {
   const onProgress = ({ states }: SearchProgress) =>
     reportProgress(`${pluralize(states, "state")} were visited`);
-  const found = explore({ ...exploration.options(work), onProgress });
-  if (found.violation) {
-    const { invariant: claim, message: text, error } = found.violation;
-    const broken = new AssertionFailure(text, {
-      invariant: claim,
+  const result = explore({ ...exploration.options(submission), onProgress });
+  if (result.violation) {
+    const { invariant, message, error } = result.violation;
+    const failure = new AssertionFailure(message, {
+      invariant,
       replay: formatExplorationReplay(exploration.name),
     });
-    // What the work threw knows where.
-    if (error instanceof Error && error.stack) broken.stack = error.stack;
-    throw broken;
+    // If the submission threw, keep its stack so that the report can point to the learner's line.
+    if (error instanceof Error && error.stack) failure.stack = error.stack;
+    throw failure;
   }
-  if (found.stopped === "hidden state") {
-    throw new AssertionFailure(found.summary, {
-      invariant: "a node does the same again after the same events",
+  if (result.stopped === "hidden state") {
+    throw new AssertionFailure(result.summary, {
+      invariant: "a node's behavior depends only on the events that it has received",
     });
   }
-  const all = found.stopped === "complete" ? ", which are all" : "";
+  const coverage = result.stopped === "complete" ? " (exhaustive)" : "";
   addTestNote(
-    `${exploration.name}: ${pluralize(found.states, "state")}${all}, with ${pluralize(found.transitions, "transition")} between them`,
+    `${exploration.name}: ${pluralize(result.states, "state")}, ${pluralize(result.transitions, "transition")}${coverage}`,
   );
-  return found;
+  return result;
 }

@@ -1,6 +1,12 @@
 import { getStepCount, resetStepBudget } from "#lib/exercise";
 
-/** How many rounds of loops and entries of functions the work under test goes through in a call: a cost that no machine changes. */
+/**
+ * Returns the number of steps (loop iterations and function calls) that the submission executes during `call`. Unlike
+ * elapsed time, this measure of cost is the same on every machine.
+ *
+ * @example
+ * const steps = countSteps(() => ring.ownerOf("x"));
+ */
 export function countSteps(call: () => unknown): number {
   resetStepBudget();
   const before = getStepCount();

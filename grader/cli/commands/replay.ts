@@ -27,8 +27,8 @@ export async function command(args: string[]): Promise<number> {
   try {
     const told = await replay(grader, layers, line, slug);
     for (const text of told.lines) console.log(text);
-    if (told.failure === "") return told.isBroken ? 1 : 0;
-    console.error(told.failure);
+    if (told.error === "") return told.isViolated ? 1 : 0;
+    console.error(told.error);
     return 2;
   } finally {
     release();

@@ -48,7 +48,7 @@ test("a run that failed is told by few deviations, with its story and its pictur
 test("its replay string breaks the same claim in another process", async () => {
   const { invariant: claim, message: sentence, replay: line = "" } = outcomeOf(campaign) ?? {};
   const told = await replayLine(grader, layers, line, slug);
-  expect(told.isBroken).toBe(true);
+  expect(told.isViolated).toBe(true);
   expect(told.lines).toContain(formatViolation(claim ?? ""));
   expect(told.lines).toContain(`  ${sentence}`);
 });

@@ -252,7 +252,7 @@ class GradingSession {
       tests: part.tests.map((test) => {
         const report = reports.get(test.outcome.replay ?? "");
         if (!report || test.status !== "failed") return test;
-        const { picture: _, ...details } = report;
+        const { viewerData: _, ...details } = report;
         return { ...test, outcome: { ...test.outcome, ...details } };
       }),
     }));

@@ -23,7 +23,7 @@ export function ViewerButton({ report, part, test, isOpen = false }: ViewerButto
   const [html, setHtml] = useState("");
   const openViewer = async () => {
     const { assets } = await import("virtual:viewer-assets");
-    const data = { part, test, ...report.picture };
+    const data = { part, test, ...report.viewerData };
     setHtml(`<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><style>${assets.style}</style>
 <body><script>${storageStub}</script><script type="application/json" id="data">${packViewerData(data)}</script><script>${assets.script}</script>`);
   };
