@@ -20,7 +20,7 @@ beforeAll(async () => {
   return () => rmSync(folder, { recursive: true, force: true });
 });
 
-test("a book of one chapter speaks of no other", () => {
+test("a book with one chapter links to no other chapter", () => {
   const book = join(folder, "unpacked");
   extractArchive(readFileSync(join(folder, bookArchiveFile)), book);
   const cover = readFileSync(join(book, "index.html"), "utf8");
@@ -35,16 +35,16 @@ if (missingBrowserReason !== undefined) {
 }
 
 describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a browser", () => {
-  test("runs the learner's own files, writes them, and asks about them", async () => {
+  test("runs, edits and quizzes on the learner's own files", async () => {
     const server = spawn("node", ["grader/cli.mjs", "start"], { cwd: folder });
     onTestFinished(() => void server.kill());
-    const said = await new Promise<string>((done) =>
+    const output = await new Promise<string>((done) =>
       server.stdout.once("data", (data) => done(String(data))),
     );
     const browser = await openBrowser();
     onTestFinished(() => browser.close());
     const page = await browser.newPage();
-    await page.goto(`${/http:\S+/.exec(said)?.[0]}/05-partitioning.html`);
+    await page.goto(`${/http:\S+/.exec(output)?.[0]}/05-partitioning.html`);
     const figure = page.locator("[data-live]").first();
     await figure.scrollIntoViewIfNeeded();
     await figure.getByText("a recorded run: your 05.1 is not written yet").waitFor({ timeout: 120_000 });
@@ -63,29 +63,29 @@ describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a
       .toBe(`// Written in the page.\n${solution}`);
     await page.keyboard.press("Control+Enter");
     await page.getByText("14 of 14 points").first().waitFor({ timeout: 300_000 });
-    await asksAboutOwnCode(page, hash);
+    await expectQuizOnOwnCode(page, hash);
   });
 });
 
-/** 05.1 has passed in the page, and never in a terminal. */
-async function asksAboutOwnCode(page: Page, hash: string): Promise<void> {
+/** Checks that the quiz uses the learner's code once 05.1 has passed in the browser, even if never in a terminal. */
+async function expectQuizOnOwnCode(page: Page, hash: string): Promise<void> {
   await page.route("**/questions/*.json", async (route) => {
     const all = (await (await route.fetch()).json()) as QuizQuestion[];
     await route.fulfill({ json: all.filter(({ part }) => part === "05.1") });
   });
-  // On a busy machine, the page would stop waiting for the run.
+  // Disable the page's timeout, which could fire on a busy machine.
   await page.evaluate("void (AbortSignal.timeout = () => undefined)");
-  const place = page.locator(".quiz");
-  await place.scrollIntoViewIfNeeded();
-  await place.getByText("about your own code").waitFor({ timeout: 120_000 });
+  const quiz = page.locator(".quiz");
+  await quiz.scrollIntoViewIfNeeded();
+  await quiz.getByText("about your own code").waitFor({ timeout: 120_000 });
 
   writeFileSync(hash, "for (;;) {}");
-  await place.locator("li > button").first().click();
-  await place.getByRole("button", { name: "Next question" }).click();
-  await place.locator("li > button:enabled").first().waitFor({ timeout: 120_000 });
-  expect(await place.textContent()).not.toContain("your own code");
+  await quiz.locator("li > button").first().click();
+  await quiz.getByRole("button", { name: "Next question" }).click();
+  await quiz.locator("li > button:enabled").first().waitFor({ timeout: 120_000 });
+  expect(await quiz.textContent()).not.toContain("your own code");
 
   const address = new URL("/own-question/05-partitioning.json", page.url());
-  const statusOf = async (headers = {}) => (await fetch(address, { method: "POST", headers })).status;
-  expect([await statusOf({ origin: "https://example.com" }), await statusOf()]).toEqual([403, 404]);
+  const fetchStatus = async (headers = {}) => (await fetch(address, { method: "POST", headers })).status;
+  expect([await fetchStatus({ origin: "https://example.com" }), await fetchStatus()]).toEqual([403, 404]);
 }

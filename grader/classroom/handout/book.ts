@@ -12,28 +12,31 @@ import {
 import { dirname, join } from "node:path";
 import { packArchive } from "../../course/book-archive.ts";
 import { listChapters, readPristineStubs } from "../../course/chapters.ts";
-import { projectRoot, statePath } from "../../course/paths.ts";
+import { folders, projectRoot, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import type { HandoutOptions } from "./build.ts";
 import { listFiles } from "./leak-scan.ts";
 import { removeDeadLinks } from "./strip-text.ts";
 
 /**
- * The book of a handout, packed. It is built from a course that has only the handout's chapters, because pages, search and figures follow
- * from the chapters that are there. That takes half a minute, so the last book is kept for as long as its sources stay the same. Without
- * suites there is no book, because its figures and its editor run them.
+ * Builds a handout's book and packs it into one file. Returns undefined for `--suites none`, because the book's
+ * figures and editor run the suites.
+ *
+ * The site is built from a temporary copy of the course that has only the selected chapters, so that its navigation
+ * and search index mention no others. The build takes about 30 s, so the latest result is cached by a hash of its
+ * sources.
  */
 export async function buildBookArchive(
   root: string,
   { chapters, suites }: HandoutOptions,
 ): Promise<Buffer | undefined> {
   if (suites === "none") return undefined;
-  const sources = sourcesOf(root, chapters);
+  const sources = collectSources(root, chapters);
   const hash = createHash("sha256");
   for (const [path, content] of sources) hash.update(path).update("\0").update(content).update("\0");
-  const kept = statePath(projectRoot, "packed", hash.digest("hex").slice(0, 16));
-  if (existsSync(kept)) return readFileSync(kept);
-  mkdirSync(dirname(kept), { recursive: true });
+  const cachePath = statePath(projectRoot, "packed", hash.digest("hex").slice(0, 16));
+  if (existsSync(cachePath)) return readFileSync(cachePath);
+  mkdirSync(dirname(cachePath), { recursive: true });
   const course = mkdtempSync(statePath(projectRoot, "course-"));
   try {
     for (const [path, content] of sources) {
@@ -47,27 +50,29 @@ export async function buildBookArchive(
       configLoader: "native",
       logLevel: "warn",
     });
-    const packed = packArchive(statePath(course, "book"));
-    for (const old of readdirSync(dirname(kept))) rmSync(join(dirname(kept), old), { force: true });
-    writeFileAtomic(kept, packed);
-    return packed;
+    const archive = packArchive(statePath(course, "book"));
+    for (const old of readdirSync(dirname(cachePath))) rmSync(join(dirname(cachePath), old), { force: true });
+    writeFileAtomic(cachePath, archive);
+    return archive;
   } finally {
     rmSync(course, { recursive: true, force: true });
   }
 }
 
-/** The course as it would be if it had only these chapters. */
-function sourcesOf(root: string, chapters: readonly string[]): Map<string, string | Buffer> {
-  const others = listChapters(root).filter((slug) => !chapters.includes(slug));
-  const folders = ["chapters", "lib", "grader", "solutions"].flatMap((folder) => listFiles(root, folder));
+/** Returns the course's source files without the unselected chapters, and with pristine stubs in exercises/. */
+function collectSources(root: string, chapters: readonly string[]): Map<string, string | Buffer> {
+  const omitted = listChapters(root).filter((slug) => !chapters.includes(slug));
+  const paths = [folders.chapters, folders.lib, folders.grader, folders.solutions].flatMap((folder) =>
+    listFiles(root, folder),
+  );
   const sources = new Map<string, string | Buffer>();
-  for (const path of ["package.json", "tsconfig.json", "README.md", ...folders]) {
-    if (path.endsWith(".test.ts") && !/^grader\/\d/.test(path)) continue;
-    if (!others.some((slug) => path.includes(slug))) sources.set(path, readFileSync(join(root, path)));
+  for (const path of ["package.json", "tsconfig.json", "README.md", ...paths]) {
+    if (path.endsWith(".test.ts") && !path.startsWith(`${folders.suites}/`)) continue;
+    if (!omitted.some((slug) => path.includes(slug))) sources.set(path, readFileSync(join(root, path)));
   }
   for (const slug of chapters)
     for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
-      sources.set(`exercises/${slug}/${name}`, text);
+      sources.set(`${folders.exercises}/${slug}/${name}`, text);
   for (const [path, text] of sources)
     if (/^chapters\/[\w-]+\.md$/.test(path)) sources.set(path, removeDeadLinks(path, String(text), sources));
   return sources;

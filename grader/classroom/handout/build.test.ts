@@ -1,21 +1,34 @@
-import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join, posix } from "node:path";
 import { beforeAll, describe, expect, inject, test } from "vitest";
 import { listChapters, loadRubric, type SuiteMode } from "../../course/chapters.ts";
+import { getCommandFile, listCommands } from "../../course/commands.mjs";
 import { projectRoot } from "../../course/paths.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
 import { buildHandout, type FileTree, selectChapters } from "./build.ts";
-import { collectGraderFiles } from "./grader-files.ts";
-import { assertNoLeaks, collectSecretLines, decodeAsText, SecretLines } from "./leak-scan.ts";
+import { collectGraderFiles, findImports } from "./grader-files.ts";
+import {
+  assertNoLeaks,
+  classifySuiteFile,
+  collectSecretLines,
+  decodeAsText,
+  listFiles,
+  SecretLines,
+} from "./leak-scan.ts";
 import type { HandoutManifest } from "./manifest.ts";
 import { pruneLockFile, prunePackageJson } from "./package-json.ts";
 import { removeDeadLinks, stripChapter } from "./strip-text.ts";
 
 const chapters = listChapters(projectRoot);
 const trees = new Map<SuiteMode, FileTree>();
-const kinds: readonly SuiteMode[] = ["open", "sealed", "none"];
+const suiteModes: readonly SuiteMode[] = ["open", "sealed", "none"];
+const secretsByMode = new Map(suiteModes.map((suites) => [suites, collectSecretLines(projectRoot, suites)]));
+const projectFiles = ["docs", "grader", "lib", "solutions"].flatMap((folder) =>
+  listFiles(projectRoot, folder),
+);
 
 beforeAll(async () => {
-  for (const suites of kinds)
+  for (const suites of suiteModes)
     trees.set(
       suites,
       await buildHandout(
@@ -26,11 +39,11 @@ beforeAll(async () => {
     );
 });
 
-describe.each(kinds)("a handout with its suites %s", (suites) => {
+describe.each(suiteModes)("a handout with --suites %s", (suites) => {
   const tree = () => trees.get(suites) as FileTree;
   const paths = () => [...tree().keys()];
 
-  test("has the texts, the stubs, lib and the grader", () => {
+  test("contains the chapters, the stubs, lib and the grader", () => {
     for (const slug of chapters)
       expect(paths()).toEqual(
         expect.arrayContaining([
@@ -54,33 +67,67 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
     expect(paths().includes(".github/workflows/grade.yml")).toBe(suites !== "none");
   });
 
-  test("has no solution, no answer, and nothing for authors and instructors", () => {
-    const closed =
-      /^solutions|\/(wrong|right)\/|\.test\.ts$|^grader\/(checks|benchmarks|text|class)|commands\/(test-\w+|generate|properties|bench|build-book|handout|handout-branches|grade-\w+)\.ts$|^(ARCHITECTURE|CONTRIBUTING|INSTRUCTORS)\.md$/;
-    const isSuite = (path: string) => suites === "open" && /^grader\/\d\d-[^/]+\/[^/]+\.ts$/.test(path);
-    expect(paths().filter((path) => closed.test(path) && !isSuite(path))).toEqual([]);
+  test("contains no solutions, variants, or files for authors and instructors", () => {
+    const forbidden = [
+      /^solutions\//,
+      /\/(wrong|right)\//,
+      /\/equivalent-mutants\.md$/,
+      /^grader\/suites\/[^/]+\/(properties\.ts|measurements\.ts|questions\.json)$/,
+      /^(?!grader\/suites\/).*\.test\.ts$/,
+      /^grader\/dev\//,
+      /^grader\/docgen\//,
+      /^grader\/classroom\/grading\//,
+      /^grader\/practice\/properties\//,
+      /^grader\/web\/vite\.config\.ts$/,
+      /^docs\//,
+      ...listCommands(({ audience, needsClone = false }) => audience !== "learner" || needsClone).map(
+        getCommandFile,
+      ),
+    ];
+    for (const pattern of forbidden) {
+      // A pattern that matches nothing in the project has gone stale, and would let files through unnoticed.
+      expect(
+        projectFiles.some((path) => path.match(pattern)),
+        `${pattern} matches a project file`,
+      ).toBe(true);
+      expect(paths().filter((path) => path.match(pattern))).toEqual([]);
+    }
   });
 
-  test("has no screenshot, because the search for leaks can't read one", () => {
+  test("contains every file that its modules import", () => {
+    const unresolved = [...tree()]
+      .filter(([path]) => /^grader\/.*\.(ts|mjs)$/.test(path))
+      .flatMap(([path, content]) =>
+        findImports(String(content))
+          .filter((specifier) => specifier.startsWith("."))
+          .filter((specifier) => !tree().has(posix.join(posix.dirname(path), specifier)))
+          .map((specifier) => `${path}: ${specifier}`),
+      );
+    expect(unresolved).toEqual([]);
+  });
+
+  test("contains no screenshots, which the leak scan can't read", () => {
     expect(paths().filter((path) => path.endsWith(".png"))).toEqual([]);
   });
 
-  test("has the suites in that form, and in no other", () => {
-    const files = paths().filter((path) => /^grader\/\d\d-/.test(path) && !path.endsWith("/stubs.json"));
-    const endings = new Set(files.map((path) => path.split(".").at(-1)));
-    expect([...endings]).toEqual({ open: ["ts"], sealed: ["sealed"], none: [] }[suites]);
+  test("contains the suites only in the requested form", () => {
+    const files = paths().filter(
+      (path) => path.startsWith("grader/suites/") && !path.endsWith("/stubs.json"),
+    );
+    const extensions = new Set(files.map((path) => path.split(".").at(-1)));
+    expect([...extensions]).toEqual({ open: ["ts"], sealed: ["sealed"], none: [] }[suites]);
   });
 
-  test("shows no line of a solution, an answer or a closed suite", () => {
-    const secrets = collectSecretLines(projectRoot, suites);
+  test("contains no secret lines", () => {
+    const secrets = secretsByMode.get(suites) as SecretLines;
     expect(secrets.origins.size).toBeGreaterThan(500);
-    const shown = [...tree()].flatMap(([path, content]) =>
+    const leaks = [...tree()].flatMap(([path, content]) =>
       decodeAsText(content).flatMap((text) => secrets.findIn(text).map(({ line }) => `${path}: ${line}`)),
     );
-    expect(shown).toEqual([]);
+    expect(leaks).toEqual([]);
   });
 
-  test("has a lock file that fits its packages", () => {
+  test("has a lock file that matches its package.json", () => {
     const [manifest, lock] = ["package.json", "package-lock.json"].map((path) =>
       JSON.parse(String(tree().get(path))),
     );
@@ -106,38 +153,38 @@ describe.each(kinds)("a handout with its suites %s", (suites) => {
     ]);
   });
 
-  test("has a record of all its files", () => {
-    const record = JSON.parse(String(tree().get("handout.json"))) as HandoutManifest;
-    expect(record).toMatchObject({ schema: 1, suites, chapters });
-    expect(Object.keys(record.files)).toEqual(paths().filter((path) => path !== "handout.json"));
+  test("lists all its files in the manifest", () => {
+    const manifest = JSON.parse(String(tree().get("handout.json"))) as HandoutManifest;
+    expect(manifest).toMatchObject({ schema: 1, suites, chapters });
+    expect(Object.keys(manifest.files)).toEqual(paths().filter((path) => path !== "handout.json"));
   });
 });
 
-test.each(kinds.filter((suites) => suites !== "open"))(
-  "with its suites %s, a handout shows no title of a test and no hint",
+test.each(suiteModes.filter((suites) => suites !== "open"))(
+  "a handout with --suites %s contains no test titles or hints in plain text",
   async (suites) => {
     const rubrics = await Promise.all(chapters.map((slug) => loadRubric(projectRoot, slug)));
-    const sentences = rubrics
+    const phrases = rubrics
       .flatMap(({ parts }) => parts.flatMap(({ tests, hints }) => [...tests, ...hints]))
-      // A title of a single word, such as the name of a history, gives nothing away.
-      .filter((sentence) => sentence.includes(" "));
-    expect(sentences.length).toBeGreaterThan(100);
+      // A one-word title, such as the name of a history, reveals nothing.
+      .filter((phrase) => phrase.includes(" "));
+    expect(phrases.length).toBeGreaterThan(100);
     const grader = [...(trees.get(suites) as FileTree)].filter(([path]) =>
       /^grader\/(?!.*stubs.json)/.test(path),
     );
     const text = grader.map(([, content]) => String(content)).join("\n");
-    expect(sentences.filter((sentence) => text.includes(sentence))).toEqual([]);
+    expect(phrases.filter((phrase) => text.includes(phrase))).toEqual([]);
   },
 );
 
-test.runIf(inject("thorough"))("building it twice gives the same bytes", async () => {
+test.runIf(inject("thorough"))("building a handout twice gives identical bytes", async () => {
   const again = await buildHandout(projectRoot, { chapters, suites: "sealed" }, Buffer.from("a book"));
   const text = (tree: FileTree) =>
     [...tree].map(([path, content]) => `${path} ${content.toString("base64")}`);
   expect(text(again)).toEqual(text(trees.get("sealed") as FileTree));
 });
 
-test("some chapters are handed out, and the others are not mentioned", async () => {
+test("a handout of selected chapters doesn't mention the others", async () => {
   const tree = await buildHandout(projectRoot, {
     chapters: selectChapters(projectRoot, "5"),
     suites: "none",
@@ -146,41 +193,93 @@ test("some chapters are handed out, and the others are not mentioned", async () 
   expect(new Set(slugs)).toEqual(new Set(["05-partitioning"]));
   expect(String(tree.get("README.md"))).toContain("npm run grade 05");
   expect(String(tree.get("README.md"))).not.toContain("01-first-node");
-  expect(() => selectChapters(projectRoot, "01,77")).toThrow('there is no chapter "77"');
+  expect(() => selectChapters(projectRoot, "01,77")).toThrow('unknown chapter "77"');
 });
 
-test("a secret line is found alone, inside of a line, in other encodings, and not when lib has it", () => {
+test("finds a secret line on its own, inside another line and in UTF-16, unless it is also public", () => {
   const line = "const median = keys[Math.floor(keys.length / 2)];";
-  const open = "export function resetStepBudget(): void {";
+  const publicLine = "export function resetStepBudget(): void {";
   const secrets = new SecretLines(
     new Map([
       [line, "solutions/a.ts"],
-      [open, "solutions/b.ts"],
+      [publicLine, "solutions/b.ts"],
     ]),
-    [`  ${open}\n`],
+    [`  ${publicLine}\n`],
   );
   expect(secrets.origins.size).toBe(1);
-  const leaking = (content: Buffer) => () => assertNoLeaks(new Map([["chapters/a.md", content]]), secrets);
+  const scan = (content: Buffer) => () => assertNoLeaks(new Map([["chapters/a.md", content]]), secrets);
   for (const text of [line, `> \`${line}\``, `\n\n    ${line}\n`])
-    expect(leaking(Buffer.from(text))).toThrow("would show a line of solutions/a.ts in chapters/a.md");
-  expect(leaking(Buffer.from(line, "utf16le"))).toThrow("solutions/a.ts");
-  expect(leaking(Buffer.concat([Buffer.from("\0"), Buffer.from(line, "utf16le")]))).toThrow("solutions/a.ts");
-  expect(leaking(Buffer.from(`${open}\n${line.slice(1)}`))).not.toThrow();
+    expect(scan(Buffer.from(text))).toThrow("would leak a line of solutions/a.ts in chapters/a.md");
+  expect(scan(Buffer.from(line, "utf16le"))).toThrow("solutions/a.ts");
+  expect(scan(Buffer.concat([Buffer.from("\0"), Buffer.from(line, "utf16le")]))).toThrow("solutions/a.ts");
+  expect(scan(Buffer.from(`${publicLine}\n${line.slice(1)}`))).not.toThrow();
 });
 
-test("the grader of a handout is what its commands import", () => {
+test.each([
+  ["solutions/", "open", true],
+  ["/wrong/", "open", true],
+  ["/right/", "open", true],
+  ["/unit/", "sealed", true],
+  ["/rubric.ts", "none", true],
+  [".test.ts", "sealed", true],
+  [".test.ts", "open", false],
+  ["/stubs.json", "sealed", false],
+  ["/properties.ts", "sealed", false],
+] as const)("lines from %s, with suites %s, are secret: %s", (fragment, suites, isSecret) => {
+  expect(projectFiles.some((path) => path.includes(fragment))).toBe(true);
+  const origins = [...(secretsByMode.get(suites) as SecretLines).origins.values()];
+  expect(origins.some((path) => path.includes(fragment))).toBe(isSecret);
+});
+
+test("an unrecognized file in a suite folder is treated as part of the solution", () => {
+  expect(classifySuiteFile("notes.md")).toBe("solution");
+});
+
+test("the handout's grader includes every file that its code names by path", () => {
   const { paths, packages } = collectGraderFiles(projectRoot);
-  expect(paths).toEqual(
-    expect.arrayContaining([
-      "grader/runner/worker/vitest-setup.ts",
-      "grader/runner/worker/heartbeat-thread.cjs",
-    ]),
+  // This catches a new entry point or data file that nobody added to the lists in grader-files.ts.
+  const named = paths.flatMap((path) =>
+    [...readFileSync(join(projectRoot, path), "utf8").matchAll(/"([\w./-]+\/[\w.-]+\.\w+)"/g)].flatMap(
+      ([, name = ""]) => [name, posix.join(posix.dirname(path), name)],
+    ),
   );
-  expect(paths.filter((path) => !existsSync(join(projectRoot, path)))).toEqual([]);
-  expect([...packages]).toEqual(expect.arrayContaining(["vitest", "tsx", "typescript", "magic-string"]));
+  const omitted = projectFiles.filter(
+    (path) => /^grader\/(?!suites)/.test(path) && named.includes(path) && !paths.includes(path),
+  );
+  expect(omitted).toEqual([
+    // Only class grading uses sandboxes, and a handout's book is prebuilt.
+    "grader/runner/sandbox/escape-probes.ts",
+    "grader/runner/sandbox/main.ts",
+    "grader/web/vite.config.ts",
+  ]);
+  expect(paths).toContain("grader/runner/worker/heartbeat-thread.cjs");
+  expect([...packages]).toEqual(expect.arrayContaining(["vitest", "tsx", "magic-string"]));
 });
 
-test("a lock file keeps what its packages need, wherever that lies", () => {
+test("import analysis finds real imports, and ignores strings and comments", () => {
+  const source = `
+    import type { A } from "./a.ts";
+    export * from "b/sub";
+    await import("./c.ts");
+    new Worker(new URL("./d.cjs", import.meta.url));
+    // import "./comment.ts";
+    console.log("./string.ts", new URL("/path", origin));`;
+  expect(findImports(source)).toEqual(["./a.ts", "b/sub", "./c.ts", "./d.cjs"]);
+});
+
+test.each([
+  ['import "./suites/05-partitioning/rubric.ts";', "must not import grader/suites/"],
+  ['import "../solutions/05-partitioning/ring.ts";', "must not import solutions/"],
+  ['import "./moved.ts";', "refers to grader/moved.ts, which doesn't exist"],
+])("a learner command that contains %s fails the build", async (source, message) => {
+  await withTempFolder(async (root) => {
+    mkdirSync(join(root, "grader"));
+    writeFileSync(join(root, "grader/cli.mjs"), source);
+    expect(() => collectGraderFiles(root)).toThrow(message);
+  });
+});
+
+test("a pruned lock file keeps transitive dependencies, including nested ones", () => {
   const manifest = prunePackageJson(
     JSON.stringify({
       name: "x",
@@ -216,7 +315,7 @@ test("a lock file keeps what its packages need, wherever that lies", () => {
   expect(lock.packages[""]?.devDependencies).toEqual({ a: "1.0.0" });
 });
 
-test("a learner's text names no wrong answer, and links to nothing that is not there", () => {
+test("a handout's chapters name no wrong answers and have no dead links", () => {
   expect(
     stripChapter("```text trace=05/move seed=41 work=grader/suites/05-a/wrong/b past\n1\n```\n", true),
   ).toBe("```text trace=05/move seed=41 past\n1\n```\n");

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
 import { bookArchiveFile } from "../../course/book-archive.ts";
 import {
@@ -10,39 +10,42 @@ import {
   UsageError,
 } from "../../course/chapters.ts";
 import { listCommands } from "../../course/commands.mjs";
-import { solutionPath } from "../../course/paths.ts";
+import { folders, solutionPath } from "../../course/paths.ts";
 import { collectGraderFiles } from "./grader-files.ts";
-import { assertNoLeaks, collectSecretLines, listFiles, revealsSolution } from "./leak-scan.ts";
+import { assertNoLeaks, classifySuiteFile, collectSecretLines, listFiles } from "./leak-scan.ts";
 import { formatManifest } from "./manifest.ts";
 import { pruneLockFile, prunePackageJson } from "./package-json.ts";
 import { renderReadme } from "./readme.ts";
 import { sealSuites } from "./seal.ts";
 import { removeDeadLinks, splitSecretImports, stripChapter } from "./strip-text.ts";
 
-/** Files by their paths: "lib/sim/index.ts". */
+/** Maps relative paths, such as "lib/sim/index.ts", to file contents. */
 export type FileTree = ReadonlyMap<string, Buffer>;
 
+/** Selects the contents of a handout. */
 export interface HandoutOptions {
-  /** "05-partitioning" */
+  /** The slugs of the chapters to include, such as "05-partitioning". */
   readonly chapters: readonly string[];
   readonly suites: SuiteMode;
 }
 
 /**
- * What a learner gets. It is gathered from what belongs there, so that nothing else can come along, and refused if it shows a line
- * of a solution, an answer or a closed suite all the same. `book` is what `bookOf` packs.
+ * Builds a handout in memory. Files are added from an allowlist, and the result is then scanned for leaks as a second
+ * line of defense. `book` is the archive from `buildBookArchive`.
  */
 export async function buildHandout(root: string, options: HandoutOptions, book?: Buffer): Promise<FileTree> {
   if (!isFolder(solutionPath(root)))
-    throw new UsageError("A handout is made in a clone of the whole workbook, and this is a handout itself.");
+    throw new UsageError(
+      "This folder has no solutions/, so it is already a handout. Run the command in a full clone.",
+    );
   const secrets = collectSecretLines(root, options.suites);
   const files = new Map<string, string | Buffer>([
-    ...common(root),
-    ...(await chapterFiles(root, options, book !== undefined)),
+    ...collectSharedFiles(root),
+    ...(await collectChapterFiles(root, options, book !== undefined)),
     ["README.md", renderReadme(root, options)],
   ]);
   if (book) files.set(bookArchiveFile, book);
-  // Without suites, there is nothing that a workflow could tell a learner.
+  // Without suites, the grading workflow would have nothing to report.
   if (options.suites !== "none")
     files.set(
       ".github/workflows/grade.yml",
@@ -58,30 +61,37 @@ export async function buildHandout(root: string, options: HandoutOptions, book?:
   return tree.set(handoutManifestFile, Buffer.from(formatManifest(options, tree)));
 }
 
-/** What does not depend on the chapters. */
-function common(root: string): Map<string, string | Buffer> {
+/** Collects the files that every handout contains, whichever chapters it has. */
+function collectSharedFiles(root: string): Map<string, string | Buffer> {
   const { paths, packages } = collectGraderFiles(root);
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const files = new Map<string, string | Buffer>();
   for (const path of ["LICENSE", ".devcontainer/devcontainer.json", ".gitattributes", ".gitignore", ".npmrc"])
     files.set(path, read(path));
-  // Every chapter links to the texts without a number: the glossary, and how a node works.
-  for (const path of listFiles(root, "chapters"))
-    if (/^chapters\/[a-z-]+\.md$/.test(path)) files.set(path, read(path));
-  for (const path of listFiles(root, "lib")) if (!path.endsWith(".test.ts")) files.set(path, read(path));
+  // Unnumbered pages, such as the glossary, are linked from every chapter.
+  for (const path of listFiles(root, folders.chapters))
+    if (/^[a-z-]+\.md$/.test(posix.relative(folders.chapters, path))) files.set(path, read(path));
+  for (const path of listFiles(root, folders.lib))
+    if (!path.endsWith(".test.ts")) files.set(path, read(path));
   for (const path of paths) files.set(path, read(path));
   // A command that needs a clone keeps its script, so that it can explain why it is unavailable.
   const scripts = listCommands(({ audience }) => audience === "learner");
-  const manifest = prunePackageJson(read("package.json"), scripts, packages);
-  files.set("package.json", json(manifest));
-  files.set("package-lock.json", json(pruneLockFile(read("package-lock.json"), manifest)));
+  const packageJson = prunePackageJson(read("package.json"), scripts, packages);
+  files.set("package.json", formatJson(packageJson));
+  files.set("package-lock.json", formatJson(pruneLockFile(read("package-lock.json"), packageJson)));
   const { include, ...tsconfig } = JSON.parse(read("tsconfig.json")) as { include: string[] };
-  files.set("tsconfig.json", json({ ...tsconfig, include: include.filter((name) => name !== "solutions") }));
+  files.set(
+    "tsconfig.json",
+    formatJson({ ...tsconfig, include: include.filter((name) => name !== folders.solutions) }),
+  );
   return files;
 }
 
-/** The texts, the stubs as stubs.json has them, whatever has become of exercises/, and the suites as they were asked for. */
-async function chapterFiles(
+/**
+ * Collects each chapter's text, images, stubs and suites. Stubs come from stubs.json, so that any code that the
+ * instructor wrote in exercises/ is never handed out.
+ */
+async function collectChapterFiles(
   root: string,
   { chapters, suites }: HandoutOptions,
   hasBook: boolean,
@@ -89,41 +99,42 @@ async function chapterFiles(
   const files = new Map<string, string | Buffer>();
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   for (const slug of chapters) {
-    files.set(`chapters/${slug}.md`, stripChapter(read(`chapters/${slug}.md`), hasBook));
-    for (const path of listFiles(root, "chapters/images"))
-      if (path.startsWith(`chapters/images/${slug}`)) files.set(path, readFileSync(join(root, path)));
-    files.set(`grader/suites/${slug}/stubs.json`, read(`grader/suites/${slug}/stubs.json`));
+    const chapter = `${folders.chapters}/${slug}.md`;
+    files.set(chapter, stripChapter(read(chapter), hasBook));
+    for (const path of listFiles(root, `${folders.chapters}/images`))
+      if (posix.basename(path).startsWith(slug)) files.set(path, readFileSync(join(root, path)));
+    const suiteFolder = `${folders.suites}/${slug}`;
+    files.set(`${suiteFolder}/stubs.json`, read(`${suiteFolder}/stubs.json`));
     for (const [name, text] of Object.entries(readPristineStubs(root, slug)))
-      files.set(`exercises/${slug}/${name}`, text);
+      files.set(`${folders.exercises}/${slug}/${name}`, text);
     if (suites === "open") {
-      // Claims are for clones, and the questions come with the book.
-      const isWanted = (path: string) =>
-        !revealsSolution(path) && !/^grader\/[^/]+\/(properties\.ts|questions\.json)$/.test(path);
-      for (const path of listFiles(root, `grader/suites/${slug}`).filter(isWanted))
-        files.set(path, readFileSync(join(root, path)));
+      for (const path of listFiles(root, suiteFolder)) {
+        const name = posix.relative(suiteFolder, path);
+        // The questions ship inside the book, and measurements can't run without the solution.
+        const isNeeded = name !== "questions.json" && name !== "measurements.ts";
+        if (isNeeded && classifySuiteFile(name) === "suite") files.set(path, read(path));
+      }
     }
-    if (suites === "sealed") {
-      for (const [name, text] of await sealSuites(root, slug))
-        files.set(`grader/suites/${slug}/${name}`, text);
-    }
+    if (suites === "sealed")
+      for (const [name, text] of await sealSuites(root, slug)) files.set(`${suiteFolder}/${name}`, text);
   }
   return files;
 }
 
-/** The chapters that `--chapters 01,05` names; all that there are without it. */
-export function selectChapters(root: string, asked: string | undefined): string[] {
-  const there = listChapters(root);
-  if (asked === undefined) return there;
-  const numbers = asked.split(",").map((number) => number.trim().padStart(2, "0"));
+/** Converts a `--chapters` value such as "01,05" to chapter slugs. Returns all chapters if it is undefined. */
+export function selectChapters(root: string, numberList: string | undefined): string[] {
+  const available = listChapters(root);
+  if (numberList === undefined) return available;
+  const numbers = numberList.split(",").map((number) => number.trim().padStart(2, "0"));
   for (const number of numbers) {
-    if (!there.some((slug) => slug.slice(0, 2) === number))
+    if (!available.some((slug) => slug.slice(0, 2) === number))
       throw new UsageError(
-        `--chapters ${asked}: there is no chapter "${number}"; there are ${there.join(", ")}.`,
+        `--chapters ${numberList}: unknown chapter "${number}". Available chapters: ${available.join(", ")}.`,
       );
   }
-  return there.filter((slug) => numbers.includes(slug.slice(0, 2)));
+  return available.filter((slug) => numbers.includes(slug.slice(0, 2)));
 }
 
-function json(value: unknown): string {
+function formatJson(value: unknown): string {
   return `${JSON.stringify(value, null, 2)}\n`;
 }

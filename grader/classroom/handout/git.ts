@@ -4,43 +4,44 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { UsageError } from "../../course/chapters.ts";
 
-/** A file as git keeps it. */
+/** A file in a git tree: its mode and the ID of its blob. */
 export interface GitEntry {
-  /** "100644", or "100755" for a program. */
+  /** The file mode, which is "100644" for a regular file and "100755" for an executable. */
   readonly mode: string;
   readonly id: string;
 }
 
-/** By path. */
+/** The files of a git tree, by path. */
 export type GitEntries = ReadonlyMap<string, GitEntry>;
 
-/** Commits must not depend on who makes them, nor on when: the same course gives the same branch. */
+/** The author is fixed, and dates are copied from the source commit, so that generated commits are reproducible. */
 const author = { name: "The Distributed Databases Workbook", email: "workbook@example.invalid" };
 
-/** A repository, used from behind: objects and branches are made, and the work tree and the index are not touched. */
+/** Reads and writes a repository through git's plumbing commands, without touching its working tree or index. */
 export class GitRepository {
   readonly #root: string;
 
   constructor(root: string) {
     this.#root = root;
     this.run(["--version"]);
-    if (this.#try(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"]) === undefined)
+    if (this.#tryRun(["rev-parse", "--verify", "--quiet", "HEAD^{commit}"]) === undefined)
       throw new UsageError(
-        "There is no git repository with a commit here: branches are made from what is committed.",
+        "Branches are built from the last commit, but there is no git repository with a commit here.",
       );
     const prefix = this.run(["rev-parse", "--show-prefix"]);
     if (prefix !== "")
-      throw new UsageError("The workbook is a folder inside another repository: clone it on its own.");
+      throw new UsageError("The workbook is nested inside another git repository. Clone it on its own.");
   }
 
-  /** What git prints, without the last line end. */
+  /** Runs git and returns its output without the trailing newline. Throws if git fails. */
   run(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): string {
     return this.runForBytes(args, input, env).toString().replace(/\n$/, "");
   }
 
+  /** Runs git and returns its raw output. Throws if git fails. */
   runForBytes(args: readonly string[], input: string | Buffer = "", env: NodeJS.ProcessEnv = {}): Buffer {
     const { status, stdout, stderr, error } = this.#spawn(args, input, env);
-    if (error) throw new UsageError(`git cannot be run (${error.message}): install it first.`);
+    if (error) throw new UsageError(`Can't run git (${error.message}). Install it first.`);
     if (status !== 0) throw new Error(`git ${args[0]} failed: ${String(stderr).trim()}`);
     return stdout;
   }
@@ -54,17 +55,17 @@ export class GitRepository {
     });
   }
 
-  #try(args: readonly string[]): string | undefined {
+  #tryRun(args: readonly string[]): string | undefined {
     const { status, stdout } = this.#spawn(args);
     return status === 0 ? String(stdout).trim() : undefined;
   }
 
-  /** The commit of a branch; undefined if there is none. */
+  /** Returns the ID of a branch's last commit, or undefined if the branch doesn't exist. */
   findTip(branch: string): string | undefined {
-    return this.#try(["rev-parse", "--verify", "--quiet", `refs/heads/${branch}^{commit}`]);
+    return this.#tryRun(["rev-parse", "--verify", "--quiet", `refs/heads/${branch}^{commit}`]);
   }
 
-  /** The commits of a branch that this program did not make. */
+  /** Returns the abbreviated IDs of a branch's commits that weren't created by `writeCommit`. */
   listForeignCommits(branch: string): string[] {
     const commits = this.run(["log", "--format=%h %ae", `refs/heads/${branch}`]).split("\n");
     return commits
@@ -72,17 +73,18 @@ export class GitRepository {
       .map((line) => line.split(" ")[0] as string);
   }
 
+  /** Returns true if any working tree has the branch checked out. */
   isCheckedOut(branch: string): boolean {
-    const trees = this.run(["worktree", "list", "--porcelain"]).split("\n");
-    return trees.includes(`branch refs/heads/${branch}`);
+    const worktrees = this.run(["worktree", "list", "--porcelain"]).split("\n");
+    return worktrees.includes(`branch refs/heads/${branch}`);
   }
 
-  /** How many files differ from what is committed, or are not known to git. */
+  /** Counts the modified and untracked files. */
   countUncommittedFiles(): number {
     return this.run(["status", "--porcelain"]).split("\n").filter(Boolean).length;
   }
 
-  /** The files of a commit. */
+  /** Returns all the files in a commit. */
   readEntries(commit: string): GitEntries {
     const lines = this.run(["ls-tree", "-r", "-z", commit]).split("\0").filter(Boolean);
     return new Map(
@@ -93,18 +95,18 @@ export class GitRepository {
     );
   }
 
-  /** Writes the files of a commit into a folder, byte by byte. */
+  /** Writes a commit's files to a folder, without converting line endings. */
   exportCommit(commit: string, folder: string): void {
     this.#withIndex((env) => {
-      const plain = ["-c", "core.autocrlf=false", "-c", "core.eol=lf"];
+      const noConversion = ["-c", "core.autocrlf=false", "-c", "core.eol=lf"];
       this.run(["read-tree", commit], "", env);
-      this.run([...plain, "checkout-index", "--all", "--force", `--prefix=${folder}/`], "", env);
+      this.run([...noConversion, "checkout-index", "--all", "--force", `--prefix=${folder}/`], "", env);
     });
   }
 
-  /** Keeps contents as they are, in order. */
+  /** Stores each buffer as a blob, and returns the blob IDs in the same order. */
   writeBlobs(readAllObjects: readonly Buffer[]): string[] {
-    return inFolder((folder) => {
+    return withTempFolder((folder) => {
       const paths = readAllObjects.map((_, i) => join(folder, String(i)));
       for (const [i, content] of readAllObjects.entries()) writeFileSync(paths[i] as string, content);
       const input = paths.map((path) => `${path}\n`).join("");
@@ -112,6 +114,7 @@ export class GitRepository {
     });
   }
 
+  /** Stores a tree with the given files, and returns its ID. */
   writeTree(readEntries: GitEntries): string {
     return this.#withIndex((env) => {
       const lines = [...readEntries].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`);
@@ -120,9 +123,9 @@ export class GitRepository {
     });
   }
 
-  /** A commit on a parent, if there is one, with the date of another commit. */
-  commit(writeTree: string, message: string, parent: string | undefined, dateOf: string): string {
-    const date = this.run(["show", "--no-patch", "--format=%ct", dateOf]);
+  /** Creates a commit that has the same date as the commit `dateSource`, and returns its ID. */
+  writeCommit(writeTree: string, message: string, parent: string | undefined, dateSource: string): string {
+    const date = this.run(["show", "--no-patch", "--format=%ct", dateSource]);
     const env = {
       GIT_AUTHOR_NAME: author.name,
       GIT_AUTHOR_EMAIL: author.email,
@@ -131,10 +134,13 @@ export class GitRepository {
       GIT_COMMITTER_EMAIL: author.email,
       GIT_COMMITTER_DATE: `@${date} +0000`,
     };
-    const onto = parent === undefined ? [] : ["-p", parent];
-    return this.run(["commit-tree", "--no-gpg-sign", writeTree, ...onto], message, env);
+    const parentArgs = parent === undefined ? [] : ["-p", parent];
+    return this.run(["commit-tree", "--no-gpg-sign", writeTree, ...parentArgs], message, env);
   }
 
+  /**
+   * Points a branch at `commit`. Fails unless the branch is still at `before`, or doesn't exist if that is undefined.
+   */
   moveBranch(branch: string, commit: string, before: string | undefined): void {
     const zero = "0".repeat(commit.length);
     this.run([
@@ -147,29 +153,32 @@ export class GitRepository {
     ]);
   }
 
-  /** Everything that comes with a branch: all its commits, trees and files, old ones too. */
+  /** Returns the content of every commit, tree and blob that is reachable from a branch, keyed by ID and path. */
   readAllObjects(branch: string): Map<string, Buffer> {
-    const listed = this.run(["rev-list", "--objects", `refs/heads/${branch}`]).split("\n");
-    const found = new Map<string, Buffer>();
-    const ids = listed.map((line) => line.split(" ")[0]);
-    const all = this.runForBytes(["cat-file", "--batch", "--buffer"], `${ids.join("\n")}\n`);
-    let at = 0;
-    for (const line of listed) {
-      const end = all.indexOf("\n", at);
-      const [id = "", , size = "0"] = all.subarray(at, end).toString().split(" ");
-      found.set(`${id} ${line.slice(id.length + 1)}`.trim(), all.subarray(end + 1, end + 1 + Number(size)));
-      at = end + Number(size) + 2;
+    const objectLines = this.run(["rev-list", "--objects", `refs/heads/${branch}`]).split("\n");
+    const objects = new Map<string, Buffer>();
+    const ids = objectLines.map((line) => line.split(" ")[0]);
+    const output = this.runForBytes(["cat-file", "--batch", "--buffer"], `${ids.join("\n")}\n`);
+    let offset = 0;
+    for (const line of objectLines) {
+      const end = output.indexOf("\n", offset);
+      const [id = "", , size = "0"] = output.subarray(offset, end).toString().split(" ");
+      objects.set(
+        `${id} ${line.slice(id.length + 1)}`.trim(),
+        output.subarray(end + 1, end + 1 + Number(size)),
+      );
+      offset = end + Number(size) + 2;
     }
-    return found;
+    return objects;
   }
 
-  /** A temporary index, so that the repository's own index stays as it is. */
+  /** Calls `use` with an environment that points git at a temporary index. */
   #withIndex<T>(use: (env: NodeJS.ProcessEnv) => T): T {
-    return inFolder((folder) => use({ GIT_INDEX_FILE: join(folder, "index") }));
+    return withTempFolder((folder) => use({ GIT_INDEX_FILE: join(folder, "index") }));
   }
 }
 
-function inFolder<T>(use: (folder: string) => T): T {
+function withTempFolder<T>(use: (folder: string) => T): T {
   const folder = mkdtempSync(join(tmpdir(), "workbook-git-"));
   try {
     return use(folder);

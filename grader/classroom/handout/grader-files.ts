@@ -1,71 +1,87 @@
-import { existsSync, readFileSync, statSync } from "node:fs";
-import { builtinModules } from "node:module";
-import { dirname, join } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
+import { join, posix } from "node:path";
+import { type AstNode, getChild, getChildren, parse, walk } from "../../compiler/ast.ts";
 import { getCommandFile, listCommands } from "../../course/commands.mjs";
-import { listFiles } from "./leak-scan.ts";
 
-/** The grader without suites and without what only authors and instructors need. */
-export interface Machinery {
-  /** "grader/runner/pool.ts" */
+/** The part of the grader that goes into a handout. */
+export interface GraderFiles {
+  /** Sorted paths relative to the project root, such as "grader/runner/pool.ts". */
   readonly paths: readonly string[];
-  /** The packages that these files import. */
+  /** The names of the npm packages that those files import. */
   readonly packages: ReadonlySet<string>;
 }
 
-/** What the door opens, what suites and questions are written with, and what is read and not imported. */
-const roots = [
+/** The modules that are loaded by path, and that import analysis therefore can't discover. */
+const entryPoints = [
   "grader/cli.mjs",
   ...listCommands(({ audience, needsClone }) => audience === "learner" && !needsClone).map(getCommandFile),
-  "grader/testkit/index.ts",
-  "grader/practice/quiz/question-run.ts",
+  // These run in other processes, or in the browser.
+  "grader/compiler/subprocess-main.ts",
+  "grader/real/cluster/node-main.ts",
+  "grader/replay/viewer/client/main.ts",
+  "grader/runner/worker/main.ts",
+  "grader/runner/worker/vitest-setup.ts",
+  // Suites import these.
   "grader/practice/quiz/choices.ts",
+  "grader/practice/quiz/question-run.ts",
+  "grader/testkit/index.ts",
+];
+
+/** The files that are read as data instead of being imported. */
+const dataFiles = [
+  "grader/replay/viewer/client/page.css",
+  "grader/replay/viewer/client/theme.css",
   "grader/report/report.schema.json",
 ];
-const folders = ["grader/replay/viewer/client"];
+
+/** No learner command may import from these folders, because they contain or depend on suites and solutions. */
+const privateFolders = ["solutions/", "grader/suites/", "grader/dev/", "grader/practice/properties/"];
 
 /**
- * Everything that the learner's commands need, found by following imports and the names of files: what none of them
- * names does not get into a handout.
+ * Collects the files and packages that learners' commands need, by following imports from the entry points.
+ * Throws if a listed or imported file is missing, or if an import leads into a private folder.
  */
-export function collectGraderFiles(root: string): Machinery {
+export function collectGraderFiles(root: string): GraderFiles {
   const packages = new Set<string>();
   const paths = new Set<string>();
-  const visit = (path: string) => {
+  const visit = (path: string, importer: string) => {
     if (paths.has(path)) return;
+    if (privateFolders.some((folder) => path.startsWith(folder)))
+      throw new Error(`${importer} is part of every handout, so it must not import ${path}.`);
+    if (!existsSync(join(root, path))) throw new Error(`${importer} refers to ${path}, which doesn't exist.`);
     paths.add(path);
-    if (!/\.(ts|mjs|cjs|js)$/.test(path)) return;
-    for (const literal of literalsIn(readFileSync(join(root, path), "utf8"))) {
-      const isWhole = literal.startsWith("grader/");
-      const file = isWhole ? literal : join(dirname(path), literal).replaceAll("\\", "/");
-      if (file.startsWith("grader/") && isFile(join(root, file))) {
-        if (!isForeign(file)) visit(file);
-      } else {
-        const name = packageOf(literal);
-        if (name !== undefined) packages.add(name);
-      }
+    if (!/\.(ts|mjs|cjs)$/.test(path)) return;
+    for (const specifier of findImports(readFileSync(join(root, path), "utf8"))) {
+      if (specifier.startsWith(".")) visit(posix.join(posix.dirname(path), specifier), path);
+      // Specifiers that start with "#" resolve to lib/ or exercises/, which are copied separately.
+      else if (!specifier.startsWith("#") && !isBuiltin(specifier)) packages.add(getPackageName(specifier));
     }
   };
-  const whole = folders.flatMap((folder) => listFiles(root, folder));
-  for (const path of [...roots, ...whole.filter((name) => !name.endsWith(".test.ts"))]) visit(path);
+  for (const path of [...entryPoints, ...dataFiles]) visit(path, "grader/classroom/handout/grader-files.ts");
   return { paths: [...paths].sort(), packages };
 }
 
-/** Returns whether a file needs a full clone, and so stays out of handouts even if another file names it. */
-function isForeign(path: string): boolean {
-  return /^grader\/(suites|practice\/properties)\//.test(path);
+/** Returns the literal specifiers in a module's imports, re-exports, `import()` calls and `new URL(…, import.meta.url)`. */
+export function findImports(source: string): string[] {
+  const specifiers: string[] = [];
+  walk(parse(source), (node) => {
+    // Only import and export nodes have a `source` child.
+    const specifier = isModuleRelativeUrl(node)
+      ? getChildren(node, "arguments")[0]
+      : getChild(node, "source");
+    if (specifier?.type === "Literal") specifiers.push(String(specifier.value));
+  });
+  return specifiers;
 }
 
-/** Strings that could be the name of a file or of a package. */
-function literalsIn(text: string): string[] {
-  return [...text.matchAll(/(["'`])([@./\w-]+)\1/g)].map(([, , literal]) => literal as string);
+function isModuleRelativeUrl(node: AstNode): boolean {
+  if (node.type !== "NewExpression" || getChild(node, "callee")?.name !== "URL") return false;
+  const [, base] = getChildren(node, "arguments");
+  return base !== undefined && getChild(base, "object")?.type === "MetaProperty";
 }
 
-/** "typescript" for "typescript/package.json". Whether there is such a package, package.json knows. */
-function packageOf(literal: string): string | undefined {
-  const [, name] = /^((?:@[a-z0-9-]+\/)?[a-z0-9][a-z0-9.-]*)(?:\/|$)/.exec(literal) ?? [];
-  return name === undefined || builtinModules.includes(name) ? undefined : name;
-}
-
-function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile();
+/** Strips the subpath from a specifier, so that "tsx/esm/api" becomes "tsx". */
+function getPackageName(specifier: string): string {
+  return specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
 }

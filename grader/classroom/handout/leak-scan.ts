@@ -1,53 +1,56 @@
 import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, posix } from "node:path";
 import { isFolder } from "../../compiler/overlay.ts";
 import { listChapters, readPristineStubs, type SuiteMode, UsageError } from "../../course/chapters.ts";
+import { folders } from "../../course/paths.ts";
 
-/** Shorter lines say too little to give a solution away. */
-const shortest = 30;
+/** Lines shorter than this are too generic to give a solution away. */
+const minLineLength = 30;
 
-const sampleBits = 20;
+/** The size of a prefix hash in bits. */
+const filterBits = 20;
 
-/** A hash of some of the characters that a line has if it begins here. */
-function sampleAt(text: string, start: number): number {
+/** Hashes every fifth character of the `minLineLength` characters that begin at `start`. */
+function hashPrefix(text: string, start: number): number {
   let hash = 0;
-  for (let i = 0; i < shortest; i += 5) hash = Math.imul(hash ^ text.charCodeAt(start + i), 0x9e3779b1);
-  return hash >>> (32 - sampleBits);
+  for (let i = 0; i < minLineLength; i += 5) hash = Math.imul(hash ^ text.charCodeAt(start + i), 0x9e3779b1);
+  return hash >>> (32 - filterBits);
 }
 
+/** A secret line that was found in a handout. */
 export interface LeakedLine {
   readonly line: string;
-  /** "solutions/05-partitioning/ring.ts" */
+  /** The file that the line comes from, such as "solutions/05-partitioning/ring.ts". */
   readonly origin: string;
 }
 
-/** Lines that must not be found in a handout: those of solutions, answers and closed suites that neither a stub nor lib/ has. */
+/** A set of source lines that must not appear in a handout, indexed so that a text can be searched in one pass. */
 export class SecretLines {
-  /** Each line with its origin. */
+  /** Maps each secret line to the file that it comes from. */
   readonly origins: ReadonlyMap<string, string>;
-  /** The lines by their beginnings, so that a text is gone through once, however many lines there are. */
-  readonly #byHead = new Map<string, string[]>();
-  /** 1 at the sample of each line's beginning. It rules out most places of a text before their beginning is cut out and looked up. */
-  readonly #samples = new Uint8Array(2 ** sampleBits);
+  /** Groups the lines by their first `minLineLength` characters. */
+  readonly #linesByPrefix = new Map<string, string[]>();
+  /** A one-hash Bloom filter of the prefixes. It rules out most positions without allocating a substring. */
+  readonly #prefixFilter = new Uint8Array(2 ** filterBits);
 
-  /** `origins` says of each line where it is from. What is found in `open` is no secret. */
-  constructor(origins: ReadonlyMap<string, string>, open: readonly string[] = []) {
-    const all = new Map(origins);
-    this.origins = all;
-    for (const line of all.keys()) {
-      const head = line.slice(0, shortest);
-      this.#byHead.set(head, [...(this.#byHead.get(head) ?? []), line]);
-      this.#samples[sampleAt(line, 0)] = 1;
+  /** Indexes the lines in `origins`, except for those that also occur in one of `publicTexts`. */
+  constructor(origins: ReadonlyMap<string, string>, publicTexts: readonly string[] = []) {
+    const remaining = new Map(origins);
+    this.origins = remaining;
+    for (const line of remaining.keys()) {
+      const prefix = line.slice(0, minLineLength);
+      this.#linesByPrefix.set(prefix, [...(this.#linesByPrefix.get(prefix) ?? []), line]);
+      this.#prefixFilter[hashPrefix(line, 0)] = 1;
     }
-    for (const text of open) for (const { line } of this.findIn(text)) all.delete(line);
+    for (const text of publicTexts) for (const { line } of this.findIn(text)) remaining.delete(line);
   }
 
-  /** Every secret line that a text shows, alone or in the midst of something else. */
+  /** Returns every secret line that occurs anywhere in `text`, even as part of a longer line. */
   findIn(text: string): LeakedLine[] {
     const found = new Map<string, LeakedLine>();
-    for (let i = 0; i + shortest <= text.length; i++) {
-      if (this.#samples[sampleAt(text, i)] === 0) continue;
-      for (const line of this.#byHead.get(text.slice(i, i + shortest)) ?? []) {
+    for (let i = 0; i + minLineLength <= text.length; i++) {
+      if (this.#prefixFilter[hashPrefix(text, i)] === 0) continue;
+      for (const line of this.#linesByPrefix.get(text.slice(i, i + minLineLength)) ?? []) {
         const origin = this.origins.get(line);
         if (origin !== undefined && text.startsWith(line, i)) found.set(line, { line, origin });
       }
@@ -56,71 +59,80 @@ export class SecretLines {
   }
 }
 
-/** What the handouts of a project must not show. Open suites are no secret. */
+/**
+ * Says who may see a file in a chapter's suite folder:
+ *
+ * - `"suite"`: test code, which is handed out only with `--suites open`.
+ * - `"support"`: never handed out as part of a suite, but allowed to share lines with the chapter.
+ * - `"solution"`: reveals the solution, and is never handed out.
+ */
+export type SuiteFileKind = "suite" | "support" | "solution";
+
+/** Classifies a file by its path within a chapter's suite folder. An unrecognized file is assumed to reveal the solution. */
+export function classifySuiteFile(path: string): SuiteFileKind {
+  if (/^(wrong|right)\//.test(path)) return "solution";
+  if (["stubs.json", "properties.ts"].includes(path)) return "support";
+  return path.endsWith(".ts") || path === "questions.json" ? "suite" : "solution";
+}
+
+/** Collects the lines that a handout must not contain: those of solutions, of variants and, unless open, of suites. */
 export function collectSecretLines(root: string, suites: SuiteMode): SecretLines {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
-  const keep = (path: string, origins: Map<string, string>) => {
+  const addLines = (path: string, origins: Map<string, string>) => {
     const lines = read(path).split("\n");
-    // Of a wrong answer that is what it adds; the rest is the solution's, or a message.
+    // Markdown files hold diffs. Only the added lines are new, and the rest is solution code or prose.
     const own = path.endsWith(".md") ? lines.flatMap((line) => /^\+(.*)$/.exec(line)?.[1] ?? []) : lines;
-    for (const line of own.map((text) => text.trim())) if (line.length >= shortest) origins.set(line, path);
+    for (const line of own.map((text) => text.trim()))
+      if (line.length >= minLineLength) origins.set(line, path);
   };
-  const [answers, tests] = [new Map<string, string>(), new Map<string, string>()];
-  for (const path of listFiles(root, "solutions")) keep(path, answers);
-  // Claims are written from the text, so they may have lines of its examples.
-  const isOpen = (path: string) =>
-    suites === "open" || /^grader\/[^/]+\/(stubs\.json|properties\.ts)$/.test(path);
+  const [solutionLines, suiteLines] = [new Map<string, string>(), new Map<string, string>()];
+  for (const path of listFiles(root, folders.solutions)) addLines(path, solutionLines);
   for (const slug of listChapters(root)) {
-    for (const path of listFiles(root, `grader/suites/${slug}`)) {
-      if (revealsSolution(path)) keep(path, answers);
-      else if (!isOpen(path)) keep(path, tests);
+    const folder = `${folders.suites}/${slug}`;
+    for (const path of listFiles(root, folder)) {
+      const kind = classifySuiteFile(posix.relative(folder, path));
+      if (kind === "solution") addLines(path, solutionLines);
+      else if (kind === "suite" && suites !== "open") addLines(path, suiteLines);
     }
   }
-  // What a suite has in common with the rest of the grader gives nothing away. What a solution has might.
-  const common = listFiles(root, "grader").filter((path) => /^grader\/\D.*\.ts$/.test(path));
+  // A suite line that also occurs elsewhere in the grader is boilerplate. A solution line there could be a real leak.
+  const graderSources = listFiles(root, folders.grader)
+    .filter((path) => path.endsWith(".ts") && !path.startsWith(`${folders.suites}/`))
+    .map(read);
+  const secretSuiteLines = new SecretLines(suiteLines, graderSources).origins;
   const stubs = listChapters(root).flatMap((slug) => Object.values(readPristineStubs(root, slug)));
-  const library = listFiles(root, "lib").map(read);
-  return new SecretLines(new Map([...new SecretLines(tests, common.map(read)).origins, ...answers]), [
-    ...stubs,
-    ...library,
-  ]);
+  const library = listFiles(root, folders.lib).map(read);
+  return new SecretLines(new Map([...secretSuiteLines, ...solutionLines]), [...stubs, ...library]);
 }
 
-/** Whether a file of a chapter is a wrong or a right answer, or shows lines of the solution otherwise. */
-export function revealsSolution(path: string): boolean {
-  return /^grader\/[^/]+\/((wrong|right)\/|harmless\.md$)/.test(path);
-}
-
-/** Refuses a tree that shows secrets, and says which and where, a sentence each. */
+/** Throws a `UsageError` that lists every secret line in `tree`, along with where it was found and where it came from. */
 export function assertNoLeaks(tree: ReadonlyMap<string, Buffer>, secrets: SecretLines): void {
-  const told = [...tree].flatMap(([path, content]) =>
+  const messages = [...tree].flatMap(([path, content]) =>
     decodeAsText(content)
       .flatMap((text) => secrets.findIn(text))
       .map(
         ({ line, origin }) =>
-          `The handout would show a line of ${origin} in ${path}: write "${line}" differently in one of the two.`,
+          `The handout would leak a line of ${origin} in ${path}. Reword one of the two: ${line}`,
       ),
   );
-  if (told.length > 0) throw new UsageError(told.join("\n"));
+  if (messages.length > 0) throw new UsageError(messages.join("\n"));
 }
 
-/** What bytes say when they are read as text. */
+/** Decodes a file as UTF-8. If it contains NUL bytes, it is also decoded as UTF-16 at both byte alignments. */
 export function decodeAsText(content: Buffer): string[] {
   return content.includes(0)
     ? [content.toString(), content.toString("utf16le"), content.subarray(1).toString("utf16le")]
     : [content.toString()];
 }
 
-/** The files in a folder and below it, as paths from the root, in order. */
+/** Lists the files under `folder` as sorted paths relative to `root`, skipping installed packages and generated state. */
 export function listFiles(root: string, folder: string): string[] {
   if (!isFolder(join(root, folder))) return [];
-  return (
-    readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
-      .filter((entry) => entry.isFile())
-      .map((entry) => join(entry.parentPath, entry.name).slice(root.length).replaceAll("\\", "/"))
-      .map((path) => path.replace(/^\//, ""))
-      // What commands have left there.
-      .filter((path) => !path.includes(".workbook/"))
-      .sort()
-  );
+  return readdirSync(join(root, folder), { withFileTypes: true })
+    .filter(({ name }) => name !== "node_modules" && name !== folders.state)
+    .flatMap((entry) => {
+      const path = `${folder}/${entry.name}`;
+      return entry.isFile() ? [path] : entry.isDirectory() ? listFiles(root, path) : [];
+    })
+    .sort();
 }

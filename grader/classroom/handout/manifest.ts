@@ -3,15 +3,16 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { handoutManifestFile, type SuiteMode, UsageError } from "../../course/chapters.ts";
 
-/** What a handout was when it was made: from it an update knows what the learner has changed since. */
+/** The content of handout.json. It records the files as handed out, so that an update can detect a learner's edits. */
 export interface HandoutManifest {
   readonly schema: 1;
   readonly suites: SuiteMode;
   readonly chapters: readonly string[];
-  /** The mark of each file's content. */
+  /** Maps each path to the hash of its original content. */
   readonly files: { readonly [path: string]: string };
 }
 
+/** Returns the text of handout.json for a handout with the given files. */
 export function formatManifest(
   { chapters, suites }: Pick<HandoutManifest, "chapters" | "suites">,
   tree: ReadonlyMap<string, Buffer>,
@@ -20,21 +21,21 @@ export function formatManifest(
   return `${JSON.stringify({ schema: 1, suites, chapters, files } satisfies HandoutManifest, null, 2)}\n`;
 }
 
-/** Line ends don't count, because git and editors change them on their own. */
+/** Hashes a file's content. Line endings are normalized first, because git and editors may convert them. */
 export function hashContent(content: Buffer): string {
-  const plain = Buffer.from(content.toString("latin1").replaceAll("\r\n", "\n"), "latin1");
-  return createHash("sha256").update(plain).digest("hex").slice(0, 16);
+  const normalized = Buffer.from(content.toString("latin1").replaceAll("\r\n", "\n"), "latin1");
+  return createHash("sha256").update(normalized).digest("hex").slice(0, 16);
 }
 
-/** The record of the handout in a folder; undefined if there is none. */
+/** Reads the manifest in `folder`. Returns undefined if there is none, and throws if it is invalid. */
 export function readManifest(folder: string): HandoutManifest | undefined {
   const path = join(folder, handoutManifestFile);
   if (!existsSync(path)) return undefined;
   try {
-    const record = JSON.parse(readFileSync(path, "utf8")) as HandoutManifest;
-    if (record.schema === 1 && typeof record.files === "object") return record;
+    const manifest = JSON.parse(readFileSync(path, "utf8")) as HandoutManifest;
+    if (manifest.schema === 1 && typeof manifest.files === "object") return manifest;
   } catch {
-    // As good as one that says something else.
+    // Malformed JSON gets the same error as an unknown schema, below.
   }
-  throw new UsageError(`${path} cannot be read: bring it back from where the handout came from.`);
+  throw new UsageError(`${path} is invalid. Restore it from the original handout.`);
 }

@@ -1,76 +1,76 @@
-/** What package.json and package-lock.json say, as far as a handout needs it. */
-interface Manifest {
+/** The fields of package.json that a handout changes. */
+interface PackageJson {
   readonly name: string;
-  readonly scripts: Texts;
+  readonly scripts: StringMap;
   readonly imports: { readonly [name: string]: unknown };
-  readonly devDependencies: Texts;
+  readonly devDependencies: StringMap;
   readonly [field: string]: unknown;
 }
 
-interface Lock {
-  readonly packages: { readonly [path: string]: Locked };
+interface LockFile {
+  readonly packages: { readonly [path: string]: LockedPackage };
   readonly [field: string]: unknown;
 }
 
-interface Locked {
-  readonly dependencies?: Texts;
-  readonly devDependencies?: Texts;
-  readonly optionalDependencies?: Texts;
-  readonly peerDependencies?: Texts;
+interface LockedPackage {
+  readonly dependencies?: StringMap;
+  readonly devDependencies?: StringMap;
+  readonly optionalDependencies?: StringMap;
+  readonly peerDependencies?: StringMap;
   readonly peerDependenciesMeta?: { readonly [name: string]: { readonly optional?: boolean } };
   readonly [field: string]: unknown;
 }
 
-interface Texts {
+interface StringMap {
   readonly [name: string]: string;
 }
 
-/** Needed, and imported by no file: the page of `--ui`, and the compiler that is run as a program. */
+/** These packages are never imported: one serves `--ui`, and the other is run as a program. */
 const alwaysNeeded = ["@vitest/ui", "typescript"];
 
-/** package.json with the scripts and the packages that a learner needs. */
+/** Returns package.json with only the given commands and packages, and with `#work/*` pointing only to exercises/. */
 export function prunePackageJson(
   text: string,
   commands: readonly string[],
   packages: ReadonlySet<string>,
-): Manifest {
-  const manifest = JSON.parse(text) as Manifest;
+): PackageJson {
+  const packageJson = JSON.parse(text) as PackageJson;
   const isKept = (name: string) => packages.has(name) || alwaysNeeded.includes(name);
   return {
-    ...manifest,
-    imports: { ...manifest.imports, "#work/*": "./exercises/*/index.ts" },
-    scripts: only(manifest.scripts, (_, line) => {
+    ...packageJson,
+    imports: { ...packageJson.imports, "#work/*": "./exercises/*/index.ts" },
+    scripts: filterEntries(packageJson.scripts, (_, line) => {
       const [, command = ""] = /^node grader\/cli\.mjs (\S+)$/.exec(line) ?? [];
       return commands.includes(command);
     }),
-    devDependencies: only(manifest.devDependencies, isKept),
+    devDependencies: filterEntries(packageJson.devDependencies, isKept),
   };
 }
 
-/** The lock file with what the packages of a manifest need, and nothing else: `npm ci` installs the very same versions. */
-export function pruneLockFile(text: string, { devDependencies }: Manifest): Lock {
-  const lock = JSON.parse(text) as Lock;
-  const top = { ...lock.packages[""], devDependencies };
+/** Removes the packages that a pruned package.json no longer needs from the lock file, keeping the locked versions. */
+export function pruneLockFile(text: string, { devDependencies }: PackageJson): LockFile {
+  const lock = JSON.parse(text) as LockFile;
+  const rootPackage = { ...lock.packages[""], devDependencies };
   const kept = new Set<string>();
-  const visit = (from: string, locked: Locked) => {
+  const visit = (from: string, locked: LockedPackage) => {
     const { dependencies, optionalDependencies, peerDependencies, peerDependenciesMeta = {} } = locked;
-    const peers = only(peerDependencies ?? {}, (name) => !peerDependenciesMeta[name]?.optional);
+    const peers = filterEntries(peerDependencies ?? {}, (name) => !peerDependenciesMeta[name]?.optional);
     for (const name of Object.keys({ ...dependencies, ...optionalDependencies, ...peers })) {
-      const path = placeOf(lock, from, name);
+      const path = resolvePackage(lock, from, name);
       if (path === undefined || kept.has(path)) continue;
       kept.add(path);
-      visit(path, lock.packages[path] as Locked);
+      visit(path, lock.packages[path] as LockedPackage);
     }
   };
   visit("", { dependencies: devDependencies });
   return {
     ...lock,
-    packages: { "": top, ...only(lock.packages, (path) => kept.has(path)) },
+    packages: { "": rootPackage, ...filterEntries(lock.packages, (path) => kept.has(path)) },
   };
 }
 
-/** Where a package finds another one: in its own node_modules, or in one further up. */
-function placeOf({ packages }: Lock, from: string, name: string): string | undefined {
+/** Returns the lock file key that `name` resolves to from the package at `from`, searching upward as Node does. */
+function resolvePackage({ packages }: LockFile, from: string, name: string): string | undefined {
   for (let folder = from; ; folder = folder.slice(0, Math.max(0, folder.lastIndexOf("/node_modules/")))) {
     const path = `${folder === "" ? "" : `${folder}/`}node_modules/${name}`;
     if (path in packages) return path;
@@ -78,7 +78,7 @@ function placeOf({ packages }: Lock, from: string, name: string): string | undef
   }
 }
 
-function only<Value>(
+function filterEntries<Value>(
   table: { readonly [name: string]: Value },
   isKept: (name: string, value: Value) => boolean,
 ): { readonly [name: string]: Value } {

@@ -2,30 +2,33 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { HandoutOptions } from "./build.ts";
 
-const graded = {
-  open: "The suites that grade your work are in `grader/`. Nothing stops you from reading them. What a suite looks for is the lesson, so try first.",
+const gradingNotes = {
+  open: "The test suites are in `grader/suites/`, and you are free to read them. Try each part on your own first, because finding the edge cases is much of the lesson.",
   sealed:
-    "The suites that grade your work are in `grader/`, in a form that you can't read by accident. They tell you all that they find: the broken promise, the run, and how to repeat it.",
-  none: "The suites are not here: your instructor grades. `npm run grade` loads your work, type-checks it, and runs the examples that the chapters print; it gives no points, and its exit status is 2.",
+    "The test suites are in `grader/suites/`, packed so that you won't run into spoilers by accident. You still get full feedback: the violated invariant, a trace of the run, and a command that replays it.",
+  none: "This handout has no test suites, because your instructor runs them. `npm run grade` loads and type-checks your code and runs the chapters' examples. It awards no points, and exits with status 2.",
 } as const;
 
-/** The learner's README: the template, with the chapters that there are. */
+/**
+ * Renders a handout's README from learners-readme.md. Template lines that start with `<!-- suites -->` are dropped if
+ * the handout has no suites.
+ */
 export function renderReadme(root: string, { chapters, suites }: HandoutOptions): string {
   const read = (path: string) => readFileSync(join(root, path), "utf8");
   const numbers = chapters.map((slug) => slug.slice(0, 2));
-  const row = (number: string) =>
+  const findChapterRow = (number: string) =>
     read("README.md")
       .split("\n")
       .find((line) => line.startsWith(`| ${number} |`)) ?? `| ${number} | | |`;
-  const words: { readonly [name: string]: string } = {
+  const placeholders: { readonly [name: string]: string } = {
     first: numbers[0] ?? "01",
     firstText: `chapters/${chapters[0]}.md`,
-    chapters: numbers.map(row).join("\n"),
-    graded: graded[suites],
+    chapters: numbers.map(findChapterRow).join("\n"),
+    graded: gradingNotes[suites],
   };
   const template = read("grader/classroom/handout/learners-readme.md");
   const text = suites === "none" ? template.replace(/^<!-- suites -->.*\n/gm, "") : template;
   return text
     .replace(/^<!-- suites -->/gm, "")
-    .replace(/\{\{(\w+)\}\}/g, (_, name: string) => words[name] ?? "");
+    .replace(/\{\{(\w+)\}\}/g, (_, name: string) => placeholders[name] ?? "");
 }

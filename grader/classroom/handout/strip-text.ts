@@ -1,22 +1,22 @@
 import { posix } from "node:path";
 import type { SecretLines } from "./leak-scan.ts";
 
-/** A chapter without the names of the wrong answers that its runs were made with. Without a book, its figures have no place either. */
+/** Removes a chapter's `work=` attributes, which name wrong answers. Without a book, it also removes live figures. */
 export function stripChapter(chapter: string, hasBook: boolean): string {
   const text = chapter.replace(/^(\s*```.*?) work=\S+/gm, "$1");
   return hasBook ? text : text.replace(/^```text live=[\s\S]*?^```\n\n?/gm, "");
 }
 
-/** Links to files that are not in a tree become their words. */
+/** Replaces each link whose target isn't in `tree` with its label. */
 export function removeDeadLinks(path: string, text: string, tree: ReadonlyMap<string, unknown>): string {
-  return text.replace(/\[([^\]]+)\]\(([\w./-]+)(#[^)]*)?\)/g, (link, words: string, target: string) => {
-    return tree.has(posix.join(posix.dirname(path), target)) ? link : words;
+  return text.replace(/\[([^\]]+)\]\(([\w./-]+)(#[^)]*)?\)/g, (link, label: string, target: string) => {
+    return tree.has(posix.join(posix.dirname(path), target)) ? link : label;
   });
 }
 
 /**
- * Import lines are the same all over the project and give nothing away, but a search for the lines of a suite would find
- * them: those that a closed file has as well are put on two lines.
+ * Splits an import across two lines if a secret file has an identical line. Imports reveal nothing, but they would
+ * otherwise be reported by the leak scan.
  */
 export function splitSecretImports(text: string, secrets: SecretLines): string {
   return text

@@ -6,18 +6,18 @@ import { handoutManifestFile } from "../../course/chapters.ts";
 import { formatManifest, readManifest } from "./manifest.ts";
 import { formatUpdateSummary, readHandout, updateHandout, writeHandout } from "./update.ts";
 
-const shelf = mkdtempSync(join(tmpdir(), "workbook-update-"));
-afterAll(() => rmSync(shelf, { recursive: true }));
+const tempFolder = mkdtempSync(join(tmpdir(), "workbook-update-"));
+afterAll(() => rmSync(tempFolder, { recursive: true }));
 
-type Texts = { readonly [path: string]: string };
+type FileTexts = { readonly [path: string]: string };
 
-function treeOf(texts: Texts): Map<string, Buffer> {
+function createHandout(texts: FileTexts): Map<string, Buffer> {
   const tree = new Map(Object.entries(texts).map(([path, text]) => [path, Buffer.from(text)]));
-  const record = formatManifest({ chapters: ["05-partitioning"], suites: "sealed" }, tree);
-  return tree.set(handoutManifestFile, Buffer.from(record));
+  const manifest = formatManifest({ chapters: ["05-partitioning"], suites: "sealed" }, tree);
+  return tree.set(handoutManifestFile, Buffer.from(manifest));
 }
 
-const handedOut: Texts = {
+const handedOut: FileTexts = {
   "README.md": "Read me.\n",
   "chapters/05-partitioning.md": "# 05 Partitioning\n",
   "exercises/05-partitioning/hash.ts": "hash stub\n",
@@ -31,18 +31,18 @@ const handedOut: Texts = {
   "package-lock.json": "{}\n",
 };
 
-const newer: Texts = {
+const newer: FileTexts = {
   ...Object.fromEntries(Object.entries(handedOut).filter(([path]) => path !== "grader/run/old.ts")),
   "chapters/05-partitioning.md": "# 05 Partitioning, clearer\n",
-  "exercises/05-partitioning/mover.ts": "mover stub, mended\n",
-  "exercises/05-partitioning/ring.ts": "ring stub, mended\n",
+  "exercises/05-partitioning/mover.ts": "mover stub, fixed\n",
+  "exercises/05-partitioning/ring.ts": "ring stub, fixed\n",
   "exercises/05-partitioning/log.ts": "a new stub\n",
-  "grader/suites/05-partitioning/suites.sealed": "sealed, mended\n",
-  "lib/sim/kernel.ts": "kernel, mended\n",
+  "grader/suites/05-partitioning/suites.sealed": "sealed, fixed\n",
+  "lib/sim/kernel.ts": "kernel, fixed\n",
 };
 
-/** What a learner has done to a handout: two parts solved, a third begun, and notes here and there. */
-const learners: Texts = {
+/** A learner's edits: two solved parts, a changed line ending, notes, a helper file and some debugging output. */
+const learnerEdits: FileTexts = {
   "chapters/05-partitioning.md": "# 05 Partitioning\n\nMy notes.\n",
   "exercises/05-partitioning/hash.ts": "my hash\n",
   "exercises/05-partitioning/ring.ts": "my ring\n",
@@ -53,10 +53,10 @@ const learners: Texts = {
   ".workbook/hints.json": '{"05.2":2}\n',
 };
 
-function half(name: string): string {
-  const folder = join(shelf, name);
-  writeHandout(folder, treeOf(handedOut));
-  for (const [path, text] of Object.entries(learners)) {
+function createHalfSolvedHandout(name: string): string {
+  const folder = join(tempFolder, name);
+  writeHandout(folder, createHandout(handedOut));
+  for (const [path, text] of Object.entries(learnerEdits)) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     writeFileSync(join(folder, path), text);
   }
@@ -68,37 +68,37 @@ const update = (folder: string, texts = newer) =>
   updateHandout(
     folder,
     readManifest(folder) as NonNullable<ReturnType<typeof readManifest>>,
-    treeOf(texts),
+    createHandout(texts),
     now,
   );
 
-test("an update of a half-solved chapter brings what is new, and nothing of the learner's is lost", () => {
-  const folder = half("half");
+test("an update applies new content without losing any of the learner's edits", () => {
+  const folder = createHalfSolvedHandout("half");
   const lines = formatUpdateSummary(update(folder)).join("\n");
   const read = (path: string) => readFileSync(join(folder, path), "utf8");
-  for (const [path, text] of Object.entries(learners))
+  for (const [path, text] of Object.entries(learnerEdits))
     if (!path.startsWith("lib/")) expect(read(path)).toBe(text);
-  expect(read("exercises/05-partitioning/mover.ts")).toBe("mover stub, mended\n");
+  expect(read("exercises/05-partitioning/mover.ts")).toBe("mover stub, fixed\n");
   expect(read("exercises/05-partitioning/log.ts")).toBe("a new stub\n");
-  expect(read("grader/suites/05-partitioning/suites.sealed")).toBe("sealed, mended\n");
+  expect(read("grader/suites/05-partitioning/suites.sealed")).toBe("sealed, fixed\n");
   expect(existsSync(join(folder, "grader/run/old.ts"))).toBe(false);
-  expect(read(".workbook/incoming/exercises/05-partitioning/ring.ts")).toBe("ring stub, mended\n");
+  expect(read(".workbook/incoming/exercises/05-partitioning/ring.ts")).toBe("ring stub, fixed\n");
   expect(existsSync(join(folder, ".workbook/incoming/exercises/05-partitioning/hash.ts"))).toBe(false);
-  expect(read("lib/sim/kernel.ts")).toBe("kernel, mended\n");
+  expect(read("lib/sim/kernel.ts")).toBe("kernel, fixed\n");
   expect(read(".workbook/backups/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts")).toBe(
     "kernel with a console.log\n",
   );
-  expect(lines).toContain("4 files of yours left as they are.");
+  expect(lines).toContain("Kept 4 files that you edited.");
   expect(lines).toContain(".workbook/incoming/exercises/05-partitioning/ring.ts");
   expect(lines).toContain(".workbook/backups/2026-11-22T12-00-00-000Z/lib/sim/kernel.ts");
-  expect(formatUpdateSummary(update(folder))).toEqual(["There was nothing new: every file is as it was."]);
+  expect(formatUpdateSummary(update(folder))).toEqual(["Already up to date."]);
 });
 
-test("an update that was cut short is done again", () => {
-  const folder = half("cut");
-  const record = readFileSync(join(folder, handoutManifestFile));
+test("an interrupted update can be run again", () => {
+  const folder = createHalfSolvedHandout("cut");
+  const manifest = readFileSync(join(folder, handoutManifestFile));
   const first = update(folder);
-  writeFileSync(join(folder, handoutManifestFile), record);
+  writeFileSync(join(folder, handoutManifestFile), manifest);
   writeFileSync(
     join(folder, "grader/suites/05-partitioning/suites.sealed"),
     handedOut["grader/suites/05-partitioning/suites.sealed"] as string,
@@ -109,14 +109,14 @@ test("an update that was cut short is done again", () => {
   expect(readFileSync(join(folder, "exercises/05-partitioning/ring.ts"), "utf8")).toBe("my ring\n");
 });
 
-test("a handout is written into a folder that is empty or new, and read whole", () => {
-  const folder = join(shelf, "whole");
-  writeHandout(folder, treeOf(handedOut));
-  expect([...readHandout(folder)]).toEqual([...treeOf(handedOut)]);
-  expect(() => writeHandout(folder, treeOf(handedOut))).toThrow("neither empty nor a handout");
+test("a handout is only written to an empty folder, and only read if it is intact", () => {
+  const folder = join(tempFolder, "whole");
+  writeHandout(folder, createHandout(handedOut));
+  expect([...readHandout(folder)]).toEqual([...createHandout(handedOut)]);
+  expect(() => writeHandout(folder, createHandout(handedOut))).toThrow("neither empty nor a handout");
   writeFileSync(join(folder, "README.md"), "Something else.\n");
   expect(() => readHandout(folder)).toThrow("README.md has changed since it was handed out");
-  expect(() => readHandout(shelf)).toThrow("isn't a handout");
+  expect(() => readHandout(tempFolder)).toThrow("isn't a handout");
   writeFileSync(join(folder, handoutManifestFile), "{");
-  expect(() => readManifest(folder)).toThrow("cannot be read");
+  expect(() => readManifest(folder)).toThrow("is invalid");
 });

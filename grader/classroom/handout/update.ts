@@ -3,47 +3,53 @@ import { dirname, join } from "node:path";
 import { pluralize } from "#lib/trace";
 import { displayPath, isFolder } from "../../compiler/overlay.ts";
 import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
-import { statePath } from "../../course/paths.ts";
+import { folders, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { type HandoutManifest, hashContent, readManifest } from "./manifest.ts";
 
 type Tree = ReadonlyMap<string, Buffer>;
 
-/** What becomes of one file in an update: "beside" and "aside" are for files that both sides have changed. */
-type Step = "leave" | "write" | "remove" | "keep" | "beside" | "aside";
+/**
+ * The action that an update takes for one file. The last two resolve files that both the learner and the course
+ * changed.
+ */
+type UpdateAction = "skip" | "write" | "remove" | "keep" | "keep-and-offer" | "back-up-and-write";
 
-/** What an update did: the files of each step, and where those that it moved are now. */
+/** The files that an update affected. */
 export interface UpdateSummary {
+  /** The files that were written or removed. */
   readonly changed: readonly string[];
-  /** Changed by the learner, and not touched. */
+  /** The files that the learner had edited, and that were left as they were. */
   readonly kept: readonly string[];
-  /** Where the new form of a file is that stays as the learner has it. */
-  readonly beside: readonly string[];
-  /** Where a changed file of the grader is that had to give way. */
-  readonly aside: readonly string[];
+  /** The locations of newer versions of kept files, for the learner to merge by hand. */
+  readonly incoming: readonly string[];
+  /** The locations of the learner's edited copies of grader files that had to be replaced. */
+  readonly backups: readonly string[];
 }
 
-/** Writes a tree into a folder that is absent or empty. The record comes last: with it the handout is whole. */
+/**
+ * Writes a handout to a new or empty folder. The manifest is written last, so its presence implies a complete handout.
+ */
 export function writeHandout(folder: string, tree: Tree): void {
   if (existsSync(folder) && (!isFolder(folder) || readdirSync(folder).length > 0)) {
     throw new UsageError(
-      `${displayPath(folder)} is neither empty nor a handout: name a folder that is one of the two, or that is not there yet.`,
+      `${displayPath(folder)} is neither empty nor a handout. Choose a new folder, an empty one, or an existing handout.`,
     );
   }
   for (const [path, content] of tree) writeFileAtomic(join(folder, path), content);
 }
 
-/** The handout in a folder, as a tree; a sentence if it is not whole. */
+/** Reads the handout in `folder`. Throws a `UsageError` if any file is missing or differs from the manifest. */
 export function readHandout(folder: string): Tree {
-  const record = readManifest(folder);
-  if (!record)
+  const manifest = readManifest(folder);
+  if (!manifest)
     throw new UsageError(`${displayPath(folder)} isn't a handout, because it has no ${handoutManifestFile}.`);
   const tree = new Map<string, Buffer>();
-  for (const [path, mark] of Object.entries(record.files)) {
-    const content = contentOf(join(folder, path));
-    if (!content || hashContent(content) !== mark)
+  for (const [path, hash] of Object.entries(manifest.files)) {
+    const content = readFileIfExists(join(folder, path));
+    if (!content || hashContent(content) !== hash)
       throw new UsageError(
-        `${displayPath(join(folder, path))} has changed since it was handed out: unpack the handout again.`,
+        `${displayPath(join(folder, path))} has changed since it was handed out. Unpack the handout again.`,
       );
     tree.set(path, content);
   }
@@ -51,59 +57,64 @@ export function readHandout(folder: string): Tree {
 }
 
 /**
- * Brings a handout up to date. It replaces the unchanged files, and keeps those that the learner has changed. If there is something new
- * in such a file, a learner's own stays and the new one is put into .workbook/incoming; the grader's, whose files must fit each other,
- * gives way and is moved to .workbook/backups. The record comes last: an update that was cut short is done again.
+ * Updates a handout in place, without losing any of the learner's edits.
+ *
+ * If both sides changed an exercise or a Markdown file, the learner's version stays and the new one is saved in
+ * .workbook/incoming. Other files must match the rest of the grader, so the new version wins and the learner's is
+ * moved to .workbook/backups. The manifest is written last, so an interrupted update can simply be run again.
  */
 export function updateHandout(folder: string, old: HandoutManifest, tree: Tree, now: Date): UpdateSummary {
-  const updated = {
+  const summary = {
     changed: [] as string[],
     kept: [] as string[],
-    beside: [] as string[],
-    aside: [] as string[],
+    incoming: [] as string[],
+    backups: [] as string[],
   };
-  const keptIn = statePath(folder, "backups", now.toISOString().replace(/[:.]/g, "-"));
+  const backupFolder = statePath(folder, "backups", now.toISOString().replace(/[:.]/g, "-"));
   const paths = new Set([...Object.keys(old.files), ...tree.keys()]);
   paths.delete(handoutManifestFile);
   for (const path of paths) {
-    const place = join(folder, path);
+    const file = join(folder, path);
     const next = tree.get(path);
-    const step = stepFor(path, markAt(place), old.files[path], next && hashContent(next));
-    if (step === "keep" || step === "beside") updated.kept.push(path);
-    if (step === "beside") {
-      const at = statePath(folder, "incoming", path);
-      writeFileAtomic(at, next as Buffer);
-      updated.beside.push(at);
+    const action = chooseAction(path, hashFile(file), old.files[path], next && hashContent(next));
+    if (action === "keep" || action === "keep-and-offer") summary.kept.push(path);
+    if (action === "keep-and-offer") {
+      const destination = statePath(folder, "incoming", path);
+      writeFileAtomic(destination, next as Buffer);
+      summary.incoming.push(destination);
     }
-    if (step === "aside") {
-      const at = join(keptIn, path);
-      mkdirSync(dirname(at), { recursive: true });
-      renameSync(place, at);
-      updated.aside.push(at);
+    if (action === "back-up-and-write") {
+      const destination = join(backupFolder, path);
+      mkdirSync(dirname(destination), { recursive: true });
+      renameSync(file, destination);
+      summary.backups.push(destination);
     }
-    if (step === "write" || step === "aside") writeFileAtomic(place, next as Buffer);
-    if (step === "remove") remove(folder, path);
-    if (step === "write" || step === "aside" || step === "remove") updated.changed.push(path);
+    if (action === "write" || action === "back-up-and-write") writeFileAtomic(file, next as Buffer);
+    if (action === "remove") removeFile(folder, path);
+    if (action === "write" || action === "back-up-and-write" || action === "remove")
+      summary.changed.push(path);
   }
   writeFileAtomic(join(folder, handoutManifestFile), tree.get(handoutManifestFile) as Buffer);
-  return updated;
+  return summary;
 }
 
-/** By the marks of a file as it is, as it was handed out, and as it is to be; undefined where there is none. */
-function stepFor(
+/** Chooses an action from three hashes of a file: on disk, as handed out, and in the update. Undefined means absent. */
+function chooseAction(
   path: string,
-  here: string | undefined,
+  current: string | undefined,
   old: string | undefined,
   next: string | undefined,
-): Step {
-  if (here === next) return "leave";
-  if (here === undefined || here === old) return next === undefined ? "remove" : "write";
+): UpdateAction {
+  if (current === next) return "skip";
+  if (current === undefined || current === old) return next === undefined ? "remove" : "write";
   if (next === undefined || next === old) return "keep";
-  return path.startsWith("exercises/") || path.endsWith(".md") ? "beside" : "aside";
+  return path.startsWith(`${folders.exercises}/`) || path.endsWith(".md")
+    ? "keep-and-offer"
+    : "back-up-and-write";
 }
 
-/** A file, and the folders that it leaves empty. */
-function remove(folder: string, path: string): void {
+/** Removes a file, along with any parent folders that become empty as a result. */
+function removeFile(folder: string, path: string): void {
   rmSync(join(folder, path), { force: true });
   for (let parent = dirname(path); parent !== "."; parent = dirname(parent)) {
     if (readdirSync(join(folder, parent)).length > 0) return;
@@ -111,29 +122,26 @@ function remove(folder: string, path: string): void {
   }
 }
 
-function markAt(path: string): string | undefined {
-  const content = contentOf(path);
+function hashFile(path: string): string | undefined {
+  const content = readFileIfExists(path);
   return content && hashContent(content);
 }
 
-function contentOf(path: string): Buffer | undefined {
+function readFileIfExists(path: string): Buffer | undefined {
   return existsSync(path) && !isFolder(path) ? readFileSync(path) : undefined;
 }
 
-/** What is said about an update, a line each. */
-export function formatUpdateSummary({ changed, kept, beside, aside }: UpdateSummary): string[] {
-  if (changed.length + beside.length === 0) return ["There was nothing new: every file is as it was."];
-  const lines = [`${pluralize(changed.length, "file")} brought up to date.`];
-  if (kept.length > 0)
-    lines.push(
-      `${pluralize(kept.length, "file")} of yours left as ${kept.length === 1 ? "it is" : "they are"}.`,
-    );
-  const list = (sentence: string, paths: readonly string[]) =>
-    paths.length === 0 ? [] : [sentence, ...paths.map((path) => `  ${displayPath(path)}`)];
+/** Formats an update's summary as lines for the terminal. */
+export function formatUpdateSummary({ changed, kept, incoming, backups }: UpdateSummary): string[] {
+  if (changed.length + incoming.length === 0) return ["Already up to date."];
+  const lines = [`${pluralize(changed.length, "file")} updated.`];
+  if (kept.length > 0) lines.push(`Kept ${pluralize(kept.length, "file")} that you edited.`);
+  const list = (heading: string, paths: readonly string[]) =>
+    paths.length === 0 ? [] : [heading, ...paths.map((path) => `  ${displayPath(path)}`)];
   return [
     ...lines,
-    ...list("Some of these also have a newer version. Compare it with yours:", beside),
-    ...list("You had changed some of the grader's own files. Your versions are kept here:", aside),
-    ...(changed.includes("package-lock.json") ? ["The packages have changed: run `npm ci`."] : []),
+    ...list("Some of them have newer versions, which you can compare with yours:", incoming),
+    ...list("Your edits to grader files were replaced. Your versions are backed up in:", backups),
+    ...(changed.includes("package-lock.json") ? ["The dependencies have changed. Run `npm ci`."] : []),
   ];
 }

@@ -17,7 +17,7 @@ const most = 20;
 /** Serves the book to this machine, until Ctrl+C. */
 export async function command(args: string[]): Promise<number> {
   parseArguments("start", args, {}, 0);
-  const isHandout = !existsSync(join(projectRoot, "grader/web"));
+  const isHandout = !existsSync(join(projectRoot, "grader/web/vite.config.ts"));
   if (isHandout && !existsSync(join(projectRoot, bookArchiveFile)))
     throw new UsageError("This handout has no book. Ask your instructor whether it is on a web server.");
   const book: InlineConfig = isHandout ? createArchiveServerConfig(projectRoot) : await ownBook();
