@@ -72,7 +72,7 @@ test("`show=` keeps the named fields, and rejects a field that no message has", 
     "  3     30 ms  c1 → s1  Add amount = -2  s1 writes seats = 8, syncs\n" +
       "  4     30 ms  s1 ⇢ c1  Counted          ✗ lost by the network",
   );
-  await expect(render(`${run} show=amont`)).rejects.toThrow('has a field "amont"');
+  await expect(render(`${run} show=amont`)).rejects.toThrow('cannot show "amont"');
 });
 
 test("every trace in the documents survives a parse and format round trip", () => {
