@@ -67,7 +67,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
   }
 
   onMessage(ctx: LogContext, sender: NodeId, message: Message): void {
-    if (message.type === "Propose") return this.#onPropose(ctx, message);
+    if (message.type === "Propose") return this.#onProposal(ctx, message);
     if (!("view" in message) || message.view < this.#view) return;
     if (message.view > this.#view) this.#join(ctx, message.view);
     switch (message.type) {
@@ -129,7 +129,7 @@ export class ViewstampedLog implements Node<Message, Timer> {
     this.#replicate(ctx, this.#commitCount, this.#commands.slice(this.#commitCount));
   }
 
-  #onPropose(ctx: LogContext, request: Propose): void {
+  #onProposal(ctx: LogContext, request: Propose): void {
     if (this.#role === "primary") this.#replicate(ctx, this.#commands.length, [request.command]);
     else ctx.send(app, { type: "Refused", why: "not leader", request });
   }
