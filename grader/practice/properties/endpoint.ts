@@ -21,12 +21,12 @@ export interface PropertyRequest {
 export type PropertyResponse = CheckSummary | string;
 
 /**
- * `npm run properties` for the book's pages: `GET /claims/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
+ * `npm run properties` for the book's pages: `GET /properties/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
  * file and try it.
  */
 export function createPropertiesEndpoint(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
-    const [, slug = ""] = /^\/claims\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
+    const [, slug = ""] = /^\/properties\/([\w-]+)\.json$/.exec(request.url ?? "") ?? [];
     if (!existsSync(suitePath(root, slug, "properties.ts"))) return next();
     response.setHeader("content-type", "application/json");
     if (request.method !== "POST") return response.end(JSON.stringify(buildStarterText(root, slug)));

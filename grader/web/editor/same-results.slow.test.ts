@@ -28,7 +28,7 @@ function readFiles(overlay: Overlay): FileContents {
 /** Returns everything in a verdict except the path of the trace viewer, which only the CLI writes. */
 function summarizeVerdict({ points, parts }: ChapterVerdict): unknown[] {
   const tests = parts.flatMap((part) =>
-    part.tests.map(({ name, status, outcome: { viewer: picture, ...outcome } }) => [name, status, outcome]),
+    part.tests.map(({ name, status, outcome: { viewer, ...outcome } }) => [name, status, outcome]),
   );
   return [
     points,

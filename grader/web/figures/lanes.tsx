@@ -177,7 +177,7 @@ function Events({ labels, ...drawing }: LaneDrawing & { readonly labels: ReturnT
 
 const nameOf = ({ step: { node, kind, count } }: HandlerMark) => `${node} ${kind} ${count}`;
 
-/** What is drawn is told. So is each restart, which may only show as the end of a gap in its lane. */
+/** Narrates the visible events, plus each restart, which may be visible only as the end of a gap in its lane. */
 function scenesOf({ timeline: { run }, style }: LanesProps, { marks, arrows }: LaneLayout): NarrationStep[] {
   const marked = new Set(marks.map(({ step }) => step));
   return narrate(run, {

@@ -50,7 +50,7 @@ export async function createRenderer(
       sections.push({ id: slug, level: Number(token.tag.slice(1)), title });
     },
   });
-  md.use(linkTraceLines).use(linkGlossaryTerms, terms).use(demoteEmptyHeaders);
+  md.use(linkTraceLines).use(linkGlossaryTerms, terms).use(demoteEmptyHeaders).use(rewriteLinks);
   const highlight = (text: string, lang: string) =>
     shiki.codeToHtml(text.trimEnd(), {
       lang,
@@ -85,13 +85,6 @@ export async function createRenderer(
   md.renderer.rules.table_close = () => "</table></div>\n";
   md.renderer.rules.blockquote_open = (tokens, index) =>
     tokens[index + 2]?.content.startsWith("**Predict.**") ? '<blockquote class="predict">' : "<blockquote>";
-  const link = md.renderer.rules.link_open;
-  md.renderer.rules.link_open = (tokens, index, options, env, self) => {
-    const token = tokens[index];
-    const href = String(token?.attrGet("href") ?? "");
-    if (!/^[a-z]+:/.test(href)) token?.attrSet("href", href.replace(/\.md(?=#|$)/, ".html"));
-    return link ? link(tokens, index, options, env, self) : self.renderToken(tokens, index, options);
-  };
 
   return (text, isGlossary = false) => {
     sections.length = 0;
@@ -107,6 +100,19 @@ export async function createRenderer(
       sections: [...sections],
       terms: Object.fromEntries(mentioned),
     };
+  };
+}
+
+/** Rewrites relative links to Markdown files so that they point to the rendered pages. */
+function rewriteLinks(md: MarkdownIt): void {
+  const renderLink = md.renderer.rules.link_open;
+  md.renderer.rules.link_open = (tokens, index, options, env, self) => {
+    const token = tokens[index];
+    const href = String(token?.attrGet("href") ?? "");
+    if (!/^[a-z]+:/.test(href)) token?.attrSet("href", href.replace(/\.md(?=#|$)/, ".html"));
+    return renderLink
+      ? renderLink(tokens, index, options, env, self)
+      : self.renderToken(tokens, index, options);
   };
 }
 

@@ -13,7 +13,7 @@ const coverChapter = "04-quorum-store";
 
 type CachedPage = { readonly mtimeMs: number; readonly page: RenderedPage };
 
-/** Renders the book's pages from Markdown on demand, and caches each until its file changes. */
+/** Renders the book's pages lazily from Markdown, and caches each until its file changes. */
 export class BookPages {
   readonly #root: string;
   #cache = new Map<string, CachedPage>();

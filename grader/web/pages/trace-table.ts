@@ -12,7 +12,7 @@ import {
 import { parseTraceText } from "../../replay/trace-text.ts";
 
 /**
- * Renders a text trace as a space-time diagram with one lane per node and one row per event. The result needs no
+ * Renders a formatted trace as a space-time diagram with one lane per node and one row per event. The result needs no
  * script. `attributes` are those of the Markdown fence; its `id` prefixes the row IDs, so that prose can link to them.
  */
 export function renderTraceTable(
