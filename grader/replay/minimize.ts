@@ -69,7 +69,7 @@ function reportCounterexample(counterexample: CounterexampleRun): FailureReport 
   const { replay, nodes, violation, trace } = counterexample;
   const { kind, invariant, message, error } = violation;
   const failure = { kind, invariant, message, error, eventIndex: violation.steps.length, ms: 0 };
-  // The path is a shortest one, so every event on it matters.
+  // Every event on a shortest path is needed for the violation, so show them all.
   const earlier = Array.from({ length: trace.length }, (_, i) => i);
   return buildFailureReport({ trace, result: { nodes }, failure, replay }, { earlier });
 }

@@ -302,9 +302,9 @@ test("points are rounded down to one decimal place", () => {
 test("an invalid rubric is rejected", () => {
   const buildWith = (change: object) => () =>
     rubric({ ...chapter, parts: [{ ...chapter.parts[0], ...change } as never] });
-  expect(buildWith({ part: "05.1" })).toThrow("is not called 90.N");
+  expect(buildWith({ part: "05.1" })).toThrow("must have an ID of the form 90.N");
   expect(buildWith({ points: 0 })).toThrow("has no points");
-  expect(buildWith({ tests: ["one", "one"] })).toThrow("two tests with one title");
+  expect(buildWith({ tests: ["one", "one"] })).toThrow("two tests with the same title");
   expect(buildWith({ hints: ["a", "b", " "] })).toThrow("needs three hints");
 });
 

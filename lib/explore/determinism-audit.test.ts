@@ -86,7 +86,7 @@ test("stops without a verdict when state lives in a module variable", () => {
   expect(result.summary).toContain("Leaky behaved differently after the same events");
 });
 
-test("a class whose fields show everything is merged by state", () => {
+test("a class whose state is all in public fields is merged by state", () => {
   class Deduplicator extends Adder {
     readonly seen = new Set<number>();
     override onMessage(ctx: Ctx, from: NodeId, message: Message): void {

@@ -58,9 +58,9 @@ class Sender implements Node<Message, string> {
 test("delivers a network message any number of times", () => {
   const result = exploreClasses({ n1: Adder, c1: Sender }, { invariants: [neverReports(3)] });
   expect(result.violation).toMatchObject({
-    text: "n1 reported 3.",
+    message: "n1 reported 3.",
     kind: "invariant",
-    claim: "no node reports 3",
+    invariant: "no node reports 3",
   });
   expect(result.violation?.steps.map(({ kind, from }) => `${kind} ${from}`)).toEqual(
     Array(3).fill("message c1"),
@@ -154,7 +154,7 @@ test("crashes between effects, losing all or any subset of the unsynced writes",
   };
   expect(exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn] }).stopped).toBe("complete");
   const any = exploreClasses({ n1: Writer }, { ...options, stateInvariants: [torn], survivors: "any" });
-  expect(any.violation).toMatchObject({ text: "b without a", claim: "b is there only with a" });
+  expect(any.violation).toMatchObject({ message: "b without a", invariant: "b is there only with a" });
   expect(any.violation?.steps).toEqual([
     { kind: "request", node: "n1", from: app, message: { type: "Tick" }, crashAfter: 2, survivors: 2 },
   ]);
@@ -184,7 +184,7 @@ test("reports misuse in a handler as a violation, with its path", () => {
   const { violation } = exploreHandlers({ onMessage }, { requests });
   expect(violation).toMatchObject({
     kind: "misuse",
-    text: 'n1 sent a message to "n9": there is no such node',
+    message: 'n1 sent a message to "n9": there is no such node',
   });
   expect(violation?.steps.length).toBe(1);
   const clock = exploreHandlers({ onMessage: () => void Date.now() }, { requests });
@@ -198,7 +198,7 @@ test("reports an exception in a handler as a violation", () => {
   const { violation } = exploreHandlers({ onMessage }, { requests });
   expect(violation).toMatchObject({
     kind: "exception",
-    text: "onMessage of Add from app on n1 threw RangeError: what now?",
+    message: "onMessage of Add from app on n1 threw RangeError: what now?",
   });
   expect(violation?.error).toBeInstanceOf(RangeError);
 });

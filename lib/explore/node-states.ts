@@ -44,6 +44,7 @@ export class NodeStateTable {
     this.#byHistory = byHistory;
   }
 
+  /** Whether any class has its states distinguished by event history. */
   get mergesByHistory(): boolean {
     return this.#byHistory.size > 0;
   }

@@ -82,11 +82,11 @@ export function buildResult(
   const budgetText = formatBudgets(options.budgets ?? []);
   switch (ending.ended) {
     case "complete": {
-      const once = space.nodeStates.mergesByHistory
+      const exception = space.nodeStates.mergesByHistory
         ? " (except for duplicates to nodes with hidden state)"
         : "";
-      const how = `with ${budgetText}, and any loss, delay, duplication or reordering of messages${once}`;
-      return { stopped: "complete", summary: `Visited every state reachable ${how}.` };
+      const conditions = `with ${budgetText}, and any loss, delay, duplication or reordering of messages${exception}`;
+      return { stopped: "complete", summary: `Visited every state reachable ${conditions}.` };
     }
     case "violation": {
       const violation = buildCounterexample(search, ending.path);

@@ -62,7 +62,7 @@ export class StateSpace {
     });
   }
 
-  /** The state before any node has started. */
+  /** The initial state, in which no node has started. Each access interns new node states, so read it once. */
   get origin(): Int32Array {
     return Int32Array.from([...this.specs.map((spec) => this.nodeStates.addInitialState(spec)), 0, 0]);
   }

@@ -127,8 +127,8 @@ function layOut({ lines: shown, count, idleCount }: SelectedLines): string[] {
     const row = `${number}  ${String(line.ms).padStart(5)} ms  ${line.who.padEnd(who)}  ${line.what.padEnd(what)}  ${line.note}`;
     return row.trimEnd();
   });
-  const why = omittedCount === idleCount ? ": application timers that had no effect" : "";
-  return omittedCount > 0 ? [`     … ${omittedCount} of ${count} lines omitted${why}`, ...text] : text;
+  const reason = omittedCount === idleCount ? ": application timers that had no effect" : "";
+  return omittedCount > 0 ? [`     … ${omittedCount} of ${count} lines omitted${reason}`, ...text] : text;
 }
 
 /** Returns the 95th percentile of the lengths, capped at 60, so that a few long entries don't widen a column. */
