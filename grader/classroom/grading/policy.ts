@@ -85,12 +85,12 @@ export function applyPolicy(record: SubmissionRecord, policy: ClassPolicy | unde
 const dayMs = 86_400_000;
 
 function countDaysLate(
-  { name, commitTimes: committed = {} }: SubmissionRecord,
+  { name, commitTimes = {} }: SubmissionRecord,
   chapter: string,
   { chapters, submittedAt: handedIn }: ClassPolicy,
 ): number {
   const due = chapters[chapter.slice(0, 2)]?.due;
-  const submitted = handedIn?.[name] ?? committed[chapter];
+  const submitted = handedIn?.[name] ?? commitTimes[chapter];
   return due === undefined || submitted === undefined
     ? 0
     : Math.max(0, Math.ceil((Date.parse(submitted) - Date.parse(due)) / dayMs));

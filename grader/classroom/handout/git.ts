@@ -105,26 +105,26 @@ export class GitRepository {
   }
 
   /** Stores each buffer as a blob, and returns the blob IDs in the same order. */
-  writeBlobs(readAllObjects: readonly Buffer[]): string[] {
+  writeBlobs(contents: readonly Buffer[]): string[] {
     return withTempFolder((folder) => {
-      const paths = readAllObjects.map((_, i) => join(folder, String(i)));
-      for (const [i, content] of readAllObjects.entries()) writeFileSync(paths[i] as string, content);
+      const paths = contents.map((_, i) => join(folder, String(i)));
+      for (const [i, content] of contents.entries()) writeFileSync(paths[i] as string, content);
       const input = paths.map((path) => `${path}\n`).join("");
       return this.run(["hash-object", "-w", "--no-filters", "--stdin-paths"], input).split("\n");
     });
   }
 
   /** Stores a tree with the given files, and returns its ID. */
-  writeTree(readEntries: GitEntries): string {
+  writeTree(entries: GitEntries): string {
     return this.#withIndex((env) => {
-      const lines = [...readEntries].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`);
+      const lines = [...entries].map(([path, { mode, id }]) => `${mode} ${id}\t${path}\0`);
       this.run(["update-index", "-z", "--index-info"], lines.join(""), env);
       return this.run(["write-tree"], "", env);
     });
   }
 
   /** Creates a commit that has the same date as the commit `dateSource`, and returns its ID. */
-  writeCommit(writeTree: string, message: string, parent: string | undefined, dateSource: string): string {
+  writeCommit(tree: string, message: string, parent: string | undefined, dateSource: string): string {
     const date = this.run(["show", "--no-patch", "--format=%ct", dateSource]);
     const env = {
       GIT_AUTHOR_NAME: author.name,
@@ -135,7 +135,7 @@ export class GitRepository {
       GIT_COMMITTER_DATE: `@${date} +0000`,
     };
     const parentArgs = parent === undefined ? [] : ["-p", parent];
-    return this.run(["commit-tree", "--no-gpg-sign", writeTree, ...parentArgs], message, env);
+    return this.run(["commit-tree", "--no-gpg-sign", tree, ...parentArgs], message, env);
   }
 
   /**
