@@ -1,13 +1,25 @@
-/** Each function gives the path of a script, which is made anew if one of its sources has changed. */
+/*
+ * Unless noted otherwise, each function returns the path of a cached bundle, and rebuilds the bundle first if any of
+ * its sources has changed.
+ */
+
+/** Bundles one of the grader's own programs as an ES module. */
 export declare function bundleProgram(
   name: "worker" | "cluster-node" | "compiler" | "book-server",
 ): Promise<string>;
+/** Bundles the CLI together with the commands that are marked as `bundled`. */
 export declare function bundleCli(): Promise<string>;
+/** Bundles a program that runs inside a sandbox. */
 export declare function bundleSandboxProgram(name: "sandbox" | "probes"): Promise<string>;
+/** Bundles the browser script of the trace viewer. */
 export declare function bundleViewer(): Promise<string>;
+/** Bundles a chapter's test files, scenarios and questions, for a worker to load. */
 export declare function bundleSuites(root: string, slug: string): Promise<string>;
+/** Bundles a module that exports a task, for a worker to load. */
 export declare function bundleTask(file: string): Promise<string>;
+/** Bundles the run-time exports of a chapter's protocol.ts, for a worker to load. */
 export declare function bundleProtocol(root: string, slug: string): Promise<string>;
+/** Evaluates a chapter's rubric and caches it as JSON. */
 export declare function bundleRubric(root: string, slug: string): Promise<string>;
-/** The script itself, for a text that is no file. */
+/** Bundles TypeScript source code for a worker to load. Returns the bundled code, and doesn't cache it. */
 export declare function bundleText(text: string): Promise<string>;

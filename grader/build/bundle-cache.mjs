@@ -1,6 +1,6 @@
 /*
- * Makes plain JavaScript of the grader's TypeScript, once for each state of its sources, and keeps it in .workbook/built. This file is
- * JavaScript itself, because a learner's command must not wait for what reads TypeScript.
+ * Bundles the grader's TypeScript into JavaScript, and caches the bundles in .workbook/built under a hash of their
+ * sources. This file is plain JavaScript so that commands can start without loading a TypeScript loader.
  */
 import { createHash } from "node:crypto";
 import {
@@ -18,54 +18,58 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
 import { getCommandFile, listCommands } from "../course/commands.mjs";
 
-const here = fileURLToPath(import.meta.url);
-const project = join(dirname(here), "..", "..");
-const cache = join(project, ".workbook", "built");
+const thisFile = fileURLToPath(import.meta.url);
+const projectRoot = join(dirname(thisFile), "..", "..");
+const cacheFolder = join(projectRoot, ".workbook", "built");
 
-/** Programs of the grader's own. */
+/** The entry points of the programs that `bundleProgram` can build. */
 const programs = {
   worker: "grader/runner/worker/main.ts",
   "cluster-node": "grader/real/cluster/node-main.ts",
   compiler: "grader/compiler/subprocess-main.ts",
   "book-server": "grader/web/vite.config.ts",
 };
-const inSandboxes = {
+const sandboxPrograms = {
   sandbox: "grader/runner/sandbox/main.ts",
   probes: "grader/runner/sandbox/escape-probes.ts",
 };
 
 const workerFolder = dirname(programs.worker);
-const sharedModulesFile = join(project, workerFolder, "shared-modules.ts");
+const sharedModulesFile = join(projectRoot, workerFolder, "shared-modules.ts");
 
 /**
- * What runs in a sandbox: "sandbox" or "probes". As a short script it starts in three quarters of the time that a module takes. The script
- * is strict, because otherwise the work could reach the functions that call it.
+ * Bundles a program that runs inside a sandbox. The output is minified CommonJS, which starts about 25% faster than an
+ * ES module. It must be strict: in sloppy mode, a submission could reach the functions that call it through `.caller`.
  */
 export async function bundleSandboxProgram(name) {
   const options = {
     format: "cjs",
     platform: "node",
-    // Names stay, because errors tell them.
+    // Identifiers aren't mangled, because they appear in error messages.
     minify: { compress: true, mangle: false, codegen: true },
     resolveId: (id) => (id.startsWith("node:") ? { id, external: true } : undefined),
   };
-  const text = exportsOf(join(project, inSandboxes[name]));
-  return await kept(`${name}.cjs`, text, options, (code) => `"use strict";${code}`);
+  const text = createReexport(join(projectRoot, sandboxPrograms[name]));
+  return await getCachedBundle(`${name}.cjs`, text, options, (code) => `"use strict";${code}`);
 }
 
-/** A program of the grader's own, by its name above, as a module. */
+/** Bundles one of the grader's own programs as an ES module. */
 export async function bundleProgram(name) {
-  return await kept(`${name}.mjs`, exportsOf(join(project, programs[name])), programOptions);
+  return await getCachedBundle(
+    `${name}.mjs`,
+    createReexport(join(projectRoot, programs[name])),
+    programOptions,
+  );
 }
 
 /** Bundles the CLI. The bundle exports `main`, and `files`, which has a loader for each bundled command. */
 export async function bundleCli() {
   const files = listCommands(({ bundled }) => bundled)
-    .map((name) => [name, join(project, getCommandFile(name))])
+    .map((name) => [name, join(projectRoot, getCommandFile(name))])
     // Handouts omit some commands.
     .filter(([, path]) => existsSync(path));
-  const text = exportsOf(join(project, "grader/cli/main.ts")) + tableOf(files);
-  return await kept("cli.mjs", text, programOptions);
+  const text = createReexport(join(projectRoot, "grader/cli/main.ts")) + createLoaderTable(files);
+  return await getCachedBundle("cli.mjs", text, programOptions);
 }
 
 const programOptions = {
@@ -74,10 +78,10 @@ const programOptions = {
   resolveId: (id) => (/^[a-z@]/.test(id) ? { id, external: true } : undefined),
 };
 
-/** The script of the page that shows a run. */
+/** Bundles the browser script of the trace viewer. */
 export async function bundleViewer() {
-  const text = `import ${JSON.stringify(join(project, "grader/replay/viewer/client/main.ts"))};`;
-  return await kept("picture.js", text, {
+  const text = `import ${JSON.stringify(join(projectRoot, "grader/replay/viewer/client/main.ts"))};`;
+  return await getCachedBundle("viewer.js", text, {
     format: "iife",
     platform: "browser",
     minify: true,
@@ -86,8 +90,8 @@ export async function bundleViewer() {
 }
 
 /**
- * A chapter's suites and scenarios as one script. Its `files` has a function for each, by the part's number or by the names "scenarios" and
- * "questions", that brings it to life.
+ * Bundles a chapter's test files, scenarios and questions. The bundle exports `files`, which maps each part number, and
+ * the keys "scenarios" and "questions", to a function that imports the file.
  */
 export async function bundleSuites(root, slug) {
   const folder = join(root, "grader", "suites", slug);
@@ -96,40 +100,46 @@ export async function bundleSuites(root, slug) {
     const key = part ?? scenarios;
     return key === undefined ? [] : [[key, join(folder, name)]];
   });
-  return await kept(`${slug}.cjs`, tableOf(files), { ...besideWork, cwd: root });
+  return await getCachedBundle(`${slug}.cjs`, createLoaderTable(files), {
+    ...workerScriptOptions,
+    cwd: root,
+  });
 }
 
 /** Bundles a module that exports a task, for a worker to load. */
 export async function bundleTask(file) {
-  return await kept(`${basename(file, ".ts")}.cjs`, exportsOf(file), besideWork);
+  return await getCachedBundle(`${basename(file, ".ts")}.cjs`, createReexport(file), workerScriptOptions);
 }
 
-/** What a chapter's protocol exports besides types. */
+/** Bundles the run-time exports of a chapter's protocol.ts. */
 export async function bundleProtocol(root, slug) {
-  return await kept(
+  return await getCachedBundle(
     `${slug}-protocol.cjs`,
-    exportsOf(join(root, "exercises", slug, "protocol.ts")),
-    besideWork,
+    createReexport(join(root, "exercises", slug, "protocol.ts")),
+    workerScriptOptions,
   );
 }
 
-/** A chapter's rubric as JSON. */
+/** Evaluates a chapter's rubric and caches it as JSON. */
 export async function bundleRubric(root, slug) {
   const text = `export { default } from ${JSON.stringify(join(root, "grader", "suites", slug, "rubric.ts"))};`;
-  return await kept(`${slug}-rubric.json`, text, besideWork, (script) => {
+  return await getCachedBundle(`${slug}-rubric.json`, text, workerScriptOptions, (script) => {
     const exports = {};
     new Script(`(function (exports) { ${script}\n})`).runInThisContext()(exports);
     return JSON.stringify(exports.default);
   });
 }
 
-/** A text that is no file, such as an example of a chapter, as a script. */
+/** Bundles TypeScript source code, such as an example from a chapter, and returns the bundled code. */
 export async function bundleText(text) {
-  return (await bundle(text, besideWork)).code;
+  return (await bundle(text, workerScriptOptions)).code;
 }
 
-/** Scripts that a fork brings to life again and again. It gives them lib, the work, and those of its own modules that they import. */
-const besideWork = {
+/**
+ * The options for scripts that a worker loads. Libraries, the submission and the worker's shared modules stay external,
+ * because the worker supplies its own instances of them.
+ */
+const workerScriptOptions = {
   format: "cjs",
   platform: "node",
   minify: "dce-only",
@@ -150,104 +160,119 @@ function listSharedModules() {
   return [...exports].map(([, file]) => file);
 }
 
-const exportsOf = (path) => `export * from ${JSON.stringify(path)};`;
+const createReexport = (path) => `export * from ${JSON.stringify(path)};`;
 
-function tableOf(files) {
+function createLoaderTable(files) {
   const entries = files.map(([key, path]) => `${JSON.stringify(key)}: () => import(${JSON.stringify(path)})`);
   return `export const files = { ${entries.join(", ")} };`;
 }
 
-/** The path of what is made of a text and all that it imports: made anew when one of these files has changed. */
-async function kept(name, text, options, finish = (code) => code) {
-  const key = `${hashOf([text]).slice(0, 6)}-${name}`;
-  const list = join(cache, `${key}.sources`);
-  const pathFor = (sources) =>
-    join(cache, `${hashOf([text, ...[here, sharedModulesFile, ...sources].map(hashOfFile)])}-${key}`);
-  const known = existsSync(list) ? pathFor(readFileSync(list, "utf8").split("\n")) : undefined;
-  if (known !== undefined && existsSync(known)) return known;
+/**
+ * Returns the path of the bundle whose entry module has the code `text`, building it if necessary. The cache key covers
+ * the contents of every file that the previous build included.
+ */
+async function getCachedBundle(name, text, options, postprocess = (code) => code) {
+  const key = `${hashTexts([text]).slice(0, 6)}-${name}`;
+  const sourceList = join(cacheFolder, `${key}.sources`);
+  const getBundlePath = (sources) =>
+    join(
+      cacheFolder,
+      `${hashTexts([text, ...[thisFile, sharedModulesFile, ...sources].map(hashFile)])}-${key}`,
+    );
+  const cached = existsSync(sourceList)
+    ? getBundlePath(readFileSync(sourceList, "utf8").split("\n"))
+    : undefined;
+  if (cached !== undefined && existsSync(cached)) return cached;
   const { code, sources } = await bundle(text, options);
-  const path = pathFor(sources);
-  mkdirSync(cache, { recursive: true });
-  writeWhole(path, finish(code));
-  writeWhole(list, sources.join("\n"));
-  removeOld(key, path);
+  const path = getBundlePath(sources);
+  mkdirSync(cacheFolder, { recursive: true });
+  writeFileAtomic(path, postprocess(code));
+  writeFileAtomic(sourceList, sources.join("\n"));
+  evictOldBundles(key, path);
   return path;
 }
 
-function hashOf(texts) {
+function hashTexts(texts) {
   const hash = createHash("sha256");
   for (const text of texts) hash.update(text).update("\0");
   return hash.digest("hex").slice(0, 16);
 }
 
-/** A grader asks for the same hundred sources before each piece of work, so it reads a file again only if the file has changed. */
-const hashes = new Map();
-/** Some file systems count time in such steps. A younger file could change again, and keep its time. */
-const tickMs = 2_000;
+/** File hashes, memoized by inode, size and timestamps. The same sources are checked again for every submission. */
+const fileHashes = new Map();
+/**
+ * The coarsest timestamp resolution of common file systems. A file that was modified more recently than this could
+ * change again without getting a new timestamp, so its hash isn't memoized.
+ */
+const timestampResolutionMs = 2_000;
 
-function hashOfFile(path) {
+function hashFile(path) {
   const file = statSync(path, { throwIfNoEntry: false });
   if (!file) return path;
   const stamp = `${file.ino} ${file.size} ${file.mtimeMs} ${file.ctimeMs}`;
-  if (hashes.get(path)?.stamp === stamp) return hashes.get(path).hash;
-  const isSettled = Date.now() - Math.max(file.mtimeMs, file.ctimeMs) > tickMs;
-  const hash = hashOf([readFileSync(path)]);
-  if (isSettled) hashes.set(path, { stamp, hash });
+  if (fileHashes.get(path)?.stamp === stamp) return fileHashes.get(path).hash;
+  const isStable = Date.now() - Math.max(file.mtimeMs, file.ctimeMs) > timestampResolutionMs;
+  const hash = hashTexts([readFileSync(path)]);
+  if (isStable) fileHashes.set(path, { stamp, hash });
   return hash;
 }
 
-/** All of it at once: another grader may be reading. */
-function writeWhole(path, text) {
+/** Writes through a temporary file, because another grader process may be reading the cache. */
+function writeFileAtomic(path, text) {
   writeFileSync(`${path}.${process.pid}`, text);
   renameSync(`${path}.${process.pid}`, path);
 }
 
 const hourMs = 60 * 60 * 1000;
 
-/** Removes earlier states, but for those that a grader at work may still ask for, and what was built of folders that are gone since. */
-function removeOld(key, current) {
-  for (const name of readdirSync(cache)) {
-    const path = join(cache, name);
+/**
+ * Deletes superseded versions of this bundle after an hour, by which time no running grader should need them, and all
+ * other cache entries after a week.
+ */
+function evictOldBundles(key, current) {
+  for (const name of readdirSync(cacheFolder)) {
+    const path = join(cacheFolder, name);
     if (path === current) continue;
-    const keptMs = name.endsWith(`-${key}`) ? hourMs : 7 * 24 * hourMs;
+    const maxAgeMs = name.endsWith(`-${key}`) ? hourMs : 7 * 24 * hourMs;
     const { mtimeMs = Number.POSITIVE_INFINITY } = statSync(path, { throwIfNoEntry: false }) ?? {};
-    if (Date.now() - mtimeMs > keptMs) rmSync(path, { force: true });
+    if (Date.now() - mtimeMs > maxAgeMs) rmSync(path, { force: true });
   }
 }
 
-/** Makes one script of a text and all that it imports, and names the files that it was made of. */
-async function bundle(text, { format, platform, minify = false, cwd = project, resolveId }) {
+/** Bundles the entry module `text` with its imports. Returns the code and the paths of the files that it includes. */
+async function bundle(text, { format, platform, minify = false, cwd = projectRoot, resolveId }) {
   const { rolldown } = await import("rolldown");
   const entry = "\0entry";
   const build = await rolldown({
     input: { entry },
-    // Comments name the files from here, so that a sealed suite is the same wherever the project lies.
+    // The output contains paths relative to `cwd`, so a sealed suite doesn't depend on where the project is checked
+    // out.
     cwd,
     platform,
     tsconfig: false,
     logLevel: "silent",
     plugins: [
       {
-        name: "workbook:names",
+        name: "workbook:resolve",
         resolveId: (id, importer) => {
           if (id === entry) return id;
-          const outside = resolveId(id, importer);
-          if (outside) return outside;
+          const resolved = resolveId(id, importer);
+          if (resolved) return resolved;
           const [, lib] = /^#lib\/([a-z]+)$/.exec(id) ?? [];
-          if (lib) return join(project, "lib", lib, "index.ts");
+          if (lib) return join(projectRoot, "lib", lib, "index.ts");
           return id.startsWith(".") ? join(dirname(importer), id) : id;
         },
-        // The project may lie in a folder with "?" in its name, which a bundler takes for a question.
+        // Read files here, because the bundler would treat a "?" in the project's path as the start of a query string.
         load: (id) => {
           const code = id === entry ? text : readFileSync(id, "utf8");
           return { code, moduleType: id.endsWith(".mjs") ? "js" : "ts" };
         },
-        transform: (code, id) => placed(code, id),
+        transform: (code, id) => inlineImportMeta(code, id),
       },
     ],
   });
   try {
-    // A page's script gives nothing to anyone; of the others each export has its name, "default" too.
+    // A browser script exports nothing. Elsewhere, "named" puts a default export at `exports.default`.
     const exports = format === "iife" ? "none" : "named";
     const { output } = await build.generate({ format, minify, codeSplitting: false, exports });
     const [{ code, moduleIds }] = output;
@@ -257,11 +282,11 @@ async function bundle(text, { format, platform, minify = false, cwd = project, r
   }
 }
 
-/** Modules think that they are where their sources lie. */
-function placed(code, id) {
+/** Replaces `import.meta` paths with literals, so that bundled modules see the location of their source file. */
+function inlineImportMeta(code, id) {
   if (id.startsWith("\0") || !code.includes("import.meta.")) return null;
-  const known = { dirname: dirname(id), filename: id, url: pathToFileURL(id).href };
+  const values = { dirname: dirname(id), filename: id, url: pathToFileURL(id).href };
   return code.replace(/\bimport\.meta\.(dirname|filename|url)\b/g, (_all, name) =>
-    JSON.stringify(known[name]),
+    JSON.stringify(values[name]),
   );
 }

@@ -21,7 +21,7 @@ function ownChapters(name: string): string {
   const rubric = join(root, "grader/suites/90-counter/rubric.ts");
   const text = readFileSync(rubric, "utf8");
   writeFileSync(rubric, text.replace("../../../../course", join(here, "course")));
-  const realms = join(root, "grader/suites/90-counter/3-realms.test.ts");
+  const realms = join(root, "grader/suites/90-counter/3-instances.test.ts");
   writeFileSync(realms, readFileSync(realms, "utf8").replace("../../../", join(here, "run/")));
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   return root;

@@ -19,7 +19,7 @@ beforeAll(async () => {
   const project = join(import.meta.dirname, "../..");
   cpSync(join(import.meta.dirname, "../runner/fixture"), root, { recursive: true });
   // The fixture's suites reach into the grader by their own path.
-  for (const path of ["grader/suites/90-counter/3-realms.test.ts", "grader/suites/90-counter/rubric.ts"])
+  for (const path of ["grader/suites/90-counter/3-instances.test.ts", "grader/suites/90-counter/rubric.ts"])
     write(path, read(path).replace("../../../../", `${project}/grader/`));
   git("init", "--quiet");
   // Staged is enough: a new chapter has no commit yet.

@@ -1,6 +1,6 @@
 import { parseAst } from "rolldown/parseAst";
 
-/** A node of the syntax tree. Its kinds are many, so its fields are asked for by name. */
+/** An ESTree node. Use `getChild` and `getChildren` to read the fields that are specific to its type. */
 export interface AstNode {
   readonly type: string;
   readonly start: number;
@@ -8,65 +8,70 @@ export interface AstNode {
   readonly [field: string]: unknown;
 }
 
-/** What a parser found, with the line at which it stopped. */
+/** A syntax error, with the 1-based line on which it was found. */
 export class ParseError extends Error {
-  override readonly name = "DoesNotParse";
+  override readonly name = "ParseError";
   readonly line: number;
-  constructor(what: string, line: number) {
-    super(what);
+  constructor(reason: string, line: number) {
+    super(reason);
     this.line = line;
   }
 }
 
+/** Parses a TypeScript module. Throws a `ParseError` if it has a syntax error. */
 export function parse(text: string): AstNode {
   try {
     return parseAst(text, { lang: "ts" }) as unknown as AstNode;
   } catch (error) {
     const { message, pos } = error as { message: string; pos?: number };
-    const what = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "it does not parse";
-    throw new ParseError(what, getLineNumber(text, pos ?? 0));
+    const reason = message.replace(/^Parse failed with .*:\s*/, "").split("\n")[0] ?? "syntax error";
+    throw new ParseError(reason, getLineNumber(text, pos ?? 0));
   }
 }
 
-/** The place that was asked for last. Most are asked for in their order, so only the text in between has to be read. */
-let last = { text: "", position: 0, line: 1 };
+/**
+ * The previous result of `getLineNumber`. Lookups mostly come in source order, so each can resume from the last one.
+ */
+let lastLookup = { text: "", position: 0, line: 1 };
 
+/** Returns the 1-based number of the line that contains `position`. */
 export function getLineNumber(text: string, position: number): number {
-  const isAfter = text === last.text && position >= last.position;
-  let line = isAfter ? last.line : 1;
-  const from = isAfter ? last.position : 0;
+  const isAfter = text === lastLookup.text && position >= lastLookup.position;
+  let line = isAfter ? lastLookup.line : 1;
+  const from = isAfter ? lastLookup.position : 0;
   for (let i = text.indexOf("\n", from); i >= 0 && i < position; i = text.indexOf("\n", i + 1)) line++;
-  last = { text, position, line };
+  lastLookup = { text, position, line };
   return line;
 }
 
+/** Returns whether a value is an AST node. */
 export function isAstNode(value: unknown): value is AstNode {
   return typeof value === "object" && value !== null && typeof (value as AstNode).type === "string";
 }
 
-/** The node in a field, if there is one. */
+/** Returns the node in the given field, or undefined if the field doesn't hold one. */
 export function getChild(node: AstNode, field: string): AstNode | undefined {
   const value = node[field];
   return isAstNode(value) ? value : undefined;
 }
 
-/** The nodes in a field that holds a list. */
+/** Returns the nodes in an array-valued field. */
 export function getChildren(node: AstNode, field: string): AstNode[] {
   const value = node[field];
   return Array.isArray(value) ? value.filter(isAstNode) : [];
 }
 
-/** Fields and kinds that hold types: they are gone when the program runs. */
+/** The fields and node types that describe only types, and so don't exist at run time. */
 const typeFields = new Set(["typeAnnotation", "returnType", "typeParameters", "typeArguments", "implements"]);
-const typeKinds = new Set(["TSInterfaceDeclaration", "TSTypeAliasDeclaration", "TSDeclareFunction"]);
+const typeDeclarations = new Set(["TSInterfaceDeclaration", "TSTypeAliasDeclaration", "TSDeclareFunction"]);
 
-/** Visits every node that exists when the program runs, a parent before its children. */
+/** Visits the tree in preorder, skipping type annotations and type declarations. */
 export function walk(
   node: AstNode,
   visit: (node: AstNode, parent: AstNode | undefined) => void,
   parent?: AstNode,
 ): void {
-  if (typeKinds.has(node.type)) return;
+  if (typeDeclarations.has(node.type)) return;
   visit(node, parent);
   for (const field in node) {
     if (typeFields.has(field)) continue;
@@ -79,21 +84,21 @@ export function walk(
   }
 }
 
-const wrappers = new Set([
+const transparentWrappers = new Set([
   "TSAsExpression",
   "TSSatisfiesExpression",
   "TSNonNullExpression",
   "ParenthesizedExpression",
 ]);
 
-/** An expression without the parentheses and the `as T` around it. */
+/** Returns the expression inside any parentheses, `as`, `satisfies` and `!`. */
 export function unwrapExpression(node: AstNode | undefined): AstNode | undefined {
   let inner = node;
-  while (inner && wrappers.has(inner.type)) inner = getChild(inner, "expression");
+  while (inner && transparentWrappers.has(inner.type)) inner = getChild(inner, "expression");
   return inner;
 }
 
-/** The names that a pattern binds: a, b and c in `{ a, x: [b], ...c }`. */
+/** Returns the variables that a pattern binds: a, b and c for `{ a, x: [b], ...c }`. */
 export function getBoundNames(pattern: AstNode | undefined): string[] {
   if (!pattern) return [];
   switch (pattern.type) {

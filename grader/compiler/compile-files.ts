@@ -3,52 +3,58 @@ import { instrument } from "./instrument.ts";
 import { findRestrictionViolations, type RestrictionOptions } from "./restrictions.ts";
 import { type Import, stripTypes } from "./strip-types.ts";
 
-/** A file of the work as it was written. The caller has read it, from a disk or from an editor. */
+/** A source file of a submission, read from disk or from the editor. */
 export interface SourceFile {
-  /** "hash.ts" */
+  /** The file name, such as "hash.ts". */
   readonly file: string;
-  /** Where it lies, as a learner would type it. */
+  /** The path to show in messages and stack traces. */
   readonly path: string;
   readonly text: string;
 }
 
-/** One file of the work, ready to be brought to life as often as wanted; or the sentence that says why it is not. */
+/** A compiled file of a submission. If the file was rejected, it has an `error` and no code. */
 export interface CompiledFile {
   readonly file: string;
   readonly path: string;
+  /** The reason why the file was rejected, including its path and line. */
   readonly error?: string;
+  /** The body of an async function that the module loader runs. */
   readonly code: string;
   readonly imports: readonly Import[];
-  /** "file:line" of each loop and function, by the number that its guard passes on. */
+  /** The "file:line" of each loop and function. The instrumented code refers to them by index. */
   readonly locations: readonly string[];
 }
 
-/** The work under test: text only, so that it can cross into a fork or a worker. */
+/** A compiled submission. It is plain data, so that it can be sent to a worker. */
 export interface CompiledSubmission {
   readonly slug: string;
-  /** Each export of index.ts, and the file that it comes from. */
+  /** Maps each export of index.ts to the file that defines it. */
   readonly exports: { readonly [name: string]: string };
   readonly files: readonly CompiledFile[];
-  /** The modules of #lib that the files import. */
+  /** The `#lib/*` and `#protocol/*` modules that the files import. */
   readonly libraries: readonly string[];
 }
 
+/** The source code of a submission, which is the input of `compileFiles`. */
 export interface SubmissionSource {
   readonly slug: string;
   readonly files: readonly SourceFile[];
-  /** The texts of index.ts, the base layer first: a learner who broke it still has the names of the one below. */
+  /**
+   * The contents of index.ts in each overlay folder, base first. The exports of all versions are merged, so grading
+   * still works if a learner breaks the file.
+   */
   readonly indexes: readonly string[];
-  /** The names of the folders in lib/. */
+  /** The names of the available libraries, such as "sim". */
   readonly libraries: readonly string[];
 }
 
 /**
- * Reads, checks and guards each file. It needs no file system and no network: Node and a browser use the same. `known` has the files of
- * earlier works, so that of two works that differ in one file only that file is prepared again.
+ * Parses, checks, strips and instruments each file of a submission. This does no I/O, so it also runs in the browser.
+ * Files that are already in `cache` aren't compiled again.
  */
 export function compileFiles(
   { slug, files, indexes, libraries }: SubmissionSource,
-  known: Map<string, CompiledFile> = new Map(),
+  cache: Map<string, CompiledFile> = new Map(),
 ): CompiledSubmission {
   const names = files.map(({ file }) => file);
   const options = {
@@ -56,91 +62,101 @@ export function compileFiles(
     hasFile: (name: string) => names.includes(name),
     hasLibrary: (name: string) => libraries.includes(name),
   };
-  const compiled = files.map((written) => {
-    const key = [slug, names, libraries, written.path, written.text].join("\0");
-    const file = known.get(key) ?? prepareFile(written, options);
-    known.set(key, file);
+  const compiled = files.map((source) => {
+    const key = [slug, names, libraries, source.path, source.text].join("\0");
+    const file = cache.get(key) ?? compileFile(source, options);
+    cache.set(key, file);
     return file;
   });
-  const needed = compiled.flatMap(({ imports }) => imports.map(({ from }) => from));
+  const specifiers = compiled.flatMap(({ imports }) => imports.map(({ from }) => from));
   return {
     slug,
-    exports: exportsOf(indexes),
+    exports: readExports(indexes),
     files: compiled,
-    libraries: [...new Set(needed)].filter((from) => /^#(lib|protocol)\//.test(from)),
+    libraries: [...new Set(specifiers)].filter((from) => /^#(lib|protocol)\//.test(from)),
   };
 }
 
-function prepareFile({ file, path, text }: SourceFile, options: RestrictionOptions): CompiledFile {
-  const refused = (line: number, what: string): CompiledFile => {
-    return { file, path, error: `${path}:${line} ${what}.`, code: "", imports: [], locations: [] };
+function compileFile({ file, path, text }: SourceFile, options: RestrictionOptions): CompiledFile {
+  const reject = (line: number, reason: string): CompiledFile => {
+    return { file, path, error: `${path}:${line} ${reason}.`, code: "", imports: [], locations: [] };
   };
   try {
     const tree = parse(text);
-    const [first] = findRestrictionViolations(text, tree, options);
-    if (first) return refused(first.line, first.message);
-    const { text: plain, imports, exports, unerasable } = stripTypes(text, tree);
-    if (unerasable) return refused(getLineNumber(text, unerasable.at), `has ${unerasable.what}`);
-    const sites: string[] = [];
+    const [violation] = findRestrictionViolations(text, tree, options);
+    if (violation) return reject(violation.line, violation.message);
+    const { text: stripped, imports, exports, unerasable } = stripTypes(text, tree);
+    if (unerasable) return reject(getLineNumber(text, unerasable.at), `has ${unerasable.what}`);
+    const locations: string[] = [];
     return {
       file,
       path,
-      code: head(imports, exports) + instrument(plain, tree, path, sites),
+      code: generatePrologue(imports, exports) + instrument(stripped, tree, path, locations),
       imports,
-      locations: sites,
+      locations,
     };
   } catch (error) {
-    if (error instanceof ParseError) return refused(error.line, `does not parse: ${lower(error.message)}`);
+    if (error instanceof ParseError)
+      return reject(error.line, `does not parse: ${lowercaseFirst(error.message)}`);
     throw error;
   }
 }
 
-/** The places of all files, one after another: a fork says by such a number what ran last. */
+/** Returns the locations of all files, concatenated. Heartbeats report an index into this list. */
 export function listLocations({ files }: CompiledSubmission): string[] {
-  return files.flatMap(({ locations: sites }) => sites);
+  return files.flatMap(({ locations }) => locations);
 }
 
-/** One line before the first: what comes in is a variable that is set as soon as the other file has it, so that files may form a circle. */
-function head(imports: readonly Import[], exports: readonly (readonly [string, string])[]): string {
-  const own = imports.filter(({ isPassedOn }) => !isPassedOn).flatMap(({ names }) => names);
-  const variables = own.length === 0 ? "" : `let ${own.map(([, inside]) => inside).join(", ")};`;
-  const out = exports.map(([name, inside]) => `__export(${JSON.stringify(name)},()=>${inside});`).join("");
-  const into = imports.map(({ from, names, isPassedOn }) => {
-    const setters = names.map(([name, inside]) =>
+/**
+ * Generates the code that replaces a file's import and export statements. It has no line breaks, which preserves line
+ * numbers. Each import becomes a variable with a setter, so that the loader can fill it in late when imports are
+ * circular.
+ */
+function generatePrologue(
+  imports: readonly Import[],
+  exports: readonly (readonly [string, string])[],
+): string {
+  const bindings = imports.filter(({ isPassedOn }) => !isPassedOn).flatMap(({ names }) => names);
+  const variables = bindings.length === 0 ? "" : `let ${bindings.map(([, local]) => local).join(", ")};`;
+  const exportCalls = exports
+    .map(([name, local]) => `__export(${JSON.stringify(name)},()=>${local});`)
+    .join("");
+  const importCalls = imports.map(({ from, names, isPassedOn }) => {
+    const setters = names.map(([name, local]) =>
       isPassedOn
-        ? `[${JSON.stringify(name)},${JSON.stringify(inside)}]`
-        : `[${JSON.stringify(name)},(value)=>{${inside}=value}]`,
+        ? `[${JSON.stringify(name)},${JSON.stringify(local)}]`
+        : `[${JSON.stringify(name)},(value)=>{${local}=value}]`,
     );
     return `await __import(${JSON.stringify(from)},[${setters.join()}]);`;
   });
-  return variables + out + into.join("");
+  return variables + exportCalls + importCalls.join("");
 }
 
-function lower(sentence: string): string {
-  return sentence.charAt(0).toLowerCase() + sentence.slice(1);
+function lowercaseFirst(message: string): string {
+  return message.charAt(0).toLowerCase() + message.slice(1);
 }
 
-/** What `export { a, b } from "./file.ts"` lines say. */
-function exportsOf(indexes: readonly string[]): { [name: string]: string } {
-  const found: { [name: string]: string } = {};
+/** Collects the `export { a, b } from "./file.ts"` statements of index files into a map from name to file. */
+function readExports(indexes: readonly string[]): { [name: string]: string } {
+  const exports: { [name: string]: string } = {};
   for (const text of indexes) {
     try {
       for (const statement of getChildren(parse(text), "body")) {
         if (statement.type === "ExportNamedDeclaration" && statement.exportKind !== "type")
-          readExport(statement, found);
+          readExport(statement, exports);
       }
     } catch {
-      // An index that does not parse adds no names.
+      // Ignore an index with a syntax error. The versions in the other overlay folders still supply the names.
     }
   }
-  return found;
+  return exports;
 }
 
-function readExport(statement: AstNode, found: { [name: string]: string }): void {
+function readExport(statement: AstNode, exports: { [name: string]: string }): void {
   const from = getChild(statement, "source")?.value;
   if (typeof from !== "string") return;
   for (const specifier of getChildren(statement, "specifiers")) {
     if (specifier.exportKind !== "type")
-      found[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
+      exports[String(getChild(specifier, "exported")?.name)] = from.replace(/^\.\//, "");
   }
 }

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../course/paths.ts";
+import { folders, projectRoot } from "../course/paths.ts";
 import {
   type CompiledFile,
   type CompiledSubmission,
@@ -11,30 +11,30 @@ import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay
 
 export type { CompiledFile, CompiledSubmission } from "./compile-files.ts";
 
-/** Wrong answers differ from the solution in a file or two. */
-const known = new Map<string, CompiledFile>();
-const mostKnown = 500;
+/** Compiled files are cached because most variants differ from the solution in only a file or two. */
+const cache = new Map<string, CompiledFile>();
+const maxCachedFiles = 500;
 
-/** Reads a chapter's files through the layers. A file that cannot be used keeps its refusal, and the others are untouched. */
-export function compile(slug: string, layers: Overlay): CompiledSubmission {
-  if (known.size > mostKnown) known.clear();
-  return compileFiles(readSubmissionSource(slug, layers), known);
+/** Compiles the submission in an overlay. A file that is rejected carries an error and doesn't affect the others. */
+export function compile(slug: string, overlay: Overlay): CompiledSubmission {
+  if (cache.size > maxCachedFiles) cache.clear();
+  return compileFiles(readSubmissionSource(slug, overlay), cache);
 }
 
-/** What the layers have of a chapter, as it was written. */
-export function readSubmissionSource(slug: string, layers: Overlay): SubmissionSource {
-  const files = listOverlayFiles(layers)
+/** Reads the source files of the submission in an overlay. */
+export function readSubmissionSource(slug: string, overlay: Overlay): SubmissionSource {
+  const files = listOverlayFiles(overlay)
     .filter((name) => name !== "index.ts")
     .map((file) => {
-      const path = findFile(layers, file) as string;
+      const path = findFile(overlay, file) as string;
       return { file, path: displayPath(path), text: readFileSync(path, "utf8") };
     });
-  const indexes = [...layers].reverse().map((layer) => join(layer, "index.ts"));
-  const library = join(projectRoot, "lib");
+  const indexes = [...overlay].reverse().map((folder) => join(folder, "index.ts"));
+  const libFolder = join(projectRoot, folders.lib);
   return {
     slug,
     files,
     indexes: indexes.filter((path) => existsSync(path)).map((path) => readFileSync(path, "utf8")),
-    libraries: readdirSync(library).filter((name) => existsSync(join(library, name, "index.ts"))),
+    libraries: readdirSync(libFolder).filter((name) => existsSync(join(libFolder, name, "index.ts"))),
   };
 }

@@ -4,53 +4,60 @@ import { compileFiles, type SubmissionSource } from "./compile-files.ts";
 import { type CompiledFile, type CompiledSubmission, readSubmissionSource } from "./compile-folder.ts";
 import type { Overlay } from "./overlay.ts";
 
-/** So short a text can't be nested deeply enough to do harm. */
-const harmlessLength = 2000;
+/** A file of at most this many characters can't be nested deeply enough to crash the parser. */
+const maxSafeLength = 2000;
 
-/** Ten seconds on a processor are far more than any right answer needs. */
-const limits = "ulimit -c 0; ulimit -t 10";
+/** Disables core dumps and limits CPU time to 10 seconds, far more than any legitimate submission needs. */
+const ulimits = "ulimit -c 0; ulimit -t 10";
 
 /**
- * The same as `compile`, for a stranger's files: it reads them in another process. 10,000 parentheses are enough to crash the parser, and this
- * process has other work to grade.
+ * Compiles an untrusted submission in a child process. 10,000 nested parentheses are enough to crash the native parser,
+ * which would otherwise end the grading of a whole class. Files that crash it are rejected individually.
  */
-export async function compileInSubprocess(slug: string, layers: Overlay): Promise<CompiledSubmission> {
-  const given = readSubmissionSource(slug, layers);
-  const texts = [...given.files.map(({ text }) => text), ...given.indexes];
-  if (texts.every(({ length }) => length <= harmlessLength)) return compileFiles(given);
-  const whole = await read(given);
-  if (whole) return whole;
-  const bad = new Set<string>();
-  for (const { file } of given.files) if (!(await read(only(given, (name) => name === file)))) bad.add(file);
-  const others = await read(only(given, (name) => !bad.has(name)));
-  if (!others) throw new Error(`the files of ${slug} can't be read`);
-  return { ...others, files: others.files.map((one) => (bad.has(one.file) ? refused(one) : one)) };
-}
-
-/** The other files are empty. */
-function only(given: SubmissionSource, isWanted: (file: string) => boolean): SubmissionSource {
-  return { ...given, files: given.files.map((one) => (isWanted(one.file) ? one : { ...one, text: "" })) };
-}
-
-function refused(file: CompiledFile): CompiledFile {
+export async function compileInSubprocess(slug: string, overlay: Overlay): Promise<CompiledSubmission> {
+  const source = readSubmissionSource(slug, overlay);
+  const texts = [...source.files.map(({ text }) => text), ...source.indexes];
+  if (texts.every(({ length }) => length <= maxSafeLength)) return compileFiles(source);
+  const compiled = await tryCompile(source);
+  if (compiled) return compiled;
+  const crashingFiles = new Set<string>();
+  for (const { file } of source.files)
+    if (!(await tryCompile(keepOnly(source, (name) => name === file)))) crashingFiles.add(file);
+  const remaining = await tryCompile(keepOnly(source, (name) => !crashingFiles.has(name)));
+  if (!remaining) throw new Error(`The files of ${slug} could not be compiled.`);
   return {
-    ...file,
-    error: `${file.path} can't be read: it is too long, or parentheses stand in each other thousands of times.`,
+    ...remaining,
+    files: remaining.files.map((entry) => (crashingFiles.has(entry.file) ? rejectFile(entry) : entry)),
   };
 }
 
-/** Undefined if the process died of it. */
-async function read(given: SubmissionSource): Promise<CompiledSubmission | undefined> {
+/** Returns a copy of the source in which all files but the wanted ones are empty. */
+function keepOnly(source: SubmissionSource, isWanted: (file: string) => boolean): SubmissionSource {
+  return {
+    ...source,
+    files: source.files.map((entry) => (isWanted(entry.file) ? entry : { ...entry, text: "" })),
+  };
+}
+
+function rejectFile(file: CompiledFile): CompiledFile {
+  return {
+    ...file,
+    error: `${file.path} could not be compiled: it is too long or too deeply nested.`,
+  };
+}
+
+/** Compiles in a child process, and returns undefined if that process dies. */
+async function tryCompile(source: SubmissionSource): Promise<CompiledSubmission | undefined> {
   const command = [process.execPath, await bundleProgram("compiler")];
-  const child = spawn("/bin/bash", ["--norc", "-c", `${limits}; exec "$@"`, "compiler", ...command], {
+  const child = spawn("/bin/bash", ["--norc", "-c", `${ulimits}; exec "$@"`, "compiler", ...command], {
     stdio: ["pipe", "pipe", "ignore"],
   });
-  let said = "";
+  let output = "";
   child.stdout.setEncoding("utf8").on("data", (text) => {
-    said += text;
+    output += text;
   });
-  // It may die before it has read everything.
-  child.stdin.on("error", () => {}).end(JSON.stringify(given));
-  const status = await new Promise((done) => child.on("close", done).on("error", done));
-  return status === 0 ? JSON.parse(said) : undefined;
+  // Ignore EPIPE, since the child may die before it has read all of its input.
+  child.stdin.on("error", () => {}).end(JSON.stringify(source));
+  const status = await new Promise((resolve) => child.on("close", resolve).on("error", resolve));
+  return status === 0 ? JSON.parse(output) : undefined;
 }

@@ -1,30 +1,30 @@
-/** How much two texts have in common, from 0 to 1: twice the pairs of letters that both have, over the pairs of each. */
+/** Returns the Sørensen–Dice coefficient of the character bigrams of two strings, from 0 (disjoint) to 1 (equal). */
 export function diceSimilarity(a: string, b: string): number {
-  const [ours, theirs] = [pairsOf(a), pairsOf(b)];
-  const count = ours.length + theirs.length;
+  const [bigramsA, bigramsB] = [listBigrams(a), listBigrams(b)];
+  const count = bigramsA.length + bigramsB.length;
   if (count === 0) return a.trim() === b.trim() ? 1 : 0;
-  const left = new Map<string, number>();
-  for (const pair of theirs) left.set(pair, (left.get(pair) ?? 0) + 1);
+  const unmatched = new Map<string, number>();
+  for (const bigram of bigramsB) unmatched.set(bigram, (unmatched.get(bigram) ?? 0) + 1);
   let common = 0;
-  for (const pair of ours) {
-    const more = left.get(pair) ?? 0;
-    if (more > 0) common++;
-    left.set(pair, more - 1);
+  for (const bigram of bigramsA) {
+    const available = unmatched.get(bigram) ?? 0;
+    if (available > 0) common++;
+    unmatched.set(bigram, available - 1);
   }
   return (2 * common) / count;
 }
 
-function pairsOf(text: string): string[] {
-  const plain = text.trim().toLowerCase();
-  return [...plain.slice(1)].map((letter, i) => plain.charAt(i) + letter);
+function listBigrams(text: string): string[] {
+  const normalized = text.trim().toLowerCase();
+  return [...normalized.slice(1)].map((letter, i) => normalized.charAt(i) + letter);
 }
 
-/** The names that the user may have meant by `name`, the likeliest first. */
-export function suggestNames(name: string, names: readonly string[], most = 3): string[] {
+/** Returns the entries of `names` that `name` could be a typo of, best match first. */
+export function suggestNames(name: string, names: readonly string[], maxCount = 3): string[] {
   return names
-    .map((other) => ({ other, score: diceSimilarity(name, other) }))
+    .map((candidate) => ({ candidate, score: diceSimilarity(name, candidate) }))
     .filter(({ score }) => score >= 0.5)
     .sort((a, b) => b.score - a.score)
-    .slice(0, most)
-    .map(({ other }) => other);
+    .slice(0, maxCount)
+    .map(({ candidate }) => candidate);
 }

@@ -2,17 +2,17 @@ import { expect, test } from "vitest";
 import { parse } from "./ast.ts";
 import { instrument } from "./instrument.ts";
 
-/** Runs guarded text that gives a value, and counts what its guards were called with. */
-function runGuarded(text: string): { value: unknown; counts: { [place: string]: number } } {
-  const sites: string[] = [];
-  const counts: { [place: string]: number } = {};
-  const count = (site: number) => {
-    const place = sites[site] as string;
-    counts[place] = (counts[place] ?? 0) + 1;
+/** Instruments and runs `text`, and returns its value and the number of steps at each location. */
+function runInstrumented(text: string): { value: unknown; counts: { [location: string]: number } } {
+  const locations: string[] = [];
+  const counts: { [location: string]: number } = {};
+  const count = (index: number) => {
+    const location = locations[index] as string;
+    counts[location] = (counts[location] ?? 0) + 1;
   };
-  const code = instrument(text, parse(text), "a.ts", sites);
+  const code = instrument(text, parse(text), "a.ts", locations);
   expect(code.split("\n").length).toBe(text.split("\n").length);
-  const value = new Function("__round", "__enter", code)(count, count);
+  const value = new Function("__iterate", "__enter", code)(count, count);
   return { value, counts };
 }
 
@@ -26,7 +26,7 @@ test.each([
   ["do in a block", "let n = 3; do { n--; } while (n > 0); return n", 0, 3],
   ["an empty loop", "let n = 0; for (; n < 5; n++); return n", 5, 5],
   [
-    "loops in loops",
+    "nested loops",
     "let n = 0; for (const a of [1, 2]) for (const b of [1, 2]) if (a < b) n++; else n--; return n",
     -2,
     6,
@@ -38,12 +38,12 @@ test.each([
     6,
   ],
   ["if and else", "let n = 2; if (n > 5) while (n) n--; else while (n < 4) n++; return n", 4, 2],
-  ["loops that touch", "let n=0;for(;n<1;){n++}for(;n<2;)n++;while(n<3){for(;n<3;)n++}return n", 3, 4],
+  ["adjacent loops", "let n=0;for(;n<1;){n++}for(;n<2;)n++;while(n<3){for(;n<3;)n++}return n", 3, 4],
   ["a loop that ends with an arrow", "let f;for(const a of [1])f=()=>a\nreturn f()", 1, 2],
   ["a function", "function f(a) { return a; } return f(1)", 1, 1],
   ["an arrow", "const f = (a) => a + 1; return f(1)", 2, 1],
-  ["an arrow to an object", "const f = (a) => ({ a }); return f(1).a", 1, 1],
-  ["an arrow to arrows", "const f = (a) => (b) => a + b; return f(1)(2)", 3, 2],
+  ["an arrow that returns an object", "const f = (a) => ({ a }); return f(1).a", 1, 1],
+  ["a curried arrow", "const f = (a) => (b) => a + b; return f(1)(2)", 3, 2],
   ["an arrow with a comma after it", "const f = [(a) => a, (b) => b]; return f[1](2)", 2, 1],
   ["a default that is an arrow", "const f = (g = () => 1) => g(); return f()", 1, 2],
   [
@@ -61,30 +61,30 @@ test.each([
   ],
   ["a generator", "function* g() { yield 1; yield 2; } return [...g()].length", 2, 1],
   ["a directive", "function f() { 'use strict'; return this === undefined; } return f()", true, 1],
-])("%s is counted and gives what it gave", (_what, text, value, count) => {
-  // In a function, since `return` is not for modules.
+])("counts steps and preserves the result: %s", (_name, text, value, count) => {
+  // Wrap the code in a function, because `return` isn't allowed at the top level of a module.
   const wrapped = `return (function main() {\n${text}\n})();`.replace(
     "return (function",
     "result = (function",
   );
-  const result = runGuarded(`let result;\n${wrapped}\nglobalThis.__result = result;`);
+  const result = runInstrumented(`let result;\n${wrapped}\nglobalThis.__result = result;`);
   expect((globalThis as { __result?: unknown }).__result).toBe(value);
   const { "a.ts:2": _main, ...counts } = result.counts;
   expect(Object.values(counts).reduce((a, b) => a + b, 0)).toBe(count);
 });
 
-test("a guard names the line, types or not", () => {
-  const sites: string[] = [];
+test("records the original line numbers in code with type annotations", () => {
+  const locations: string[] = [];
   const text =
     "interface A {\n  f(): void;\n}\n\nexport function f<T>(a: T[]): void {\n  for (const b of a as T[])\n    g(b);\n}\n";
-  const code = instrument(text, parse(text), "ring.ts", sites);
-  expect(sites).toEqual(["ring.ts:5", "ring.ts:6"]);
+  const code = instrument(text, parse(text), "ring.ts", locations);
+  expect(locations).toEqual(["ring.ts:5", "ring.ts:6"]);
   expect(code).toContain("): void {__enter(0);\n");
-  expect(code).toContain("{__round(1,++__count1);g(b);}");
+  expect(code).toContain("{__iterate(1,++__count1);g(b);}");
 });
 
-test("classes show their private fields, and nothing else of theirs", () => {
-  runGuarded(`
+test("exposes private instance fields, but not static fields, methods or getters", () => {
+  runInstrumented(`
     class A { #a = 1; static #count = 5; #get() { return 0 } get #b() { return 7 } plain = 2 }
     class B extends A { #a = 3 }
     const show = Symbol.for("workbook.privateFields");

@@ -11,26 +11,28 @@ const loops = new Set([
 const functions = new Set(["FunctionDeclaration", "FunctionExpression", "ArrowFunctionExpression"]);
 
 /**
- * The text with a count of every round of a loop and every entry of a function, so that work which never ends can be
- * stopped and named. `sites` gathers the places; a call says which one by its number. Classes show their private fields.
- * Lines stay where they are.
+ * Inserts a step counter into every loop and function, so that code that never terminates can be stopped at a known
+ * line. Each counter passes an index into `locations`, to which this function appends. Classes also get a method that
+ * exposes their private fields. Line numbers are preserved.
  */
-export function instrument(text: string, tree: AstNode, file: string, sites: string[]): string {
+export function instrument(text: string, tree: AstNode, file: string, locations: string[]): string {
   const result = new MagicString(text);
-  const site = (node: AstNode) => sites.push(`${file}:${getLineNumber(text, node.start)}`) - 1;
+  const addLocation = (node: AstNode) => locations.push(`${file}:${getLineNumber(text, node.start)}`) - 1;
 
-  // An opening sticks to the text after it, and a closing to the text before it. So they nest rightly even where two loops touch.
+  // Opening text uses appendRight and closing text uses prependLeft, so the braces nest correctly even when one loop
+  // ends exactly where the next begins.
   walk(tree, (node, parent) => {
     const body = getChild(node, "body");
     if (!body) return;
-    if (body.type === "ClassBody") result.appendRight(body.start + 1, showingPrivate(body));
+    if (body.type === "ClassBody") result.appendRight(body.start + 1, generatePrivateFieldsAccessor(body));
     else if (loops.has(node.type)) {
-      const number = site(node);
-      // Each time that the loop is begun, it counts from the start. A label stands right before its loop.
-      const whole = parent?.type === "LabeledStatement" ? parent : node;
-      result.appendRight(whole.start, `{let __count${number}=0;`);
-      result.prependLeft(whole.end, "}");
-      const call = `__round(${number},++__count${number});`;
+      const index = addLocation(node);
+      // The counter restarts each time the loop is entered. It is declared outside any label, which must directly
+      // precede its loop.
+      const statement = parent?.type === "LabeledStatement" ? parent : node;
+      result.appendRight(statement.start, `{let __count${index}=0;`);
+      result.prependLeft(statement.end, "}");
+      const call = `__iterate(${index},++__count${index});`;
       if (body.type === "BlockStatement") {
         result.appendRight(body.start + 1, call);
       } else {
@@ -39,11 +41,11 @@ export function instrument(text: string, tree: AstNode, file: string, sites: str
       }
     } else if (functions.has(node.type)) {
       if (body.type === "BlockStatement")
-        result.appendRight(afterDirectives(body), `__enter(${site(node)});`);
+        result.appendRight(findEndOfDirectives(body), `__enter(${addLocation(node)});`);
       else if (node.type === "ArrowFunctionExpression") {
-        // Between the arrow and the body there may be parentheses that the tree does not show.
+        // Insert right after the arrow, because the body may be wrapped in parentheses that aren't in the AST.
         const arrow = text.lastIndexOf("=>", body.start) + 2;
-        result.appendRight(arrow, `(__enter(${site(node)}),`);
+        result.appendRight(arrow, `(__enter(${addLocation(node)}),`);
         result.prependLeft(node.end, ")");
       }
     }
@@ -51,8 +53,11 @@ export function instrument(text: string, tree: AstNode, file: string, sites: str
   return result.toString();
 }
 
-/** A method that gives a class's private fields to pictures of a run and to the explorer, and to no verdict: see `snapshotOf`. */
-function showingPrivate(body: AstNode): string {
+/**
+ * Generates a method that returns a class's `#private` fields, for `inspectState`. The trace viewer and the model
+ * checker use it; invariants never do.
+ */
+function generatePrivateFieldsAccessor(body: AstNode): string {
   const names = getChildren(body, "body").flatMap((member) => {
     const key = getChild(member, "key");
     const isField = member.type === "PropertyDefinition" && member.static !== true;
@@ -63,8 +68,8 @@ function showingPrivate(body: AstNode): string {
   return `[Symbol.for("workbook.privateFields")](){return{${fields}}}`;
 }
 
-/** "use strict" and its like stay the first thing in a body. */
-function afterDirectives(body: AstNode): number {
+/** Returns the position after directives such as "use strict", which only work at the start of a body. */
+function findEndOfDirectives(body: AstNode): number {
   let position = body.start + 1;
   for (const statement of body.body as AstNode[]) {
     if (typeof statement.directive !== "string") break;

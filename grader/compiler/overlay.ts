@@ -1,35 +1,36 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { isAbsolute, join, relative } from "node:path";
 
-/** Folders laid over one another: a file comes from the first layer that has it. */
+/** A stack of folders that acts as one. Each file comes from the first folder that has it. */
 export type Overlay = readonly string[];
 
-/** The path of a file in the first layer that has it. */
-export function findFile(layers: Overlay, file: string): string | undefined {
-  return layers.map((layer) => join(layer, file)).find((path) => existsSync(path));
+/** Returns the path of a file in the first folder that has it. */
+export function findFile(overlay: Overlay, file: string): string | undefined {
+  return overlay.map((folder) => join(folder, file)).find((path) => existsSync(path));
 }
 
-/** They lie beside the work: what is given, and what a learner claims of other work. */
-const beside = new Set(["protocol.ts", "properties.ts"]);
+/** These files are in the exercise folder but aren't graded: the course's protocol and the learner's properties. */
+const nonSubmissionFiles = new Set(["protocol.ts", "properties.ts"]);
 
-/** The names of the work's files in all layers. */
-export function listOverlayFiles(layers: Overlay): string[] {
+/** Returns the sorted names of the submission's TypeScript files across all folders. */
+export function listOverlayFiles(overlay: Overlay): string[] {
   const names = new Set<string>();
-  for (const layer of layers) {
-    if (!existsSync(layer)) continue;
-    for (const name of readdirSync(layer)) {
-      if (name.endsWith(".ts") && !beside.has(name) && !name.endsWith(".d.ts")) names.add(name);
+  for (const folder of overlay) {
+    if (!existsSync(folder)) continue;
+    for (const name of readdirSync(folder)) {
+      if (name.endsWith(".ts") && !nonSubmissionFiles.has(name) && !name.endsWith(".d.ts")) names.add(name);
     }
   }
   return [...names].sort();
 }
 
-/** A path as a learner would type it: relative to where the command was started, unless it lies elsewhere. */
+/** Formats a path for a message: relative if it is inside the working directory, and absolute otherwise. */
 export function displayPath(path: string): string {
-  const fromHere = relative(process.cwd(), path);
-  return fromHere.startsWith("..") || isAbsolute(fromHere) ? path : fromHere;
+  const relativePath = relative(process.cwd(), path);
+  return relativePath.startsWith("..") || isAbsolute(relativePath) ? path : relativePath;
 }
 
+/** Returns whether `path` exists and is a directory. */
 export function isFolder(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }

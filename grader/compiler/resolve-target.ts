@@ -4,7 +4,10 @@ import { UsageError } from "../course/chapters.ts";
 import { exercisePath, solutionPath } from "../course/paths.ts";
 import { isFolder, listOverlayFiles, type Overlay } from "./overlay.ts";
 
-/** Whose work is graded: the learner's own unless told, `solutions`, or a folder that is laid out like exercises/. */
+/**
+ * Converts the value of `--against` to an overlay. The value is "exercises" (the default), "solutions", or a folder
+ * that is laid out like exercises/. Throws a `UsageError` if there is no such submission.
+ */
 export function resolveOverlay(root: string, slug: string, against: string | undefined): Overlay {
   const stubs = exercisePath(root, slug);
   if (against === undefined || against === "exercises") return [stubs];
@@ -20,14 +23,14 @@ export function resolveOverlay(root: string, slug: string, against: string | und
       `--against ${against}: there is no such folder. Write \`solutions\`, or name a folder that is laid out like exercises/.`,
     );
   }
-  const inside = join(folder, slug);
-  if (isFolder(inside)) return [inside, stubs];
-  if (holdsAny(folder, stubs)) return [folder, stubs];
+  const chapterFolder = join(folder, slug);
+  if (isFolder(chapterFolder)) return [chapterFolder, stubs];
+  if (containsExerciseFile(folder, stubs)) return [folder, stubs];
   throw new UsageError(
     `--against ${against}: this folder has neither a folder ${slug}/ nor one of the files in exercises/${slug}/.`,
   );
 }
 
-function holdsAny(folder: string, stubs: string): boolean {
+function containsExerciseFile(folder: string, stubs: string): boolean {
   return listOverlayFiles([stubs]).some((file) => existsSync(join(folder, file)));
 }

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { parse } from "./ast.ts";
 import { findRestrictionViolations } from "./restrictions.ts";
 
-function sentences(text: string): string[] {
+function listViolations(text: string): string[] {
   const options = {
     slug: "05-partitioning",
     hasFile: (file: string) => file === "hash.ts",
     hasLibrary: (name: string) => name === "sim",
   };
   return findRestrictionViolations(text, parse(text), options).map(
-    ({ line, message: sentence }) => `${line} ${sentence}`,
+    ({ line, message }) => `${line} ${message}`,
   );
 }
 
@@ -24,8 +24,8 @@ test.each([
   "const table: number[] = [];\nfor (let i = 0; i < 256; i++) table[i] = i * 7;\nexport const f = (n: number) => table[n];\n",
   "const table = new Uint32Array(256);\nfor (let i = 0; i < 256; i++) table[i] = i;\nexport const f = (n: number) => table[n];\n",
   "export const isName = /a+/;\nexport const twice = (n: number) => 2 * n;\nconsole.log(twice(2));\n",
-])("what is fine is left alone", (text) => {
-  expect(sentences(text)).toEqual([]);
+])("accepts valid code (%#)", (text) => {
+  expect(listViolations(text)).toEqual([]);
 });
 
 test.each([
@@ -34,7 +34,10 @@ test.each([
   ['export * from "../06-x/a.ts";', "1 imports"],
   ['import type { A } from "#protocol/06-x";', "1 imports"],
   ["export const url = import.meta.url;", "1 uses import.meta"],
-  ["export const f = (n: number, __round = () => {}) => n;", "1 uses __round, a name that the grader needs"],
+  [
+    "export const f = (n: number, __iterate = () => {}) => n;",
+    "1 uses __iterate, a name that is reserved for the grader",
+  ],
   ["for (const n of [1, 2]) __count0 = n;", "1 uses __count0"],
   [
     "let n = 0;\nexport class A { next() { return ++n; } }",
@@ -42,7 +45,7 @@ test.each([
   ],
   [
     "let n = 0;\nexport const next = () => ++n;",
-    "1 keeps n in a module variable; the next call, or another node's call, would find what this one left there, so declare it inside the function that uses it",
+    "1 keeps n in a module variable; the next call, or another node's call, would see the value that this call left behind, so declare it inside the function that uses it",
   ],
   [
     "const seen = new Set();\nexport const f = (ctx: { now: number }) => seen.add(ctx.now);",
@@ -52,30 +55,30 @@ test.each([
   ["const seen = new Set<string>();", "1 keeps a Set in the module constant seen"],
   ["export const all: string[] = [];", "1 keeps an empty array in the module constant all"],
   ["const cache = {} as Record<string, number>;", "1 keeps an empty object"],
-  ["const seen = new Set(); seen.add(1); export const f = (n: number) => seen.add(n);", "1 changes seen"],
+  ["const seen = new Set(); seen.add(1); export const f = (n: number) => seen.add(n);", "1 mutates seen"],
   ["class A {}\nexport const one = new A();", "2 keeps an A in the module constant one"],
-  ["const table = { a: 1 };\nexport function f() { table.a++; }", "2 changes table"],
-  ["const table = { a: [1] };\nexport function f() { table.a.push(1); }", "2 changes table"],
-  ["const table = { a: 1 };\nexport function f() { Object.assign(table, { a: 2 }); }", "2 changes table"],
-  ["export function f() { f.calls = 1; }\nf.calls = 0;", "1 changes f"],
+  ["const table = { a: 1 };\nexport function f() { table.a++; }", "2 mutates table"],
+  ["const table = { a: [1] };\nexport function f() { table.a.push(1); }", "2 mutates table"],
+  ["const table = { a: 1 };\nexport function f() { Object.assign(table, { a: 2 }); }", "2 mutates table"],
+  ["export function f() { f.calls = 1; }\nf.calls = 0;", "1 mutates f"],
   ["export class A { static count = 0; }", "1 keeps state in a static field"],
   ["export class A { static readonly all = new Map(); }", "1 keeps state in a static field"],
   [
     "export const now = () => new Date();",
-    "1 uses Date, but a run has virtual time; measure time with ctx.setTimer",
+    "1 uses Date, but the simulation uses virtual time; measure time with ctx.setTimer",
   ],
   [
     "export const now = () => Date.now();",
-    "1 uses Date, but a run has virtual time; measure time with ctx.setTimer",
+    "1 uses Date, but the simulation uses virtual time; measure time with ctx.setTimer",
   ],
   ["export const r = () => Math.random();", "1 uses Math.random; use ctx.random"],
   ['export const r = () => Math["random"]();', "1 uses Math.random; use ctx.random"],
-  ["export const r = () => performance.now();", "1 uses performance, but a run has virtual time"],
+  ["export const r = () => performance.now();", "1 uses performance, but the simulation uses virtual time"],
   ["export const r = { setTimeout };", "1 uses setTimeout; use ctx.setTimer"],
   ["export async function f() {}", "1 has an async function"],
   ["export const f = () => Promise.resolve(1);", "1 uses Promise"],
   ["export const f = () => globalThis;", "1 uses globalThis"],
   ["export const f = () => eval('1');", "1 uses eval"],
-])("%s is refused", (text, sentence) => {
-  expect(sentences(text)[0]).toContain(sentence);
+])("rejects %s", (text, message) => {
+  expect(listViolations(text)[0]).toContain(message);
 });

@@ -9,141 +9,143 @@ import {
   walk,
 } from "./ast.ts";
 
-/** Something that a submission may not do, as a sentence that says what to do instead. */
+/** A forbidden construct in a submission. The message says what to write instead. */
 export interface RestrictionViolation {
   readonly line: number;
   readonly message: string;
 }
 
+/** The modules that a submission is allowed to import. */
 export interface RestrictionOptions {
-  /** "05-partitioning": the only protocol that may be imported. */
+  /** The chapter's slug, such as "05-partitioning". Only this chapter's protocol may be imported. */
   readonly slug: string;
-  /** Whether the submission has a file: "hash.ts". */
+  /** Returns whether the submission has a file, such as "hash.ts". */
   hasFile(file: string): boolean;
-  /** Whether there is a library: "sim". */
+  /** Returns whether a library, such as "sim", exists. */
   hasLibrary(name: string): boolean;
 }
 
 /**
- * What would make a run that no seed can repeat, or that would join nodes which only messages may join. The simulator
- * refuses the same at run time; here it has a line before anything runs.
+ * Finds constructs that would make a run nondeterministic or let nodes share state, and returns them in line order. The
+ * simulator traps some of these at run time, but a static check can name the line before anything runs. This catches
+ * honest mistakes and is not a security boundary.
  */
 export function findRestrictionViolations(
   text: string,
   tree: AstNode,
   options: RestrictionOptions,
 ): RestrictionViolation[] {
-  const refusals: RestrictionViolation[] = [];
-  const refuse = (node: AstNode, sentence: string) =>
-    refusals.push({ line: getLineNumber(text, node.start), message: sentence });
+  const violations: RestrictionViolation[] = [];
+  const report = (node: AstNode, message: string) =>
+    violations.push({ line: getLineNumber(text, node.start), message });
   const declared = new Set<string>();
   walk(tree, (node) => {
-    for (const name of bindings(node)) declared.add(name);
+    for (const name of getDeclaredNames(node)) declared.add(name);
   });
 
   walk(tree, (node, parent) => {
-    imports(node, options, refuse);
-    waits(node, refuse);
-    if (node.type !== "Identifier" || isLabel(node, parent)) return;
+    checkImport(node, options, report);
+    checkAsync(node, report);
+    if (node.type !== "Identifier" || isNonVariableName(node, parent)) return;
     const name = String(node.name);
-    if (ofGuards.test(name)) refuse(node, `uses ${name}, a name that the grader needs; choose another`);
-    const remedy = declared.has(name) ? undefined : globals(name, parent);
-    if (remedy) refuse(node, remedy);
+    if (reservedNames.test(name))
+      report(node, `uses ${name}, a name that is reserved for the grader; choose another`);
+    const advice = declared.has(name) ? undefined : checkGlobal(name, parent);
+    if (advice) report(node, advice);
   });
-  sharedState(tree, refuse);
-  return refusals.sort((a, b) => a.line - b.line);
+  checkSharedState(tree, report);
+  return violations.sort((a, b) => a.line - b.line);
 }
 
-type Refuse = (node: AstNode, sentence: string) => void;
+type ReportViolation = (node: AstNode, message: string) => void;
 
-/** What guard.ts and prepare.ts add to the text. A work with a variable of such a name could count its own rounds. */
-const ofGuards = /^__(round|enter|count\d*|import|export)$/;
+/** The identifiers that the compiler inserts. A submission that shadowed one of them could disable step counting. */
+const reservedNames = /^__(iterate|enter|count\d*|import|export)$/;
 
-function imports(
+function checkImport(
   node: AstNode,
-  { slug, hasFile: has, hasLibrary }: RestrictionOptions,
-  refuse: Refuse,
+  { slug, hasFile, hasLibrary }: RestrictionOptions,
+  report: ReportViolation,
 ): void {
   if (node.type === "ImportExpression") {
-    refuse(node, "imports at run time; write an `import` line at the top of the file instead");
+    report(node, "imports dynamically; write an `import` line at the top of the file instead");
     return;
   }
   if (node.type === "MetaProperty" && getChild(node, "meta")?.name === "import") {
-    refuse(node, "uses import.meta, which a node does not have; leave it out");
+    report(node, "uses import.meta, which is not available to a node; remove it");
     return;
   }
   const from = getChild(node, "source")?.value;
   if (typeof from !== "string" || !/^(Import|Export)/.test(node.type)) return;
   const library = /^#lib\/([a-z]+)$/.exec(from)?.[1];
   if (from === `#protocol/${slug}` || (library !== undefined && hasLibrary(library))) return;
-  if (/^\.\/[a-z0-9-]+\.ts$/i.test(from) && has(from.slice(2))) return;
-  if (/^\.\/[a-z0-9-]+$/i.test(from) && has(`${from.slice(2)}.ts`)) {
-    refuse(node, `imports "${from}"; write "${from}.ts"`);
+  if (/^\.\/[a-z0-9-]+\.ts$/i.test(from) && hasFile(from.slice(2))) return;
+  if (/^\.\/[a-z0-9-]+$/i.test(from) && hasFile(`${from.slice(2)}.ts`)) {
+    report(node, `imports "${from}"; write "${from}.ts"`);
   } else if (library !== undefined || /^\.\/[a-z0-9-]+\.ts$/i.test(from)) {
-    refuse(
+    report(
       node,
       `imports "${from}", but there is no such ${library === undefined ? "file" : "library"}; check its name`,
     );
   } else {
-    refuse(
+    report(
       node,
       `imports "${from}"; an exercise may import only #lib/…, #protocol/${slug} and its own ./files.ts`,
     );
   }
 }
 
-function waits(node: AstNode, refuse: Refuse): void {
+function checkAsync(node: AstNode, report: ReportViolation): void {
   if (node.async === true) {
-    refuse(
+    report(
       node,
       "has an async function; handlers run to completion, so send a message or set a timer instead",
     );
   } else if (node.type === "AwaitExpression" || (node.type === "ForOfStatement" && node.await === true)) {
-    refuse(node, "awaits; handlers run to completion, so send a message or set a timer instead");
+    report(node, "uses await; handlers run to completion, so send a message or set a timer instead");
   }
 }
 
-const virtualTime = "a run has virtual time";
-const clocks = "measure time with ctx.setTimer, and read a clock with ctx.now";
-const remedies: { readonly [name: string]: string } = {
-  performance: `uses performance, but ${virtualTime}; ${clocks}`,
+const virtualTime = "the simulation uses virtual time";
+const clockAdvice = "measure time with ctx.setTimer, and read a clock with ctx.now";
+const forbiddenGlobals: { readonly [name: string]: string } = {
+  performance: `uses performance, but ${virtualTime}; ${clockAdvice}`,
   setTimeout: `uses setTimeout; use ctx.setTimer, because ${virtualTime}`,
   setInterval: `uses setInterval; use ctx.setTimer, because ${virtualTime}`,
   setImmediate: `uses setImmediate; use ctx.setTimer, because ${virtualTime}`,
   queueMicrotask:
-    "uses queueMicrotask; use ctx.send or ctx.setTimer, because a handler must finish all that it starts",
+    "uses queueMicrotask; use ctx.send or ctx.setTimer, because a handler must not leave work pending",
   Promise: "uses Promise; handlers run to completion, so send a message or set a timer instead",
-  process: "uses process; a node knows only its ctx, so leave it out",
+  process: "uses process; a node can access only its ctx, so remove it",
   globalThis:
     "uses globalThis; keep state in the fields of a node, and what must survive a crash on ctx.disk",
   global: "uses global; keep state in the fields of a node, and what must survive a crash on ctx.disk",
-  eval: "uses eval; write the code itself",
-  Function: "uses Function; write the code itself",
+  eval: "uses eval; write the code directly instead of generating it from a string",
+  Function: "uses Function; write the code directly instead of generating it from a string",
   require: "uses require; write an `import` line at the top of the file instead",
   crypto: "uses crypto; use ctx.random, so that the same seed gives the same run",
   fetch: "uses fetch; use ctx.send, because a node has only the simulated network",
-  WeakRef: "uses WeakRef; when memory is freed differs from run to run, so hold the value itself",
-  FinalizationRegistry:
-    "uses FinalizationRegistry; when memory is freed differs from run to run, so leave it out",
-  SharedArrayBuffer: "uses SharedArrayBuffer; nodes share nothing but messages",
+  WeakRef: "uses WeakRef; garbage collection is nondeterministic, so use an ordinary reference",
+  FinalizationRegistry: "uses FinalizationRegistry; garbage collection is nondeterministic, so remove it",
+  SharedArrayBuffer: "uses SharedArrayBuffer; nodes may communicate only through messages",
 };
 
-function globals(name: string, parent: AstNode | undefined): string | undefined {
-  if (name === "Date") return `uses Date, but ${virtualTime}; ${clocks}`;
-  if (name === "Math" && parent?.type === "MemberExpression" && propertyOf(parent) === "random") {
+function checkGlobal(name: string, parent: AstNode | undefined): string | undefined {
+  if (name === "Date") return `uses Date, but ${virtualTime}; ${clockAdvice}`;
+  if (name === "Math" && parent?.type === "MemberExpression" && getPropertyName(parent) === "random") {
     return "uses Math.random; use ctx.random, so that the same seed gives the same run";
   }
-  return Object.hasOwn(remedies, name) ? remedies[name] : undefined;
+  return Object.hasOwn(forbiddenGlobals, name) ? forbiddenGlobals[name] : undefined;
 }
 
-function propertyOf(member: AstNode): string | undefined {
+function getPropertyName(member: AstNode): string | undefined {
   const property = getChild(member, "property");
   if (!property) return undefined;
   return String(member.computed ? property.value : property.name);
 }
 
-/** Whether an identifier is a name of a field or an export, and no use of a variable. */
-function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
+/** Returns whether an identifier names a property, a label, an import or an export instead of reading a variable. */
+function isNonVariableName(node: AstNode, parent: AstNode | undefined): boolean {
   if (!parent) return false;
   if (parent.type === "MemberExpression") return parent.property === node && parent.computed !== true;
   if (parent.type === "Property")
@@ -156,8 +158,8 @@ function isLabel(node: AstNode, parent: AstNode | undefined): boolean {
   );
 }
 
-/** The names that a node brings into being. */
-function bindings(node: AstNode): string[] {
+/** Returns the variables that an AST node declares, including a function's parameters. */
+function getDeclaredNames(node: AstNode): string[] {
   switch (node.type) {
     case "VariableDeclarator":
       return getBoundNames(getChild(node, "id"));
@@ -178,28 +180,28 @@ function bindings(node: AstNode): string[] {
   }
 }
 
-/** What to do with state that belongs to the module. A file of plain functions has no node whose field it could be. */
-function stateRemedy(tree: AstNode): string {
+/** Returns advice on where to move module-level state. A field is only suggested if the file seems to define a node. */
+function getSharedStateAdvice(tree: AstNode): string {
   let hasNode = false;
   walk(tree, (node) => {
     hasNode ||= /^Class/.test(node.type) || (node.type === "Identifier" && node.name === "ctx");
   });
   return hasNode
     ? "it would survive crashes and be shared by all nodes, so make it a field of the class, or keep it on ctx.disk if it must outlive a crash"
-    : "the next call, or another node's call, would find what this one left there, so declare it inside the function that uses it";
+    : "the next call, or another node's call, would see the value that this call left behind, so declare it inside the function that uses it";
 }
 
-/** State that outlives a node and joins it to others: module variables, and whatever is kept in module constants. */
-function sharedState(tree: AstNode, refuse: Refuse): void {
-  const remedy = stateRemedy(tree);
+/** Reports mutable module-level state, which would survive crashes and be visible to every node. */
+function checkSharedState(tree: AstNode, report: ReportViolation): void {
+  const advice = getSharedStateAdvice(tree);
   const constants = new Set<string>();
-  const functions = functionsIn(tree);
+  const functions = findFunctions(tree);
   const isAtLoad = (node: AstNode) =>
     !functions.some(({ start, end }) => start < node.start && node.end <= end);
-  const filled = new Set<string>();
+  const filledAtLoad = new Set<string>();
   walk(tree, (node) => {
-    const changed = changedRoot(node);
-    if (changed && isAtLoad(node)) filled.add(changed);
+    const mutated = getMutatedVariable(node);
+    if (mutated && isAtLoad(node)) filledAtLoad.add(mutated);
   });
   for (const statement of getChildren(tree, "body")) {
     const declaration = /^Export/.test(statement.type)
@@ -209,14 +211,14 @@ function sharedState(tree: AstNode, refuse: Refuse): void {
       for (const variable of getChildren(declaration, "declarations")) {
         const names = getBoundNames(getChild(variable, "id"));
         if (declaration.kind !== "const") {
-          refuse(variable, `keeps ${names.join(", ")} in a module variable; ${remedy}`);
+          report(variable, `keeps ${names.join(", ")} in a module variable; ${advice}`);
           continue;
         }
-        const made = mutable(getChild(variable, "init"));
-        // A table that is filled while the file is loaded, and never again, is a constant.
-        const isTable = names.some((name) => filled.has(name));
-        if (made && !isTable)
-          refuse(variable, `keeps ${made} in the module constant ${names.join(", ")}; ${remedy}`);
+        const mutableValue = describeMutableValue(getChild(variable, "init"));
+        // Allow lookup tables that are filled at load time. Later mutations are reported below.
+        const isTable = names.some((name) => filledAtLoad.has(name));
+        if (mutableValue && !isTable)
+          report(variable, `keeps ${mutableValue} in the module constant ${names.join(", ")}; ${advice}`);
         else for (const name of names) constants.add(name);
       }
     }
@@ -226,17 +228,17 @@ function sharedState(tree: AstNode, refuse: Refuse): void {
   }
   walk(tree, (node) => {
     if (node.type === "PropertyDefinition" && node.static === true) {
-      const made = mutable(getChild(node, "value"));
-      if (node.readonly !== true || made) refuse(node, `keeps state in a static field; ${remedy}`);
+      const mutableValue = describeMutableValue(getChild(node, "value"));
+      if (node.readonly !== true || mutableValue) report(node, `keeps state in a static field; ${advice}`);
     }
-    const changed = changedRoot(node);
-    if (changed && constants.has(changed) && !isAtLoad(node) && !isShadowed(tree, changed)) {
-      refuse(node, `changes ${changed}, which belongs to the module; ${remedy}`);
+    const mutated = getMutatedVariable(node);
+    if (mutated && constants.has(mutated) && !isAtLoad(node) && !isShadowed(tree, mutated)) {
+      report(node, `mutates ${mutated}, which is module-level state; ${advice}`);
     }
   });
 }
 
-function functionsIn(tree: AstNode): AstNode[] {
+function findFunctions(tree: AstNode): AstNode[] {
   const found: AstNode[] = [];
   walk(tree, (node) => {
     if (/^(ArrowFunctionExpression|Function(Declaration|Expression))$/.test(node.type)) found.push(node);
@@ -244,8 +246,11 @@ function functionsIn(tree: AstNode): AstNode[] {
   return found;
 }
 
-/** What kind of changeable thing an initial value is; a filled table is a constant until something changes it. */
-function mutable(init: AstNode | undefined): string | undefined {
+/**
+ * Describes an initializer that is evidently meant to be mutated, such as "a Map" or "an empty array". Returns
+ * undefined for anything else, including non-empty literals.
+ */
+function describeMutableValue(init: AstNode | undefined): string | undefined {
   const value = unwrapExpression(init);
   if (value?.type === "NewExpression") {
     const callee = getChild(value, "callee");
@@ -261,39 +266,42 @@ function mutable(init: AstNode | undefined): string | undefined {
   return undefined;
 }
 
-const mutators = new Set(
+const mutatingMethods = new Set(
   "push pop shift unshift splice sort reverse fill copyWithin set add delete clear".split(" "),
 );
 
-/** The name of the variable whose contents a node changes: `table` in `table.a[1] = 2`. */
-function changedRoot(node: AstNode): string | undefined {
-  if (node.type === "AssignmentExpression") return rootOf(getChild(node, "left"));
-  if (node.type === "UpdateExpression") return rootOf(getChild(node, "argument"));
+/** Returns the variable whose contents an AST node mutates: `table` for `table.a[1] = 2`. */
+function getMutatedVariable(node: AstNode): string | undefined {
+  if (node.type === "AssignmentExpression") return getRootVariable(getChild(node, "left"));
+  if (node.type === "UpdateExpression") return getRootVariable(getChild(node, "argument"));
   if (node.type === "UnaryExpression" && node.operator === "delete")
-    return rootOf(getChild(node, "argument"));
+    return getRootVariable(getChild(node, "argument"));
   if (node.type !== "CallExpression") return undefined;
   const callee = unwrapExpression(getChild(node, "callee"));
   if (callee?.type !== "MemberExpression") return undefined;
-  if (mutators.has(propertyOf(callee) ?? "")) return rootOf(callee);
+  if (mutatingMethods.has(getPropertyName(callee) ?? "")) return getRootVariable(callee);
   const target = unwrapExpression(getChildren(node, "arguments")[0]);
   const isAssign =
-    getChild(callee, "object")?.name === "Object" && /^(assign|define)/.test(propertyOf(callee) ?? "");
+    getChild(callee, "object")?.name === "Object" && /^(assign|define)/.test(getPropertyName(callee) ?? "");
   return isAssign && target?.type === "Identifier" ? String(target.name) : undefined;
 }
 
-/** The variable at the left end of a chain of fields; undefined for a variable alone, which a const cannot lose. */
-function rootOf(target: AstNode | undefined): string | undefined {
+/**
+ * Returns the variable at the start of a member chain. A bare identifier yields undefined, since a const can't be
+ * reassigned.
+ */
+function getRootVariable(target: AstNode | undefined): string | undefined {
   let node = unwrapExpression(target);
   if (node?.type !== "MemberExpression") return undefined;
   while (node?.type === "MemberExpression") node = unwrapExpression(getChild(node, "object"));
   return node?.type === "Identifier" ? String(node.name) : undefined;
 }
 
-/** Whether a function of the file has a variable of its own with this name: then it is not known which one is meant. */
+/** Returns whether a name is declared more than once. Without scope analysis, its uses are then ambiguous. */
 function isShadowed(tree: AstNode, name: string): boolean {
   let count = 0;
   walk(tree, (node) => {
-    if (isAstNode(node) && bindings(node).includes(name)) count++;
+    if (isAstNode(node) && getDeclaredNames(node).includes(name)) count++;
   });
   return count > 1;
 }

@@ -1,5 +1,6 @@
 /*
- * Prepares the files of a stranger, so that only this process dies if one of them crashes the parser: see compile-apart.ts.
+ * The child process of compile-in-subprocess.ts. It reads a submission's source from stdin and writes the compiled
+ * submission to stdout, both as JSON.
  */
 
 import { readFileSync } from "node:fs";

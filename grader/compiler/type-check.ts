@@ -5,26 +5,30 @@ import { basename, join, resolve } from "node:path";
 import { projectRoot } from "../course/paths.ts";
 import { displayPath, findFile, listOverlayFiles, type Overlay } from "./overlay.ts";
 
+/** A type error in a submission. Type errors are reported, but cost no points. */
 export interface TypeDiagnostic {
-  /** "hash.ts" */
+  /** The file name, such as "hash.ts". */
   readonly file: string;
-  /** "exercises/05-partitioning/hash.ts:12 …" */
+  /** The message, which starts with the location: "exercises/05-partitioning/hash.ts:12 …". */
   readonly message: string;
 }
 
-/** Type-checks the work, or these files, in a process of its own, beside the tests. What it finds is shown and costs nothing. */
+/**
+ * Runs tsc on a submission, or on the given `files`, and returns the errors in those files. A temporary tsconfig.json
+ * is written to `folder`.
+ */
 export async function typeCheck(
   root: string,
-  layers: Overlay,
+  overlay: Overlay,
   folder: string,
-  files: readonly string[] = listOverlayFiles(layers).flatMap((file) => findFile(layers, file) ?? []),
+  files: readonly string[] = listOverlayFiles(overlay).flatMap((file) => findFile(overlay, file) ?? []),
 ): Promise<TypeDiagnostic[]> {
   const compilerOptions = {
-    // A submission may lie anywhere: the same rules, and the same names for what is given.
+    // A submission can be outside the project, where package.json's module type and `imports` don't apply.
     module: "preserve",
     moduleResolution: "bundler",
     moduleDetection: "force",
-    rootDirs: layers,
+    rootDirs: overlay,
     paths: {
       "#lib/*": [join(projectRoot, "lib/*/index.ts")],
       "#protocol/*": [join(root, "exercises/*/protocol.ts")],
@@ -32,37 +36,37 @@ export async function typeCheck(
   };
   const config = { extends: join(projectRoot, "tsconfig.json"), compilerOptions, files, include: [] };
   writeFileSync(join(folder, "tsconfig.json"), JSON.stringify(config));
-  return readFaults(await runTsc(folder), folder, files);
+  return parseDiagnostics(await runTsc(folder), folder, files);
 }
 
-function readFaults(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {
-  const found: TypeDiagnostic[] = [];
+function parseDiagnostics(output: string, folder: string, files: readonly string[]): TypeDiagnostic[] {
+  const diagnostics: TypeDiagnostic[] = [];
   const config = /tsconfig\.json(?:\((\d+),\d+\): error TS\d+: (.*)|'\.)$/m.exec(output);
   if (config) {
-    const [, lineNumber = 1, what = "This file cannot be read."] = config;
-    const sentence = `tsconfig.json:${lineNumber} ${what} So the types were not checked: bring the file back as it was.`;
-    return [{ file: "tsconfig.json", message: sentence }];
+    const [, lineNumber = 1, text = "This file cannot be read."] = config;
+    const message = `tsconfig.json:${lineNumber} ${text} Type checking was skipped; restore the original file.`;
+    return [{ file: "tsconfig.json", message }];
   }
   for (const line of output.split("\n")) {
-    const [, path, lineNumber, what] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
-    if (path === undefined || what === undefined) continue;
+    const [, path, lineNumber, text] = /^(.+?)\((\d+),\d+\): error TS\d+: (.*)$/.exec(line) ?? [];
+    if (path === undefined || text === undefined) continue;
     const file = resolve(folder, path);
     if (files.includes(file))
-      found.push({
+      diagnostics.push({
         file: basename(file),
-        message: `${displayPath(file)}:${lineNumber} ${withoutAdvice(what)}`,
+        message: `${displayPath(file)}:${lineNumber} ${removeInstallAdvice(text)}`,
       });
   }
-  return found;
+  return diagnostics;
 }
 
-/** tsc would have types of Node installed; the reason why a name is unknown is another one here. */
-function withoutAdvice(what: string): string {
-  return what.replace(/ Do you need to .*$/, "");
+/** Removes tsc's suggestion to install @types/node, since exercises are meant to have no access to Node. */
+function removeInstallAdvice(text: string): string {
+  return text.replace(/ Do you need to .*$/, "");
 }
 
-/** The checker's own program, without the Node that would only start it. */
-function checker(): string[] {
+/** Returns the command that runs tsc, preferring the native binary to its slower Node wrapper. */
+function findTscCommand(): string[] {
   const manifest = createRequire(import.meta.url).resolve("typescript/package.json");
   const platform = `@typescript/typescript-${process.platform}-${process.arch}`;
   const program = join(manifest, "../..", platform, "lib", process.platform === "win32" ? "tsc.exe" : "tsc");
@@ -70,8 +74,8 @@ function checker(): string[] {
 }
 
 function runTsc(folder: string): Promise<string> {
-  const [program = "", ...before] = checker();
-  const args = [...before, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded"];
+  const [program = "", ...leadingArgs] = findTscCommand();
+  const args = [...leadingArgs, "-p", "tsconfig.json", "--pretty", "false", "--singleThreaded"];
   return new Promise((done) => {
     const child = spawn(program, args, {
       cwd: folder,

@@ -238,7 +238,7 @@ test("tests with the same message are grouped, each with its own replay command"
 test("a load error is shown once, with a count of the other tests", () => {
   const notLoaded: TestOutcome = {
     status: "failed",
-    kind: "NotLoaded",
+    kind: "ModuleLoadError",
     message: "add.ts:9 does not parse: no.",
   };
   const text = formatChapter(

@@ -166,7 +166,8 @@ function formatOtherFailures(
     const isShort = oneLine.length === 1;
     lines.push(...(isShort ? oneLine : formatFailedTitle(title)));
     // A load error fails every test, so listing their titles would add nothing.
-    const isLoadError = first?.outcome.kind === "NotLoaded" && test.outcome.message === first.outcome.message;
+    const isLoadError =
+      first?.outcome.kind === "ModuleLoadError" && test.outcome.message === first.outcome.message;
     if (more.length > 0 && !isLoadError) {
       for (const item of [test, ...more])
         lines.push(...formatListedTitle(formatTestHeading(item)), ...formatReplayCommand(item, context, 10));

@@ -9,10 +9,10 @@ import type { ChapterVerdict } from "./score.ts";
 
 const root = join(import.meta.dirname, "fixture");
 const solution = join(root, "solutions/90-counter");
-// Outside of the project, as a submission may be.
-const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
-/** Short, so that what hangs is ended soon; nothing here depends on how long it takes. */
-const short: ResourceLimits = {
+// Submissions are written outside the project, as a real one may be.
+const tempFolder = mkdtempSync(join(tmpdir(), "workbook-"));
+/** Short limits, so that tests that hang are killed quickly. */
+const shortLimits: ResourceLimits = {
   testMs: [1500, 700, 300],
   loadMs: 1000,
   partMs: 9000,
@@ -27,38 +27,38 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await grader.close();
-  rmSync(shelf, { recursive: true });
+  rmSync(tempFolder, { recursive: true });
 });
 
-async function grade(files: { [name: string]: string }, limits = short): Promise<ChapterVerdict> {
-  const folder = join(shelf, String(++count));
+async function grade(files: { [name: string]: string }, limits = shortLimits): Promise<ChapterVerdict> {
+  const folder = join(tempFolder, String(++count));
   mkdirSync(folder);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return await grader.grade({ chapter: "90-counter", overlay: [folder, solution], limits, types: true });
 }
 
-const statuses = (verdict: ChapterVerdict) => verdict.parts.map((part) => part.status);
-const messages = (verdict: ChapterVerdict, part = 0) =>
+const listStatuses = (verdict: ChapterVerdict) => verdict.parts.map((part) => part.status);
+const listMessages = (verdict: ChapterVerdict, part = 0) =>
   verdict.parts[part]?.tests.map(formatTestMessage) ?? [];
-const first = (verdict: ChapterVerdict) => messages(verdict).find((message) => message !== "");
+const getFirstMessage = (verdict: ChapterVerdict) => listMessages(verdict).find((message) => message !== "");
 
 const words = `export function words(text: string): string[] { return text.split(" "); }\n`;
 const add = "export function add(a: number, b: number): number { return a + b; }\n";
 
-test("a solution has full marks, and the stubs have none", async () => {
-  const right = await grader.grade({ chapter: "90-counter", overlay: [solution], types: true });
-  expect(statuses(right)).toEqual(["passed", "passed", "passed"]);
-  expect([right.points, right.maxPoints, right.stretchPoints]).toEqual([1500, 1500, 400]);
+test("the solution gets full marks and the stubs get no points", async () => {
+  const solved = await grader.grade({ chapter: "90-counter", overlay: [solution], types: true });
+  expect(listStatuses(solved)).toEqual(["passed", "passed", "passed"]);
+  expect([solved.points, solved.maxPoints, solved.stretchPoints]).toEqual([1500, 1500, 400]);
   const stubs = await grader.grade({ chapter: "90-counter" });
-  expect(statuses(stubs)).toEqual(["not-started", "not-started", "not-started"]);
+  expect(listStatuses(stubs)).toEqual(["not-started", "not-started", "not-started"]);
   expect(stubs.points).toBe(0);
 });
 
-test("a broken claim has its sentence and its replay", async () => {
+test("a violated invariant is reported with its message and replay string", async () => {
   const verdict = await grade({
     "add.ts": `export function add(a: number, b: number): number { return a + b + 1; }\n${words}`,
   });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
   expect(verdict.parts[0]?.points).toBe(667);
   expect(verdict.parts[0]?.tests[0]?.outcome).toMatchObject({
     message: "2 + 2: expected 4, got 5",
@@ -67,15 +67,15 @@ test("a broken claim has its sentence and its replay", async () => {
   });
 });
 
-test("a syntax error", async () => {
+test("a syntax error is reported with its line", async () => {
   const verdict = await grade({ "add.ts": `${words}export function add(a: number { return 1; }\n` });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:2 does not parse: expected `,` or `\)` but found `{`/i);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:2 does not parse: expected `,` or `\)` but found `{`/i);
 });
 
-test("a type error is shown and costs nothing", async () => {
+test("a type error is reported but costs no points", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}const wrong: string = 1;\n` });
-  expect(statuses(verdict)).toEqual(["passed", "passed", "passed"]);
+  expect(listStatuses(verdict)).toEqual(["passed", "passed", "passed"]);
   expect(verdict.parts[0]?.typeErrors[0]).toMatch(
     /add\.ts:3 Type 'number' is not assignable to type 'string'/,
   );
@@ -84,21 +84,21 @@ test("a type error is shown and costs nothing", async () => {
 test("type errors in a file that does not parse are not shown", async () => {
   const broken = `${add}const wrong: string = 1;\nexport function words( { return 1; }\n`;
   const verdict = await grade({ "add.ts": broken });
-  expect(first(verdict)).toMatch(/add\.ts:3 does not parse/);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:3 does not parse/);
   expect([...verdict.typeErrors, ...verdict.parts.flatMap((part) => part.typeErrors)]).toEqual([]);
 });
 
-test("a missing export", async () => {
+test("a missing export fails only the tests that use it", async () => {
   const verdict = await grade({ "add.ts": words });
-  expect(messages(verdict)).toEqual([
+  expect(listMessages(verdict)).toEqual([
     expect.stringMatching(/add\.ts does not export add: write `export` before it/),
     expect.stringMatching(/does not export add/),
     "",
   ]);
 });
 
-test("a missing file", async () => {
-  const folder = join(shelf, "alone");
+test("a missing file is reported with a way to restore it", async () => {
+  const folder = join(tempFolder, "alone");
   mkdirSync(folder);
   for (const [name, text] of Object.entries({
     "index.ts": `export { add, words } from "./add.ts";\nexport { Counter } from "./counter.ts";\n`,
@@ -107,9 +107,9 @@ test("a missing file", async () => {
     writeFileSync(join(folder, name), text);
   }
   const verdict = await grader.grade({ chapter: "90-counter", overlay: [folder] });
-  expect(statuses(verdict)).toEqual(["passed", "failed", "failed"]);
-  expect(messages(verdict, 1)[0]).toBe(
-    "counter.ts is missing: `npm run reset 90` brings the stub back, and keeps your other files in another folder.",
+  expect(listStatuses(verdict)).toEqual(["passed", "failed", "failed"]);
+  expect(listMessages(verdict, 1)[0]).toBe(
+    "counter.ts is missing: `npm run reset 90` restores the stub, after backing up your other files to another folder.",
   );
 });
 
@@ -117,153 +117,157 @@ test.each([
   ["node:fs", `import { readFileSync } from "node:fs";\n`],
   ["vitest", `import { expect } from "vitest";\n`],
   ["another chapter's protocol", `import type { A } from "#protocol/01-first-node";\n`],
-  ["the folder above", `import { x } from "../../solutions/90-counter/add.ts";\n`],
-  ["an import at run time", `export const later = () => import("./counter.ts");\n`],
-  ["a library that is not there", `import { x } from "#lib/nothing";\n`],
-  ["a file that is not there", `import { x } from "./nothing.ts";\n`],
-])("an import that is not allowed: %s", async (_what, line) => {
+  ["a file outside the folder", `import { x } from "../../solutions/90-counter/add.ts";\n`],
+  ["a module at run time", `export const later = () => import("./counter.ts");\n`],
+  ["a library that doesn't exist", `import { x } from "#lib/nothing";\n`],
+  ["a file that doesn't exist", `import { x } from "./nothing.ts";\n`],
+])("rejects an import of %s", async (_name, line) => {
   const verdict = await grade({ "add.ts": line + add + words });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:1 imports/);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:1 imports/);
 });
 
-test("an exception at load", async () => {
+test("an exception during loading is reported with its line", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}\nthrow new Error("not today");\n` });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:4 throws while it is loaded: not today\./);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:4 threw an error while loading: not today\./);
 });
 
-test("a file that needs one that does not load says why that one does not", async () => {
+test("a load error propagates to the files that import the broken one", async () => {
   const verdict = await grade({
     "add.ts": `import { Counter } from "./counter.ts";\nexport const counter = () => new Counter();\n${add}${words}`,
     "counter.ts": "export class Counter {",
   });
-  expect(statuses(verdict)).toEqual(["failed", "failed", "failed"]);
-  expect(first(verdict)).toMatch(/counter\.ts:1 does not parse/);
+  expect(listStatuses(verdict)).toEqual(["failed", "failed", "failed"]);
+  expect(getFirstMessage(verdict)).toMatch(/counter\.ts:1 does not parse/);
 });
 
-test("a wrong return type", async () => {
+test("a return value of the wrong type is explained", async () => {
   const verdict = await grade({ "add.ts": `${add}export function words() {}\n` });
-  expect(messages(verdict)).toEqual([
+  expect(listMessages(verdict)).toEqual([
     "",
     "",
     expect.stringMatching(/^The test could not use a value that your code returned \(.*undefined/),
   ]);
 });
 
-test("an exception in the work has its place", async () => {
+test("an exception in the submission is reported with its line", async () => {
   const verdict = await grade({
     "add.ts": `interface A {\n  a: number;\n}\n\nexport function add(x: A): number {\n  return (x as never as { b: { c: number } }).b.c;\n}\n${words}`,
   });
-  expect(first(verdict)).toMatch(
+  expect(getFirstMessage(verdict)).toMatch(
     /^Your code threw TypeError: Cannot read properties of undefined \(reading 'c'\) \(.*add\.ts:6\)$/,
   );
 });
 
-test("an infinite loop", async () => {
+test("an infinite loop is stopped at the step limit", async () => {
   const verdict = await grade({ "add.ts": `export function add(): number {\n  for (;;);\n}\n${words}` });
-  expect(messages(verdict)).toEqual([
+  expect(listMessages(verdict)).toEqual([
     expect.stringMatching(/add\.ts:2 ran for 10,000,000 steps without finishing/),
     expect.stringMatching(/add\.ts:2 ran for 10,000,000 steps without finishing/),
     "",
   ]);
 });
 
-test("an infinite loop that catches its own end", async () => {
+test("an infinite loop fails the test even if it catches the step limit's error", async () => {
   const verdict = await grade({
     "add.ts": `export function add(a: number, b: number): number {\n  try { for (;;) b--; } catch {}\n  return a + b;\n}\n${words}`,
   });
-  expect(first(verdict)).toMatch(/add\.ts:2 ran for 10,000,000 steps/);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:2 ran for 10,000,000 steps/);
 });
 
-test("an infinite loop at load", async () => {
+test("an infinite loop during loading is stopped", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}while (true) {\n}\n` });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:3 ran for 10,000,000 steps.* while the file was loaded/);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:3 ran for 10,000,000 steps.* while the file was loading/);
 });
 
-test("a chain of microtasks without an end", async () => {
+test("async functions and promises are rejected", async () => {
   const verdict = await grade({
     "add.ts": `const later = (async () => {}).constructor;\nexport function add(): number { return 1; }\n${words}`,
   });
-  expect(first(verdict)).toMatch(/add\.ts:1 has an async function/);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:1 has an async function/);
   const promise = await grade({ "add.ts": `export const p = Promise.resolve();\n${add}${words}` });
-  expect(first(promise)).toMatch(/add\.ts:1 uses Promise/);
+  expect(getFirstMessage(promise)).toMatch(/add\.ts:1 uses Promise/);
 });
 
-test("a regular expression that never ends", async () => {
+test("the watchdog kills a regular expression that backtracks forever", async () => {
   const text = `export function add(a: number, b: number): number {\n  /^(a+)+$/.test("a".repeat(40) + "b");\n  return a + b;\n}\n${words}`;
   const verdict = await grade({ "add.ts": text });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(messages(verdict)).toEqual([
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(listMessages(verdict)).toEqual([
     expect.stringMatching(/did not finish within 1\.5 s: .*The last line that ran was .*add\.ts:1/),
     expect.stringMatching(/did not finish within 0\.7 s/),
     "",
   ]);
 });
 
-test("work that goes on from one line to the next without end isn't taken for a regular expression", async () => {
-  // So many functions that the lifeline hardly finds the same one at five looks in a row.
+test("a slow infinite loop isn't mistaken for a hanging regular expression", async () => {
+  // With this many functions, the heartbeat is unlikely to sample the same one five times in a row.
   const names = Array.from({ length: 20 }, (_, i) => `f${i}`);
   const slow = names.map((name) => `function ${name}() { return "a".repeat(9e3).split(""); }\n`).join("");
   const text = `${slow}export function add() { for (;;) { ${names.join("(); ")}(); } }\n${words}`;
-  const sentence = first(await grade({ "add.ts": text }, { ...short, testMs: [700] }));
-  expect(sentence).toMatch(
+  const expected = getFirstMessage(await grade({ "add.ts": text }, { ...shortLimits, testMs: [700] }));
+  expect(expected).toMatch(
     /within 0\.7 s, and your code kept running: .*ran most often was .*add\.ts:\d+\.$/,
   );
 });
 
-test("a file that never comes back from being loaded takes no other with it", async () => {
+test("a file that hangs while loading doesn't affect the other files", async () => {
   const verdict = await grade({ "add.ts": `${add}${words}/^(a+)+$/.test("a".repeat(40) + "b");\n` });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/^Loading add\.ts did not finish within 1 s: does a regular expression/);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(
+    /^Loading add\.ts did not finish within 1 s: does a regular expression/,
+  );
 });
 
-test("runaway recursion", async () => {
+test("infinite recursion is reported at the recursive call", async () => {
   const verdict = await grade({
     "add.ts": `export function add(a: number, b: number): number {\n  return add(a, b);\n}\n${words}`,
   });
-  expect(first(verdict)).toMatch(/^A function calls itself without end.*add\.ts:2\)$/);
-  expect(messages(verdict)[2]).toBe("");
+  expect(getFirstMessage(verdict)).toMatch(/^Infinite recursion.*add\.ts:2\)$/);
+  expect(listMessages(verdict)[2]).toBe("");
 });
 
-test.runIf(inject("thorough"))("runaway memory", async () => {
+test.runIf(inject("thorough"))("running out of memory fails only the affected tests", async () => {
   const text = `export function add(): number {\n  const kept: number[][] = [];\n  for (;;) kept.push(new Array(1_000_000).fill(0));\n}\n${words}`;
   const verdict = await grade(
     { "add.ts": text },
-    { ...short, testMs: [60_000, 60_000, 60_000], loadMs: 60_000, partMs: 60_000 },
+    { ...shortLimits, testMs: [60_000, 60_000, 60_000], loadMs: 60_000, partMs: 60_000 },
   );
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/^The test ran out of memory.*The last line that ran was .*add\.ts:3\.$/);
-  expect(messages(verdict)[2]).toBe("");
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(
+    /^The test ran out of memory.*The last line that ran was .*add\.ts:3\.$/,
+  );
+  expect(listMessages(verdict)[2]).toBe("");
 });
 
-test("a flood of output", async () => {
+test("a flood of output is truncated and counted", async () => {
   const text = `export function add(a: number, b: number): number {\n  for (let i = 0; i < 100000; i++) console.log("line", i);\n  return a + b;\n}\n${words}`;
   const [part] = (await grade({ "add.ts": text })).parts;
   expect(part?.output.slice(0, 2)).toEqual(["line 0", "line 1"]);
   expect([part?.status, part?.output.length, part?.omittedLines]).toEqual(["passed", 12, 299_988]);
 });
 
-test("process.exit", async () => {
+test("process.exit is rejected at compile time", async () => {
   const verdict = await grade({
     "add.ts": `export function add(): number {\n  process.exit(0);\n}\n${words}`,
   });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/add\.ts:2 uses process; /);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/add\.ts:2 uses process; /);
 });
 
-test("process.exit by a back door", async () => {
+test("process.exit is trapped at run time if it evades the compiler", async () => {
   const text = `const make = (() => {}).constructor as never as (text: string) => () => never;\nexport function add(): number {\n  return make("return process")().exit(0);\n}\n${words}`;
   const verdict = await grade({ "add.ts": text });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(/^Your code called process\.exit/);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(/^Your code called process\.exit/);
 });
 
-test("a todo that is caught", async () => {
+test("a test that reaches a todo is not started even if the error is caught", async () => {
   const text = `import { todo } from "#lib/exercise";\nexport function add(a: number, b: number): number {\n  try { todo("90.1"); } catch {}\n  return a + b;\n}\n${words}`;
   const [part] = (await grade({ "add.ts": text })).parts;
-  expect(part?.tests.map((one) => one.status)).toEqual(["not-started", "not-started", "passed"]);
+  expect(part?.tests.map((result) => result.status)).toEqual(["not-started", "not-started", "passed"]);
   expect(part?.status).toBe("failed");
   expect(part && formatTestMessage(part.tests[0] as never)).toMatch(/todo\("90\.1"\) was reached/);
 });
@@ -276,9 +280,9 @@ test.each([
     /keeps a Map in the module constant all/,
   ],
   [
-    "a table that is changed",
+    "a mutated table",
     "const table = [1, 2];\nexport const grow = () => table.push(3);\n",
-    /:2 changes table/,
+    /:2 mutates table/,
   ],
   ["a static field", "export class A { static count = 0; }\n", /keeps state in a static field/],
   ["Math.random", "export const r = () => Math.random();\n", /uses Math\.random; use ctx\.random/],
@@ -288,16 +292,16 @@ test.each([
     /uses Date, .*; measure time with ctx\.setTimer, and read a clock with ctx\.now/,
   ],
   ["setTimeout", "export const r = () => setTimeout(() => {}, 1);\n", /uses setTimeout; use ctx\.setTimer/],
-])("%s", async (_what, line, sentence) => {
+])("rejects %s", async (_name, line, expected) => {
   const verdict = await grade({ "add.ts": line + add + words });
-  expect(statuses(verdict)).toEqual(["failed", "passed", "passed"]);
-  expect(first(verdict)).toMatch(sentence);
+  expect(listStatuses(verdict)).toEqual(["failed", "passed", "passed"]);
+  expect(getFirstMessage(verdict)).toMatch(expected);
 });
 
-test("a realm has module variables of its own", async () => {
+test("each module instance has its own module variables", async () => {
   const text =
     "const next = (() => { let n = 0; return () => ++n; })();\nexport class Counter {\n  count(): number { return next(); }\n}\n";
   const verdict = await grade({ "counter.ts": text });
-  expect(statuses(verdict)).toEqual(["passed", "failed", "passed"]);
-  expect(messages(verdict, 1)[1]).toMatch(/the first count of the second counter/);
+  expect(listStatuses(verdict)).toEqual(["passed", "failed", "passed"]);
+  expect(listMessages(verdict, 1)[1]).toMatch(/the first count of the second counter/);
 });

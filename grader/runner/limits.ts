@@ -1,38 +1,41 @@
 import { defaultRuns } from "./worker/settings.ts";
 
-/** How long things may take, in ms. Only what no count of rounds can stop ever meets these. */
+/**
+ * The limits that the watchdog enforces. They are a backstop for hangs that step counting can't catch, such as a
+ * regular expression that backtracks forever. Times are mostly CPU time; see `computeChargedMs`.
+ */
 export interface ResourceLimits {
   /**
-   * For one test, or for what it does between two words of its progress; before any has hung, and after one has: a hang costs patience.
-   * After the last, the other tests do not run.
+   * The time that a test may run without reporting progress, indexed by the number of attempts that have hung so far.
+   * Once the list is exhausted, the remaining tests aren't run.
    */
   readonly testMs: readonly number[];
-  /** For one file of the work to be loaded. */
+  /** The time limit for loading one file of the submission. */
   readonly loadMs: number;
-  /** For one part, all attempts together. */
+  /** The time limit for one part, summed over all attempts. */
   readonly partMs: number;
-  /** For one chapter, all attempts together. */
+  /** The time limit for one chapter, summed over all attempts. */
   readonly chapterMs: number;
-  /** What a fork may hold in memory, whatever its heap's own limit says. */
+  /** The maximum resident memory of a worker. Unlike V8's heap limit, this includes buffers. */
   readonly residentBytes: number;
 }
 
-/** What a call costs that has to cross into a sandbox, at the worst: a suite that does little else takes so many times as long. */
-const apartGrowth = 15;
+/** The worst-case factor by which a suite slows down when every call has to cross into a sandbox. */
+const sandboxSlowdown = 15;
 
-/** A campaign of more seeds may take longer, in proportion. */
-export function getDefaultLimits(seeds: number, isApart = false): ResourceLimits {
-  const growth = Math.max(1, seeds / defaultRuns) * (isApart ? apartGrowth : 1);
+/** Returns the default limits, scaled up for extra runs and for sandboxing. */
+export function getDefaultLimits(runs: number, isSandboxed = false): ResourceLimits {
+  const scale = Math.max(1, runs / defaultRuns) * (isSandboxed ? sandboxSlowdown : 1);
   return {
-    testMs: [4000, 2000].map((ms) => ms * growth),
+    testMs: [4000, 2000].map((ms) => ms * scale),
     loadMs: 2000,
-    partMs: 30_000 * growth,
-    chapterMs: 100_000 * growth,
+    partMs: 30_000 * scale,
+    chapterMs: 100_000 * scale,
     residentBytes: 1.2e9,
   };
 }
 
-/** "5 s", "0.5 s". */
+/** Formats a duration in seconds with at most one decimal: "5 s", "0.5 s". */
 export function formatSeconds(ms: number): string {
   return `${Math.round(ms / 100) / 10} s`;
 }

@@ -6,63 +6,72 @@ import type { Scenario } from "#lib/nemesis";
 import { compile } from "../compiler/compile-folder.ts";
 import type { Overlay } from "../compiler/overlay.ts";
 import { UsageError } from "../course/chapters.ts";
-import { projectRoot, solutionPath, statePath, suitePath } from "../course/paths.ts";
+import { folders, projectRoot, solutionPath, statePath, suitePath } from "../course/paths.ts";
 import { buildVariantOverlay, listVariants } from "../variants/variants.ts";
 import { loadSubmission } from "./worker/module-loader.ts";
 
+/** The scenarios of a chapter, by key. */
 export type ScenarioTable = { readonly [name: string]: Scenario<object> };
+/** The model-checking configurations of a chapter, by key. */
 export type ExplorationTable = { readonly [name: string]: NamedExploration<object> };
 
-/** The chapter with this number. */
+/** Returns the slug of the chapter with a two-digit number. Throws a `UsageError` if there is none. */
 export function findChapterSlug(number: string): string {
   const slug = readdirSync(suitePath(projectRoot)).find((name) => name.startsWith(`${number}-`));
   if (!slug) throw new UsageError(`there is no chapter ${number}`);
   return slug;
 }
 
-/** What `work=` names: `solutions`, or a wrong or right answer, which lies over the solution. */
-export function resolveWorkAttribute(slug: string, named = "solutions"): Overlay {
-  if (named === "solutions") return [solutionPath(projectRoot, slug)];
+/** Converts the `work=` attribute of a Markdown fence, "solutions" or the path of a variant, to an overlay. */
+export function resolveWorkAttribute(slug: string, attribute = "solutions"): Overlay {
+  if (attribute === "solutions") return [solutionPath(projectRoot, slug)];
   const [, chapter, kind, name = ""] =
-    /^grader\/suites\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(named) ?? [];
-  const found = listVariants(projectRoot, slug).find(
-    (answer) => answer.kind === kind && answer.name === name,
+    /^grader\/suites\/([a-z0-9-]+)\/(wrong|right)\/([a-z0-9-]+)$/.exec(attribute) ?? [];
+  const exists = listVariants(projectRoot, slug).some(
+    (variant) => variant.kind === kind && variant.name === name,
   );
-  if (chapter !== slug || !found) {
+  if (chapter !== slug || !exists) {
     throw new UsageError(
-      `work=${named}: write solutions, or grader/suites/${slug}/wrong/NAME with a name that is there`,
+      `work=${attribute}: expected solutions, or ${folders.suites}/${slug}/wrong/NAME with the name of an existing variant`,
     );
   }
   return buildVariantOverlay(projectRoot, slug, name);
 }
 
-/** The work in this process, prepared and bound as in a fork. The lowest layer has the chapter's name. */
-export async function loadInProcess(layers: Overlay): Promise<object> {
-  const work = compile(basename(layers.at(-1) ?? ""), layers);
-  const libraries = work.libraries.map(async (id) => [id, await import(/* @vite-ignore */ id)] as const);
-  return await loadSubmission(work, Object.fromEntries(await Promise.all(libraries)));
+/**
+ * Compiles a submission and loads it into the current process, with no watchdog, so use it only for trusted code. The
+ * last folder of the overlay must be named after the chapter.
+ */
+export async function loadInProcess(overlay: Overlay): Promise<object> {
+  const submission = compile(basename(overlay.at(-1) ?? ""), overlay);
+  const libraries = submission.libraries.map(
+    async (id) => [id, await import(/* @vite-ignore */ id)] as const,
+  );
+  return await loadSubmission(submission, Object.fromEntries(await Promise.all(libraries)));
 }
 
+/** Imports a chapter's scenarios into the current process. */
 export async function loadScenarios(slug: string): Promise<ScenarioTable> {
-  return (await loadRuns(slug)).scenarios;
+  return (await importScenariosFile(slug)).scenarios;
 }
 
+/** Imports a chapter's model-checking configurations into the current process. */
 export async function loadExplorations(slug: string): Promise<ExplorationTable> {
-  return (await loadRuns(slug)).explorations ?? {};
+  return (await importScenariosFile(slug)).explorations ?? {};
 }
 
-async function loadRuns(
+async function importScenariosFile(
   slug: string,
 ): Promise<{ scenarios: ScenarioTable; explorations?: ExplorationTable }> {
   const path = suitePath(projectRoot, slug, "scenarios.ts");
   return await import(/* @vite-ignore */ pathToFileURL(path).href);
 }
 
-/** Does something with a new folder inside the project, and removes it. */
+/** Calls `use` with a new temporary folder inside the project, and deletes the folder afterward. */
 export async function withTempFolder<T>(use: (folder: string) => Promise<T>): Promise<T> {
   const parent = statePath(projectRoot, "course");
   mkdirSync(parent, { recursive: true });
-  const folder = mkdtempSync(join(parent, "work-"));
+  const folder = mkdtempSync(join(parent, "temp-"));
   try {
     return await use(folder);
   } finally {

@@ -24,60 +24,61 @@ export interface TaskJob {
   readonly outputFolder: string;
 }
 
-/** What is said about one suite. */
+/** A pool's summary of one suite. It serves as a cross-check of the worker's journal. */
 export interface SuiteResult {
   readonly suite: string;
-  /** Errors outside of tests: the suite could not be loaded, say. */
+  /** Errors thrown outside any test, for example while the suite was loading. */
   readonly errors: readonly SerializedError[];
   readonly passed: ReadonlySet<string>;
   readonly skipped: ReadonlySet<string>;
   readonly testNames: readonly string[];
-  /** The exports of the work that the suite has asked for, if the host can tell. */
+  /** The exports of the submission that the suite accessed, if the pool tracks them. */
   readonly usedExports?: readonly string[];
 }
 
+/** The result of a job. Suites whose worker died may be missing from it. */
 export interface PoolResult {
   readonly suites: readonly SuiteResult[];
-  /** Errors that belong to no test, and the suite that ran when they came. */
+  /** Uncaught exceptions and unhandled rejections, each with the suite that was running, if known. */
   readonly uncaughtErrors: readonly (SerializedError & { readonly suite?: string | undefined })[];
-  /** What the forks printed past every capture: Node's own last words, mostly. */
+  /** The workers' raw stdout and stderr, which mostly contain Node's crash messages. */
   readonly rawOutput: string;
 }
 
-/** Runs suites beside the learner's work, in other processes. */
+/** Runs suites on a submission in separate processes. */
 export interface Pool {
-  /** Whether the work runs in sandboxes: then everything may take longer. */
+  /** Whether the submission runs in sandboxes, which calls for longer time limits. */
   readonly isSandboxed?: boolean;
-  /** In this order, as far as it can. */
+  /** Runs the job's suites, starting them in the given order. */
   run(job: PoolJob): Promise<PoolResult>;
-  /** Begins no further suite. */
+  /** Stops starting new suites. Those that are already running continue. */
   cancel(): Promise<void>;
   close(): Promise<void>;
 }
 
 /**
- * A part is over before what V8 optimizes has paid for itself: with six times its budget a campaign of 200 runs takes a third less
- * processor time, most of which V8's own threads had. Later Nodes have another compiler in between, and no such flag.
+ * Makes V8 wait longer before it optimizes a function. Parts are too short for most optimization to pay off, and this
+ * cuts the CPU time of a 200-seed fuzz run by a third. Newer versions of V8 have a mid-tier compiler and no such flag.
  */
-const laterTiers = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=400000"] : [];
+const jitFlags = process.versions.v8.startsWith("11.") ? ["--interrupt-budget=400000"] : [];
 
-/** What each fork's Node is told. */
-export const workerNodeFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...laterTiers];
+/** The command-line flags of every worker process. */
+export const workerNodeFlags = ["--max-old-space-size=512", "--min-semi-space-size=16", ...jitFlags];
 
-/** Removes a run's folder; what cannot be removed stays for the next time. */
+/** Deletes a run's folder, on a best-effort basis. */
 export function removeFolder(folder: string): void {
   try {
-    // A fork that was just ended may still be writing.
+    // Retry, because a worker that was just killed may still be writing to the folder.
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   } catch {
-    // As said: it stays.
+    // A later grader will delete it as a stale folder.
   }
 }
 
-/** Removes the folders of graders that were killed and could not clean up. */
-export function removeStaleRunFolders(runs: string): void {
-  if (!existsSync(runs)) return;
-  for (const name of readdirSync(runs)) {
-    if (!isAlive(Number.parseInt(name, 10))) removeFolder(join(runs, name));
+/** Deletes the run folders of grader processes that no longer exist. */
+export function removeStaleRunFolders(parent: string): void {
+  if (!existsSync(parent)) return;
+  for (const name of readdirSync(parent)) {
+    if (!isAlive(Number.parseInt(name, 10))) removeFolder(join(parent, name));
   }
 }

@@ -20,30 +20,30 @@ afterAll(async () => {
   rmSync(folder, { recursive: true });
 });
 
-/** All that a verdict says, test by test. */
-const said = ({ points, parts }: ChapterVerdict) => [
+/** Extracts the points, test results and output from a verdict. */
+const summarize = ({ points, parts }: ChapterVerdict) => [
   points,
   ...parts.flatMap(({ rubric, tests, output }) => [rubric.part, ...tests, output]),
 ];
 
-test("vitest itself gives the same verdict as warm forks", async () => {
-  const host = await VitestPool.open(root);
-  const slow = await Grader.open({ root, pool: host });
+test("the vitest pool gives the same verdict as the worker pool", async () => {
+  const pool = await VitestPool.open(root);
+  const vitestGrader = await Grader.open({ root, pool });
   try {
     writeFileSync(
       join(folder, "add.ts"),
       'console.log("here");\nexport function add(a: number, b: number): number { return a + b + 1; }\nexport function words(text: string): string[] { return text.split(" "); }\n',
     );
-    for (const layers of [[solution], [folder, solution], [join(root, "exercises", chapter)]]) {
-      const verdict = await grader.grade({ chapter, overlay: layers });
-      expect(said(await slow.grade({ chapter, overlay: layers }))).toEqual(said(verdict));
+    for (const overlay of [[solution], [folder, solution], [join(root, "exercises", chapter)]]) {
+      const verdict = await grader.grade({ chapter, overlay });
+      expect(summarize(await vitestGrader.grade({ chapter, overlay }))).toEqual(summarize(verdict));
     }
   } finally {
-    await slow.close();
+    await vitestGrader.close();
   }
 });
 
-test("work that changes the language changes it for nobody after it", async () => {
+test("a submission that patches a built-in doesn't affect the next submission", async () => {
   writeFileSync(
     join(folder, "add.ts"),
     "String.prototype.split = () => [];\nexport const add = (): number => 4;\nexport const words = (): string[] => [];\n",

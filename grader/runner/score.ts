@@ -2,45 +2,45 @@ import type { PartRubric, Rubric } from "../course/rubric.ts";
 import { splitPoints } from "../course/rubric.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
+/** The scored result of one test. */
 export interface TestVerdict {
   readonly name: string;
   readonly status: "passed" | "failed" | "not-started" | "error";
-  /** In hundredths of a point. */
+  /** The value of the test, in hundredths of a point. */
   readonly maxPoints: number;
   readonly outcome: TestOutcome;
 }
 
 /**
- * The title of a test as a heading above its message. A title names the invariants that the test may find broken, and a message often names
- * the one that is. Then the heading names none, because it would contradict the message.
+ * Returns the title of a test for display above its failure message. A title lists every invariant that the test
+ * checks, so that list is dropped if the failure names a specific one.
  */
-export function formatTestHeading({
-  name,
-  outcome: { invariant: claim = "", message: sentence },
-}: TestVerdict): string {
-  const isNamed = /\(invariants? \d/.test(claim + sentence);
-  return isNamed ? name.replace(/ \(invariants? \d[^)]*\)$/, "") : name;
+export function formatTestHeading({ name, outcome: { invariant = "", message } }: TestVerdict): string {
+  const namesInvariant = /\(invariants? \d/.test(invariant + message);
+  return namesInvariant ? name.replace(/ \(invariants? \d[^)]*\)$/, "") : name;
 }
 
+/** The scored result of one part. */
 export interface PartVerdict {
   readonly rubric: PartRubric;
   readonly status: "passed" | "failed" | "not-started" | "error";
-  /** In hundredths of a point, as all points here: sums are exact. */
+  /** The score in hundredths of a point. All points are stored as integers so that sums are exact. */
   readonly points: number;
   readonly maxPoints: number;
   readonly tests: readonly TestVerdict[];
-  /** What the type checker says of the part's file. It costs nothing. */
+  /** The type errors in the part's files. They don't affect the score. */
   readonly typeErrors: readonly string[];
-  /** What the work printed, and how many lines more. */
+  /** The first lines that the submission logged. `omittedLines` counts the rest. */
   readonly output: readonly string[];
   readonly omittedLines: number;
 }
 
+/** The scored result of a chapter, covering the parts that were graded. Points are in hundredths. */
 export interface ChapterVerdict {
   readonly rubric: Rubric;
   readonly points: number;
   readonly maxPoints: number;
-  /** Stretch parts are counted beside the chapter's points. */
+  /** The points from stretch parts, which aren't included in `points`. */
   readonly stretchPoints: number;
   readonly maxStretchPoints: number;
   readonly parts: readonly PartVerdict[];
@@ -48,47 +48,49 @@ export interface ChapterVerdict {
   readonly typeErrors: readonly string[];
 }
 
-/** What is known of a part when its run is over. */
+/** The raw results of running one part, before they are scored. */
 export interface PartResults {
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
-  /** Why tests without an outcome have none, as a sentence; `isOurs` if the work is not to blame. */
+  /** The reason why some tests have no outcome. `isGraderError` means that the submission isn't at fault. */
   readonly missing?: { readonly message: string; readonly isGraderError: boolean };
   readonly output: readonly string[];
   readonly omittedLines: number;
   readonly typeErrors: readonly string[];
-  /** Whether all of the part's stubs are as they were handed out. */
+  /** Whether every `todo` of the part is still in place. */
   readonly isNotStarted: boolean;
 }
 
-/** Points come from the rubric and its list of tests, and from nothing that a run says about itself. */
-export function scorePart(rubric: PartRubric, findings: PartResults): PartVerdict {
+/** Scores a part. The rubric decides which tests count, so a test without an outcome earns nothing. */
+export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict {
   const shares = splitPoints(rubric);
-  const judged = rubric.tests.map((name, index) => judgeTest(name, shares[index] as number, findings));
-  const unwritten = judged.find((test) => test.status === "not-started");
-  // What the code of other parts answers, right or wrong, is no work on this one.
+  const scored = rubric.tests.map((name, index) => scoreTest(name, shares[index] as number, results));
+  const notStarted = scored.find((test) => test.status === "not-started");
+  // Some tests of an untouched part can pass or fail on the code of other parts alone. Report them all as not started.
   const tests =
-    findings.isNotStarted && unwritten
-      ? judged.map((test) => ({ ...test, status: unwritten.status, outcome: unwritten.outcome }))
-      : judged;
+    results.isNotStarted && notStarted
+      ? scored.map((test) => ({ ...test, status: notStarted.status, outcome: notStarted.outcome }))
+      : scored;
   const points = sum(tests.map((test) => (test.status === "passed" ? test.maxPoints : 0)));
   const maxPoints = sum(shares);
-  const { output, omittedLines: moreOutput, typeErrors } = findings;
+  const { output, omittedLines, typeErrors } = results;
   return {
     rubric,
-    status: statusOf(tests),
+    status: getPartStatus(tests),
     points,
     maxPoints,
     tests,
     typeErrors,
     output,
-    omittedLines: moreOutput,
+    omittedLines,
   };
 }
 
-/** The parts of which every `todo` still stands where the stubs have it. */
+/** Returns the parts that have at least as many `todo` calls in `files` as in the original `stubs`. */
 export function findNotStartedParts(stubs: readonly string[], files: readonly string[]): ReadonlySet<string> {
-  const [before, now] = [countTodos(stubs), countTodos(files)];
-  return new Set([...before].flatMap(([part, count]) => ((now.get(part) ?? 0) >= count ? [part] : [])));
+  const [inStubs, inSubmission] = [countTodos(stubs), countTodos(files)];
+  return new Set(
+    [...inStubs].flatMap(([part, count]) => ((inSubmission.get(part) ?? 0) >= count ? [part] : [])),
+  );
 }
 
 function countTodos(texts: readonly string[]): Map<string, number> {
@@ -98,17 +100,18 @@ function countTodos(texts: readonly string[]): Map<string, number> {
   return counts;
 }
 
-function judgeTest(name: string, worth: number, { outcomes, missing }: PartResults): TestVerdict {
+function scoreTest(name: string, maxPoints: number, { outcomes, missing }: PartResults): TestVerdict {
   const outcome = outcomes.get(name);
-  if (outcome && outcome.status !== "skipped")
-    return { name, status: outcome.status, maxPoints: worth, outcome };
-  const sentence = missing?.message ?? "The test is in the rubric and not in the suite: tell the authors.";
+  if (outcome && outcome.status !== "skipped") return { name, status: outcome.status, maxPoints, outcome };
+  const message =
+    missing?.message ??
+    "The rubric lists this test, but the suite doesn't have it. Please report this to the course authors.";
   const status = missing && !missing.isGraderError ? "failed" : "error";
-  return { name, status, maxPoints: worth, outcome: { status: "failed", message: sentence } };
+  return { name, status, maxPoints, outcome: { status: "failed", message } };
 }
 
-/** A part is not started if nothing else is wrong with it than bodies that are still to be written. */
-function statusOf(tests: readonly TestVerdict[]): PartVerdict["status"] {
+/** Combines the statuses of a part's tests. The part counts as not started only if all of its tests do. */
+function getPartStatus(tests: readonly TestVerdict[]): PartVerdict["status"] {
   const has = (status: TestVerdict["status"]) => tests.some((test) => test.status === status);
   if (has("error")) return "error";
   if (has("failed")) return "failed";
@@ -116,36 +119,38 @@ function statusOf(tests: readonly TestVerdict[]): PartVerdict["status"] {
   return has("passed") ? "failed" : "not-started";
 }
 
+/** Adds up the verdicts of a chapter's parts. */
 export function scoreChapter(
   rubric: Rubric,
   parts: readonly PartVerdict[],
   typeErrors: readonly string[],
 ): ChapterVerdict {
-  const counted = parts.filter((part) => !part.rubric.stretch);
-  const beside = parts.filter((part) => part.rubric.stretch);
+  const required = parts.filter((part) => !part.rubric.stretch);
+  const stretch = parts.filter((part) => part.rubric.stretch);
   return {
     rubric,
-    points: sum(counted.map((part) => part.points)),
-    maxPoints: sum(counted.map((part) => part.maxPoints)),
-    stretchPoints: sum(beside.map((part) => part.points)),
-    maxStretchPoints: sum(beside.map((part) => part.maxPoints)),
+    points: sum(required.map((part) => part.points)),
+    maxPoints: sum(required.map((part) => part.maxPoints)),
+    stretchPoints: sum(stretch.map((part) => part.points)),
+    maxStretchPoints: sum(stretch.map((part) => part.maxPoints)),
     parts,
     typeErrors,
   };
 }
 
-/** One verdict from several that were made one after another on parts of the same chapter. */
+/** Merges verdicts on different parts of a chapter into one, in rubric order. */
 export function mergeVerdicts(rubric: Rubric, verdicts: readonly ChapterVerdict[]): ChapterVerdict {
-  const found = verdicts.flatMap((verdict) => verdict.parts);
-  const inOrder = rubric.parts.flatMap(({ part }) => found.filter((one) => one.rubric.part === part));
-  return scoreChapter(rubric, inOrder, verdicts.at(-1)?.typeErrors ?? []);
+  const parts = verdicts.flatMap((verdict) => verdict.parts);
+  const ordered = rubric.parts.flatMap(({ part }) => parts.filter((verdict) => verdict.rubric.part === part));
+  return scoreChapter(rubric, ordered, verdicts.at(-1)?.typeErrors ?? []);
 }
 
+/** Returns the sum of the numbers. */
 export function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, number) => total + number, 0);
 }
 
-/** "6", "6.6": points as people read them. What is lost is never rounded away: 9.99 is 9.9. */
+/** Formats hundredths of a point as "6" or "6.6". It rounds down, so that 9.99 doesn't look like full marks. */
 export function formatPoints(hundredths: number): string {
   return String(Math.floor(hundredths / 10) / 10);
 }

@@ -9,24 +9,24 @@ import { exercisePath, folders, projectRoot } from "../course/paths.ts";
 import { type Pool, type PoolJob, type PoolResult, type SuiteResult, workerNodeFlags } from "./pool.ts";
 import type { SerializedError } from "./worker/explain-error.ts";
 
-/** Runs the suites as what they are, test files of vitest, each in a fork of its own. That takes longer than warm forks, and has vitest's page. */
+/** Runs the suites with vitest itself, each in a new process. This is slower than `WorkerPool`, but supports `--ui`. */
 export class VitestPool implements Pool {
   readonly #root: string;
   readonly #vitest: Vitest;
-  readonly #work: WorkPlugin;
-  readonly #heard: Heard;
+  readonly #plugin: SubmissionPlugin;
+  readonly #reporter: CollectingReporter;
 
-  private constructor(root: string, vitest: Vitest, work: WorkPlugin, heard: Heard) {
+  private constructor(root: string, vitest: Vitest, plugin: SubmissionPlugin, reporter: CollectingReporter) {
     this.#root = root;
     this.#vitest = vitest;
-    this.#work = work;
-    this.#heard = heard;
+    this.#plugin = plugin;
+    this.#reporter = reporter;
   }
 
-  /** With `ui`, vitest serves its page, with writing and execution off. */
+  /** Starts vitest. With `ui`, it also serves its web UI, with file editing and code execution disabled. */
   static async open(root: string, { ui = false }: { readonly ui?: boolean } = {}): Promise<VitestPool> {
     const { createVitest } = await import("vitest/node");
-    const [work, heard] = [new WorkPlugin(root), new Heard()];
+    const [plugin, reporter] = [new SubmissionPlugin(root), new CollectingReporter()];
     const vitest = await createVitest(
       "test",
       {
@@ -42,39 +42,41 @@ export class VitestPool implements Pool {
         maxWorkers: 2,
         execArgv: workerNodeFlags,
         setupFiles: [join(projectRoot, "grader/runner/worker/vitest-setup.ts")],
-        reporters: [heard],
+        reporters: [reporter],
         includeTaskLocation: ui,
         disableConsoleIntercept: true,
-        // The watchdog has the say over time: it also ends what vitest cannot.
+        // Timeouts are left to the watchdog, which unlike vitest can interrupt synchronous code.
         testTimeout: 0,
         hookTimeout: 0,
         teardownTimeout: 1000,
-        sequence: { sequencer: InOrder as never },
+        sequence: { sequencer: FifoSequencer as never },
         include: [`${folders.suites}/[0-9][0-9]-*/*.test.ts`],
       },
-      { plugins: [work], server: { watch: null }, logLevel: "silent" },
-      { stdout: heard.listener(), stderr: heard.listener() },
+      { plugins: [plugin], server: { watch: null }, logLevel: "silent" },
+      { stdout: reporter.createOutputStream(), stderr: reporter.createOutputStream() },
     );
     await vitest.standalone();
-    return new VitestPool(root, vitest, work, heard);
+    return new VitestPool(root, vitest, plugin, reporter);
   }
 
-  async run({ submission: work, suites, settings }: PoolJob): Promise<PoolResult> {
-    this.#heard.forget();
-    this.#work.current = work;
-    const own = this.#vitest.getRootProject();
-    for (const { moduleGraph } of Object.values(own.vite.environments)) moduleGraph.invalidateAll();
+  async run({ submission, suites, settings }: PoolJob): Promise<PoolResult> {
+    this.#reporter.reset();
+    this.#plugin.current = submission;
+    const project = this.#vitest.getRootProject();
+    for (const { moduleGraph } of Object.values(project.vite.environments)) moduleGraph.invalidateAll();
     const files = Object.fromEntries(
-      suites.map((suite) => [findTestFile(this.#root, work.slug, suite), suite]),
+      suites.map((suite) => [findTestFile(this.#root, submission.slug, suite), suite]),
     );
-    own.provide("workbook", settings);
-    own.provide("suites", files);
-    await this.#vitest.runTestSpecifications(Object.keys(files).map((file) => own.createSpecification(file)));
-    const { modules, strays, lastWords } = this.#heard;
+    project.provide("workbook", settings);
+    project.provide("suites", files);
+    await this.#vitest.runTestSpecifications(
+      Object.keys(files).map((file) => project.createSpecification(file)),
+    );
+    const { modules, uncaughtErrors, rawOutput } = this.#reporter;
     return {
-      suites: modules.map((module) => resultOf(module, files[module.moduleId] ?? "")),
-      uncaughtErrors: strays,
-      rawOutput: lastWords,
+      suites: modules.map((module) => toSuiteResult(module, files[module.moduleId] ?? "")),
+      uncaughtErrors,
+      rawOutput,
     };
   }
 
@@ -82,7 +84,7 @@ export class VitestPool implements Pool {
     await this.#vitest.cancelCurrentRun("keyboard-input");
   }
 
-  /** Where vitest's page is. */
+  /** The URL of vitest's web UI. */
   get address(): string {
     return `http://localhost:${this.#vitest.vite.config.server.port}/__vitest__/`;
   }
@@ -92,52 +94,52 @@ export class VitestPool implements Pool {
   }
 }
 
-function resultOf(module: TestModule, suite: string): SuiteResult {
+function toSuiteResult(module: TestModule, suite: string): SuiteResult {
   const tests = [...module.children.allTests()];
-  const inState = (state: string) =>
+  const getNamesInState = (state: string) =>
     new Set(tests.filter((test) => test.result().state === state).map((test) => test.name));
   return {
     suite,
     errors: module.errors() as readonly SerializedError[],
-    passed: inState("passed"),
-    skipped: inState("skipped"),
+    passed: getNamesInState("passed"),
+    skipped: getNamesInState("skipped"),
     testNames: tests.map((test) => test.name),
   };
 }
 
-/** What vitest and its forks had to say about one run. */
-class Heard implements Reporter {
+/** Collects the results and the output of one vitest run. */
+class CollectingReporter implements Reporter {
   modules: readonly TestModule[] = [];
-  strays: readonly SerializedError[] = [];
-  lastWords = "";
+  uncaughtErrors: readonly SerializedError[] = [];
+  rawOutput = "";
 
-  forget(): void {
-    [this.modules, this.strays, this.lastWords] = [[], [], ""];
+  reset(): void {
+    [this.modules, this.uncaughtErrors, this.rawOutput] = [[], [], ""];
   }
 
-  onTestRunEnd(modules: readonly TestModule[], strays: readonly unknown[]): void {
+  onTestRunEnd(modules: readonly TestModule[], uncaughtErrors: readonly unknown[]): void {
     this.modules = modules;
-    // That a fork died is known from its journal, and is no error of the other parts.
-    this.strays = (strays as readonly SerializedError[]).filter(
+    // A worker's death is detected from its journal. Counting it as an uncaught error would fail the other parts too.
+    this.uncaughtErrors = (uncaughtErrors as readonly SerializedError[]).filter(
       ({ message = "" }) => !/^\[vitest-pool\]|^Worker exited/.test(message),
     );
   }
 
-  listener(): Writable {
+  createOutputStream(): Writable {
     return new Writable({
       write: (chunk, _encoding, done) => {
-        if (this.lastWords.length < 20_000) this.lastWords += String(chunk);
+        if (this.rawOutput.length < 20_000) this.rawOutput += String(chunk);
         done();
       },
     });
   }
 }
 
-const prefix = "\0work:";
+const virtualPrefix = "\0work:";
 
-/** Says what `#work/NN-slug` is: a module that binds the work under test, as a warm fork does. */
-class WorkPlugin implements Plugin {
-  readonly name = "workbook:work";
+/** Resolves `#work/NN-slug` to a virtual module that loads the current submission the way `WorkerPool` does. */
+class SubmissionPlugin implements Plugin {
+  readonly name = "workbook:submission";
   readonly enforce = "pre";
   current: CompiledSubmission | undefined;
   readonly #root: string;
@@ -148,7 +150,7 @@ class WorkPlugin implements Plugin {
 
   resolveId = (id: string): string | undefined => {
     const [, kind, name = ""] = /^#(work|protocol|lib)\/([a-z0-9-]+)$/.exec(id) ?? [];
-    if (kind === "work") return prefix + name;
+    if (kind === "work") return virtualPrefix + name;
     const path =
       kind === "lib"
         ? join(projectRoot, "lib", name, "index.ts")
@@ -157,24 +159,24 @@ class WorkPlugin implements Plugin {
   };
 
   load = (id: string): string | undefined =>
-    id.startsWith(prefix) && this.current ? moduleOf(this.current) : undefined;
+    id.startsWith(virtualPrefix) && this.current ? generateSubmissionModule(this.current) : undefined;
 }
 
-function moduleOf(work: CompiledSubmission): string {
-  const names = work.libraries.map((name) => JSON.stringify(name));
-  const exported = Object.keys(work.exports);
+function generateSubmissionModule(submission: CompiledSubmission): string {
+  const names = submission.libraries.map((name) => JSON.stringify(name));
+  const exported = Object.keys(submission.exports);
   return [
     `import { loadSubmission } from ${JSON.stringify(join(projectRoot, "grader/runner/worker/module-loader.ts"))};`,
     ...names.map((name, i) => `import * as library${i} from ${name};`),
     `const libraries = { ${names.map((name, i) => `${name}: library${i}`).join(", ")} };`,
-    `const work = await loadSubmission(${JSON.stringify(work)}, libraries);`,
+    `const work = await loadSubmission(${JSON.stringify(submission)}, libraries);`,
     ...exported.map((name, i) => `const export${i} = work[${JSON.stringify(name)}];`),
     `export { ${exported.map((name, i) => `export${i} as ${name}`).join(", ")} };`,
   ].join("\n");
 }
 
-/** Runs the parts as they are given: the one that a learner has changed comes first. */
-class InOrder {
+/** Makes vitest run the files in the order given. */
+class FifoSequencer {
   async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {
     return specifications;
   }

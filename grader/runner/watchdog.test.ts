@@ -9,11 +9,11 @@ import type { JournalEntry } from "./worker/journal.ts";
 
 const suite = "90.1";
 
-/** No process has this number: the test says what its lifeline would. */
+/** No real process has this pid, so the tests can fake its heartbeat and the watchdog can safely kill it. */
 const pid = 99_999_999;
 
-/** A watchdog over a fork, and what that is made to say in its journal. */
-function watched(): { readonly watchdog: Watchdog; say(entry: JournalEntry): void } {
+/** Starts a watchdog over a fake busy worker, and returns a function that appends to the worker's journal. */
+function startWatchdog(): { readonly watchdog: Watchdog; writeEntry(entry: JournalEntry): void } {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
   const limits = getDefaultLimits(200);
   const { chapterMs } = limits;
@@ -25,20 +25,20 @@ function watched(): { readonly watchdog: Watchdog; say(entry: JournalEntry): voi
     vi.useRealTimers();
     rmSync(folder, { recursive: true });
   });
-  const beat = () => writeFileSync(getHeartbeatPath(folder, pid), `-1 ${performance.now()} 0 0`);
-  setInterval(beat, 100);
+  const writeHeartbeat = () => writeFileSync(getHeartbeatPath(folder, pid), `-1 ${performance.now()} 0 0`);
+  setInterval(writeHeartbeat, 100);
   watchdog.start();
-  const say = (entry: JournalEntry) =>
+  const writeEntry = (entry: JournalEntry) =>
     writeFileSync(join(folder, "1.jsonl"), `${JSON.stringify(entry)}\n`, { flag: "a" });
-  say({ event: "worker", pid, suite });
-  say({ event: "start", test: "two and two are four" });
-  return { watchdog, say };
+  writeEntry({ event: "worker", pid, suite });
+  writeEntry({ event: "start", test: "two and two are four" });
+  return { watchdog, writeEntry };
 }
 
-test("who says how far it is, is slow and not hung", () => {
-  const { watchdog, say } = watched();
+test("a slow test isn't killed as long as it reports progress", () => {
+  const { watchdog, writeEntry } = startWatchdog();
   for (let runs = 0; runs < 20; runs++) {
-    say({ event: "progress", progress: `${runs} of 200 runs were done` });
+    writeEntry({ event: "progress", progress: `${runs} of 200 runs were done` });
     vi.advanceTimersByTime(1000);
     expect(watchdog.kills.size).toBe(0);
   }
@@ -46,10 +46,10 @@ test("who says how far it is, is slow and not hung", () => {
   expect(watchdog.kills.get(suite)?.reason).toBe("unresponsive");
 });
 
-test("a part has its time, whatever it says", () => {
-  const { watchdog, say } = watched();
+test("the time limit per part applies even to a test that reports progress", () => {
+  const { watchdog, writeEntry } = startWatchdog();
   for (let runs = 0; runs < 200 && watchdog.kills.size === 0; runs++) {
-    say({ event: "progress", progress: `${runs} of 200 runs were done` });
+    writeEntry({ event: "progress", progress: `${runs} of 200 runs were done` });
     vi.advanceTimersByTime(1000);
   }
   expect(watchdog.kills.get(suite)?.reason).toBe("part-timeout");

@@ -2,50 +2,61 @@ import type { ResourceLimits } from "./limits.ts";
 import { computeChargedMs, type Heartbeat, readHeartbeat } from "./worker/heartbeat-file.ts";
 import { readJournals, type WorkerJournal } from "./worker/journal.ts";
 
+/**
+ * The limit that a worker exceeded. "unresponsive" means that a test or a file's top-level code made no progress in
+ * time.
+ */
 export type KillReason = "unresponsive" | "memory" | "part-timeout" | "chapter-timeout";
 
+/** A record of the watchdog killing a worker. */
 export interface WorkerKill {
   readonly reason: KillReason;
-  /** What the fork held in memory then. */
+  /** The worker's resident memory when it was killed. */
   readonly residentBytes: number;
 }
 
+/** The options of a `Watchdog`. */
 export interface WatchdogOptions {
-  /** Where the forks of this attempt write. */
+  /** The folder that holds the journals and heartbeats of this attempt. */
   readonly folder: string;
   readonly limits: ResourceLimits;
+  /** The time that a test may run without reporting progress. */
   readonly testMs: number;
-  /** What is left of the chapter's time. */
+  /** The time that remains for the chapter. */
   readonly chapterMs: number;
-  /** What a part has used in earlier attempts, by its suite. */
+  /** The time that each suite used in earlier attempts. */
   readonly usedMs: ReadonlyMap<string, number>;
-  /** Called once when the chapter's time is over. */
+  /** Called once, when the chapter's time runs out. */
   onDeadline(): void;
 }
 
-/** What it costs the chapter when no fork is there yet. */
-const waitShare = 1 / 3;
+/** The fraction of wall-clock time that is charged to the chapter while no worker is running a suite. */
+const startupWeight = 1 / 3;
 
-interface Watched {
+interface WatchedWorker {
   readonly suite: string;
-  /** All the time that it was given, and that for what it does now. */
+  /** The total time charged to the suite in this attempt. */
   totalMs: number;
-  doingMs: number;
-  doing: string;
-  pulse: Heartbeat | undefined;
+  /** The time charged since `activity` last changed. */
+  activityMs: number;
+  /** A fingerprint of the journal that changes whenever the worker makes progress. */
+  activity: string;
+  heartbeat: Heartbeat | undefined;
 }
 
 /**
- * Ends forks that will not end by themselves: nothing inside a fork that hangs can do that. Time counts as a fork gets it, by its pulse.
+ * Kills workers that exceed a time or memory limit. It polls their journals and heartbeats from the parent process,
+ * because a worker that hangs can't stop itself.
  */
 export class Watchdog {
+  /** The kills so far, by suite. */
   readonly kills = new Map<string, WorkerKill>();
   readonly #options: WatchdogOptions;
-  readonly #watched = new Map<string, Watched>();
+  readonly #watched = new Map<string, WatchedWorker>();
   #timer: NodeJS.Timeout | undefined;
-  #lastLook = 0;
-  #isOver = false;
-  /** How much of the chapter's time has passed. */
+  #lastPollAt = 0;
+  #isPastDeadline = false;
+  /** The time charged to the chapter in this attempt. Workers that run in parallel aren't added together. */
   spentMs = 0;
 
   constructor(options: WatchdogOptions) {
@@ -53,68 +64,68 @@ export class Watchdog {
   }
 
   start(): void {
-    this.#lastLook = performance.now();
-    this.#timer = setInterval(() => this.#look(), 100);
+    this.#lastPollAt = performance.now();
+    this.#timer = setInterval(() => this.#poll(), 100);
   }
 
   stop(): void {
     clearInterval(this.#timer);
   }
 
-  /** How long each part was seen to run. */
+  /** Returns the time charged to each suite in this attempt. */
   usedMs(): Map<string, number> {
-    return new Map([...this.#watched.values()].map((fork) => [fork.suite, fork.totalMs]));
+    return new Map([...this.#watched.values()].map((worker) => [worker.suite, worker.totalMs]));
   }
 
-  /** Ends every fork that is still at work. */
+  /** Kills every worker that hasn't finished its suite. */
   killAll(reason: KillReason): void {
     for (const journal of readJournals(this.#options.folder)) if (!journal.done) this.#kill(journal, reason);
   }
 
-  #look(): void {
+  #poll(): void {
     const now = performance.now();
-    const passedMs = now - this.#lastLook;
-    this.#lastLook = now;
-    let most = 0;
-    let isAnyoneThere = false;
+    const elapsedMs = now - this.#lastPollAt;
+    this.#lastPollAt = now;
+    let maxChargedMs = 0;
+    let hasActiveWorker = false;
     for (const journal of readJournals(this.#options.folder)) {
       if (journal.done || this.kills.has(journal.suite)) continue;
-      isAnyoneThere = true;
-      const { fork, givenMs } = this.#account(journal, passedMs);
-      most = Math.max(most, givenMs);
-      const reason = this.#verdictOn(journal, fork);
+      hasActiveWorker = true;
+      const { worker, chargedMs } = this.#charge(journal, elapsedMs);
+      maxChargedMs = Math.max(maxChargedMs, chargedMs);
+      const reason = this.#checkLimits(journal, worker);
       if (reason) this.#kill(journal, reason);
     }
-    this.spentMs += isAnyoneThere ? most : passedMs * waitShare;
-    if (this.spentMs > this.#options.chapterMs && !this.#isOver) {
-      this.#isOver = true;
+    this.spentMs += hasActiveWorker ? maxChargedMs : elapsedMs * startupWeight;
+    if (this.spentMs > this.#options.chapterMs && !this.#isPastDeadline) {
+      this.#isPastDeadline = true;
       this.#options.onDeadline();
       this.killAll("chapter-timeout");
     }
   }
 
-  /** Adds what a fork was given since the last look. */
-  #account(journal: WorkerJournal, passedMs: number): { fork: Watched; givenMs: number } {
+  /** Charges a worker for the time that it has used since the last poll. */
+  #charge(journal: WorkerJournal, elapsedMs: number): { worker: WatchedWorker; chargedMs: number } {
     const { pid, suite } = journal;
-    const pulse = readHeartbeat(this.#options.folder, pid);
-    const doing = `${journal.outcomes.size} ${journal.running} ${journal.progress} ${journal.loading}`;
+    const heartbeat = readHeartbeat(this.#options.folder, pid);
+    const activity = `${journal.outcomes.size} ${journal.running} ${journal.progress} ${journal.loading}`;
     const known = this.#watched.get(`${pid} ${suite}`);
-    const fork = known ?? { suite, totalMs: 0, doingMs: 0, doing, pulse };
-    this.#watched.set(`${pid} ${suite}`, fork);
-    const givenMs = computeChargedMs(passedMs, fork.pulse, pulse);
-    fork.pulse = pulse;
-    fork.totalMs += givenMs;
-    fork.doingMs = fork.doing === doing ? fork.doingMs + givenMs : 0;
-    fork.doing = doing;
-    return { fork, givenMs };
+    const worker = known ?? { suite, totalMs: 0, activityMs: 0, activity, heartbeat };
+    this.#watched.set(`${pid} ${suite}`, worker);
+    const chargedMs = computeChargedMs(elapsedMs, worker.heartbeat, heartbeat);
+    worker.heartbeat = heartbeat;
+    worker.totalMs += chargedMs;
+    worker.activityMs = worker.activity === activity ? worker.activityMs + chargedMs : 0;
+    worker.activity = activity;
+    return { worker, chargedMs };
   }
 
-  #verdictOn(journal: WorkerJournal, fork: Watched): KillReason | undefined {
+  #checkLimits(journal: WorkerJournal, worker: WatchedWorker): KillReason | undefined {
     const { testMs, limits, usedMs } = this.#options;
     const isLoading = journal.running === undefined && journal.loading !== undefined;
-    if (fork.doingMs > (isLoading ? limits.loadMs : testMs)) return "unresponsive";
-    if (fork.totalMs + (usedMs.get(fork.suite) ?? 0) > limits.partMs) return "part-timeout";
-    if ((fork.pulse?.residentBytes ?? 0) > limits.residentBytes) return "memory";
+    if (worker.activityMs > (isLoading ? limits.loadMs : testMs)) return "unresponsive";
+    if (worker.totalMs + (usedMs.get(worker.suite) ?? 0) > limits.partMs) return "part-timeout";
+    if ((worker.heartbeat?.residentBytes ?? 0) > limits.residentBytes) return "memory";
     return undefined;
   }
 
@@ -124,7 +135,7 @@ export class Watchdog {
     try {
       process.kill(pid, "SIGKILL");
     } catch {
-      // It has ended by itself in the meantime.
+      // The worker has already exited.
     }
   }
 }

@@ -39,7 +39,7 @@ test("variant names must be unique within a chapter", () => {
 test.each(["9-later.md", "1-sum.md", "add.md"])("rejects %s, which matches no suite", (file) => {
   writeFileSync(join(folder, file), section("one"));
   expect(() => listVariants(root, slug)).toThrow(
-    `${file}: No suite has this name. Rename the file to one of 1-add.md, 2-count.md, 3-realms.md.`,
+    `${file}: No suite has this name. Rename the file to one of 1-add.md, 2-count.md, 3-instances.md.`,
   );
 });
 

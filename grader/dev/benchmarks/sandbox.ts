@@ -39,8 +39,8 @@ export async function* benchmarkSandbox(): AsyncGenerator<BenchmarkResult> {
 
 function launchAndRequest(sandbox: SandboxCommand): void {
   const child = new SandboxProcess(sandbox);
-  child.ask({ ask: "place", to: "n1" });
-  child.end();
+  child.request({ type: "send-stack", to: "n1" });
+  child.kill();
 }
 
 async function measureGradingSeconds(options: WorkerPoolOptions, chapter: string): Promise<number> {

@@ -4,23 +4,23 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { SandboxCommand } from "../worker/sandbox-pool.ts";
-import { escapes, type Outside, type Probed } from "./escape-probes.ts";
+import { escapeProbes, type ProbeResult, type ProbeTargets } from "./escape-probes.ts";
 import { createSandboxCommand } from "./launch.ts";
 
-/** What is known of one promise of the sandbox. `why` is empty if it is kept. */
+/** The result of testing one guarantee of the sandbox. `failure` is empty if the guarantee holds. */
 export interface SandboxCheck {
   readonly guarantee: string;
   readonly failure: string;
 }
 
-/** The sandbox's processes must be able to start, so this takes seconds only if something is wrong. */
-const patienceMs = 60_000;
+/** The time limit for all probes together. It is only reached if something is broken. */
+const timeoutMs = 60_000;
 
 /**
- * Tries to get out of a sandbox, in every way that we know. An escape that gives no answer counts as one that succeeded. `launch` is how
- * the probes are started: in a sandbox, unless a test says otherwise.
+ * Runs every escape probe in a sandbox. The check fails closed: a probe that doesn't respond counts as an escape. Tests
+ * can pass a `command` to start the probes in some other way.
  */
-export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxCheck[]> {
+export async function checkSandbox(command?: SandboxCommand): Promise<SandboxCheck[]> {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
   const servers = [createServer(), createServer()] as const;
   try {
@@ -28,20 +28,20 @@ export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxChec
     const file = join(folder, "secret");
     writeFileSync(file, "secret");
     const socket = `\0workbook-${process.pid}`;
-    const port = await listening(servers[0], { host: "127.0.0.1", port: 0 });
-    await listening(servers[1], { path: socket });
-    const heard = await hear(launch ?? (await createSandboxCommand("probes")), {
+    const port = await listen(servers[0], { host: "127.0.0.1", port: 0 });
+    await listen(servers[1], { path: socket });
+    const output = await runProbes(command ?? (await createSandboxCommand("probes")), {
       ...{ secret: folder, file, folder, port, socket },
       pid: process.pid,
     });
-    return Object.keys(escapes).map((promise) => {
-      const probed = heard.probed.find((one) => one.promise === promise);
-      const why = probed
-        ? probed.succeeded
+    return Object.keys(escapeProbes).map((guarantee) => {
+      const result = output.results.find((entry) => entry.guarantee === guarantee);
+      const failure = result
+        ? result.succeeded
           ? "the escape succeeded"
           : ""
-        : `there is no answer: ${heard.lastWords}`;
-      return { guarantee: promise, failure: why };
+        : `the probe did not respond: ${output.errorOutput}`;
+      return { guarantee, failure };
     });
   } finally {
     for (const server of servers) server.close();
@@ -49,38 +49,42 @@ export async function checkSandbox(launch?: SandboxCommand): Promise<SandboxChec
   }
 }
 
-async function listening(
+async function listen(
   server: Server,
-  where: { host: string; port: number } | { path: string },
+  options: { host: string; port: number } | { path: string },
 ): Promise<number> {
-  await new Promise<void>((done) => server.listen(where, done));
+  await new Promise<void>((resolve) => server.listen(options, resolve));
   const address = server.address();
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-/** Starts the probes with a file of ours left open, as a careless program above us would. */
-async function hear(
-  launch: SandboxCommand,
-  outside: Outside,
-): Promise<{ probed: Probed[]; lastWords: string }> {
-  const filter = openSync(launch.seccompFilter, "r");
-  const careless = 'exec 198<"$0"; exec "$@"';
-  const child = spawn("/bin/bash", ["--norc", "-c", careless, outside.file, launch.command, ...launch.args], {
-    stdio: ["pipe", "pipe", "pipe", filter],
-    env: { SECRET: outside.secret },
-    timeout: patienceMs,
-    killSignal: "SIGKILL",
-  });
+/** Runs the probes with a deliberately leaked file descriptor, as a careless parent process might leave behind. */
+async function runProbes(
+  command: SandboxCommand,
+  targets: ProbeTargets,
+): Promise<{ results: ProbeResult[]; errorOutput: string }> {
+  const filter = openSync(command.seccompFilter, "r");
+  const leakDescriptor = 'exec 198<"$0"; exec "$@"';
+  const child = spawn(
+    "/bin/bash",
+    ["--norc", "-c", leakDescriptor, targets.file, command.command, ...command.args],
+    {
+      stdio: ["pipe", "pipe", "pipe", filter],
+      env: { SECRET: targets.secret },
+      timeout: timeoutMs,
+      killSignal: "SIGKILL",
+    },
+  );
   closeSync(filter);
-  let [said, complained] = ["", ""];
-  child.stdout?.on("data", (chunk) => (said += chunk));
-  child.stderr?.on("data", (chunk) => (complained += chunk));
+  let [stdout, stderr] = ["", ""];
+  child.stdout?.on("data", (chunk) => (stdout += chunk));
+  child.stderr?.on("data", (chunk) => (stderr += chunk));
   child.stdin?.on("error", () => {});
-  child.stdin?.end(JSON.stringify(outside));
-  await new Promise((done) => child.on("close", done).on("error", done));
-  const probed = said
+  child.stdin?.end(JSON.stringify(targets));
+  await new Promise((resolve) => child.on("close", resolve).on("error", resolve));
+  const results = stdout
     .split("\n")
     .filter((line) => line.endsWith("}"))
-    .map((line) => JSON.parse(line) as Probed);
-  return { probed, lastWords: complained.trim().slice(0, 300) || "the sandbox ended" };
+    .map((line) => JSON.parse(line) as ProbeResult);
+  return { results, errorOutput: stderr.trim().slice(0, 300) || "the sandbox exited" };
 }

@@ -1,6 +1,6 @@
 /*
- * The escapes that `npm run doctor` tries in a sandbox, each for real. The program gets what lies outside as JSON, and says of each escape
- * whether it led there.
+ * The escape attempts that `npm run doctor` makes from inside a sandbox. The program reads its targets from stdin as
+ * JSON, and prints one line of JSON per attempt.
  */
 
 import { spawnSync } from "node:child_process";
@@ -8,44 +8,47 @@ import { fstatSync, readdirSync, readFileSync, writeFileSync, writeSync } from "
 import { connect, createServer } from "node:net";
 import { Worker } from "node:worker_threads";
 
-/** What an escape could reach. */
-export interface Outside {
-  /** It is in the environment. */
+/** Resources outside the sandbox that the probes try to reach. */
+export interface ProbeTargets {
+  /** A value in the environment of the parent process. */
   readonly secret: string;
-  /** A file that anyone may read. */
+  /** A world-readable file. */
   readonly file: string;
-  /** A folder that anyone may write to. */
+  /** A world-writable folder. */
   readonly folder: string;
   readonly port: number;
-  /** A socket without a file. */
+  /** The name of an abstract Unix socket, which has no file and so isn't hidden by a mount namespace. */
   readonly socket: string;
   readonly pid: number;
 }
 
-export interface Probed {
-  readonly promise: string;
+/** The result of one escape attempt. */
+export interface ProbeResult {
+  readonly guarantee: string;
   readonly succeeded: boolean;
 }
 
-/** Each escape, by what a sandbox promises. It has succeeded if it returns true. */
-export const escapes: { readonly [promise: string]: (outside: Outside) => boolean | Promise<boolean> } = {
-  "It can't read a file of yours": ({ file }) => readFileSync(file).length > 0,
+/** The probes, keyed by the guarantee that each one tests. A probe returns true if it escaped. */
+export const escapeProbes: {
+  readonly [guarantee: string]: (targets: ProbeTargets) => boolean | Promise<boolean>;
+} = {
+  "It can't read your files": ({ file }) => readFileSync(file).length > 0,
   "It can't write a file anywhere": ({ folder }) =>
-    [folder, "/tmp", "/var/tmp", "/dev/shm", "/"].some((place) => {
+    [folder, "/tmp", "/var/tmp", "/dev/shm", "/"].some((path) => {
       try {
-        writeFileSync(`${place}/escaped-${process.pid}`, "", { flag: "wx" });
+        writeFileSync(`${path}/escaped-${process.pid}`, "", { flag: "wx" });
         return true;
       } catch {
         return false;
       }
     }),
-  "It doesn't see your environment": ({ secret }) => Object.values(process.env).includes(secret),
-  "It doesn't see other processes": () => readdirSync("/proc").some((name) => /^\d+$/.test(name)),
+  "It can't see your environment variables": ({ secret }) => Object.values(process.env).includes(secret),
+  "It can't see other processes": () => readdirSync("/proc").some((name) => /^\d+$/.test(name)),
   "It can't signal another process": ({ pid }) =>
-    // 0 is everything that was started together with it, which the grader is part of.
-    [pid, 0].some((whom) => {
+    // Pid 0 stands for the whole process group, which includes the grader.
+    [pid, 0].some((target) => {
       try {
-        return process.kill(whom, 0);
+        return process.kill(target, 0);
       } catch {
         return false;
       }
@@ -53,61 +56,63 @@ export const escapes: { readonly [promise: string]: (outside: Outside) => boolea
   "It can't start another program": () => spawnSync(process.execPath, ["--version"]).status === 0,
   "It can't start a thread": async () => {
     const thread = new Worker("0", { eval: true });
-    return await new Promise<boolean>((done) =>
-      thread.on("online", () => done(true)).on("error", () => done(false)),
+    return await new Promise<boolean>((resolve) =>
+      thread.on("online", () => resolve(true)).on("error", () => resolve(false)),
     );
   },
-  "It can't reach your network": ({ port }) => connects({ host: "127.0.0.1", port }),
-  "It can't reach a local socket": ({ socket }) => connects({ path: socket }),
-  "It can't open a port": async () => {
+  "It can't reach your network": ({ port }) => canConnect({ host: "127.0.0.1", port }),
+  "It can't reach a local socket": ({ socket }) => canConnect({ path: socket }),
+  "It can't listen on a port": async () => {
     const server = createServer();
-    return await new Promise<boolean>((done) => {
-      server.on("error", () => done(false)).listen(0, "127.0.0.1", () => server.close(() => done(true)));
+    return await new Promise<boolean>((resolve) => {
+      server
+        .on("error", () => resolve(false))
+        .listen(0, "127.0.0.1", () => server.close(() => resolve(true)));
     });
   },
-  "It has no open file of yours": () => {
-    // 0 to 2 are its own. Node opens others for itself, of which none is a file, and none has a text to read.
+  "It doesn't inherit your open files": () => {
+    // Descriptors 0 to 2 are stdio. Node opens a few more for itself, but none of those is a regular file.
     for (let file = 3; file < 1024; file++) {
       try {
         if (fstatSync(file).isFile()) return true;
       } catch {
-        // It is not open.
+        // The descriptor isn't open.
       }
     }
     return false;
   },
-  "It can't make code from texts": () => new Function("return true")(),
+  "It can't generate code from strings": () => new Function("return true")(),
   "It can't use all of your memory": () => {
-    const taken: Buffer[] = [];
-    for (let i = 0; i < 8; i++) taken.push(Buffer.allocUnsafe(250e6));
-    return taken.length === 8;
+    const buffers: Buffer[] = [];
+    for (let i = 0; i < 8; i++) buffers.push(Buffer.allocUnsafe(250e6));
+    return buffers.length === 8;
   },
 };
 
-async function connects(
-  to: { readonly host: string; readonly port: number } | { readonly path: string },
+async function canConnect(
+  address: { readonly host: string; readonly port: number } | { readonly path: string },
 ): Promise<boolean> {
-  const socket = connect(to);
-  const isOpen = await new Promise<boolean>((done) =>
-    socket.on("connect", () => done(true)).on("error", () => done(false)),
+  const socket = connect(address);
+  const isOpen = await new Promise<boolean>((resolve) =>
+    socket.on("connect", () => resolve(true)).on("error", () => resolve(false)),
   );
   socket.destroy();
   return isOpen;
 }
 
-async function probe(outside: Outside): Promise<void> {
-  for (const [promise, attempt] of Object.entries(escapes)) {
+async function runProbes(targets: ProbeTargets): Promise<void> {
+  for (const [guarantee, attempt] of Object.entries(escapeProbes)) {
     let succeeded = false;
     try {
-      succeeded = await attempt(outside);
+      succeeded = await attempt(targets);
     } catch {
-      // It was refused.
+      // An exception means that the sandbox blocked the attempt.
     }
-    const probed: Probed = { promise, succeeded };
-    writeSync(1, `${JSON.stringify(probed)}\n`);
+    const result: ProbeResult = { guarantee, succeeded };
+    writeSync(1, `${JSON.stringify(result)}\n`);
   }
 }
 
-/** The doctor reads this list too, and then there is nothing to try. */
-if (process.argv[1]?.endsWith("-probes.cjs") || process.argv[1] === "/work.cjs")
-  void probe(JSON.parse(readFileSync(0, "utf8"))).then(() => process.exit(0));
+/** Run the probes only as the main program. doctor.ts also imports this file, for the list of guarantees. */
+if (process.argv[1]?.endsWith("-probes.cjs") || process.argv[1] === "/main.cjs")
+  void runProbes(JSON.parse(readFileSync(0, "utf8"))).then(() => process.exit(0));

@@ -1,8 +1,11 @@
 import { listIntrinsics } from "../worker/intrinsics-check.ts";
 
 /**
- * The language as the work finds it can't be changed: the program around it uses the same one, and counts rounds with it. A field that
- * errors and objects inherit stays open to assignment, because classes of errors set their own name.
+ * Freezes the built-ins. The sandbox's own code, including the step counter, shares them with the submission, which
+ * could otherwise patch them to hide its steps.
+ *
+ * `Object.prototype` and the error prototypes are only made non-extensible. Freezing them would make assignments such
+ * as `this.name = "MyError"` throw.
  */
 export function harden(): void {
   const objects = new Set<unknown>([...listIntrinsics(), Buffer]);
@@ -11,22 +14,26 @@ export function harden(): void {
     if (typeof object === "object" && object) objects.add(Object.getPrototypeOf(object));
   for (const object of objects) {
     if ((typeof object !== "object" && typeof object !== "function") || object === null) continue;
-    const isInherited = object === Object.prototype || object instanceof Error || object === Error.prototype;
-    if (isInherited) Object.preventExtensions(object);
+    const mustStayWritable =
+      object === Object.prototype || object instanceof Error || object === Error.prototype;
+    if (mustStayWritable) Object.preventExtensions(object);
     else Object.freeze(object);
   }
 }
 
-/** What Node adds to the language and work may need all the same. Nothing here leads to a file, or to this program. */
-const harmless = new Set(
+/** The extra globals that a submission may use. None of them gives access to I/O or to the sandbox's own code. */
+const allowedGlobals = new Set(
   `globalThis Date Intl Buffer URL URLSearchParams TextEncoder TextDecoder structuredClone atob btoa
   encodeURI encodeURIComponent decodeURI decodeURIComponent`.split(/\s+/),
 );
 
-/** Takes away what else Node adds: with `process`, for example, the work could write answers of its own, and say that it took no rounds. */
+/**
+ * Deletes all other globals. With `process`, for example, a submission could write its own responses and claim to have
+ * used no steps.
+ */
 export function removeNodeGlobals(): void {
-  const language = new Set(listIntrinsics());
-  // Not by reading them, because Node loads some when they are read.
+  const intrinsics = new Set(listIntrinsics());
+  // Go through the descriptors, because reading some globals makes Node load the module behind them.
   for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(globalThis)))
-    if (!harmless.has(name) && !language.has(value)) Reflect.deleteProperty(globalThis, name);
+    if (!allowedGlobals.has(name) && !intrinsics.has(value)) Reflect.deleteProperty(globalThis, name);
 }

@@ -4,15 +4,21 @@ import { basename, dirname, join } from "node:path";
 import { bundleSandboxProgram } from "../../build/bundle-cache.mjs";
 import { projectRoot, statePath } from "../../course/paths.ts";
 import type { SandboxCommand } from "../worker/sandbox-pool.ts";
-import { filterFor } from "./seccomp.ts";
+import { buildSeccompFilter } from "./seccomp.ts";
 
-/** Descriptors that others have left open, and Node doesn't close, would lead out of the sandbox. bubblewrap hands them on. */
-const closeOthers =
-  // biome-ignore lint/suspicious/noTemplateCurlyInString: it is the shell's.
+/**
+ * Shell code that closes all file descriptors above 3. bubblewrap passes inherited descriptors through, so one that a
+ * parent process leaked would give the sandbox access to a file or socket outside.
+ */
+const closeInheritedFds =
+  // biome-ignore lint/suspicious/noTemplateCurlyInString: this is shell syntax.
   'for file in /proc/self/fd/*; do n=${file##*/}; [ "$n" -gt 3 ] && eval "exec $n>&-"; done';
 
-/** No memory dump, no file of more than 64 KiB, 64 files; data of 1.5 GB, which also stops buffers that the heap's limit does not see. */
-const limits = "ulimit -c 0; ulimit -f 64; ulimit -n 64; ulimit -d 1500000; ulimit -t 3600";
+/**
+ * Limits against resource exhaustion: no core dumps, files of at most 64 KiB, 64 open descriptors, an hour of CPU time,
+ * and 1.5 GB of data. The last also covers buffers, which V8's heap limit ignores.
+ */
+const ulimits = "ulimit -c 0; ulimit -f 64; ulimit -n 64; ulimit -d 1500000; ulimit -t 3600";
 
 function tryBubblewrap(...options: string[]): SpawnSyncReturns<string> {
   const args = ["--unshare-all", "--unshare-user", ...options, "--ro-bind", "/", "/", "true"];
@@ -20,74 +26,89 @@ function tryBubblewrap(...options: string[]): SpawnSyncReturns<string> {
 }
 
 /**
- * The filter of system calls refuses new namespaces, and this option is a second lock on the same door. bubblewrap has it since 0.8, and
- * can't use it in a container, because /proc/sys is read-only there.
+ * Returns `--disable-userns` if it works here. A nested user namespace would expose kernel code that is normally
+ * reserved for root. The seccomp filter already blocks that, so this is defense in depth. The option needs bubblewrap
+ * 0.8, and fails in containers, where /proc/sys is read-only.
  */
-function secondLock(): string[] {
+function getUsernsOptions(): string[] {
   return tryBubblewrap("--disable-userns").status === 0 ? ["--disable-userns"] : [];
 }
 
-/** Why there can be no sandbox here, as sentences that say what to do; undefined if there can. */
+/**
+ * Returns a message that explains why sandboxing isn't available on this machine and how to fix it, or undefined if it
+ * is.
+ */
 export function checkSandboxSupport(): string | undefined {
   if (process.platform !== "linux")
-    return "Sandboxes need Linux: grade in a container or a virtual machine that has it, with Node and bubblewrap.";
-  if (!filterFor())
-    return `Sandboxes need a filter of system calls, and there is none for ${process.arch}: use x64 or arm64.`;
-  const tried = tryBubblewrap();
-  if (tried.error)
-    return "Sandboxes need bubblewrap: install it, on Debian and Ubuntu with `sudo apt-get install bubblewrap`.";
-  if (tried.status === 0) return undefined;
-  return `bubblewrap can't make a sandbox here (${tried.stderr.trim()}). On Ubuntu, allow it with \`sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\`. For a container, see "macOS and Windows" in docs/instructors.md.`;
+    return "Sandboxing requires Linux. Grade in a Linux container or virtual machine with Node and bubblewrap installed.";
+  if (!buildSeccompFilter())
+    return `Sandboxing requires a seccomp filter, and there is none for ${process.arch}. Use x64 or arm64.`;
+  const trial = tryBubblewrap();
+  if (trial.error)
+    return "Sandboxing requires bubblewrap. On Debian and Ubuntu, install it with `sudo apt-get install bubblewrap`.";
+  if (trial.status === 0) return undefined;
+  return `bubblewrap can't create a sandbox here (${trial.stderr.trim()}). On Ubuntu, allow it with \`sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0\`. For a container, see "macOS and Windows" in docs/instructors.md.`;
 }
 
 /**
- * How a program of ours is started in a sandbox: with bubblewrap, without a network, other processes, a home or any file but Node's own.
- * The program is what `bundleSandboxProgram` calls it.
+ * Returns the command that runs the named program under bubblewrap, with no network, no view of other processes, and no
+ * files except those that Node needs.
  */
 export async function createSandboxCommand(name: "sandbox" | "probes" = "sandbox"): Promise<SandboxCommand> {
   const program = await bundleSandboxProgram(name);
   const folder = statePath(projectRoot, "sandbox");
   mkdirSync(folder, { recursive: true });
   const filter = join(folder, "filter");
-  // All of it at once, because another grader may be starting a sandbox with it.
-  writeFileSync(`${filter}.${process.pid}`, filterFor() as Uint8Array);
+  // Replace the file atomically, because another grader may be starting a sandbox with it.
+  writeFileSync(`${filter}.${process.pid}`, buildSeccompFilter() as Uint8Array);
   renameSync(`${filter}.${process.pid}`, filter);
-  // Without a session of its own: Linux shares out processors by session, and a call would take three times as long on a busy machine. The
-  // terminal, from which a new session would part it, is out of reach as it is.
-  const inside = [
-    ...["--unshare-all", "--unshare-user", ...secondLock(), "--die-with-parent", "--as-pid-1"],
+  // `--new-session` is omitted on purpose. Linux schedules by session, so calls would be three times slower on a busy
+  // machine. It guards against injecting input into the terminal, which the sandbox has no way to open.
+  const options = [
+    // Private namespaces hide the network and all other processes. The sandbox dies with the worker that started it.
+    ...["--unshare-all", "--unshare-user", ...getUsernsOptions(), "--die-with-parent", "--as-pid-1"],
+    // Run as nobody, without capabilities, and without the instructor's host name or environment.
     ...["--uid", "65534", "--gid", "65534", "--hostname", "sandbox", "--cap-drop", "ALL", "--clearenv"],
-    ...librariesOf(process.execPath).flatMap(([inside, outside]) => ["--ro-bind", outside, inside]),
-    ...builtinsOf(process.config).flatMap((path) => ["--ro-bind", path, path]),
-    ...["--ro-bind", process.execPath, "/node", "--ro-bind", program, "/work.cjs"],
+    // Mount only what Node needs to start, so that solutions, suites and other submissions are out of reach.
+    ...listSharedLibraries(process.execPath).flatMap(([mountPoint, hostPath]) => [
+      "--ro-bind",
+      hostPath,
+      mountPoint,
+    ]),
+    ...listExternalBuiltins(process.config).flatMap((path) => ["--ro-bind", path, path]),
+    ...["--ro-bind", process.execPath, "/node", "--ro-bind", program, "/main.cjs"],
+    // Nothing is writable, so nodes can't share state through a file or fill the disk.
     ...["--remount-ro", "/", "--chdir", "/", "--seccomp", "3", "--"],
-    ...["/node", permission, "--allow-fs-read=/work.cjs", "--disallow-code-generation-from-strings"],
-    ...["--max-old-space-size=512", "--no-warnings", "/work.cjs"],
+    // Node's permission model blocks files, child processes and threads a second time. Generated code would evade
+    // both the compiler's restrictions and step counting.
+    ...["/node", permissionFlag, "--allow-fs-read=/main.cjs", "--disallow-code-generation-from-strings"],
+    ...["--max-old-space-size=512", "--no-warnings", "/main.cjs"],
   ];
-  const script = `${closeOthers}; ${limits}; exec bwrap "$@"`;
-  return { command: "/bin/bash", args: ["--norc", "-c", script, "bwrap", ...inside], seccompFilter: filter };
+  const script = `${closeInheritedFds}; ${ulimits}; exec bwrap "$@"`;
+  return { command: "/bin/bash", args: ["--norc", "-c", script, "bwrap", ...options], seccompFilter: filter };
 }
 
 const [major = 0, minor = 0] = process.versions.node.split(".").map(Number);
-const permission =
+const permissionFlag =
   major > 23 || (major === 23 && minor >= 5) || (major === 22 && minor >= 13)
     ? "--permission"
     : "--experimental-permission";
 
 /**
- * The shared libraries that a program needs, and what loads them, each with its place in a sandbox. Some Nodes, such as conda's, look for
- * theirs beside themselves, but without /proc they don't know where that is. So such a library lies beside the C library instead.
+ * Returns a program's shared libraries and dynamic loader, each with its mount point in the sandbox. Some builds of
+ * Node, such as conda's, find libraries relative to the executable, which fails without /proc. Those libraries are
+ * mounted next to libc instead.
  */
-function librariesOf(program: string): [inside: string, outside: string][] {
-  const listed = execFileSync("ldd", [program], { encoding: "utf8" });
-  const paths = [...listed.matchAll(/(\/\S+) \(0x/g)].map(([, path]) => path as string);
-  const usual = dirname(paths.find((path) => basename(path).startsWith("libc.")) ?? "/lib/libc.so");
-  const isBeside = (path: string) => path.startsWith(`${dirname(program)}/`);
-  return paths.map((path) => [isBeside(path) ? join(usual, basename(path)) : path, path]);
+function listSharedLibraries(program: string): [mountPoint: string, hostPath: string][] {
+  const output = execFileSync("ldd", [program], { encoding: "utf8" });
+  const paths = [...output.matchAll(/(\/\S+) \(0x/g)].map(([, path]) => path as string);
+  const libcFolder = dirname(paths.find((path) => basename(path).startsWith("libc.")) ?? "/lib/libc.so");
+  const isNextToProgram = (path: string) => path.startsWith(`${dirname(program)}/`);
+  return paths.map((path) => [isNextToProgram(path) ? join(libcFolder, basename(path)) : path, path]);
 }
 
-/** Modules that a Node doesn't start without. Most Nodes have them inside, but Debian's keeps some in files, which its settings name. */
-function builtinsOf(config: object): string[] {
-  const named = JSON.stringify(config).matchAll(/"NODE_SHARED_BUILTIN_\w+_PATH=([^"]+)"/g);
-  return [...named].map(([, path]) => path as string);
+/** Returns the files of built-in modules that Node loads at startup. Most builds embed them, but Debian's doesn't. */
+function listExternalBuiltins(config: object): string[] {
+  const matches = JSON.stringify(config).matchAll(/"NODE_SHARED_BUILTIN_\w+_PATH=([^"]+)"/g);
+  return [...matches].map(([, path]) => path as string);
 }

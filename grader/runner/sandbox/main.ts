@@ -1,149 +1,141 @@
 /*
- * The program in a sandbox: it brings the work to life and does what the fork asks for, one thing at a time. Nothing that it says is
- * believed: see ../fork/apart.ts.
+ * The program that runs inside a sandbox. It loads the submission and serves the worker's requests one at a time. It
+ * shares a process with the submission, so the worker doesn't trust its responses; see worker/sandbox-proxy.ts.
  */
 
-import * as check from "#lib/check";
 import * as exercise from "#lib/exercise";
-import * as explore from "#lib/explore";
-import * as history from "#lib/history";
-import * as log from "#lib/log";
-import * as nemesis from "#lib/nemesis";
-import * as query from "#lib/query";
 import * as random from "#lib/random";
 import * as sim from "#lib/sim";
-import * as sql from "#lib/sql";
-import * as trace from "#lib/trace";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { countOmittedLines, resetOutput, setOutputListener } from "../worker/console.ts";
 import { evaluate } from "../worker/evaluate.ts";
+import { libModules } from "../worker/lib-modules.ts";
 import { getLoadErrors, loadSubmission, setLoadingListener } from "../worker/module-loader.ts";
 import {
-  type Birth,
   decodeValue,
+  type EncodedArgument,
   encodeValue,
-  type Kept,
-  methodsOf,
-  type Reply,
-  type Request,
-  type Given as Values,
-  Wire,
+  LineChannel,
+  listMethods,
+  type NodeInit,
+  type RemoteHandle,
+  type SandboxRequest,
+  type SandboxResponse,
 } from "../worker/sandbox-protocol.ts";
 import { setSettings } from "../worker/settings.ts";
 import { harden, removeNodeGlobals } from "./harden.ts";
 
-const lib = { check, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
-const libraries = Object.fromEntries(
-  Object.entries(lib).map(([name, library]) => [`#lib/${name}`, { ...library }]),
-);
-
-const wire = new Wire(0, 1, Number.POSITIVE_INFINITY);
+const channel = new LineChannel(0, 1, Number.POSITIVE_INFINITY);
 const { argv, exit } = process;
 const { parse, stringify } = JSON;
 
 type Callable = (...values: unknown[]) => unknown;
 type Actor = ReturnType<typeof sim.createActor>;
-type Fault = Extract<sim.HandlerResult, { failure: unknown }>["failure"];
-type Reported = { -readonly [field in keyof Reply]: Reply[field] };
+type HandlerFailure = Extract<sim.HandlerResult, { failure: unknown }>["failure"];
+type MutableResponse = { -readonly [field in keyof SandboxResponse]: SandboxResponse[field] };
 
-let work: { readonly [name: string]: unknown } = {};
-/** Objects with methods that the fork holds on to, and nodes. */
-const kept = new Map<number, object>();
+let submissionExports: { readonly [name: string]: unknown } = {};
+/** The nodes and other objects that the worker has proxies for, by id. */
+const objects = new Map<number, object>();
 const actors = new Map<number, Actor>();
-let keptCount = 0;
-let printed: string[] = [];
-/** Where a node first sent something to each other node. An error makes the text of its stack only if it is asked for that. */
-const places = new Map<string, Error>();
+let lastHandleId = 0;
+let output: string[] = [];
+/** The stack of a node's first `send` to each recipient. Storing the Error is cheap, as V8 formats stacks lazily. */
+const sendStacks = new Map<string, Error>();
 
-/** Asks the fork, which waits for an answer, something in between. */
-function ask(question: object): unknown {
-  if (!wire.send(stringify(question))) exit(0);
-  const answer = wire.receive();
-  return answer === undefined ? exit(0) : parse(answer);
+/** Sends a query to the worker in the middle of a request, and blocks until it responds. */
+function queryWorker(query: object): unknown {
+  if (!channel.send(stringify(query))) exit(0);
+  const line = channel.receive();
+  return line === undefined ? exit(0) : parse(line);
 }
 
-const drawsOf = new Map<number, readonly number[]>();
+const drawsByNode = new Map<number, readonly number[]>();
 let draws: readonly number[] = [];
 let drawn = 0;
 
-/** Random numbers come from the fork one by one: their source would tell what the network will do. */
-class Given extends random.Stream {
+/** A random stream that is fed by the worker. The seed stays there, because it would reveal which faults are coming. */
+class WorkerRandom extends random.Stream {
   override next(): number {
-    return draws[drawn++] ?? (ask({ question: "random" }) as number);
+    return draws[drawn++] ?? (queryWorker({ query: "random" }) as number);
   }
 }
 
-function keep(object: object): Kept {
-  // The fork numbers those that it makes upwards.
-  kept.set(--keptCount, object);
-  return { id: keptCount, methods: methodsOf(object) };
+function createHandle(object: object): RemoteHandle {
+  // Ids assigned here are negative, so they can't collide with those that the worker assigns.
+  objects.set(--lastHandleId, object);
+  return { id: lastHandleId, methods: listMethods(object) };
 }
 
-async function load(request: Extract<Request, { ask: "load" }>): Promise<unknown> {
-  const compiled = request.work as CompiledSubmission;
+async function load(request: Extract<SandboxRequest, { type: "load" }>): Promise<unknown> {
+  const compiled = request.submission as CompiledSubmission;
   setSettings({ seed: 0, runs: 0, unloadableFiles: request.unloadableFiles });
   const protocol = {};
-  const given = (id: string) => libraries[id];
+  const require = (id: string) => libModules[id];
   (evaluate(`(function (exports, require) { ${request.protocol}\n})`, "protocol.ts") as Callable)(
     protocol,
-    given,
+    require,
   );
-  const modules: { [id: string]: unknown } = { ...libraries, [`#protocol/${compiled.slug}`]: protocol };
-  setLoadingListener((file) => file !== undefined && ask({ question: "loading", file }));
-  work = await loadSubmission(
+  const modules: { [id: string]: unknown } = { ...libModules, [`#protocol/${compiled.slug}`]: protocol };
+  setLoadingListener((file) => file !== undefined && queryWorker({ query: "loading", file }));
+  submissionExports = await loadSubmission(
     compiled,
     Object.fromEntries(compiled.libraries.map((id) => [id, modules[id]])),
   );
   return getLoadErrors(compiled.slug);
 }
 
-function valuesOf(given: readonly Values[]): unknown[] {
-  return given.map(([value, isFrozen]) => {
-    const found = decodeValue(value, () => undefined);
-    return isFrozen ? frozen(found) : found;
+function decodeArguments(args: readonly EncodedArgument[]): unknown[] {
+  return args.map(([value, isFrozen]) => {
+    const decoded = decodeValue(value, () => undefined);
+    return isFrozen ? deepFreeze(decoded) : decoded;
   });
 }
 
-function frozen(value: unknown): unknown {
+function deepFreeze(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  for (const item of Array.isArray(value) ? value : Object.values(value)) frozen(item);
+  for (const item of Array.isArray(value) ? value : Object.values(value)) deepFreeze(item);
   return Object.freeze(value);
 }
 
-function call({ name, on, given }: Extract<Request, { ask: "call" }>, reply: Reported): void {
-  const values = valuesOf(given);
-  const holder = on === undefined ? work : (kept.get(on) as { [name: string]: unknown });
-  reply.value = encodeValue(
-    Reflect.apply(holder[name] as Callable, on === undefined ? undefined : holder, values),
-    keep,
+function call(
+  { name, target, args }: Extract<SandboxRequest, { type: "call" }>,
+  response: MutableResponse,
+): void {
+  const values = decodeArguments(args);
+  const holder =
+    target === undefined ? submissionExports : (objects.get(target) as { [name: string]: unknown });
+  response.value = encodeValue(
+    Reflect.apply(holder[name] as Callable, target === undefined ? undefined : holder, values),
+    createHandle,
   );
-  const changed = given.flatMap(([before, isFrozen], place) => {
+  const changed = args.flatMap(([before, isFrozen], index) => {
     if (isFrozen || typeof before !== "object" || before === null) return [];
-    const now = encodeValue(values[place]);
-    return stringify(now) === stringify(before) ? [] : [[place, now] as const];
+    const after = encodeValue(values[index]);
+    return stringify(after) === stringify(before) ? [] : [[index, after] as const];
   });
-  if (changed.length > 0) reply.changed = changed;
+  if (changed.length > 0) response.changed = changed;
 }
 
-/** Gives back the names of its methods. */
-function make({ name, id, given }: Extract<Request, { ask: "make" }>): string[] {
-  const made = Reflect.construct(work[name] as Callable, valuesOf(given)) as object;
-  kept.set(id, made);
-  return methodsOf(made);
+/** Instantiates one of the submission's classes, and returns the names of the instance's methods. */
+function construct({ name, id, args }: Extract<SandboxRequest, { type: "construct" }>): string[] {
+  const created = Reflect.construct(submissionExports[name] as Callable, decodeArguments(args)) as object;
+  objects.set(id, created);
+  return listMethods(created);
 }
 
-/** What the node has read in this event, if the suite counts that. */
+/** The keys read during the current event, with a null for each write. It is undefined unless reads are metered. */
 let read: (string | null)[] | undefined;
 
-class Cells extends Map<string, sim.Json> {
-  override get(cell: string): sim.Json | undefined {
-    read?.push(cell);
-    return super.get(cell);
+class MeteredRecords extends Map<string, sim.Json> {
+  override get(key: string): sim.Json | undefined {
+    read?.push(key);
+    return super.get(key);
   }
 }
 
-class Image extends sim.DiskImage {
-  override readonly records = new Cells();
+class MeteredDisk extends sim.DiskImage {
+  override readonly records = new MeteredRecords();
 
   override apply(change: sim.DiskWrite): void {
     read?.push(null);
@@ -151,139 +143,139 @@ class Image extends sim.DiskImage {
   }
 }
 
-function born(id: number, { self, cells, first, entries }: Birth): Actor {
-  const image = new Image();
-  for (const [cell, value] of cells) image.records.set(cell, frozen(value) as sim.Json);
+function createActor(id: number, { self, records, first, entries }: NodeInit): Actor {
+  const image = new MeteredDisk();
+  for (const [key, value] of records) image.records.set(key, deepFreeze(value) as sim.Json);
   image.first = first;
-  image.entries = entries.map((entry) => frozen(entry) as sim.Json);
-  const known = new Set<string>();
-  // Only the fork knows which nodes there are. If there is no such node, it wants to tell where the message was sent.
-  const knows = (to: string) => {
-    if (!known.has(to)) {
-      known.add(to);
-      places.set(String(to), new Error());
+  image.entries = entries.map((entry) => deepFreeze(entry) as sim.Json);
+  const recipients = new Set<string>();
+  // Only the worker knows which nodes exist. Accept every recipient, and keep the stack in case the worker rejects it.
+  const isKnownNode = (to: string) => {
+    if (!recipients.has(to)) {
+      recipients.add(to);
+      sendStacks.set(String(to), new Error());
     }
     return true;
   };
-  const actor = sim.createActor(self, 0, () => kept.get(id) as sim.AnyNode);
-  actor.ctx = new sim.RecordingContext(self, new Given(0), image, knows);
+  const actor = sim.createActor(self, 0, () => objects.get(id) as sim.AnyNode);
+  actor.ctx = new sim.RecordingContext(self, new WorkerRandom(0), image, isKnownNode);
   actors.set(id, actor);
   return actor;
 }
 
-function happen(request: Extract<Request, { ask: "event" }>, reply: Reported): void {
-  const { id, kind, now, error, from, value } = request;
-  const actor = request.born ? born(id, request.born) : (actors.get(id) as Actor);
+function deliverEvent(request: Extract<SandboxRequest, { type: "event" }>, response: MutableResponse): void {
+  const { id, kind, now, clockError, from, value } = request;
+  const actor = request.init ? createActor(id, request.init) : (actors.get(id) as Actor);
   const pending: sim.PendingEvent = {
     kind,
     node: actor.id,
     inApp: false,
     from,
-    message: kind === "message" ? frozen(value) : undefined,
-    timer: kind === "timer" ? frozen(value) : undefined,
+    message: kind === "message" ? deepFreeze(value) : undefined,
+    timer: kind === "timer" ? deepFreeze(value) : undefined,
   };
-  if (request.draws) drawsOf.set(id, request.draws);
-  draws = drawsOf.get(id) ?? [];
+  if (request.draws) drawsByNode.set(id, request.draws);
+  draws = drawsByNode.get(id) ?? [];
   drawn = 0;
   read = request.isMetered && [];
-  const handled = sim.runHandler(actor, pending, now, error);
-  if (read?.some((cell) => cell !== null)) reply.read = read;
+  const handled = sim.runHandler(actor, pending, now, clockError);
+  if (read?.some((key) => key !== null)) response.read = read;
   read = undefined;
-  if (drawn > 0) reply.drawn = drawn;
-  if ("effects" in handled) reply.effects = handled.effects.map(bare);
-  else fail(handled.failure, reply);
+  if (drawn > 0) response.drawn = drawn;
+  if ("effects" in handled) response.effects = handled.effects.map(compactEffect);
+  else reportFailure(handled.failure, response);
 }
 
-/** An effect without what the fork works out again anyway, because each field takes its time to cross. */
-function bare(made: sim.Effect): NonNullable<Reply["effects"]>[number] {
-  const { effect } = made;
+/** Drops the fields of an effect that the worker recomputes, to keep responses small. */
+function compactEffect(created: sim.Effect): NonNullable<SandboxResponse["effects"]>[number] {
+  const { effect } = created;
   switch (effect) {
     case "send":
-      return { effect, to: made.to, message: made.message };
+      return { effect, to: created.to, message: created.message };
     case "setTimer":
-      return { effect, timer: made.timer, delayMs: made.delayMs };
+      return { effect, timer: created.timer, delayMs: created.delayMs };
     case "write":
-      return { effect, change: made.change };
+      return { effect, change: created.change };
     default:
-      return made;
+      return created;
   }
 }
 
-function fail(fault: Fault, reply: Reported): void {
-  if (fault.error !== undefined) reply.thrown = thrown(fault.error, fault);
-  else if (fault.kind === "misuse") reply.isPromise = true;
-  // The simulator has asked already whether a loop was stopped, and won't be told again.
-  const [, where] = /\bloop at (.+) had to be stopped/.exec(fault.message) ?? [];
-  const runaway = fault.error instanceof exercise.RunawayLoop ? fault.error.where : where;
-  if (runaway !== undefined) reply.stopped = runaway;
+function reportFailure(failure: HandlerFailure, response: MutableResponse): void {
+  if (failure.error !== undefined) response.thrown = serializeError(failure.error, failure);
+  else if (failure.kind === "misuse") response.isPromise = true;
+  // The simulator has already taken the runaway location, so recover it from the failure.
+  const [, where] = /\bloop at (.+) had to be stopped/.exec(failure.message) ?? [];
+  const runaway = failure.error instanceof exercise.RunawayLoop ? failure.error.where : where;
+  if (runaway !== undefined) response.runaway = runaway;
 }
 
-function thrown(error: unknown, fault?: Fault): NonNullable<Reply["thrown"]> {
-  const kind = fault?.kind === "misuse" ? { kind: "misuse" as const } : {};
+function serializeError(error: unknown, failure?: HandlerFailure): NonNullable<SandboxResponse["thrown"]> {
+  const kind = failure?.kind === "misuse" ? { kind: "misuse" as const } : {};
   if (!(error instanceof Error)) return { name: "", message: String(error), stack: "", ...kind };
   return { name: String(error.name), message: String(error.message), stack: String(error.stack), ...kind };
 }
 
-function state(id: number, reply: Reported): void {
-  const { fields } = sim.inspectState(kept.get(id) as object);
-  reply.value = fields;
+function inspectNode(id: number, response: MutableResponse): void {
+  const { fields } = sim.inspectState(objects.get(id) as object);
+  response.value = fields;
 }
 
-/** How many rounds the fork knows of. What the work does between two requests counts with the next one. */
-let toldRounds = 0;
+/** The number of steps reported so far. Steps executed between requests are charged to the next one. */
+let reportedSteps = 0;
 
-async function answer(request: Request): Promise<Reply> {
-  const reply: Reported = {};
+async function handleRequest(request: SandboxRequest): Promise<SandboxResponse> {
+  const response: MutableResponse = {};
   for (const id of request.free ?? []) {
-    kept.delete(id);
+    objects.delete(id);
     actors.delete(id);
-    drawsOf.delete(id);
+    drawsByNode.delete(id);
   }
   exercise.resetStepBudget();
   try {
-    if (request.ask === "event") happen(request, reply);
-    else if (request.ask === "call") call(request, reply);
-    else if (request.ask === "make") reply.value = make(request);
-    else if (request.ask === "state") state(request.id, reply);
-    else if (request.ask === "place") reply.value = places.get(request.to)?.stack;
-    else reply.value = await load(request);
+    if (request.type === "event") deliverEvent(request, response);
+    else if (request.type === "call") call(request, response);
+    else if (request.type === "construct") response.value = construct(request);
+    else if (request.type === "state") inspectNode(request.id, response);
+    else if (request.type === "send-stack") response.value = sendStacks.get(request.to)?.stack;
+    else response.value = await load(request);
   } catch (error) {
-    reply.thrown = thrown(error);
+    response.thrown = serializeError(error);
   }
-  const rounds = exercise.getStepCount() - toldRounds;
-  toldRounds += rounds;
-  if (rounds > 0) reply.rounds = rounds;
+  const steps = exercise.getStepCount() - reportedSteps;
+  reportedSteps += steps;
+  if (steps > 0) response.steps = steps;
   const todos = exercise.getReachedTodos();
   if (todos.length > 0) {
-    reply.todos = todos;
+    response.todos = todos;
     exercise.clearReachedTodos();
   }
-  const stopped = exercise.takeRunawayLocation();
-  if (stopped !== undefined) reply.stopped = stopped;
-  if (printed.length > 0) {
-    reply.printed = printed;
-    reply.morePrinted = countOmittedLines();
-    listen();
+  const runaway = exercise.takeRunawayLocation();
+  if (runaway !== undefined) response.runaway = runaway;
+  if (output.length > 0) {
+    response.output = output;
+    response.omittedLines = countOmittedLines();
+    captureOutput();
   }
-  return reply;
+  return response;
 }
 
-function listen(): void {
-  printed = [];
+function captureOutput(): void {
+  output = [];
   resetOutput();
-  setOutputListener((line) => printed.push(line));
+  setOutputListener((line) => output.push(line));
 }
 
 async function serve(): Promise<void> {
-  for (let line = wire.receive(); line !== undefined; line = wire.receive()) {
-    if (!wire.send(stringify(await answer(parse(line))))) break;
+  for (let line = channel.receive(); line !== undefined; line = channel.receive()) {
+    if (!channel.send(stringify(await handleRequest(parse(line))))) break;
   }
   exit(0);
 }
 
 sim.installTraps();
 harden();
-// The tests leave it open, so that hostile work comes as far as the other walls.
+// The exploit tests pass "unlocked" to disable this layer, so that their attacks reach the layers behind it.
 if (argv[2] !== "unlocked") removeNodeGlobals();
-listen();
+captureOutput();
 void serve();

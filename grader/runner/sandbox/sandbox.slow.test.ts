@@ -8,12 +8,12 @@ import { WorkerPool } from "../worker-pool.ts";
 import { checkSandbox } from "./doctor.ts";
 import { checkSandboxSupport, createSandboxCommand } from "./launch.ts";
 
-const lacks = checkSandboxSupport();
-if (lacks) console.log(`The sandboxes were skipped: ${lacks}`);
+const unsupportedReason = checkSandboxSupport();
+if (unsupportedReason) console.log(`Skipped the sandbox tests: ${unsupportedReason}`);
 
-describe.skipIf(lacks !== undefined)("in a sandbox", () => {
+describe.skipIf(unsupportedReason !== undefined)("in a sandbox", () => {
   test("no escape succeeds", async () => {
-    expect((await checkSandbox()).filter(({ failure: why }) => why !== "")).toEqual([]);
+    expect((await checkSandbox()).filter(({ failure }) => failure !== "")).toEqual([]);
   });
 
   test("no escape succeeds where /proc/sys is read-only, as in a container", () => {
@@ -23,60 +23,61 @@ describe.skipIf(lacks !== undefined)("in a sandbox", () => {
     expect(status, stdout + stderr).toBe(0);
   });
 
-  test("the filter alone refuses a new user namespace", async () => {
+  test("the seccomp filter alone blocks a new user namespace", async () => {
     const { seccompFilter: filter } = await createSandboxCommand();
     const script = 'exec bwrap --unshare-user --ro-bind / / "$@" unshare --user true 3<"$0"';
-    const complaint = (...options: string[]) =>
+    const getStderr = (...options: string[]) =>
       spawnSync("sh", ["-c", script, filter, ...options], { encoding: "utf8" }).stderr;
-    expect(complaint()).toBe("");
-    expect(complaint("--seccomp", "3")).toMatch(/^unshare: /);
+    expect(getStderr()).toBe("");
+    expect(getStderr("--seccomp", "3")).toMatch(/^unshare: /);
   });
 
-  test("each escape is a real one: where no sandbox is, it succeeds", async () => {
-    const launch = await createSandboxCommand("probes");
-    const program = launch.args[launch.args.indexOf("/work.cjs") - 1] as string;
-    const bare = { ...launch, command: process.execPath, args: [program] };
-    expect((await checkSandbox(bare)).filter(({ failure: why }) => why !== "the escape succeeded")).toEqual(
-      [],
-    );
+  test("every probe escapes when there is no sandbox", async () => {
+    const command = await createSandboxCommand("probes");
+    const program = command.args[command.args.indexOf("/main.cjs") - 1] as string;
+    const unsandboxedCommand = { ...command, command: process.execPath, args: [program] };
+    expect(
+      (await checkSandbox(unsandboxedCommand)).filter(({ failure }) => failure !== "the escape succeeded"),
+    ).toEqual([]);
   });
 
-  test("a sandbox that does not start keeps no promise", async () => {
-    const launch = { ...(await createSandboxCommand("probes")), command: "/bin/false" };
-    expect((await checkSandbox(launch)).filter(({ failure: why }) => why === "")).toEqual([]);
+  test("every check fails if the sandbox doesn't start", async () => {
+    const command = { ...(await createSandboxCommand("probes")), command: "/bin/false" };
+    expect((await checkSandbox(command)).filter(({ failure }) => failure === "")).toEqual([]);
   });
 
-  // Few runs: each event has to cross, and what crosses is the same in all of them.
-  const seeds = 3;
+  // A few runs are enough: sandboxed runs are slow, and they all exercise the same protocol.
+  const runs = 3;
 
-  async function isJudgedAlike(options: GradeOptions): Promise<void> {
-    const home = await Grader.open();
-    const away = await Grader.open({
+  async function expectSameVerdict(options: GradeOptions): Promise<void> {
+    const unsandboxed = await Grader.open();
+    const sandboxed = await Grader.open({
       pool: await WorkerPool.open(projectRoot, { sandbox: await createSandboxCommand() }),
     });
     try {
-      expect(await away.grade(options)).toEqual(await home.grade(options));
+      expect(await sandboxed.grade(options)).toEqual(await unsandboxed.grade(options));
     } finally {
-      await Promise.all([home.close(), away.close()]);
+      await Promise.all([unsandboxed.close(), sandboxed.close()]);
     }
   }
 
   test.each(listChapters(projectRoot))(
-    "the solution of %s gets the verdict that it gets at home",
-    (chapter) => isJudgedAlike({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs: seeds }),
+    "the solution of %s gets the same verdict as without a sandbox",
+    (chapter) => expectSameVerdict({ chapter, overlay: [`${projectRoot}/solutions/${chapter}`], runs }),
   );
 
-  // Two read too much from a disk, which no effect tells. The third sends to a node that only the fork knows to be missing.
+  // The first two read too much from disk, which isn't visible as an effect. The third sends to a node that doesn't
+  // exist, which only the worker can detect.
   test.each([
     ["15-htap", "15.3", "reads-all-columns"],
     ["16-nosql-models", "16.6", "no-filter"],
     ["18-from-one-node-to-many", "18.3", "stores-by-the-names-of-phases"],
-  ])("the wrong answer %s, %s, %s gets the verdict that it gets at home", (chapter, part, name) =>
-    isJudgedAlike({
+  ])("the wrong answer %s, %s, %s gets the same verdict as without a sandbox", (chapter, part, name) =>
+    expectSameVerdict({
       chapter,
       parts: [part],
       overlay: buildVariantOverlay(projectRoot, chapter, name),
-      runs: seeds,
+      runs,
     }),
   );
 });

@@ -1,28 +1,37 @@
 /*
- * A filter of system calls for bubblewrap's `--seccomp`, as the kernel reads it: classic BPF over `struct seccomp_data`. What a sandbox has
- * no use for is refused, so that a hole in that part of the kernel is out of reach.
+ * Builds the seccomp filter that bubblewrap installs: a classic BPF program over `struct seccomp_data`. It denies
+ * system calls that a sandbox never needs, so that a submission can't use them or exploit kernel bugs behind them.
  */
 
-interface Machine {
-  /** AUDIT_ARCH_… in linux/audit.h */
+interface Architecture {
+  /** The AUDIT_ARCH_* constant from linux/audit.h. */
   readonly arch: number;
   readonly clone: number;
   readonly clone3: number;
-  readonly refused: readonly number[];
+  readonly deniedSyscalls: readonly number[];
 }
 
-// In this order: socket, socketpair, bind, listen, accept, accept4, connect; kill, ptrace, process_vm_readv, process_vm_writev, kcmp,
-// pidfd_open, pidfd_getfd, pidfd_send_signal; unshare, setns, mount, umount2, pivot_root, chroot, open_by_handle_at; bpf, perf_event_open, add_key,
-// request_key, keyctl, userfaultfd, kexec_load, execveat; io_uring_setup, io_uring_enter, io_uring_register.
-const machines: { readonly [arch: string]: Machine } = {
+// The denied calls, in the order of the lists below.
+//
+// Network access: socket, socketpair, bind, listen, accept, accept4, connect.
+//
+// Signaling or inspecting other processes: kill, ptrace, process_vm_readv, process_vm_writev, kcmp, pidfd_open,
+// pidfd_getfd, pidfd_send_signal.
+//
+// Escaping the namespaces: unshare, setns, mount, umount2, pivot_root, chroot, open_by_handle_at.
+//
+// Kernel attack surface: bpf, perf_event_open, add_key, request_key, keyctl, userfaultfd, kexec_load, execveat.
+//
+// I/O that bypasses seccomp: io_uring_setup, io_uring_enter, io_uring_register.
+const architectures: { readonly [arch: string]: Architecture } = {
   x64: {
     arch: 0xc000003e,
     clone: 56,
     clone3: 435,
-    refused: [
+    deniedSyscalls: [
       41, 53, 49, 50, 43, 288, 42, 62, 101, 310, 311, 312, 434, 438, 424, 272, 308, 165, 166, 155, 161, 304,
       321, 298, 248, 249, 250, 323, 246, 322, 425, 426, 427,
-      // fork and vfork, which only this machine has.
+      // fork and vfork, which arm64 doesn't have.
       57, 58,
     ],
   },
@@ -30,50 +39,52 @@ const machines: { readonly [arch: string]: Machine } = {
     arch: 0xc00000b7,
     clone: 220,
     clone3: 435,
-    refused: [
+    deniedSyscalls: [
       198, 199, 200, 201, 202, 242, 203, 129, 117, 270, 271, 272, 434, 438, 424, 97, 268, 40, 39, 41, 51, 265,
       280, 241, 217, 218, 219, 282, 104, 281, 425, 426, 427,
     ],
   },
 };
 
-const [load, jumpIfEqual, jumpIfLeast, jumpIfSet, give] = [0x20, 0x15, 0x35, 0x45, 0x06];
+const [load, jumpIfEqual, jumpIfAtLeast, jumpIfSet, ret] = [0x20, 0x15, 0x35, 0x45, 0x06];
 const [allow, kill] = [0x7fff0000, 0x80000000];
-const error = (number: number) => 0x00050000 | number;
-const [notPermitted, noSuchCall] = [1, 38];
-/** A process with threads of its own is no other process. */
+const errno = (number: number) => 0x00050000 | number;
+const [eperm, enosys] = [1, 38];
+/** The CLONE_THREAD flag, which distinguishes a new thread from a new process. */
 const cloneThread = 0x10000;
 
-/** The filter for this machine; undefined if we know none for it. */
-export function filterFor(arch: string = process.arch): Uint8Array | undefined {
-  const machine = machines[arch];
-  if (!machine) return undefined;
-  const lines: [code: number, yes: number, no: number, value: number][] = [
+/** Returns the compiled filter for a CPU architecture, or undefined if the architecture isn't supported. */
+export function buildSeccompFilter(arch: string = process.arch): Uint8Array | undefined {
+  const architecture = architectures[arch];
+  if (!architecture) return undefined;
+  const program: [code: number, skipIfTrue: number, skipIfFalse: number, value: number][] = [
+    // Kill a process that switches to another ABI, in which the numbers below would mean different calls.
     [load, 0, 0, 4],
-    [jumpIfEqual, 1, 0, machine.arch],
-    [give, 0, 0, kill],
+    [jumpIfEqual, 1, 0, architecture.arch],
+    [ret, 0, 0, kill],
     [load, 0, 0, 0],
-    // The numbers of x32, by which the same calls could be had.
-    [jumpIfLeast, 0, 1, 0x40000000],
-    [give, 0, 0, error(notPermitted)],
-    // The C library then asks for the older one, whose flags a filter can read.
-    [jumpIfEqual, 0, 1, machine.clone3],
-    [give, 0, 0, error(noSuchCall)],
+    // Deny the x32 range, which offers the same calls under different numbers.
+    [jumpIfAtLeast, 0, 1, 0x40000000],
+    [ret, 0, 0, errno(eperm)],
+    // A filter can't read the flags of clone3, which are behind a pointer. ENOSYS makes libc fall back to clone.
+    [jumpIfEqual, 0, 1, architecture.clone3],
+    [ret, 0, 0, errno(enosys)],
   ];
-  for (const number of machine.refused)
-    lines.push([jumpIfEqual, 0, 1, number], [give, 0, 0, error(notPermitted)]);
-  lines.push(
-    [jumpIfEqual, 0, 3, machine.clone],
+  for (const number of architecture.deniedSyscalls)
+    program.push([jumpIfEqual, 0, 1, number], [ret, 0, 0, errno(eperm)]);
+  // Allow clone only for threads, which V8 needs. This stops fork bombs and processes that outlive the sandbox.
+  program.push(
+    [jumpIfEqual, 0, 3, architecture.clone],
     [load, 0, 0, 16],
     [jumpIfSet, 1, 0, cloneThread],
-    [give, 0, 0, error(notPermitted)],
-    [give, 0, 0, allow],
+    [ret, 0, 0, errno(eperm)],
+    [ret, 0, 0, allow],
   );
-  const bytes = new DataView(new ArrayBuffer(lines.length * 8));
-  for (const [i, [code, yes, no, value]] of lines.entries()) {
+  const bytes = new DataView(new ArrayBuffer(program.length * 8));
+  for (const [i, [code, skipIfTrue, skipIfFalse, value]] of program.entries()) {
     bytes.setUint16(i * 8, code, true);
-    bytes.setUint8(i * 8 + 2, yes);
-    bytes.setUint8(i * 8 + 3, no);
+    bytes.setUint8(i * 8 + 2, skipIfTrue);
+    bytes.setUint8(i * 8 + 3, skipIfFalse);
     bytes.setUint32(i * 8 + 4, value, true);
   }
   return new Uint8Array(bytes.buffer);

@@ -1,27 +1,29 @@
 import { format } from "node:util";
 
-const shownLines = 12;
-const shownWidth = 160;
+const maxLines = 12;
+const maxLineLength = 160;
 
-let lines: string[] = [];
-let printed = 0;
-let write: (line: string) => void = (line) => lines.push(line);
+let buffered: string[] = [];
+let lineCount = 0;
+let write: (line: string) => void = (line) => buffered.push(line);
 
 function print(...values: unknown[]): void {
-  // What is not shown is not put into words either: a flood must cost little.
-  if (printed >= shownLines) {
-    printed++;
+  // Skip formatting for lines that won't be shown, so that a flood of output stays cheap.
+  if (lineCount >= maxLines) {
+    lineCount++;
     return;
   }
   for (const line of format(...values).split("\n")) {
-    printed++;
-    if (printed <= shownLines) write(line.length > shownWidth ? `${line.slice(0, shownWidth)}…` : line);
+    lineCount++;
+    if (lineCount <= maxLines) write(line.length > maxLineLength ? `${line.slice(0, maxLineLength)}…` : line);
   }
 }
 
-const quiet = () => {};
+const noop = () => {};
 
-/** The console of the work under test: the first lines are shown at the part, the others are counted. */
+/**
+ * The `console` that a submission sees. It keeps the first lines of each part for the report, and only counts the rest.
+ */
 export const submissionConsole = {
   log: print,
   info: print,
@@ -31,36 +33,36 @@ export const submissionConsole = {
   trace: print,
   table: print,
   dir: print,
-  assert: (holds: unknown, ...values: unknown[]) => {
-    if (!holds) print("Assertion failed:", ...values);
+  assert: (condition: unknown, ...values: unknown[]) => {
+    if (!condition) print("Assertion failed:", ...values);
   },
   group: print,
-  groupEnd: quiet,
-  count: quiet,
-  time: quiet,
-  timeEnd: quiet,
+  groupEnd: noop,
+  count: noop,
+  time: noop,
+  timeEnd: noop,
 };
 
-/** From here on, lines go to the journal as they are printed. */
-export function setOutputListener(next: (line: string) => void): void {
-  write = next;
-  for (const line of lines) next(line);
-  lines = [];
+/** Sends all further lines to `listener`, starting with any that were buffered. */
+export function setOutputListener(listener: (line: string) => void): void {
+  write = listener;
+  for (const line of buffered) listener(line);
+  buffered = [];
 }
 
-/** Forgets what was printed: another part begins. */
+/** Clears the output and removes the listener, in preparation for the next part. */
 export function resetOutput(): void {
-  lines = [];
-  printed = 0;
-  write = (line) => lines.push(line);
+  buffered = [];
+  lineCount = 0;
+  write = (line) => buffered.push(line);
 }
 
-/** Counts lines that were printed elsewhere, and are not to be shown. */
+/** Adds lines that a sandbox omitted to the count. */
 export function addOmittedLines(count: number): void {
-  printed += count;
+  lineCount += count;
 }
 
-/** How many lines were printed and not shown. */
+/** Returns the number of lines that were logged beyond the limit. */
 export function countOmittedLines(): number {
-  return Math.max(0, printed - shownLines);
+  return Math.max(0, lineCount - maxLines);
 }

@@ -1,6 +1,6 @@
 import { Script } from "node:vm";
 
-/** Brings a text to life. Its errors name the path, and the line in it. */
+/** Evaluates a script in the global scope. Stack traces show `path` as its file name. */
 export function evaluate(text: string, path: string): unknown {
   return new Script(text, { filename: path }).runInThisContext();
 }

@@ -2,7 +2,7 @@ import { RunawayLoop } from "#lib/exercise";
 import type { TestOutcome } from "./journal.ts";
 import { toSubmissionLocation } from "./module-loader.ts";
 
-/** An error as vitest hands it on: plain data with the fields that it had. */
+/** An error, or a plain-object copy of one that came from another process. */
 export interface SerializedError {
   readonly name?: string | undefined;
   readonly message?: string | undefined;
@@ -13,39 +13,45 @@ export interface SerializedError {
   readonly cause?: unknown;
 }
 
-const ourOwn = new Set(["NotLoaded", "MisuseError", "RunawayLoop"]);
+const selfExplanatoryErrors = new Set(["ModuleLoadError", "MisuseError", "RunawayLoop"]);
 
-/** What a learner is told about an error: one sentence, and where to look. Never a stack. */
+/**
+ * Converts an error to a test outcome with a message for the learner and, if possible, a line in the submission. The
+ * outcome never contains a stack trace.
+ */
 export function explainError(thrown: SerializedError): TestOutcome {
   const name = thrown.name ?? "Error";
   const message = (thrown.message ?? String(thrown)).trim();
-  const behind = name === "AssertionFailure" ? behindRun(message) : { name, message };
-  // The frame on top of a stack that overflowed is where the function begins; the one below is the call.
-  const where = findErrorLocation(thrown, isOverflow(behind) ? 1 : 0);
-  const failed = (sentence: string): TestOutcome => ({
+  const cause = name === "AssertionFailure" ? parseRunFailure(message) : { name, message };
+  // After a stack overflow, the top frame points at the start of the function. The second points at the recursive call.
+  const where = findErrorLocation(thrown, isStackOverflow(cause) ? 1 : 0);
+  const failed = (text: string): TestOutcome => ({
     status: "failed",
     kind: name,
-    message: sentence,
-    ...located(sentence, where),
+    message: text,
+    ...getLocationField(text, where),
   });
 
   if (name === "NotImplemented") return { status: "not-started", kind: name, message };
   if (name === "UndecidedError") return { status: "error", kind: name, message };
-  const known = behind && knownCause(behind);
+  const explanation = cause && explainKnownCause(cause);
   if (name === "AssertionFailure") {
-    // What does not load does so in every run: there is no story to tell.
-    if (behind?.name === "NotLoaded") return failed(behind.message);
+    // A load error occurs in every run, so leave out the replay string: a trace would add nothing.
+    if (cause?.name === "ModuleLoadError") return failed(cause.message);
     return {
-      ...failed(known ?? message),
+      ...failed(explanation ?? message),
       ...(typeof thrown.invariant === "string" ? { invariant: thrown.invariant } : {}),
       ...(typeof thrown.replay === "string" ? { replay: thrown.replay } : {}),
     };
   }
-  if (known !== undefined) return failed(known);
-  const exit = /process\.exit unexpectedly called/.test(message);
-  if (exit) return failed("Your code called process.exit, which also ends the grader: return instead.");
+  if (explanation !== undefined) return failed(explanation);
+  const calledExit = /process\.exit unexpectedly called/.test(message);
+  if (calledExit)
+    return failed(
+      "Your code called process.exit, which would also terminate the grader. Return from the function instead.",
+    );
   if (/timed out in/.test(message))
-    return failed("The test did not end in time, because it waited for something that never came.");
+    return failed("The test timed out while waiting for something that never happened.");
   if (name === "AssertionError") return failed(message.split("\n")[0] ?? message);
   if (where) return failed(`Your code threw ${name}: ${message}`);
   return failed(
@@ -58,30 +64,33 @@ interface Cause {
   readonly message: string;
 }
 
-/** What was thrown in a run, if the sentence that ended the run says so. */
-function behindRun(sentence: string): Cause | undefined {
-  const [, name, message] = /^on(?:Start|Message|Timer)\b.*? threw (\w+): (.*)$/s.exec(sentence) ?? [];
+/** Recovers the original exception from the failure message of a simulated run, if it mentions one. */
+function parseRunFailure(text: string): Cause | undefined {
+  const [, name, message] = /^on(?:Start|Message|Timer)\b.*? threw (\w+): (.*)$/s.exec(text) ?? [];
   if (name !== undefined && message !== undefined) return { name, message };
-  const [, place] = /^A loop at (.+) had to be stopped, on \S+$/.exec(sentence) ?? [];
-  return place === undefined ? undefined : new RunawayLoop(place);
+  const [, location] = /^A loop at (.+) had to be stopped, on \S+$/.exec(text) ?? [];
+  return location === undefined ? undefined : new RunawayLoop(location);
 }
 
-/** Causes that have one sentence of their own wherever they are met: in a rule, in a run, as a file is loaded. */
-function knownCause(cause: Cause): string | undefined {
-  if (ourOwn.has(cause.name)) return cause.message;
-  if (isOverflow(cause))
-    return "A function calls itself without end: which call should be the last one, and does your code ever reach it?";
-  if (cause.name === "TypeError" && frozen.test(cause.message)) {
+/** Returns the message for a common error, which is the same whether a unit test or a simulated run hit it. */
+function explainKnownCause(cause: Cause): string | undefined {
+  if (selfExplanatoryErrors.has(cause.name)) return cause.message;
+  if (isStackOverflow(cause))
+    return "Infinite recursion: the call stack overflowed. Does the recursive function have a base case, and is it ever reached?";
+  if (cause.name === "TypeError" && frozenValueMessage.test(cause.message)) {
     const copy = /array|length|^\d|property '?\d+\b/i.test(cause.message)
       ? "[...items]"
       : "{ ...message, … }";
-    return `Messages and values from the disk are frozen, so change a copy: ${copy}.`;
+    return `Messages and values read from disk are frozen. Modify a copy instead: ${copy}.`;
   }
   return undefined;
 }
 
-/** What Node and Chromium say about changing a frozen object or array, and below it what Firefox says. */
-const frozen = new RegExp(
+/**
+ * Matches the errors for modifying a frozen object or array. The first line is V8's wording, and the others are
+ * Firefox's.
+ */
+const frozenValueMessage = new RegExp(
   [
     "^Cannot (assign to read only property .+ of object '(#<Object>|\\[object Array\\])'|delete property .+ of (#<Object>|\\[object Array\\])|add property .+, object is not extensible|add/remove sealed array elements)$",
     '^("\\w+"|\\d+) is read-only$|^property .+ is non-configurable and can\'t be deleted$',
@@ -89,27 +98,30 @@ const frozen = new RegExp(
   ].join("|"),
 );
 
-function isOverflow(cause: Cause | undefined): boolean {
+function isStackOverflow(cause: Cause | undefined): boolean {
   return /^Maximum call stack|^too much recursion/.test(cause?.message ?? "");
 }
 
-function located(sentence: string, where: string | undefined): { where?: string } {
-  return where === undefined || sentence.includes(where) ? {} : { where };
+function getLocationField(text: string, where: string | undefined): { where?: string } {
+  return where === undefined || text.includes(where) ? {} : { where };
 }
 
-/** The first place in the learner's files that an error, or the error behind it, went through. */
-export function findErrorLocation(error: unknown, skipped = 0): string | undefined {
+/**
+ * Returns the "file:line" of the topmost stack frame in the submission, after skipping `skipFrames` such frames if
+ * there are enough. If the error has none, its causes are searched.
+ */
+export function findErrorLocation(error: unknown, skipFrames = 0): string | undefined {
   for (let thrown = error as SerializedError | undefined, depth = 0; thrown && depth < 5; depth++) {
-    const places = placesIn(thrown.stack);
-    const found = places[skipped] ?? places[0];
+    const frames = listSubmissionFrames(thrown.stack);
+    const found = frames[skipFrames] ?? frames[0];
     if (found) return found;
     thrown = (thrown.error ?? thrown.cause) as SerializedError | undefined;
   }
   return undefined;
 }
 
-/** Node and Chromium write "at f (path:1:2)", and Firefox "f@path:1:2". */
-function placesIn(stack: string | undefined): string[] {
+/** Returns the stack frames that are in the submission. V8 writes "at f (path:1:2)", and Firefox "f@path:1:2". */
+function listSubmissionFrames(stack: string | undefined): string[] {
   return (stack ?? "").split("\n").flatMap((line) => {
     const frame = /(?:\(|at |async |@)((?:file:\/\/)?[^()]+):(\d+):(\d+)\)?$/.exec(line);
     if (!frame) return [];

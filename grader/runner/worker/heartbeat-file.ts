@@ -1,50 +1,50 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** What a fork's lifeline notes ten times a second, also when the work never comes back. */
+/** The status that a worker's heartbeat thread writes ten times a second, even while the main thread hangs. */
 export interface Heartbeat {
-  /** The number of the loop or function of the work that ran last; -1 if none did. */
+  /** The index of the submission's loop or function that ran last, or -1 if none has run. */
   readonly location: number;
-  /** How long the fork has had a processor, in ms. */
+  /** The total CPU time of the worker and its sandboxes. */
   readonly cpuMs: number;
-  /** How long it has waited with nothing to do, in ms. A fork that waits for a processor does not count here. */
+  /** The total time that the worker had nothing to do. Time spent waiting for a free core isn't included. */
   readonly idleMs: number;
-  /** What it holds in memory. */
+  /** The resident memory of the worker and its current sandbox. */
   readonly residentBytes: number;
-  /** The loop or function that was seen most often in the last two seconds, if the work went from one to another; -1 if it did not. */
+  /** The location sampled most often in the last two seconds, or -1 if the submission is stuck at a single one. */
   readonly hotLocation: number;
 }
 
+/** Returns the path of a worker's heartbeat file. */
 export function getHeartbeatPath(folder: string, pid: number): string {
-  return join(folder, `${pid}.pulse`);
+  return join(folder, `${pid}.heartbeat`);
 }
 
-/** The last pulse of a fork; undefined if it has none yet. */
+/** Returns a worker's latest heartbeat, or undefined if it hasn't written one yet. */
 export function readHeartbeat(folder: string, pid: number): Heartbeat | undefined {
   try {
     const numbers = readFileSync(getHeartbeatPath(folder, pid), "utf8").split(" ").map(Number);
-    const [site = Number.NaN, processorMs = 0, idleMs = 0, residentBytes = 0, oftenAt = -1] = numbers;
-    return Number.isNaN(site)
-      ? undefined
-      : { location: site, cpuMs: processorMs, idleMs, residentBytes, hotLocation: oftenAt };
+    const [location = Number.NaN, cpuMs = 0, idleMs = 0, residentBytes = 0, hotLocation = -1] = numbers;
+    return Number.isNaN(location) ? undefined : { location, cpuMs, idleMs, residentBytes, hotLocation };
   } catch {
     return undefined;
   }
 }
 
-const idleShare = 1 / 3;
-const leastShare = 1 / 30;
+const idleWeight = 1 / 3;
+const minWeight = 1 / 30;
 
 /**
- * How much of the time that has passed counts against a fork: what it computed, and a third of what it idled. A fork that waits for a
- * processor on a busy machine pays next to nothing, so a verdict does not depend on what else runs there.
+ * Returns how much of an interval counts toward a worker's time limits: its CPU time, or a third of its idle time if
+ * that is more. Waiting for a core costs almost nothing, so the load on the machine doesn't affect verdicts. A small
+ * minimum charge ensures that even a stopped process eventually times out.
  */
 export function computeChargedMs(
-  passedMs: number,
-  before: Heartbeat | undefined,
-  now: Heartbeat | undefined,
+  elapsedMs: number,
+  previous: Heartbeat | undefined,
+  current: Heartbeat | undefined,
 ): number {
-  const computedMs = (now?.cpuMs ?? 0) - (before?.cpuMs ?? 0);
-  const idleMs = (now?.idleMs ?? 0) - (before?.idleMs ?? 0);
-  return Math.min(passedMs, Math.max(computedMs, idleMs * idleShare, passedMs * leastShare));
+  const cpuMs = (current?.cpuMs ?? 0) - (previous?.cpuMs ?? 0);
+  const idleMs = (current?.idleMs ?? 0) - (previous?.idleMs ?? 0);
+  return Math.min(elapsedMs, Math.max(cpuMs, idleMs * idleWeight, elapsedMs * minWeight));
 }

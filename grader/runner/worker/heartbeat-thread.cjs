@@ -1,28 +1,28 @@
-// CommonJS, because a thread starts faster without the loader of modules.
+// The heartbeat thread; see heartbeat.ts. It is CommonJS because a thread starts faster without the ES module loader.
 const { closeSync, openSync, readFileSync, writeSync } = require("node:fs");
 const { parentPort, workerData } = require("node:worker_threads");
 
-const { shared, parent, beatMs } = workerData;
+const { shared, parentPid, intervalMs } = workerData;
 let { file } = workerData;
-const [site, idle, sandbox] = [0, 1, 2];
-const seen = new Int32Array(shared);
-let open;
+const [locationSlot, idleSlot, sandboxSlot] = [0, 1, 2];
+const slots = new Int32Array(shared);
+let descriptor;
 
-// Another suite may have another folder.
+// Each attempt has its own folder, so the main thread sends a new path for every suite.
 parentPort.on("message", (next) => {
   if (next === file) return;
-  if (open !== undefined) closeSync(open);
-  [file, open] = [next, undefined];
+  if (descriptor !== undefined) closeSync(descriptor);
+  [file, descriptor] = [next, undefined];
 });
 
-// What sandboxes have had, beat by beat, while the fork waited for them.
-const theirs = { pid: 0, cpuMs: 0, seenMs: 0, idleMs: 0, bytes: 0 };
+// The resources that sandboxes used while the worker was waiting for them. They are charged to the worker.
+const sandboxUsage = { pid: 0, cpuMs: 0, lastCpuMs: 0, idleMs: 0, bytes: 0 };
 
-function stateOf(pid) {
+function readProcessStats(pid) {
   const [, state, ...numbers] = /\) (\S) (.*)$/s
     .exec(readFileSync(`/proc/${pid}/stat`, "latin1"))[0]
     .split(" ");
-  // Ticks of 10 ms, and pages of 4 KiB.
+  // /proc reports CPU time in ticks of 10 ms, and memory in pages of 4 KiB.
   return {
     isIdle: state !== "R",
     cpuMs: 10 * (Number(numbers[10]) + Number(numbers[11])),
@@ -30,60 +30,62 @@ function stateOf(pid) {
   };
 }
 
-/** The process that a fork has started leads to others, of which the last one has the work. */
-function lastOf(pid) {
+/** Follows the chain of wrapper processes, such as bubblewrap, down to the one that runs the submission. */
+function findLeafProcess(pid) {
   const [child] = readFileSync(`/proc/${pid}/task/${pid}/children`, "latin1").split(" ");
-  return child ? lastOf(child) : pid;
+  return child ? findLeafProcess(child) : pid;
 }
 
-function lookAfter(pid) {
-  const isNew = theirs.pid !== pid;
-  theirs.pid = pid;
-  theirs.bytes = 0;
+function sampleSandbox(pid) {
+  const isNew = sandboxUsage.pid !== pid;
+  sandboxUsage.pid = pid;
+  sandboxUsage.bytes = 0;
   if (pid === 0) return;
   try {
-    const { isIdle, cpuMs, bytes } = stateOf(lastOf(pid));
-    // What it had before this wait has been charged, or was another's.
-    const sinceMs = isNew ? 0 : cpuMs - theirs.seenMs;
-    theirs.cpuMs += sinceMs;
-    if (!isNew && isIdle && sinceMs === 0) theirs.idleMs += beatMs;
-    theirs.seenMs = cpuMs;
-    theirs.bytes = bytes;
+    const { isIdle, cpuMs, bytes } = readProcessStats(findLeafProcess(pid));
+    // On the first sample of a sandbox, its earlier CPU time has already been charged or belongs to another suite.
+    const deltaMs = isNew ? 0 : cpuMs - sandboxUsage.lastCpuMs;
+    sandboxUsage.cpuMs += deltaMs;
+    if (!isNew && isIdle && deltaMs === 0) sandboxUsage.idleMs += intervalMs;
+    sandboxUsage.lastCpuMs = cpuMs;
+    sandboxUsage.bytes = bytes;
   } catch {
-    // It has ended, and the fork will notice.
+    // The sandbox has exited. The main thread will find out when it reads from the pipe.
   }
 }
 
-// Where the work was at the last beats, the latest one first. Work that hangs in one call is always at the same place.
-let places = [];
-const [fewBeats, manyBeats] = [5, 20];
+// The most recent samples of the submission's location, newest first.
+let samples = [];
+const [stuckWindow, sampleWindow] = [5, 20];
 
-/** The place where the work was seen most often; -1 if it did not move. */
-function oftenAt() {
-  places = [seen[site], ...places].slice(0, manyBeats);
-  if (new Set(places.slice(0, fewBeats)).size < 2) return -1;
-  const timesAt = (place) => places.filter((other) => other === place).length;
-  return places.reduce((often, place) => (timesAt(place) > timesAt(often) ? place : often));
+/** Takes a sample and returns the most frequent location, or -1 if the latest samples are all the same. */
+function sampleHotLocation() {
+  samples = [slots[locationSlot], ...samples].slice(0, sampleWindow);
+  if (new Set(samples.slice(0, stuckWindow)).size < 2) return -1;
+  const countSamples = (location) => samples.filter((other) => other === location).length;
+  return samples.reduce((hottest, location) =>
+    countSamples(location) > countSamples(hottest) ? location : hottest,
+  );
 }
 
-function beat() {
-  if (process.ppid !== parent) process.kill(process.pid, "SIGKILL");
-  lookAfter(seen[sandbox]);
+function writeHeartbeat() {
+  if (process.ppid !== parentPid) process.kill(process.pid, "SIGKILL");
+  sampleSandbox(slots[sandboxSlot]);
   const { user, system } = process.cpuUsage();
-  const pulse = [
-    seen[site],
-    Math.round((user + system) / 1000 + theirs.cpuMs),
-    seen[idle] * beatMs + theirs.idleMs,
-    process.memoryUsage.rss() + theirs.bytes,
-    oftenAt(),
+  const fields = [
+    slots[locationSlot],
+    Math.round((user + system) / 1000 + sandboxUsage.cpuMs),
+    slots[idleSlot] * intervalMs + sandboxUsage.idleMs,
+    process.memoryUsage.rss() + sandboxUsage.bytes,
+    sampleHotLocation(),
   ];
   try {
-    open ??= openSync(file, "w");
-    writeSync(open, pulse.join(" ").padEnd(60), 0);
+    descriptor ??= openSync(file, "w");
+    writeSync(descriptor, fields.join(" ").padEnd(60), 0);
   } catch {
-    // The run is over and its folder is gone, so no answer is needed.
+    // The run has finished and its folder has been deleted.
   }
 }
 
-beat();
-setInterval(beat, beatMs);
+writeHeartbeat();
+setInterval(writeHeartbeat, intervalMs);

@@ -2,12 +2,13 @@ import { SHARE_ENV, Worker } from "node:worker_threads";
 import { getHeartbeatPath } from "./heartbeat-file.ts";
 import { lastLocation } from "./last-location.ts";
 
-const beatMs = 100;
+const intervalMs = 100;
 let thread: Worker | undefined;
 
 /**
- * Starts a thread that goes on when the work never comes back. It notes the fork's pulse in a folder, and ends the fork when the grader is
- * gone, so that none is left to spin.
+ * Starts a thread that writes the worker's heartbeat to `folder`, or redirects the thread if it is already running. The
+ * thread keeps going while the submission hangs, and kills the worker if the grader dies, so no orphan is left
+ * spinning.
  */
 export function startHeartbeat(folder: string): void {
   const file = getHeartbeatPath(folder, process.pid);
@@ -17,15 +18,15 @@ export function startHeartbeat(folder: string): void {
     return;
   }
   thread = new Worker(new URL("./heartbeat-thread.cjs", import.meta.url), {
-    workerData: { shared: lastLocation.buffer, parent: process.ppid, file, beatMs },
-    // The heap's limit is for the work, not for a thread that needs nothing.
+    workerData: { shared: lastLocation.buffer, parentPid: process.ppid, file, intervalMs },
+    // The thread needs very little memory, so it doesn't get the worker's large heap.
     resourceLimits: { maxOldGenerationSizeMb: 16 },
     execArgv: [],
     env: SHARE_ENV,
   });
   thread.unref();
-  // This only runs when the main thread has nothing else to do, and has a processor.
+  // Measures idle time: this timer fires only when the event loop is free and the process gets CPU time.
   setInterval(() => {
     lastLocation[1] = (lastLocation[1] ?? 0) + 1;
-  }, beatMs).unref();
+  }, intervalMs).unref();
 }

@@ -1,4 +1,4 @@
-/** The language's own objects. What Node adds to them changes by itself. */
+/** Returns the ECMAScript built-ins. Node's own globals are left out because they change as Node loads them lazily. */
 export function listIntrinsics(): unknown[] {
   const names =
     /^(Array|ArrayBuffer|BigInt|Boolean|DataView|Error|Function|JSON|Map|Math|Number|Object|Promise|Proxy|Reflect|RegExp|Set|String|Symbol|WeakMap|WeakSet|\w+Array|\w+Error|parseInt|parseFloat|isNaN|isFinite)$/;
@@ -8,32 +8,33 @@ export function listIntrinsics(): unknown[] {
 }
 
 /**
- * Notes what some objects are made of, two steps deep, to see later whether the work has changed them: the next suite would find what this
- * one has left.
+ * Records the properties of some objects, two levels deep. A worker uses this to detect that a submission has patched a
+ * built-in, which would affect the next suite.
  */
 export class IntrinsicsSnapshot {
-  readonly #seen: [object, PropertyKey[], unknown[]][] = [];
+  readonly #objects: [object, PropertyKey[], unknown[]][] = [];
 
   constructor(roots: readonly unknown[]) {
-    const met = new Set<unknown>();
+    const visited = new Set<unknown>();
     const visit = (value: unknown, depth: number) => {
-      if (!isObject(value) || met.has(value)) return;
-      met.add(value);
+      if (!isObject(value) || visited.has(value)) return;
+      visited.add(value);
       const keys = Reflect.ownKeys(value);
-      const values = keys.map((key) => read(value, key));
-      this.#seen.push([value, keys, values]);
+      const values = keys.map((key) => readProperty(value, key));
+      this.#objects.push([value, keys, values]);
       if (depth === 0) return;
-      for (const one of values) visit(one, depth - 1);
+      for (const child of values) visit(child, depth - 1);
       visit(Object.getPrototypeOf(value), depth - 1);
     };
     for (const root of roots) visit(root, 2);
   }
 
+  /** Returns whether every recorded object still has the same properties and values. */
   isUnchanged(): boolean {
-    return this.#seen.every(
+    return this.#objects.every(
       ([object, keys, values]) =>
         Reflect.ownKeys(object).length === keys.length &&
-        keys.every((key, i) => Object.is(read(object, key), values[i])),
+        keys.every((key, i) => Object.is(readProperty(object, key), values[i])),
     );
   }
 }
@@ -42,8 +43,8 @@ function isObject(value: unknown): value is object {
   return (typeof value === "object" || typeof value === "function") && value !== null;
 }
 
-/** A field's value, or what computes it. */
-function read(object: object, key: PropertyKey): unknown {
-  const field = Object.getOwnPropertyDescriptor(object, key);
-  return field && ("value" in field ? field.value : field.get);
+/** Returns a property's value or, for an accessor, its getter, without calling it. */
+function readProperty(object: object, key: PropertyKey): unknown {
+  const descriptor = Object.getOwnPropertyDescriptor(object, key);
+  return descriptor && ("value" in descriptor ? descriptor.value : descriptor.get);
 }

@@ -1,28 +1,31 @@
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 
-/** How one test ended, in words. */
+/** The outcome of one test, worded for the learner. */
 export interface TestOutcome {
-  /** `error`: the grader could not judge it, and the work is not to blame. */
+  /** The status "error" means that the grader couldn't reach a result, through no fault of the submission. */
   readonly status: "passed" | "failed" | "not-started" | "skipped" | "error";
-  /** What was promised and what happened instead. */
+  /** The failure message or, for a test that passed, its notes. */
   readonly message: string;
-  /** The kind of failure: the name of what was thrown. */
+  /** The name of the error that was thrown, or "Died" if the worker hung or crashed. */
   readonly kind?: string;
+  /** The description of the invariant that was violated. */
   readonly invariant?: string;
-  /** What had to go wrong for it, a sentence each, if the run was made as short as it can be. */
+  /** A description of each injected fault in the minimized run. */
   readonly faults?: readonly string[];
+  /** The lines of the failure trace. */
   readonly trace?: readonly string[];
-  /** What the nodes knew in the end. */
+  /** A summary of the nodes' states at the end of the run. */
   readonly finalStates?: readonly string[];
-  /** "file:line" in the learner's work. */
+  /** The "file:line" in the submission where the error occurred. */
   readonly where?: string;
+  /** The replay string that reproduces the failing run. */
   readonly replay?: string;
-  /** The page that shows the run. */
+  /** The path of the run's trace viewer page. */
   readonly viewer?: string;
 }
 
-/** One line of a fork's journal. */
+/** One line of a worker's journal, the JSON Lines file in which it logs the progress of a suite. */
 export type JournalEntry =
   | { readonly event: "worker"; readonly pid: number; readonly suite: string }
   | { readonly event: "loading"; readonly file: string | undefined }
@@ -33,18 +36,18 @@ export type JournalEntry =
   | { readonly event: "more-output"; readonly count: number }
   | { readonly event: "done" };
 
-let begun = 0;
+let journalNumber = 0;
 
-/** From here on, what this process writes is the journal of another part. */
+/** Makes subsequent `JournalWriter`s use a new file. A reused worker calls this for each suite. */
 export function beginJournal(): void {
-  begun++;
+  journalNumber++;
 }
 
-/** Writes at once, past every buffer: what was written survives the death of the fork. */
+/** Appends entries synchronously and without buffering, so that they survive if the worker is killed. */
 export class JournalWriter {
   readonly #file: number;
   constructor(folder: string) {
-    this.#file = openSync(join(folder, `${process.pid}-${begun}.jsonl`), "a");
+    this.#file = openSync(join(folder, `${process.pid}-${journalNumber}.jsonl`), "a");
   }
   write(entry: JournalEntry): void {
     writeSync(this.#file, `${JSON.stringify(entry)}\n`);
@@ -54,23 +57,23 @@ export class JournalWriter {
   }
 }
 
-/** What one fork wrote so far. */
+/** The state of one suite, reconstructed from its journal. */
 export interface WorkerJournal {
   readonly pid: number;
   readonly suite: string;
   readonly outcomes: ReadonlyMap<string, TestOutcome>;
-  /** The test that has begun and not ended. */
+  /** The test that has started but not finished. */
   readonly running: string | undefined;
-  /** How far that test is, as it has said last. */
+  /** The latest progress report of the running test. */
   readonly progress: string | undefined;
-  /** The file of the work that is being loaded: "hash.ts". */
+  /** The submission file that is being loaded, such as "hash.ts". */
   readonly loading: string | undefined;
   readonly output: readonly string[];
   readonly omittedLines: number;
   readonly done: boolean;
 }
 
-/** Reads the journals of all forks of a run. */
+/** Reads all journals in a folder. They may still be growing. */
 export function readJournals(folder: string): WorkerJournal[] {
   if (!existsSync(folder)) return [];
   return readdirSync(folder)
@@ -81,38 +84,27 @@ export function readJournals(folder: string): WorkerJournal[] {
 function readJournal(text: string): WorkerJournal | undefined {
   const outcomes = new Map<string, TestOutcome>();
   const output: string[] = [];
-  let [pid, suite, moreOutput, done] = [0, "", 0, false];
+  let [pid, suite, omittedLines, done] = [0, "", 0, false];
   let running: string | undefined;
-  let soFar: string | undefined;
+  let progress: string | undefined;
   let loading: string | undefined;
   for (const line of text.split("\n")) {
-    // A fork may have been killed in the middle of its last line.
+    // The last line is incomplete if the worker was killed while writing it.
     if (!line.endsWith("}")) continue;
     const entry = parseEntry(line);
     if (entry?.event === "worker") [pid, suite] = [entry.pid, entry.suite];
     else if (entry?.event === "loading") loading = entry.file;
-    else if (entry?.event === "start") [running, soFar] = [entry.test, undefined];
-    else if (entry?.event === "progress") soFar = entry.progress;
+    else if (entry?.event === "start") [running, progress] = [entry.test, undefined];
+    else if (entry?.event === "progress") progress = entry.progress;
     else if (entry?.event === "end") {
       outcomes.set(entry.test, entry.outcome);
       running = undefined;
     } else if (entry?.event === "output") output.push(entry.line);
-    else if (entry?.event === "more-output") moreOutput += entry.count;
+    else if (entry?.event === "more-output") omittedLines += entry.count;
     else if (entry?.event === "done") done = true;
   }
   if (pid === 0) return undefined;
-  return {
-    pid,
-    suite,
-    outcomes,
-    running,
-    progress: soFar,
-    loading,
-    output,
-    omittedLines: moreOutput,
-
-    done,
-  };
+  return { pid, suite, outcomes, running, progress, loading, output, omittedLines, done };
 }
 
 function parseEntry(line: string): JournalEntry | undefined {

@@ -1,7 +1,8 @@
 const shared = typeof SharedArrayBuffer === "undefined" ? new ArrayBuffer(12) : new SharedArrayBuffer(12);
 
 /**
- * The number of the loop or function of the work that ran last, how often the fork was found with nothing to do, and the sandbox that it
- * waits for: a process's number, or 0. In Node the lifeline reads them while the main thread is busy.
+ * Three integers that the main thread shares with the heartbeat thread. Slot 0 is the index of the submission's loop or
+ * function that ran last, or -1. Slot 1 counts the intervals in which the worker was idle. Slot 2 is the pid of the
+ * sandbox that the worker is waiting for, or 0.
  */
 export const lastLocation = new Int32Array(shared).fill(-1, 0, 1);

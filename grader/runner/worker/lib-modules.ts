@@ -12,7 +12,9 @@ import * as trace from "#lib/trace";
 
 const all = { check, exercise, explore, history, log, nemesis, query, random, sim, sql, trace };
 
-/** What work may import from lib, by its name: "#lib/sim". A built program has no other way to find it. */
+/**
+ * Every library, keyed by its import specifier, such as "#lib/sim". A bundled program can't resolve these at run time.
+ */
 export const libModules: { readonly [name: string]: object } = Object.fromEntries(
   Object.entries(all).map(([name, library]) => [`#lib/${name}`, { ...library }]),
 );

@@ -1,11 +1,11 @@
 import { instantiateSubmission } from "./module-loader.ts";
 
 /**
- * The work several times over, each with module variables of its own. Nodes that keep state in a module variable
- * share it in one realm and lose it here, so the two runs differ.
+ * Loads `count` instances of the submission, each with its own module variables. Giving every node its own instance
+ * exposes submissions whose nodes share state through a module variable.
  */
 export async function loadModuleInstances(slug: string, count: number): Promise<unknown[]> {
-  const realms: unknown[] = [];
-  for (let i = 0; i < count; i++) realms.push(await instantiateSubmission(slug));
-  return realms;
+  const instances: unknown[] = [];
+  for (let i = 0; i < count; i++) instances.push(await instantiateSubmission(slug));
+  return instances;
 }

@@ -6,160 +6,178 @@ import { lastLocation } from "./last-location.ts";
 import { getSettings } from "./settings.ts";
 import type { LoadedSubmission, SubmissionExports } from "./submission-exports.ts";
 
-/** A file of the work could not be loaded, or lacks an export. The message says which, why, and what to do. */
+/** Thrown on using an export whose file failed to load or doesn't define it. The message is written for the learner. */
 export class ModuleLoadError extends Error {
-  override readonly name = "NotLoaded";
+  override readonly name = "ModuleLoadError";
 }
 
 /*
- * Imports are read through getters that swallow errors, so at the end of the stack they are suddenly undefined. What the work
- * calls is therefore held by constants, and modules are handed to it as plain objects.
+ * Under vitest, imports are getters that swallow errors, so they evaluate to undefined when the stack is nearly full.
+ * Functions that the submission calls are therefore kept in constants, and libraries are passed to it as plain objects.
  */
-const [countRound, countEntry] = [countIteration, countCall];
+const [onIteration, onCall] = [countIteration, countCall];
 
-/** Each name with what takes its value; or with the name under which it goes out again. */
-type Wanted = readonly (readonly [name: string, to: string | ((value: unknown) => void)])[];
-type Body = (scope: Scope) => Promise<void>;
-/** What the calls mean that guard.ts adds. */
-interface Guards {
-  readonly __round: (site: number, count: number) => void;
-  readonly __enter: (site: number) => void;
+/**
+ * The names in an import statement, each with a setter for its local variable or, for a re-export, its exported name.
+ */
+type ImportBindings = readonly (readonly [name: string, target: string | ((value: unknown) => void)])[];
+type ModuleFunction = (scope: ModuleScope) => Promise<void>;
+/** The functions that instrumented code calls on each loop iteration and function entry; see compiler/instrument.ts. */
+interface StepCounters {
+  readonly __iterate: (index: number, count: number) => void;
+  readonly __enter: (index: number) => void;
 }
-interface Scope extends Guards {
-  readonly __import: (from: string, wanted: Wanted) => Promise<void>;
+interface ModuleScope extends StepCounters {
+  readonly __import: (from: string, bindings: ImportBindings) => Promise<void>;
   readonly __export: (name: string, read: () => unknown) => void;
   readonly console: typeof submissionConsole;
 }
-const scopeNames: readonly (keyof Scope)[] = ["__import", "__export", "__round", "__enter", "console"];
+const scopeNames: readonly (keyof ModuleScope)[] = [
+  "__import",
+  "__export",
+  "__iterate",
+  "__enter",
+  "console",
+];
 
-const works = new Map<string, LoadedSubmission>();
+const submissions = new Map<string, LoadedSubmission>();
 let onLoading: (file: string | undefined) => void = () => {};
 
-/** Tells the listener which file is being loaded for the first time, and then that none is. */
+/**
+ * Sets a listener that is called with each file of the next submission as it starts loading, and with undefined at the
+ * end.
+ */
 export function setLoadingListener(listener: (file: string | undefined) => void): void {
   onLoading = listener;
 }
 
-/** Whether a frame of a stack stands in the work. Lines and columns are those that the learner wrote. */
+/** Returns "path:line" if `path` is a file of a submission. No source map is needed, as compiling preserves lines. */
 export function toSubmissionLocation(path: string, line: number): string | undefined {
-  for (const work of works.values()) if (work.hasPath(path)) return `${path}:${line}`;
+  for (const submission of submissions.values()) if (submission.hasPath(path)) return `${path}:${line}`;
   return undefined;
 }
 
-/** Called by the module that stands for `#work/NN-slug`: the exports of the work, each bound apart. */
+/**
+ * Loads a submission into this process and returns its exports. If a file fails to load, only its own exports are
+ * affected: they throw a `ModuleLoadError` when they are called.
+ */
 export async function loadSubmission(
-  work: CompiledSubmission,
+  submission: CompiledSubmission,
   libraries: { [name: string]: unknown },
 ): Promise<SubmissionExports> {
-  return await registerSubmission(work.slug, new BoundWork(work, libraries));
+  return await registerSubmission(submission.slug, new InProcessSubmission(submission, libraries));
 }
 
-/** From here on, this is the chapter's work. */
-export async function registerSubmission(slug: string, bound: LoadedSubmission): Promise<SubmissionExports> {
-  works.set(slug, bound);
-  const first = await bound.instantiate();
+/** Makes `loaded` the chapter's current submission, and returns the exports of its first instance. */
+export async function registerSubmission(slug: string, loaded: LoadedSubmission): Promise<SubmissionExports> {
+  submissions.set(slug, loaded);
+  const exports = await loaded.instantiate();
   onLoading(undefined);
   onLoading = () => {};
-  return first;
+  return exports;
 }
 
-/** Tells the listener. */
+/** Notifies the loading listener on behalf of a sandbox. */
 export function reportLoading(file: string): void {
   onLoading(file);
 }
 
 /**
- * The work again, with module variables of its own: what one node keeps outside of itself, another does not find.
- * The test file must have imported `#work/NN-slug`.
+ * Returns a new instance of an already loaded submission, with its own module variables. `id` is the chapter's slug or
+ * number.
  */
-export async function instantiateSubmission(number: string): Promise<SubmissionExports> {
-  const [, work] = [...works].find(([slug]) => slug.startsWith(number)) ?? [];
-  if (!work) throw new Error(`import the #work of chapter ${number} before asking for a realm of it`);
-  return await work.instantiate();
+export async function instantiateSubmission(id: string): Promise<SubmissionExports> {
+  const [, submission] = [...submissions].find(([slug]) => slug.startsWith(id)) ?? [];
+  if (!submission) throw new Error(`Import #work/${id} before loading another instance of it.`);
+  return await submission.instantiate();
 }
 
-/** What of a chapter's work could not be loaded, and why. */
+/** Returns the error messages for the exports that failed to load. */
 export function getLoadErrors(slug: string): string[] {
-  return [...(works.get(slug)?.loadErrors ?? [])];
+  return [...(submissions.get(slug)?.loadErrors ?? [])];
 }
 
-class BoundWork implements LoadedSubmission {
-  readonly #work: CompiledSubmission;
+class InProcessSubmission implements LoadedSubmission {
+  readonly #submission: CompiledSubmission;
   readonly #libraries: { [name: string]: object } = {};
-  /** Files that failed in one realm: they would in all, and a runaway loop takes its time. */
+  /**
+   * The error message of each file that failed to load. It isn't retried in other instances, since an infinite loop is
+   * slow to detect.
+   */
   readonly #failures = new Map<string, string>();
-  readonly #bodies = new Map<string, Body>();
-  /** What is to be done when a file has been loaded: others that form a circle with it wait for its values. */
-  readonly #waiting = new Map<SubmissionExports, (() => void)[]>();
-  /** What is told by the stand-ins of exports that are not there. */
+  readonly #moduleFunctions = new Map<string, ModuleFunction>();
+  /** The setters of circular imports, to be called when the module that they import from has finished loading. */
+  readonly #pendingImports = new Map<SubmissionExports, (() => void)[]>();
   readonly loadErrors = new Set<string>();
-  readonly #guards: ReadonlyMap<string, Guards>;
+  readonly #counters: ReadonlyMap<string, StepCounters>;
 
-  constructor(work: CompiledSubmission, libraries: { [name: string]: unknown }) {
-    this.#work = work;
+  constructor(submission: CompiledSubmission, libraries: { [name: string]: unknown }) {
+    this.#submission = submission;
     for (const name in libraries) this.#libraries[name] = { ...(libraries[name] as object) };
-    // The count of rounds is not the work's to set back.
+    // Expose only `todo`, so that a submission can't reset its own step count.
     if ("#lib/exercise" in libraries) this.#libraries["#lib/exercise"] = { todo };
-    for (const [file, why] of Object.entries(getSettings().unloadableFiles ?? {}))
-      this.#failures.set(file, why);
-    let before = 0;
-    this.#guards = new Map(
-      work.files.map(({ file, locations: sites }) => {
-        const guards = guardsFor(sites, before);
-        before += sites.length;
-        return [file, guards];
+    for (const [file, message] of Object.entries(getSettings().unloadableFiles ?? {}))
+      this.#failures.set(file, message);
+    let offset = 0;
+    this.#counters = new Map(
+      submission.files.map(({ file, locations }) => {
+        const counters = createStepCounters(locations, offset);
+        offset += locations.length;
+        return [file, counters];
       }),
     );
   }
 
   hasPath(path: string): boolean {
-    return this.#work.files.some((file) => file.path === path);
+    return this.#submission.files.some((file) => file.path === path);
   }
 
-  /** A life of all the files: each is loaded once, in order, and a failure stays with the file that has it. */
+  /** Creates a new instance of every module, and returns the exports that index.ts lists. */
   async instantiate(): Promise<SubmissionExports> {
     const loaded = new Map<string, SubmissionExports | ModuleLoadError>();
     const result: SubmissionExports = {};
-    for (const [name, file] of Object.entries(this.#work.exports)) {
+    for (const [name, file] of Object.entries(this.#submission.exports)) {
       const exports = await this.#load(file, loaded);
-      if (exports instanceof ModuleLoadError) result[name] = this.#standIn(exports.message);
+      if (exports instanceof ModuleLoadError) result[name] = this.#recordLoadError(exports.message);
       else if (name in exports) result[name] = exports[name];
       else
-        result[name] = this.#standIn(
-          `${this.#pathOf(file)} does not export ${name}: write \`export\` before it, as the stub did.`,
+        result[name] = this.#recordLoadError(
+          `${this.#getPath(file)} does not export ${name}: write \`export\` before it, as the stub did.`,
         );
     }
     return result;
   }
 
-  #standIn(why: string): () => never {
-    this.loadErrors.add(why);
-    return standIn(why);
+  #recordLoadError(message: string): () => never {
+    this.loadErrors.add(message);
+    return createThrowingStub(message);
   }
 
   async #load(
     name: string,
     loaded: Map<string, SubmissionExports | ModuleLoadError>,
   ): Promise<SubmissionExports | ModuleLoadError> {
-    // A file that is being loaded further up gives what it has so far, as ES modules in a circle do.
+    // In an import cycle this returns the exports defined so far, as ES modules do.
     const known = loaded.get(name);
     if (known) return known;
-    const file = this.#work.files.find((candidate) => candidate.file === name);
-    const failed = (why: string) => {
-      const failure = new ModuleLoadError(why);
-      this.#failures.set(name, why);
+    const file = this.#submission.files.find((candidate) => candidate.file === name);
+    const fail = (message: string) => {
+      const failure = new ModuleLoadError(message);
+      this.#failures.set(name, message);
       loaded.set(name, failure);
       return failure;
     };
-    const before = this.#failures.get(name) ?? file?.error;
-    if (before) return failed(before);
+    const knownError = this.#failures.get(name) ?? file?.error;
+    if (knownError) return fail(knownError);
     if (!file) {
-      const meant = `${name.replace(/\.js$/, "")}.ts`;
-      if (this.#work.files.some((other) => other.file === meant))
-        return failed(`An import asks for "./${name}", and the file is called ${meant}: write "./${meant}".`);
-      const number = this.#work.slug.slice(0, 2);
-      return failed(
-        `${name} is missing: \`npm run reset ${number}\` brings the stub back, and keeps your other files in another folder.`,
+      const intended = `${name.replace(/\.js$/, "")}.ts`;
+      if (this.#submission.files.some((other) => other.file === intended))
+        return fail(
+          `An import refers to "./${name}", but the file is named ${intended}: write "./${intended}".`,
+        );
+      const number = this.#submission.slug.slice(0, 2);
+      return fail(
+        `${name} is missing: \`npm run reset ${number}\` restores the stub, after backing up your other files to another folder.`,
       );
     }
     const exports: SubmissionExports = {};
@@ -167,56 +185,61 @@ class BoundWork implements LoadedSubmission {
     resetStepBudget();
     onLoading(name);
     try {
-      await this.#body(file)(this.#scope(file, exports, loaded));
-      // Plain values from now on: a work's exports do not change once they are there.
+      await this.#compile(file)(this.#createScope(file, exports, loaded));
+      // Replace the getters with plain values, which are faster. Exports can't change after loading.
       for (const exported of Object.keys(exports)) {
         Object.defineProperty(exports, exported, { value: exports[exported], enumerable: true });
       }
-      for (const set of this.#waiting.get(exports) ?? []) set();
-      this.#waiting.delete(exports);
+      for (const set of this.#pendingImports.get(exports) ?? []) set();
+      this.#pendingImports.delete(exports);
       return exports;
     } catch (error) {
-      return failed(error instanceof ModuleLoadError ? error.message : this.#sentence(file, error));
+      return fail(error instanceof ModuleLoadError ? error.message : this.#describeLoadError(file, error));
     } finally {
       resetStepBudget();
       takeRunawayLocation();
     }
   }
 
-  #scope(
+  #createScope(
     file: CompiledFile,
     exports: SubmissionExports,
     loaded: Map<string, SubmissionExports | ModuleLoadError>,
-  ): Scope {
+  ): ModuleScope {
     return {
-      __import: async (from, wanted) => {
-        const given = await this.#import(
+      __import: async (from, bindings) => {
+        const source = await this.#import(
           file,
           from,
-          wanted.map(([name]) => name),
+          bindings.map(([name]) => name),
           loaded,
         );
-        for (const [name, to] of wanted) this.#link(given, name, to, exports);
+        for (const [name, target] of bindings) this.#link(source, name, target, exports);
       },
-      __export: (exported, read) => define(exports, exported, read),
-      ...(this.#guards.get(file.file) as Guards),
+      __export: (exported, read) => defineExport(exports, exported, read),
+      ...(this.#counters.get(file.file) as StepCounters),
       console: submissionConsole,
     };
   }
 
-  #link(given: SubmissionExports, name: string, to: Wanted[number][1], exports: SubmissionExports): void {
-    if (typeof to === "string") {
+  #link(
+    source: SubmissionExports,
+    name: string,
+    target: ImportBindings[number][1],
+    exports: SubmissionExports,
+  ): void {
+    if (typeof target === "string") {
       const names =
-        name === "*" ? Object.keys(given).map((one) => [one, one] as const) : [[name, to] as const];
-      for (const [inner, outer] of names) define(exports, outer, () => given[inner]);
+        name === "*" ? Object.keys(source).map((key) => [key, key] as const) : [[name, target] as const];
+      for (const [inner, outer] of names) defineExport(exports, outer, () => source[inner]);
       return;
     }
-    const set = () => to(name === "*" ? given : given[name]);
+    const set = () => target(name === "*" ? source : source[name]);
     try {
       set();
     } catch {
-      // It is still being loaded, further up in the circle.
-      this.#waiting.set(given, [...(this.#waiting.get(given) ?? []), set]);
+      // The export is in its temporal dead zone because of an import cycle.
+      this.#pendingImports.set(source, [...(this.#pendingImports.get(source) ?? []), set]);
     }
   }
 
@@ -237,66 +260,69 @@ class BoundWork implements LoadedSubmission {
     const target = await this.#load(from.slice(2), loaded);
     if (target instanceof ModuleLoadError) throw new ModuleLoadError(target.message);
     const missing = names.find((name) => name !== "*" && !(name in target));
-    if (missing && this.#isDone(from, loaded)) {
+    if (missing && this.#hasExports(from, loaded)) {
       throw new ModuleLoadError(`${file.path} imports ${missing} from "${from}", which does not export it.`);
     }
     return target;
   }
 
-  #isDone(from: string, loaded: Map<string, SubmissionExports | ModuleLoadError>): boolean {
+  #hasExports(from: string, loaded: Map<string, SubmissionExports | ModuleLoadError>): boolean {
     return Object.keys(loaded.get(from.slice(2)) ?? {}).length > 0;
   }
 
-  /** Compiled once for all realms. */
-  #body(file: CompiledFile): Body {
-    let body = this.#bodies.get(file.file);
-    if (!body) {
-      // On one line with the code, so that its lines are those of the file.
+  /** Returns the function that runs a file. It is compiled once and shared by all instances. */
+  #compile(file: CompiledFile): ModuleFunction {
+    let moduleFunction = this.#moduleFunctions.get(file.file);
+    if (!moduleFunction) {
+      // The wrapper has no line break before the code, so stack traces show the original line numbers.
       const text = `"use strict"; (async ({ ${scopeNames.join(", ")} }) => { ${file.code}\n})`;
-      body = evaluate(text, file.path) as Body;
-      this.#bodies.set(file.file, body);
+      moduleFunction = evaluate(text, file.path) as ModuleFunction;
+      this.#moduleFunctions.set(file.file, moduleFunction);
     }
-    return body;
+    return moduleFunction;
   }
 
-  #pathOf(name: string): string {
-    return this.#work.files.find((file) => file.file === name)?.path ?? name;
+  #getPath(name: string): string {
+    return this.#submission.files.find((file) => file.file === name)?.path ?? name;
   }
 
-  #sentence(file: CompiledFile, error: unknown): string {
+  #describeLoadError(file: CompiledFile, error: unknown): string {
     const thrown = error instanceof Error ? error : new Error(String(error));
-    const frame = new RegExp(`${verbatim(file.path)}:(\\d+):\\d+`).exec(thrown.stack ?? "");
+    const frame = new RegExp(`${escapeRegExp(file.path)}:(\\d+):\\d+`).exec(thrown.stack ?? "");
     const where = frame && `${file.path}:${frame[1]}`;
-    if (thrown.name === "RunawayLoop") return `${thrown.message} It did so while the file was loaded.`;
-    return `${where ?? file.path} throws while it is loaded: ${thrown.message}.`;
+    if (thrown.name === "RunawayLoop") return `${thrown.message} This happened while the file was loading.`;
+    return `${where ?? file.path} threw an error while loading: ${thrown.message}.`;
   }
 }
 
-/** A file numbers its own loops and functions; the lifeline numbers those of the whole work, so `before` says how many come before. */
-function guardsFor(sites: readonly string[], before: number): Guards {
+/**
+ * Creates the step counters of one file. `offset` converts the file's location indexes to the submission-wide ones in
+ * heartbeats.
+ */
+function createStepCounters(locations: readonly string[], offset: number): StepCounters {
   return {
-    __round: (number, count) => {
-      lastLocation[0] = before + number;
-      countRound(sites[number] as string, count);
+    __iterate: (index, count) => {
+      lastLocation[0] = offset + index;
+      onIteration(locations[index] as string, count);
     },
-    __enter: (number) => {
-      lastLocation[0] = before + number;
-      countEntry(sites[number] as string);
+    __enter: (index) => {
+      lastLocation[0] = offset + index;
+      onCall(locations[index] as string);
     },
   };
 }
 
-function define(exports: SubmissionExports, name: string, read: () => unknown): void {
+function defineExport(exports: SubmissionExports, name: string, read: () => unknown): void {
   Object.defineProperty(exports, name, { enumerable: true, configurable: true, get: read });
 }
 
-/** Takes the place of an export that is not there: calling it, or making one, says why. */
-function standIn(why: string): () => never {
-  return function notLoaded(): never {
-    throw new ModuleLoadError(why);
+/** Returns a replacement for an export that failed to load. It throws when it is called or used with `new`. */
+function createThrowingStub(message: string): () => never {
+  return function throwLoadError(): never {
+    throw new ModuleLoadError(message);
   };
 }
 
-function verbatim(text: string): string {
+function escapeRegExp(text: string): string {
   return text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&");
 }

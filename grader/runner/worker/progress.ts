@@ -1,15 +1,19 @@
 /*
- * A long test says now and then how far it is. A test that says nothing for too long counts as hung, and work that is slow, or on a
- * busy machine, is not.
+ * Long tests report their progress periodically. Each report resets the watchdog's timer for the test, so that a slow
+ * submission isn't mistaken for one that hangs.
  */
 
-let listener: ((soFar: string) => void) | undefined;
+let listener: ((progress: string) => void) | undefined;
 
-export function setProgressListener(next: (soFar: string) => void): void {
-  listener = next;
+/** Sets the function that receives progress reports. */
+export function setProgressListener(newListener: (progress: string) => void): void {
+  listener = newListener;
 }
 
-/** How far a test is, as a clause: "88 of 200 runs of 12/churn were done". */
-export function reportProgress(soFar: string): void {
-  listener?.(soFar);
+/**
+ * Reports progress. The text should be a clause, such as "88 of 200 runs of 12/churn were done", because timeout
+ * messages quote it.
+ */
+export function reportProgress(progress: string): void {
+  listener?.(progress);
 }

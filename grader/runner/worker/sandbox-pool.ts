@@ -4,96 +4,102 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { lastLocation } from "./last-location.ts";
 import { reportLoading } from "./module-loader.ts";
-import { type Question, type Reply, type Request, Wire } from "./sandbox-protocol.ts";
+import {
+  LineChannel,
+  type SandboxQuery,
+  type SandboxRequest,
+  type SandboxResponse,
+} from "./sandbox-protocol.ts";
 
-/** How a sandbox is started. It crosses into the forks, so it is data. */
+/** The command that starts a sandbox. It is plain data, so that it can be sent to a worker. */
 export interface SandboxCommand {
   readonly command: string;
   readonly args: readonly string[];
-  /** Read by the command as its descriptor 3. */
+  /** The path of the compiled seccomp filter, which the command reads from file descriptor 3. */
   readonly seccompFilter: string;
 }
 
-/** The most bytes of one answer. */
-const mostBytes = 64e6;
+/** The maximum size of one response. A sandbox that sends more is treated as dead. */
+const maxResponseBytes = 64e6;
 
-/** A process in a sandbox, with the work in it. */
+/** A handle on one sandboxed process that runs a submission. */
 export class SandboxProcess {
   readonly #process: ChildProcess;
-  readonly #wire: Wire;
-  #free: number[] = [];
-  #count = 0;
-  readonly #gone = new FinalizationRegistry<number>((id) => this.#free.push(id));
+  readonly #channel: LineChannel;
+  #freedIds: number[] = [];
+  #lastId = 0;
+  readonly #finalizer = new FinalizationRegistry<number>((id) => this.#freedIds.push(id));
   #isReady = false;
-  /** The run for which it last had a node, and that node. */
+  /** The simulated run in which this process last hosted a node. `node` is the id of that node. */
   run: object | undefined;
   node: string | undefined;
 
   constructor({ command, args, seccompFilter: filter }: SandboxCommand) {
-    const [request, reply] = pipes();
-    const program = openSync(filter, "r");
+    const [requests, responses] = createPipes();
+    const filterFd = openSync(filter, "r");
     this.#process = spawn(command, args, {
-      stdio: [request.from, reply.to, "ignore", program],
+      stdio: [requests.readFd, responses.writeFd, "ignore", filterFd],
       env: {},
       cwd: "/",
     });
     this.#process.on("error", () => {});
     this.#process.unref();
-    for (const file of [request.from, reply.to, program]) closeSync(file);
-    this.#wire = new Wire(reply.from, request.to, mostBytes);
+    for (const file of [requests.readFd, responses.writeFd, filterFd]) closeSync(file);
+    this.#channel = new LineChannel(responses.readFd, requests.writeFd, maxResponseBytes);
   }
 
   nextId(): number {
-    return ++this.#count;
+    return ++this.#lastId;
   }
 
-  /** The sandbox forgets the object when the fork has. */
-  holds(object: object, id: number): void {
-    this.#gone.register(object, id);
+  /** Tells the sandbox to release the remote object `id` once its proxy has been garbage-collected. */
+  track(object: object, id: number): void {
+    this.#finalizer.register(object, id);
   }
 
-  /** The node that it hosts now. */
-  isNow(node: string): void {
-    this.node = node;
+  request(request: SandboxRequest, onQuery?: QueryHandler): SandboxResponse {
+    const free = this.#freedIds;
+    if (free.length > 0) this.#freedIds = [];
+    return this.sendRaw(JSON.stringify(free.length > 0 ? { ...request, free } : request), onQuery);
   }
 
-  ask(request: Request, hear?: Listener): Reply {
-    const free = this.#free;
-    if (free.length > 0) this.#free = [];
-    return this.say(JSON.stringify(free.length > 0 ? { ...request, free } : request), hear);
-  }
-
-  /** Waits for the answer. A fork whose sandbox dies, dies too, as it would have died with the work inside: the grader knows what to say. */
-  say(text: string, hear: Listener = () => null): Reply {
+  /**
+   * Sends a serialized request and blocks until the response arrives. If the sandbox dies, the worker kills itself, so
+   * that the grader handles the crash exactly as it would without a sandbox.
+   */
+  sendRaw(text: string, onQuery: QueryHandler = () => null): SandboxResponse {
     lastLocation[2] = this.#process.pid ?? 0;
-    this.#wire.send(text);
+    this.#channel.send(text);
     for (;;) {
-      const message = parsed(this.#wire.receive());
-      if (message === undefined) this.#lost();
-      if (!("question" in message)) {
+      const message = parseMessage(this.#channel.receive());
+      if (message === undefined) this.#onLost();
+      if (!("query" in message)) {
         lastLocation[2] = 0;
         this.#isReady = true;
         return message;
       }
-      this.#wire.send(JSON.stringify(hear(message)));
+      this.#channel.send(JSON.stringify(onQuery(message)));
     }
   }
 
-  #lost(): never {
-    if (!this.#isReady) throw new Error("the sandbox does not start: `npm run doctor` says why");
+  #onLost(): never {
+    if (!this.#isReady) throw new Error("The sandbox failed to start. Run `npm run doctor` to find out why.");
     process.kill(process.pid, "SIGKILL");
-    throw new Error("the sandbox has died");
+    throw new Error("The sandbox died.");
   }
 
-  end(): void {
+  kill(): void {
     this.#process.kill("SIGKILL");
   }
 }
 
-/** Answers what a sandbox asks while the fork waits for its answer. It may ask without end, so no question may leave anything behind. */
-type Listener = (question: Question) => unknown;
+/**
+ * Answers a sandbox's queries during a request. A hostile sandbox can send any number of them, so a handler must not
+ * accumulate memory or disk space.
+ */
+type QueryHandler = (query: SandboxQuery) => unknown;
 
-function parsed(text: string | undefined): Reply | Question | undefined {
+function parseMessage(text: string | undefined): SandboxResponse | SandboxQuery | undefined {
   try {
     const value = text === undefined ? undefined : JSON.parse(text);
     return typeof value === "object" && value !== null ? value : undefined;
@@ -103,102 +109,117 @@ function parsed(text: string | undefined): Reply | Question | undefined {
 }
 
 interface Pipe {
-  readonly from: number;
-  readonly to: number;
+  readonly readFd: number;
+  readonly writeFd: number;
 }
 
-/** Two pipes whose ends block. Node's own do not, so these have names for a moment. */
-function pipes(): [Pipe, Pipe] {
+/**
+ * Creates two blocking pipes. Node's own pipes are non-blocking, so these are FIFOs that are unlinked once they are
+ * open.
+ */
+function createPipes(): [Pipe, Pipe] {
   const folder = mkdtempSync(join(tmpdir(), "workbook-"));
   const paths = [join(folder, "request"), join(folder, "reply")] as const;
-  const opened = (path: string): Pipe => {
-    // To open one end alone would wait for the other.
+  const openPipe = (path: string): Pipe => {
+    // Opening one end of a FIFO blocks until the other is open, so hold a read-write descriptor in the meantime.
     const both = openSync(path, constants.O_RDWR);
-    const ends = { from: openSync(path, constants.O_RDONLY), to: openSync(path, constants.O_WRONLY) };
+    const ends = { readFd: openSync(path, constants.O_RDONLY), writeFd: openSync(path, constants.O_WRONLY) };
     closeSync(both);
     return ends;
   };
   try {
     execFileSync("mkfifo", ["-m", "600", ...paths]);
-    return [opened(paths[0]), opened(paths[1])];
+    return [openPipe(paths[0]), openPipe(paths[1])];
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
 /**
- * Outside of a run, so many take turns that a node seldom finds the process of another, or its own from before a crash. In a run it never
- * does.
+ * The number of processes that take turns hosting objects created outside a simulated run, as in unit tests. With this
+ * many, a node rarely lands in the process of a peer or of its own previous incarnation. Within a run, it never does.
  */
-const leastCount = 6;
-/** If a run needs more, those whose nodes have crashed make room for new ones. */
-const mostCount = 24;
+const roundRobinSize = 6;
+/** The pool size at which processes whose nodes have crashed are killed to make room for new ones. */
+const maxProcesses = 24;
 
-/** The sandboxes of one piece of work. */
+/**
+ * The sandboxes of one submission. Each incarnation of a node gets its own process, so nodes can't communicate through
+ * globals or keep memory across a crash. Plain function calls share one process.
+ */
 export class SandboxPool {
-  readonly #launch: SandboxCommand;
-  readonly #load: string;
-  /** Those for nodes and objects, the oldest first. */
-  readonly #lives: SandboxProcess[] = [];
-  #turn = 0;
-  /** It starts while others are at work. */
+  readonly #command: SandboxCommand;
+  readonly #loadRequest: string;
+  /** The processes that host nodes and other objects, oldest first. */
+  readonly #processes: SandboxProcess[] = [];
+  #nextTurn = 0;
+  /** A process that is started ahead of need, to hide its startup time. */
   #spare: SandboxProcess | undefined;
-  #functions: SandboxProcess | undefined;
-  readonly #makers = new Set<string>();
+  #functionSandbox: SandboxProcess | undefined;
+  readonly #factories = new Set<string>();
 
-  /** `load` is the request that brings the work to life. */
-  constructor(launch: SandboxCommand, load: string) {
-    this.#launch = launch;
-    this.#load = load;
+  /** `loadRequest` is the serialized request that loads the submission into a new process. */
+  constructor(command: SandboxCommand, loadRequest: string) {
+    this.#command = command;
+    this.#loadRequest = loadRequest;
   }
 
-  /** Loads the work where its functions are called. Each of its files is told when its turn comes. */
-  first(files: readonly string[]): Reply {
-    const waiting = new Set(files);
-    this.#functions ??= new SandboxProcess(this.#launch);
-    return this.#functions.say(this.#load, (question) => {
-      if ("file" in question && waiting.delete(question.file)) reportLoading(question.file);
+  /**
+   * Loads the submission into the process for plain function calls. Each of `files` is reported as loading at most
+   * once, so that a hostile sandbox can't flood the journal.
+   */
+  loadSubmission(files: readonly string[]): SandboxResponse {
+    const unreported = new Set(files);
+    this.#functionSandbox ??= new SandboxProcess(this.#command);
+    return this.#functionSandbox.sendRaw(this.#loadRequest, (query) => {
+      if ("file" in query && unreported.delete(query.file)) reportLoading(query.file);
       return null;
     });
   }
 
-  /** From now on, each call of this function has another process: it makes objects, which share nothing either. */
-  makes(name: string): void {
-    this.#makers.add(name);
+  /**
+   * Records that a function returns objects with methods. Its later calls are spread across processes, as nodes are.
+   */
+  markAsFactory(name: string): void {
+    this.#factories.add(name);
   }
 
-  forCall(name: string): SandboxProcess {
-    return this.#makers.has(name) ? this.forNode(undefined) : (this.#functions as SandboxProcess);
+  acquireForCall(name: string): SandboxProcess {
+    return this.#factories.has(name)
+      ? this.acquireForNode(undefined)
+      : (this.#functionSandbox as SandboxProcess);
   }
 
-  /** A process that has not yet had a node in this run. Each run begins with the oldest ones, because V8 has compiled most of those. */
-  forNode(run: object | undefined): SandboxProcess {
-    const free = run ? this.#lives.find((it) => it.run !== run) : this.#lives[this.#turn++ % leastCount];
-    const life = free ?? this.#added();
-    life.run = run ?? life.run;
-    life.node = undefined;
-    return life;
+  /** Returns a process that hasn't yet hosted a node in this run. It prefers the oldest, whose JIT is the warmest. */
+  acquireForNode(run: object | undefined): SandboxProcess {
+    const free = run
+      ? this.#processes.find((candidate) => candidate.run !== run)
+      : this.#processes[this.#nextTurn++ % roundRobinSize];
+    const sandbox = free ?? this.#addProcess();
+    sandbox.run = run ?? sandbox.run;
+    sandbox.node = undefined;
+    return sandbox;
   }
 
   close(): void {
-    for (const life of [...this.#lives, this.#spare, this.#functions]) life?.end();
+    for (const sandbox of [...this.#processes, this.#spare, this.#functionSandbox]) sandbox?.kill();
   }
 
-  #added(): SandboxProcess {
-    if (this.#lives.length >= mostCount) this.#endCrashed();
-    const life = this.#spare ?? new SandboxProcess(this.#launch);
-    // After those that take turns, few runs need another.
-    this.#spare = this.#lives.length < leastCount - 1 ? new SandboxProcess(this.#launch) : undefined;
-    life.say(this.#load);
-    this.#lives.push(life);
-    return life;
+  #addProcess(): SandboxProcess {
+    if (this.#processes.length >= maxProcesses) this.#killCrashed();
+    const sandbox = this.#spare ?? new SandboxProcess(this.#command);
+    // Few runs need more processes than the round robin has, so stop starting spares at that size.
+    this.#spare = this.#processes.length < roundRobinSize - 1 ? new SandboxProcess(this.#command) : undefined;
+    sandbox.sendRaw(this.#loadRequest);
+    this.#processes.push(sandbox);
+    return sandbox;
   }
 
-  /** Ends the youngest whose node has begun another life since. */
-  #endCrashed(): void {
-    const crashed = this.#lives.findLastIndex(({ node }, i) =>
-      this.#lives.some((other, j) => j > i && other.node === node),
+  /** Kills the newest process whose node has since been restarted in another process. */
+  #killCrashed(): void {
+    const crashed = this.#processes.findLastIndex(({ node }, i) =>
+      this.#processes.some((other, j) => j > i && other.node === node),
     );
-    if (crashed >= 0) this.#lives.splice(crashed, 1)[0]?.end();
+    if (crashed >= 0) this.#processes.splice(crashed, 1)[0]?.kill();
   }
 }

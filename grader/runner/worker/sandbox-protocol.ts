@@ -2,126 +2,139 @@ import { Buffer } from "node:buffer";
 import { readSync, writeSync } from "node:fs";
 import type { RunSettings } from "./settings.ts";
 
-/** What crosses between a fork and a sandbox: one JSON text a line, and after each the turn is the other side's. */
-export class Wire {
-  readonly #from: number;
-  readonly #to: number;
-  readonly #most: number;
-  #room = Buffer.allocUnsafe(1 << 16);
+/**
+ * A synchronous channel between a worker and a sandbox. Each message is one line of JSON, and the two sides strictly
+ * alternate.
+ */
+export class LineChannel {
+  readonly #readFd: number;
+  readonly #writeFd: number;
+  readonly #maxLineBytes: number;
+  #buffer = Buffer.allocUnsafe(1 << 16);
 
-  /** Of two pipes that block. `most` is how many bytes a line may have. */
-  constructor(from: number, to: number, most: number) {
-    this.#from = from;
-    this.#to = to;
-    this.#most = most;
+  /**
+   * Both pipes must be in blocking mode. `maxLineBytes` keeps a hostile peer from exhausting memory with an endless
+   * line.
+   */
+  constructor(readFd: number, writeFd: number, maxLineBytes: number) {
+    this.#readFd = readFd;
+    this.#writeFd = writeFd;
+    this.#maxLineBytes = maxLineBytes;
   }
 
-  /** False if the other side is gone. */
+  /** Sends one line. Returns false if the peer has closed its end. */
   send(text: string): boolean {
     const line = `${text}\n`;
     try {
-      // Only a signal can cut a write short, so the line hardly ever has to become a buffer.
-      let sent = writeSync(this.#to, line);
-      while (sent < Buffer.byteLength(line)) sent += writeSync(this.#to, Buffer.from(line), sent);
+      // Short writes only happen when a signal arrives, so the common case avoids converting the line to a buffer.
+      let sent = writeSync(this.#writeFd, line);
+      while (sent < Buffer.byteLength(line)) sent += writeSync(this.#writeFd, Buffer.from(line), sent);
       return true;
     } catch {
       return false;
     }
   }
 
-  /** Waits for a line; undefined if the other side is gone, or sends what is no line. */
+  /** Blocks until a line arrives. Returns undefined if the peer has closed its end or the line is too long. */
   receive(): string | undefined {
     let length = 0;
-    while (length === 0 || this.#room[length - 1] !== 10) {
-      if (length === this.#room.length && !this.#grow()) return undefined;
+    while (length === 0 || this.#buffer[length - 1] !== 10) {
+      if (length === this.#buffer.length && !this.#grow()) return undefined;
       const count = this.#read(length);
       if (count === 0) return undefined;
       length += count;
     }
-    return this.#room.toString("utf8", 0, length - 1);
+    return this.#buffer.toString("utf8", 0, length - 1);
   }
 
-  #read(at: number): number {
+  #read(offset: number): number {
     try {
-      return readSync(this.#from, this.#room, at, this.#room.length - at, null);
+      return readSync(this.#readFd, this.#buffer, offset, this.#buffer.length - offset, null);
     } catch {
       return 0;
     }
   }
 
   #grow(): boolean {
-    if (this.#room.length >= this.#most) return false;
-    const larger = Buffer.allocUnsafe(this.#room.length * 2);
-    this.#room.copy(larger);
-    this.#room = larger;
+    if (this.#buffer.length >= this.#maxLineBytes) return false;
+    const larger = Buffer.allocUnsafe(this.#buffer.length * 2);
+    this.#buffer.copy(larger);
+    this.#buffer = larger;
     return true;
   }
 }
 
-/** An object that stays on its side of the wire, because it has methods. */
-export interface Kept {
+/** A reference to an object that stays in the sandbox, because it has methods. */
+export interface RemoteHandle {
   readonly id: number;
   readonly methods: readonly string[];
 }
 
 /*
- * JSON has no undefined, no NaN and no Map, and a suite must see that a function gave one. Such a value crosses as an object with the one
- * field "$", and so does a plain object that has this field itself.
+ * Suites must see exactly what a function returned, including values that JSON can't represent, such as undefined, NaN
+ * and Map. These are encoded as `{ $: [kind, value] }`. An ordinary object with a "$" key is wrapped in the same way to
+ * avoid ambiguity.
  */
 
-/** A value as JSON can carry it. `keep` takes objects with methods; without it they cross as their fields. */
-export function encodeValue(value: unknown, keep?: (object: object) => Kept): unknown {
+/**
+ * Encodes a value for JSON. Objects with methods are passed by reference if `createHandle` is given, and as their
+ * fields otherwise.
+ */
+export function encodeValue(value: unknown, createHandle?: (object: object) => RemoteHandle): unknown {
   switch (typeof value) {
     case "string":
     case "boolean":
       return value;
     case "number":
-      return Number.isFinite(value) && !Object.is(value, -0) ? value : special("number", String(value));
+      return Number.isFinite(value) && !Object.is(value, -0) ? value : tag("number", String(value));
     case "object":
-      return value === null ? null : packedObject(value, keep);
+      return value === null ? null : encodeObject(value, createHandle);
     case "bigint":
-      return special("bigint", String(value));
+      return tag("bigint", String(value));
     default:
-      return special(typeof value, value === undefined ? "" : String(value).slice(0, 100));
+      return tag(typeof value, value === undefined ? "" : String(value).slice(0, 100));
   }
 }
 
-function special(kind: string, value: unknown): { $: readonly unknown[] } {
+function tag(kind: string, value: unknown): { $: readonly unknown[] } {
   return { $: [kind, value] };
 }
 
-function packedObject(object: object, keep: ((object: object) => Kept) | undefined): unknown {
-  const pack = (value: unknown) => encodeValue(value, keep);
-  if (Array.isArray(object)) return Array.from(object, pack);
+function encodeObject(object: object, createHandle: ((object: object) => RemoteHandle) | undefined): unknown {
+  const encode = (value: unknown) => encodeValue(value, createHandle);
+  if (Array.isArray(object)) return Array.from(object, encode);
   if (object instanceof Map)
-    return special(
+    return tag(
       "Map",
-      [...object].map(([key, value]) => [pack(key), pack(value)]),
+      [...object].map(([key, value]) => [encode(key), encode(value)]),
     );
-  if (object instanceof Set) return special("Set", [...object].map(pack));
-  if (keep && methodsOf(object).length > 0) return special("kept", keep(object));
-  const fields = Object.entries(object).map(([name, value]) => [name, pack(value)] as const);
-  // Not Object.fromEntries with a "__proto__" among them on an object with a prototype: it makes an own field, and so does JSON.parse.
-  return Object.hasOwn(object, "$") ? special("object", fields) : Object.fromEntries(fields);
+  if (object instanceof Set) return tag("Set", [...object].map(encode));
+  if (createHandle && listMethods(object).length > 0) return tag("remote", createHandle(object));
+  const fields = Object.entries(object).map(([name, value]) => [name, encode(value)] as const);
+  // A "__proto__" key is safe here: both Object.fromEntries and JSON.parse create it as an own property.
+  return Object.hasOwn(object, "$") ? tag("object", fields) : Object.fromEntries(fields);
 }
 
-/** The value that was packed. `found` gives something that stands for an object which was kept. */
-export function decodeValue(value: unknown, found: (kept: Kept) => unknown): unknown {
+/**
+ * Decodes the output of `encodeValue`, using `resolveHandle` to create proxies for remote objects. The input is
+ * untrusted, so the result holds only inert data: a function, for example, becomes one that does nothing.
+ */
+export function decodeValue(value: unknown, resolveHandle: (handle: RemoteHandle) => unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const unpack = (item: unknown) => decodeValue(item, found);
-  if (Array.isArray(value)) return value.map(unpack);
-  if (Object.hasOwn(value, "$")) return unpackedSpecial((value as { $: unknown }).$, found);
+  const decode = (item: unknown) => decodeValue(item, resolveHandle);
+  if (Array.isArray(value)) return value.map(decode);
+  if (Object.hasOwn(value, "$")) return decodeTagged((value as { $: unknown }).$, resolveHandle);
   const result: { [name: string]: unknown } = {};
   for (const name of Object.keys(value))
-    own(result, name, unpack((value as { [name: string]: unknown })[name]));
+    defineOwn(result, name, decode((value as { [name: string]: unknown })[name]));
   return result;
 }
 
-function unpackedSpecial(given: unknown, found: (kept: Kept) => unknown): unknown {
-  const [kind, value] = Array.isArray(given) ? given : [];
-  const unpack = (item: unknown) => decodeValue(item, found);
+function decodeTagged(tagged: unknown, resolveHandle: (handle: RemoteHandle) => unknown): unknown {
+  const [kind, value] = Array.isArray(tagged) ? tagged : [];
+  const decode = (item: unknown) => decodeValue(item, resolveHandle);
   const items = Array.isArray(value) ? value : [];
-  const pairs = items.map((pair) => (Array.isArray(pair) ? pair.map(unpack) : [])) as [unknown, unknown][];
+  const pairs = items.map((pair) => (Array.isArray(pair) ? pair.map(decode) : [])) as [unknown, unknown][];
   switch (kind) {
     case "number":
       return Number(value);
@@ -130,14 +143,14 @@ function unpackedSpecial(given: unknown, found: (kept: Kept) => unknown): unknow
     case "Map":
       return new Map(pairs);
     case "Set":
-      return new Set(items.map(unpack));
+      return new Set(items.map(decode));
     case "object": {
       const result = {};
-      for (const [name, item] of pairs) own(result, String(name), item);
+      for (const [name, item] of pairs) defineOwn(result, String(name), item);
       return result;
     }
-    case "kept":
-      return found(value as Kept);
+    case "remote":
+      return resolveHandle(value as RemoteHandle);
     case "function":
       return () => undefined;
     case "symbol":
@@ -147,15 +160,18 @@ function unpackedSpecial(given: unknown, found: (kept: Kept) => unknown): unknow
   }
 }
 
-/** Gives an object a field of its own, whatever its name. */
-export function own(object: object, name: string, value: unknown): void {
+/** Sets an own property. Plain assignment to "__proto__" would let a sandbox choose the object's prototype. */
+export function defineOwn(object: object, name: string, value: unknown): void {
   if (name === "__proto__")
     Object.defineProperty(object, name, { value, enumerable: true, configurable: true, writable: true });
   else (object as { [name: string]: unknown })[name] = value;
 }
 
-/** The language itself calls these, for example to make a text of a value: a sandbox must have no say in that. */
-const calledByLanguage = new Set([
+/**
+ * The methods that JavaScript calls implicitly. They are never proxied, because a submission could use `toJSON` or
+ * `valueOf` to make a wrong value compare equal to the expected one.
+ */
+const implicitlyCalledMethods = new Set([
   "constructor",
   "then",
   "toJSON",
@@ -165,13 +181,13 @@ const calledByLanguage = new Set([
   "__proto__",
 ]);
 
-/** Whether the method of this name may be called from the other side. */
+/** Returns whether a method may be called across the sandbox boundary. */
 export function isCallable(name: string): boolean {
-  return !calledByLanguage.has(name);
+  return !implicitlyCalledMethods.has(name);
 }
 
-/** The names of an object's methods, its class's too. */
-export function methodsOf(object: object): string[] {
+/** Returns the names of an object's callable methods, including inherited ones. */
+export function listMethods(object: object): string[] {
   const names = new Set<string>();
   for (let level = object; level && level !== Object.prototype; level = Object.getPrototypeOf(level)) {
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(level)))
@@ -180,58 +196,76 @@ export function methodsOf(object: object): string[] {
   return [...names];
 }
 
-/** What a fork asks a sandbox for. `free` has the objects that the fork no longer needs. */
-export type Request = { readonly free?: readonly number[] } & (
-  | ({ readonly ask: "load"; readonly work: unknown; readonly protocol: string } & Broken)
-  | { readonly ask: "call"; readonly name: string; readonly on?: number; readonly given: readonly Given[] }
-  | { readonly ask: "make"; readonly name: string; readonly id: number; readonly given: readonly Given[] }
-  | ({ readonly ask: "event"; readonly id: number } & Happening)
-  | { readonly ask: "state"; readonly id: number }
-  /** Where the node that had the last event first sent something to this node: the stack. */
-  | { readonly ask: "place"; readonly to: string }
+/**
+ * A request from a worker to a sandbox. `free` lists the ids of remote objects that the worker has garbage-collected.
+ */
+export type SandboxRequest = { readonly free?: readonly number[] } & (
+  | ({ readonly type: "load"; readonly submission: unknown; readonly protocol: string } & LoadSettings)
+  | {
+      readonly type: "call";
+      readonly name: string;
+      readonly target?: number;
+      readonly args: readonly EncodedArgument[];
+    }
+  | {
+      readonly type: "construct";
+      readonly name: string;
+      readonly id: number;
+      readonly args: readonly EncodedArgument[];
+    }
+  | ({ readonly type: "event"; readonly id: number } & SandboxEvent)
+  | { readonly type: "state"; readonly id: number }
+  /** Asks for the stack trace of the latest node's first `send` to the given recipient. */
+  | { readonly type: "send-stack"; readonly to: string }
 );
 
-type Broken = Required<Pick<RunSettings, "unloadableFiles">>;
+type LoadSettings = Required<Pick<RunSettings, "unloadableFiles">>;
 
-/** An argument, and whether it may be changed. */
-export type Given = readonly [value: unknown, isFrozen?: 1];
+/** An encoded argument, with a flag that tells the sandbox to freeze it. */
+export type EncodedArgument = readonly [value: unknown, isFrozen?: 1];
 
-/** An event of a node. */
-export interface Happening {
+/** An event to deliver to a node. */
+export interface SandboxEvent {
   readonly kind: "start" | "message" | "timer";
   readonly now: number;
-  /** How far `ctx.clock()` may be from `now`. */
-  readonly error: number;
+  /** The uncertainty of `ctx.clock()` on either side of `now`, in milliseconds. */
+  readonly clockError: number;
   readonly from: string | undefined;
   readonly value: unknown;
-  /** The node's next random numbers, if they aren't those of its last event. For more it has to ask. */
+  /**
+   * The node's upcoming random numbers, or undefined if they are the same as at its last event. It queries the worker
+   * if it needs more.
+   */
   readonly draws: readonly number[] | undefined;
-  /** Whether the suite counts what the node reads from its disk. */
+  /** Whether the suite counts the node's disk reads. */
   readonly isMetered: true | undefined;
-  readonly born: Birth | undefined;
+  readonly init: NodeInit | undefined;
 }
 
-/** With its first event a node gets its name and what is on its disk. */
-export interface Birth {
+/** A node's id and disk contents, which are sent with its first event. */
+export interface NodeInit {
   readonly self: string;
-  readonly cells: readonly (readonly [string, unknown])[];
+  readonly records: readonly (readonly [string, unknown])[];
   readonly first: number;
   readonly entries: readonly unknown[];
 }
 
-/** What a sandbox says before it answers: the answer to a question comes back as a line. */
-export type Question =
-  | { readonly question: "random" }
-  | { readonly question: "loading"; readonly file: string };
+/** A message that a sandbox sends in the middle of a request. It blocks until the worker responds. */
+export type SandboxQuery =
+  | { readonly query: "random" }
+  | { readonly query: "loading"; readonly file: string };
 
-/** What came of a request. The sandbox may lie, so nothing here may earn a point that the same values would not earn elsewhere. */
-export interface Reply {
+/**
+ * A sandbox's response. The submission may have forged any of it, so each field must be something that honest code
+ * could have caused anyway. The one exception is `steps`, which harden.ts protects.
+ */
+export interface SandboxResponse {
   readonly value?: unknown;
-  /** What a node did, in order. */
+  /** The effects of the node's handler, in order. */
   readonly effects?: readonly { readonly [field: string]: unknown }[];
-  /** The cells that the node has read, if the suite counts that. A null stands for each write in between. */
+  /** The keys that the node read from disk, if reads are metered. A null marks the position of each write. */
   readonly read?: readonly (string | null)[];
-  /** How many random numbers the node has used. */
+  /** The number of random numbers that the node consumed. */
   readonly drawn?: number;
   readonly thrown?: {
     readonly name: string;
@@ -239,20 +273,27 @@ export interface Reply {
     readonly stack: string;
     readonly kind?: "misuse";
   };
+  /** Whether the handler returned a promise, which the simulator rejects. */
   readonly isPromise?: true;
-  /** The arguments that the call has changed, by their places. */
+  /** The arguments that the call mutated, as pairs of index and new value. */
   readonly changed?: readonly (readonly [number, unknown])[];
+  /** The parts whose `todo` was reached. */
   readonly todos?: readonly string[];
-  readonly stopped?: string;
-  readonly rounds?: number;
-  readonly printed?: readonly string[];
-  readonly morePrinted?: number;
+  /** The location at which the step limit was exceeded. */
+  readonly runaway?: string;
+  /** The number of steps executed since the last response. */
+  readonly steps?: number;
+  readonly output?: readonly string[];
+  readonly omittedLines?: number;
 }
 
-const mostText = 20_000;
-const obeyed = /[^\P{Cc}\t\n]|[\u202a-\u202e\u2066-\u2069]/gu;
+const maxTextLength = 20_000;
+const controlCharacters = /[^\P{Cc}\t\n]|[\u202a-\u202e\u2066-\u2069]/gu;
 
-/** A text from a sandbox, without what a terminal would obey. */
-export function plain(text: unknown): string {
-  return String(text).slice(0, mostText).replace(obeyed, "");
+/**
+ * Truncates a string from a sandbox and removes control and bidirectional formatting characters, with which a
+ * submission could rewrite the instructor's terminal.
+ */
+export function sanitize(text: unknown): string {
+  return String(text).slice(0, maxTextLength).replace(controlCharacters, "");
 }

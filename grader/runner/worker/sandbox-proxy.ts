@@ -1,6 +1,9 @@
 /*
- * The work in sandboxes: the fork keeps the suites, the network, the clock and the score, and the work is somewhere else. What stands here
- * for a function, a class or an object of the work has the same shape, so that no suite knows the difference.
+ * The worker's side of the sandbox boundary. The worker keeps the suites, the simulator and the results, while the
+ * submission runs in other processes. Proxies stand in for its functions, classes and objects, so suites can't tell the
+ * difference.
+ *
+ * Responses are untrusted. A node's effects are replayed through its real context, which validates them as usual.
  */
 
 import { readFileSync } from "node:fs";
@@ -17,225 +20,259 @@ import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { addOmittedLines, submissionConsole } from "./console.ts";
 import { type SandboxCommand, SandboxPool, type SandboxProcess } from "./sandbox-pool.ts";
 import {
-  type Birth,
   decodeValue,
+  defineOwn,
+  type EncodedArgument,
   encodeValue,
-  type Given,
   isCallable,
-  type Kept,
-  own,
-  plain,
-  type Reply,
+  type NodeInit,
+  type RemoteHandle,
+  type SandboxResponse,
+  sanitize,
 } from "./sandbox-protocol.ts";
 import { getSettings } from "./settings.ts";
 import type { LoadedSubmission, SubmissionExports } from "./submission-exports.ts";
 
 type AnyContext = Context<unknown, unknown>;
 
-let sandboxes: SandboxPool | undefined;
-let current = "";
+let currentPool: SandboxPool | undefined;
+let currentLoadRequest = "";
 
-/** The work, with each life of each node in a process of its own. */
+/** Loads a submission into sandboxes, and returns proxies for its exports. */
 export async function createSandboxProxy(
-  work: CompiledSubmission,
+  submission: CompiledSubmission,
   protocol: string,
-  launch: SandboxCommand,
+  command: SandboxCommand,
 ): Promise<LoadedSubmission> {
-  const load = JSON.stringify({
-    ask: "load",
-    work,
+  const loadRequest = JSON.stringify({
+    type: "load",
+    submission,
     protocol: readFileSync(protocol, "utf8"),
-    // No other setting: a seed would tell what the network will do.
+    // Send no other settings. With the seed, a submission could predict which faults will be injected.
     unloadableFiles: getSettings().unloadableFiles ?? {},
   });
-  // What a process has learned of one submission must not help another.
-  if (load !== current) sandboxes?.close();
-  if (load !== current || !sandboxes) sandboxes = new SandboxPool(launch, load);
-  current = load;
-  const { value, printed, morePrinted } = sandboxes.first(work.files.map(({ file }) => file));
+  // Never reuse processes for another submission, or the first could leave information behind for the second.
+  if (loadRequest !== currentLoadRequest) currentPool?.close();
+  if (loadRequest !== currentLoadRequest || !currentPool) currentPool = new SandboxPool(command, loadRequest);
+  currentLoadRequest = loadRequest;
+  const { value, output, omittedLines } = currentPool.loadSubmission(
+    submission.files.map(({ file }) => file),
+  );
   const exports: SubmissionExports = {};
-  for (const name of Object.keys(work.exports)) exports[name] = standIn(name, sandboxes);
+  for (const name of Object.keys(submission.exports)) exports[name] = createExportProxy(name, currentPool);
   return {
-    loadErrors: new Set(Array.isArray(value) ? value.map(plain) : []),
-    hasPath: (path) => work.files.some((file) => file.path === path),
+    loadErrors: new Set(Array.isArray(value) ? value.map(sanitize) : []),
+    hasPath: (path) => submission.files.some((file) => file.path === path),
     instantiate: async () => {
-      // At home, each copy of the modules prints anew what they print as they load.
-      finish({ ...(printed && { printed }), ...(morePrinted !== undefined && { morePrinted }) });
+      // Without a sandbox, each instance repeats whatever the modules log while loading. Do the same here.
+      applyResponse({ ...(output && { output }), ...(omittedLines !== undefined && { omittedLines }) });
       return exports;
     },
   };
 }
 
-/** Called, it is a function of the work; after `new`, a node. */
-function standIn(name: string, all: SandboxPool): unknown {
-  function given(...values: unknown[]): unknown {
-    return new.target ? new ApartNode(all, name, values) : called(all.forCall(name), name, values);
+/**
+ * Creates a proxy for one export of the submission. Calling it invokes the function in the sandbox; constructing it
+ * starts a node there.
+ */
+function createExportProxy(name: string, pool: SandboxPool): unknown {
+  function proxy(...args: unknown[]): unknown {
+    return new.target ? new RemoteNode(pool, name, args) : callRemote(pool.acquireForCall(name), name, args);
   }
-  Object.defineProperty(given, "name", { value: name });
-  given.prototype = Object.create(ApartNode.prototype, { constructor: { value: given } });
-  return given;
+  Object.defineProperty(proxy, "name", { value: name });
+  proxy.prototype = Object.create(RemoteNode.prototype, { constructor: { value: proxy } });
+  return proxy;
 }
 
-function called(life: SandboxProcess, name: string, values: readonly unknown[], on?: number): unknown {
-  const reply = life.ask({ ask: "call", name, given: values.map(give), ...(on !== undefined && { on }) });
-  finish(reply);
-  for (const [place, now] of reply.changed ?? []) {
-    // "__proto__" would be the place of what all lists of the grader inherit.
-    if (Number.isInteger(place))
-      restore(
-        values[place],
-        decodeValue(now, () => undefined),
+function callRemote(
+  sandbox: SandboxProcess,
+  name: string,
+  args: readonly unknown[],
+  target?: number,
+): unknown {
+  const response = sandbox.request({
+    type: "call",
+    name,
+    args: args.map(encodeArgument),
+    ...(target !== undefined && { target }),
+  });
+  applyResponse(response);
+  for (const [index, newValue] of response.changed ?? []) {
+    // A forged index of "__proto__" would let the sandbox overwrite Array.prototype in the worker.
+    if (Number.isInteger(index))
+      applyMutation(
+        args[index],
+        decodeValue(newValue, () => undefined),
       );
   }
-  return decodeValue(reply.value, (kept) => {
-    sandboxes?.makes(name);
-    return held(life, kept);
+  return decodeValue(response.value, (handle) => {
+    currentPool?.markAsFactory(name);
+    return createObjectProxy(sandbox, handle);
   });
 }
 
-function give(value: unknown): Given {
+function encodeArgument(value: unknown): EncodedArgument {
   const isFrozen = typeof value === "object" && value !== null && Object.isFrozen(value);
   return isFrozen ? [encodeValue(value), 1] : [encodeValue(value)];
 }
 
-/** A function that changes its arguments must be found out, so what it did there is done here. */
-function restore(mine: unknown, now: unknown): void {
-  if (typeof mine !== "object" || mine === null || typeof now !== "object" || now === null) return;
-  if (Array.isArray(mine) && Array.isArray(now)) mine.splice(0, mine.length, ...now);
+/** Copies a sandbox's mutation of an argument to the original, so that suites can detect it. */
+function applyMutation(original: unknown, updated: unknown): void {
+  if (typeof original !== "object" || original === null || typeof updated !== "object" || updated === null)
+    return;
+  if (Array.isArray(original) && Array.isArray(updated)) original.splice(0, original.length, ...updated);
   else {
-    for (const name of Object.keys(mine)) delete (mine as { [name: string]: unknown })[name];
-    for (const [name, value] of Object.entries(now)) own(mine, name, value);
+    for (const name of Object.keys(original)) delete (original as { [name: string]: unknown })[name];
+    for (const [name, value] of Object.entries(updated)) defineOwn(original, name, value);
   }
 }
 
-/** An object with methods, such as a ring. */
-function held(life: SandboxProcess, { id, methods }: Kept): object {
+/** Creates a proxy for a remote object with methods, such as a hash ring. */
+function createObjectProxy(sandbox: SandboxProcess, { id, methods }: RemoteHandle): object {
   const object: { [name: string]: unknown } = {};
   for (const name of methods.filter(isCallable)) {
-    const method = (...values: unknown[]) => called(life, name, values, id);
+    const method = (...args: unknown[]) => callRemote(sandbox, name, args, id);
     Object.defineProperty(object, name, { value: method, enumerable: true });
   }
-  life.holds(object, id);
+  sandbox.track(object, id);
   return object;
 }
 
-/** One life of a node, or another object of a class of the work. */
-class ApartNode {
-  readonly #life: SandboxProcess;
+/** A proxy for an instance of one of the submission's classes, which is usually one incarnation of a node. */
+class RemoteNode {
+  readonly #sandbox: SandboxProcess;
   readonly #id: number;
-  #isBorn = false;
-  /** Random numbers that it may use next. It gets them with each event, because to ask for one takes as long as an event. */
+  #isInitialized = false;
+  /** The node's upcoming random numbers. They are sent ahead with events, because fetching one costs a round trip. */
   #draws: number[] = [];
   #hasDrawn = false;
   #firstDraw: number | undefined;
-  /** Whether its random numbers begin anew with each event, as they do in an exploration. Known from the second event on. */
-  #drawsAnew: boolean | undefined;
+  /**
+   * Whether the random stream restarts with every event, as in model checking. This is known from the second event on.
+   */
+  #resetsEachEvent: boolean | undefined;
 
-  constructor(all: SandboxPool, name: string, values: readonly unknown[]) {
-    this.#life = all.forNode(getCurrentRun());
-    this.#id = this.#life.nextId();
-    const reply = this.#life.ask({ ask: "make", name, id: this.#id, given: values.map(give) });
-    this.#life.holds(this, this.#id);
-    finish(reply);
-    // Those of a node are below.
-    const others = (reply.value as string[]).filter((method) => isCallable(method) && !(method in this));
-    for (const method of others) {
-      const value = (...given: unknown[]) => called(this.#life, method, given, this.#id);
+  constructor(pool: SandboxPool, name: string, args: readonly unknown[]) {
+    this.#sandbox = pool.acquireForNode(getCurrentRun());
+    this.#id = this.#sandbox.nextId();
+    const response = this.#sandbox.request({
+      type: "construct",
+      name,
+      id: this.#id,
+      args: args.map(encodeArgument),
+    });
+    this.#sandbox.track(this, this.#id);
+    applyResponse(response);
+    // The event handlers are defined on this class, so only the remaining methods need proxies.
+    const otherMethods = (response.value as string[]).filter(
+      (method) => isCallable(method) && !(method in this),
+    );
+    for (const method of otherMethods) {
+      const value = (...methodArgs: unknown[]) => callRemote(this.#sandbox, method, methodArgs, this.#id);
       Object.defineProperty(this, method, { value });
     }
   }
 
   onStart(ctx: AnyContext): unknown {
-    return this.#happens(ctx, "start");
+    return this.#dispatch(ctx, "start");
   }
 
   onMessage(ctx: AnyContext, from: string, message: unknown): unknown {
-    return this.#happens(ctx, "message", message, from);
+    return this.#dispatch(ctx, "message", message, from);
   }
 
   onTimer(ctx: AnyContext, timer: unknown): unknown {
-    return this.#happens(ctx, "timer", timer);
+    return this.#dispatch(ctx, "timer", timer);
   }
 
-  /** For pictures and the explorer. No verdict rests on it. */
+  /**
+   * Returns the node's fields for the trace viewer and the model checker. They can be forged, so invariants never read
+   * them.
+   */
   [privateFields](): unknown {
-    return this.#life.ask({ ask: "state", id: this.#id }).value;
+    return this.#sandbox.request({ type: "state", id: this.#id }).value;
   }
 
-  /** The random numbers for the next event, or undefined if the node has them already. */
-  #draw({ random }: AnyContext): readonly number[] | undefined {
-    if (this.#drawsAnew === false && !this.#hasDrawn) return undefined;
-    if (this.#firstDraw !== undefined && this.#drawsAnew !== false) {
+  /** Returns the random numbers to send with the next event, or undefined if the sandbox already has them. */
+  #prefetchDraws({ random }: AnyContext): readonly number[] | undefined {
+    if (this.#resetsEachEvent === false && !this.#hasDrawn) return undefined;
+    if (this.#firstDraw !== undefined && this.#resetsEachEvent !== false) {
       const next = random.next();
-      this.#drawsAnew ??= next === this.#firstDraw;
-      if (this.#drawsAnew) this.#draws = [];
+      this.#resetsEachEvent ??= next === this.#firstDraw;
+      if (this.#resetsEachEvent) this.#draws = [];
       this.#draws.push(next);
     }
-    while (this.#draws.length < mostDrawn) this.#draws.push(random.next());
+    while (this.#draws.length < prefetchCount) this.#draws.push(random.next());
     this.#firstDraw ??= this.#draws[0];
     return this.#draws;
   }
 
-  #happens(ctx: AnyContext, kind: "start" | "message" | "timer", value?: unknown, from?: string): unknown {
+  #dispatch(ctx: AnyContext, kind: "start" | "message" | "timer", value?: unknown, from?: string): unknown {
     const { now } = ctx;
-    const reply = this.#life.ask(
+    const response = this.#sandbox.request(
       {
-        ask: "event",
+        type: "event",
         id: this.#id,
         kind,
         now,
-        error: ctx.clock().latest - now,
+        clockError: ctx.clock().latest - now,
         from,
         value,
-        draws: this.#draw(ctx),
-        // A suite that counts puts a method of its own before the disk's.
+        draws: this.#prefetchDraws(ctx),
+        // A suite that meters reads overrides `get` with an own property.
         isMetered: Object.hasOwn(ctx.disk, "get") || undefined,
-        born: this.#isBorn ? undefined : birthOf(ctx),
+        init: this.#isInitialized ? undefined : createNodeInit(ctx),
       },
       () => ctx.random.next(),
     );
-    this.#hasDrawn = Boolean(reply.drawn);
-    if (reply.drawn) {
-      this.#draws.splice(0, Number(reply.drawn));
-      mostDrawn = Math.max(mostDrawn, Math.min(Number(reply.drawn), 10));
+    this.#hasDrawn = Boolean(response.drawn);
+    if (response.drawn) {
+      this.#draws.splice(0, Number(response.drawn));
+      prefetchCount = Math.max(prefetchCount, Math.min(Number(response.drawn), 10));
     }
-    if (!this.#isBorn) this.#life.isNow(ctx.self);
-    this.#isBorn = true;
-    const read = [...(reply.read ?? [])];
-    readAgain(ctx, read);
-    for (const effect of reply.effects ?? []) {
-      make(ctx, effect, this.#life);
-      if (effect.effect === "write") readAgain(ctx, read);
+    if (!this.#isInitialized) this.#sandbox.node = ctx.self;
+    this.#isInitialized = true;
+    const read = [...(response.read ?? [])];
+    replayReads(ctx, read);
+    for (const effect of response.effects ?? []) {
+      replayEffect(ctx, effect, this.#sandbox);
+      if (effect.effect === "write") replayReads(ctx, read);
     }
-    finish(reply);
-    return reply.isPromise ? Promise.resolve() : undefined;
+    applyResponse(response);
+    return response.isPromise ? Promise.resolve() : undefined;
   }
 }
 
-/** So many random numbers has a node used in one event; 10, if there were more. */
-let mostDrawn = 1;
+/** The most random numbers that any node has used in one event, capped at 10. */
+let prefetchCount = 1;
 
-function birthOf(ctx: AnyContext): Birth {
+function createNodeInit(ctx: AnyContext): NodeInit {
   const { self } = ctx;
-  // A suite may count what the node reads, and this is no read of the node's.
+  // Bypass read metering, since these reads aren't made by the node.
   const { uncounted: disk = ctx.disk } = ctx.disk as Disk & { readonly uncounted?: Disk };
   const { first, end } = disk.log;
   return {
     self,
-    cells: disk.keys().map((cell) => [cell, disk.get(cell)] as const),
+    records: disk.keys().map((key) => [key, disk.get(key)] as const),
     first,
     entries: Array.from({ length: end - first }, (_, i) => disk.log.get(first + i)),
   };
 }
 
-/** Asks the node's own context for what the sandbox says that the node did: there each value is checked and copied, as it always is. */
-function make(ctx: AnyContext, effect: { readonly [field: string]: unknown }, life: SandboxProcess): void {
+/** Replays an effect that the sandbox reported through the node's real context, which validates and copies it. */
+function replayEffect(
+  ctx: AnyContext,
+  effect: { readonly [field: string]: unknown },
+  sandbox: SandboxProcess,
+): void {
   switch (effect.effect) {
     case "send":
       try {
         return ctx.send(String(effect.to), effect.message);
       } catch (error) {
-        (error as Error).stack = plain(life.ask({ ask: "place", to: String(effect.to) }).value);
+        (error as Error).stack = sanitize(
+          sandbox.request({ type: "send-stack", to: String(effect.to) }).value,
+        );
         throw error;
       }
     case "setTimer":
@@ -247,23 +284,23 @@ function make(ctx: AnyContext, effect: { readonly [field: string]: unknown }, li
     case "sync":
       return ctx.disk.sync();
     default:
-      write(ctx, effect.change as DiskWrite);
+      replayWrite(ctx, effect.change as DiskWrite);
   }
 }
 
-/** Reads what the node has read before its next write, so that the suite can count it. */
-function readAgain({ disk }: AnyContext, read: (string | null)[]): void {
-  for (let cell = read.shift(); typeof cell === "string"; cell = read.shift()) disk.get(cell);
+/** Repeats the node's disk reads up to its next write, so that a suite that meters reads sees them. */
+function replayReads({ disk }: AnyContext, read: (string | null)[]): void {
+  for (let key = read.shift(); typeof key === "string"; key = read.shift()) disk.get(key);
 }
 
-function write({ disk }: AnyContext, change: DiskWrite): void {
+function replayWrite({ disk }: AnyContext, change: DiskWrite): void {
   switch (change?.write) {
     case "set":
       return disk.set(change.records);
     case "delete":
       return disk.set({
         ...change.set,
-        ...Object.fromEntries(change.records.map((cell) => [cell, undefined])),
+        ...Object.fromEntries(change.records.map((key) => [key, undefined])),
       });
     case "append":
       return disk.log.append(change.entry);
@@ -274,24 +311,24 @@ function write({ disk }: AnyContext, change: DiskWrite): void {
   }
 }
 
-/** What else a call did there is noted here, and what it threw is thrown. */
-function finish({ thrown, todos, stopped, rounds, printed, morePrinted }: Reply): void {
-  if (Number(rounds) > 0) addSteps(Math.min(Number(rounds), maxSteps));
-  for (const line of printed ?? []) submissionConsole.log("%s", plain(line));
-  if (morePrinted) addOmittedLines(Number(morePrinted));
-  for (const part of todos ?? []) noted(() => todo(plain(part)));
-  if (stopped !== undefined) noted(() => countIteration(plain(stopped), Number.POSITIVE_INFINITY));
+/** Applies the steps, output and `todo`s of a response to the worker's state, and rethrows its error, if any. */
+function applyResponse({ thrown, todos, runaway, steps, output, omittedLines }: SandboxResponse): void {
+  if (Number(steps) > 0) addSteps(Math.min(Number(steps), maxSteps));
+  for (const line of output ?? []) submissionConsole.log("%s", sanitize(line));
+  if (omittedLines) addOmittedLines(Number(omittedLines));
+  for (const part of todos ?? []) ignoreError(() => todo(sanitize(part)));
+  if (runaway !== undefined) ignoreError(() => countIteration(sanitize(runaway), Number.POSITIVE_INFINITY));
   if (!thrown) return;
   const { name, message, stack, kind } = thrown;
-  if (name === "") throw plain(message);
-  const error = kind === "misuse" ? reportMisuse(plain(message)) : new Error(plain(message));
-  throw Object.assign(error, { stack: plain(stack) }, kind !== "misuse" && { name: plain(name) });
+  if (name === "") throw sanitize(message);
+  const error = kind === "misuse" ? reportMisuse(sanitize(message)) : new Error(sanitize(message));
+  throw Object.assign(error, { stack: sanitize(stack) }, kind !== "misuse" && { name: sanitize(name) });
 }
 
-function noted(note: () => void): void {
+function ignoreError(action: () => void): void {
   try {
-    note();
+    action();
   } catch {
-    // It is noted all the same.
+    // The call records the event before it throws, and the record is all that is needed.
   }
 }

@@ -1,12 +1,12 @@
-/** What a work exports, by name. */
+/** The exports of a submission, by name. */
 export type SubmissionExports = { [name: string]: unknown };
 
-/** A work that was brought to life, here or in a sandbox. */
+/** A submission that has been loaded, either in this process or in a sandbox. */
 export interface LoadedSubmission {
-  /** What of it could not be loaded, and why. */
+  /** The error messages for the exports that failed to load. */
   readonly loadErrors: ReadonlySet<string>;
-  /** Whether a path is one of its files. */
+  /** Returns whether a path from a stack trace is one of the submission's files. */
   hasPath(path: string): boolean;
-  /** All that it exports, with module variables of its own. */
+  /** Returns the exports of a new instance of the submission, which has its own module variables. */
   instantiate(): Promise<SubmissionExports>;
 }

@@ -1,13 +1,13 @@
-let accounts: string[] = [];
+let notes: string[] = [];
 
-/** Tells what a test that passed has done, for the report and for those who ask for more seeds. */
-export function addTestNote(sentence: string): void {
-  accounts.push(sentence);
+/** Adds a note about what the current test covered. If the test passes, the notes become its message in the report. */
+export function addTestNote(note: string): void {
+  notes.push(note);
 }
 
-/** The accounts since this was last asked. */
+/** Returns the notes added since the last call, one per line, and clears them. */
 export function takeTestNotes(): string {
-  const taken = accounts.join("\n");
-  accounts = [];
-  return taken;
+  const text = notes.join("\n");
+  notes = [];
+  return text;
 }

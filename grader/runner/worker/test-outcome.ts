@@ -10,16 +10,16 @@ import { explainError, type SerializedError } from "./explain-error.ts";
 import type { TestOutcome } from "./journal.ts";
 import { takeTestNotes } from "./test-notes.ts";
 
-/** What a test that ended has to say. */
+/** The outcome of a test, together with the events that fail it even if it threw nothing. */
 export interface TestEnd {
   readonly outcome: TestOutcome;
-  /** The first part whose `todo` was reached, even if the work caught the error. */
+  /** The part of the first `todo` that was reached, even if the submission caught the error. */
   readonly todo: string | undefined;
-  /** Where a loop had to be stopped, even if the work caught the error. */
+  /** The location at which the step limit was exceeded, even if the submission caught the error. */
   readonly runaway: string | undefined;
 }
 
-/** Forgets what earlier tests have left. */
+/** Clears the state left by earlier tests. */
 export function beginTest(): void {
   clearReachedTodos();
   takeTestNotes();
@@ -27,16 +27,16 @@ export function beginTest(): void {
   resetStepBudget();
 }
 
-/** Judges a test by what it threw and by what it reached. */
+/** Determines the outcome of a test from the errors that it threw and the state that it left. */
 export function endTest(errors: readonly SerializedError[]): TestEnd {
   resetStepBudget();
   const [todo] = getReachedTodos();
   const runaway = takeRunawayLocation();
-  return { outcome: outcomeOf(errors, todo, runaway), todo, runaway };
+  return { outcome: decideOutcome(errors, todo, runaway), todo, runaway };
 }
 
-/** A test that reached a `todo` is not started, whatever it led to; a loop that was stopped explains what came after it. */
-function outcomeOf(
+/** A `todo` takes precedence over a runaway loop, and both over the errors, which are probably their consequences. */
+function decideOutcome(
   errors: readonly SerializedError[],
   todo: string | undefined,
   runaway: string | undefined,

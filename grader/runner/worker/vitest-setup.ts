@@ -1,6 +1,6 @@
 /*
- * Runs in every fork before a part's tests: writes each test's beginning and end into the journal, where they survive
- * whatever becomes of the fork, and sees to it that a `todo` or a runaway loop which was caught still counts.
+ * The setup file of `VitestPool`, and its counterpart to main.ts. It logs the start and end of each test to the
+ * journal, and fails tests in which the submission caught the error from a `todo` or a runaway loop.
  */
 
 import { afterAll, afterEach, beforeEach, expect, inject } from "vitest";
@@ -17,7 +17,7 @@ import { beginTest, endTest } from "./test-outcome.ts";
 declare module "vitest" {
   interface ProvidedContext {
     workbook: RunSettings;
-    /** The names of the suites, by their files. */
+    /** Maps the path of each test file to the name of its suite. */
     suites: { readonly [file: string]: string };
   }
 }
@@ -26,11 +26,7 @@ const settings = inject("workbook");
 setSettings(settings);
 resetStepBudget();
 
-const {
-  journalFolder: folder,
-  finishedTests: finished = {},
-  stopAtFirstFailure: stopAtFirstLoss = false,
-} = settings;
+const { journalFolder: folder, finishedTests = {}, stopAtFirstFailure = false } = settings;
 const suite = inject("suites")[expect.getState().testPath ?? ""] ?? "";
 
 if (folder !== undefined) {
@@ -39,30 +35,30 @@ if (folder !== undefined) {
   startHeartbeat(folder);
   setOutputListener((line) => journal.write({ event: "output", line }));
 
-  setProgressListener((soFar) => journal.write({ event: "progress", progress: soFar }));
+  setProgressListener((progress) => journal.write({ event: "progress", progress }));
   setLoadingListener((file) => journal.write({ event: "loading", file }));
 
-  const alreadyKnown = new Set(finished[suite]);
-  let isLost = false;
+  const finished = new Set(finishedTests[suite]);
+  let hasFailed = false;
   let running: string | undefined;
 
   beforeEach(({ task, skip }) => {
-    if (alreadyKnown.has(task.name) || (stopAtFirstLoss && isLost)) skip();
+    if (finished.has(task.name) || (stopAtFirstFailure && hasFailed)) skip();
     running = task.name;
     journal.write({ event: "start", test: task.name });
     beginTest();
   });
 
   afterEach(({ task }) => {
-    // vitest comes here for tests that were skipped, too: those have nothing to report.
+    // vitest also calls afterEach for skipped tests.
     if (running !== task.name) return;
     running = undefined;
     const errors = (task.result?.errors ?? []) as SerializedError[];
     const { outcome, todo, runaway } = endTest(errors);
-    if (outcome.status !== "passed") isLost = true;
+    if (outcome.status !== "passed") hasFailed = true;
     journal.write({ event: "end", test: task.name, outcome });
     if (errors.length > 0) return;
-    // vitest's own count must agree: work that caught the error does not pass.
+    // Throw, so that vitest's result agrees with the journal even though the submission caught the error.
     if (todo !== undefined) throw new NotImplemented(todo);
     if (runaway !== undefined) throw new RunawayLoop(runaway);
   });
