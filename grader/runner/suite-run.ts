@@ -180,7 +180,7 @@ function describeDeath(
     case "memory":
       return `${subject} was stopped because it used more than 1.2 GB of memory: ${growthHint}${lastLine}`;
     default:
-      // A worker only dies by itself when it reaches the heap limit. Node's message about that doesn't always arrive.
+      // If the watchdog didn't kill the worker, it hit the heap limit. Node's message about that is sometimes lost.
       return `${subject} ran out of memory (512 MB): ${growthHint}${lastLine}`;
   }
 }

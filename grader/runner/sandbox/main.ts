@@ -119,9 +119,9 @@ function call(
 
 /** Instantiates one of the submission's classes, and returns the names of the instance's methods. */
 function construct({ name, id, args }: Extract<SandboxRequest, { type: "construct" }>): string[] {
-  const created = Reflect.construct(submissionExports[name] as Callable, decodeArguments(args)) as object;
-  objects.set(id, created);
-  return listMethods(created);
+  const instance = Reflect.construct(submissionExports[name] as Callable, decodeArguments(args)) as object;
+  objects.set(id, instance);
+  return listMethods(instance);
 }
 
 /** The keys read during the current event, with a null for each write. It is undefined unless reads are metered. */
@@ -187,17 +187,17 @@ function deliverEvent(request: Extract<SandboxRequest, { type: "event" }>, respo
 }
 
 /** Drops the fields of an effect that the worker recomputes, to keep responses small. */
-function compactEffect(created: sim.Effect): NonNullable<SandboxResponse["effects"]>[number] {
-  const { effect } = created;
+function compactEffect(original: sim.Effect): NonNullable<SandboxResponse["effects"]>[number] {
+  const { effect } = original;
   switch (effect) {
     case "send":
-      return { effect, to: created.to, message: created.message };
+      return { effect, to: original.to, message: original.message };
     case "setTimer":
-      return { effect, timer: created.timer, delayMs: created.delayMs };
+      return { effect, timer: original.timer, delayMs: original.delayMs };
     case "write":
-      return { effect, change: created.change };
+      return { effect, change: original.change };
     default:
-      return created;
+      return original;
   }
 }
 

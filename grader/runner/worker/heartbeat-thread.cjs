@@ -58,7 +58,7 @@ function sampleSandbox(pid) {
 let samples = [];
 const [stuckWindow, sampleWindow] = [5, 20];
 
-/** Takes a sample and returns the most frequent location, or -1 if the latest samples are all the same. */
+/** Takes a sample and returns the most frequent location, or -1 if the latest samples are identical. */
 function sampleHotLocation() {
   samples = [slots[locationSlot], ...samples].slice(0, sampleWindow);
   if (new Set(samples.slice(0, stuckWindow)).size < 2) return -1;

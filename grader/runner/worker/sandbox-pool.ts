@@ -34,9 +34,9 @@ export class SandboxProcess {
   run: object | undefined;
   node: string | undefined;
 
-  constructor({ command, args, seccompFilter: filter }: SandboxCommand) {
+  constructor({ command, args, seccompFilter }: SandboxCommand) {
     const [requests, responses] = createPipes();
-    const filterFd = openSync(filter, "r");
+    const filterFd = openSync(seccompFilter, "r");
     this.#process = spawn(command, args, {
       stdio: [requests.readFd, responses.writeFd, "ignore", filterFd],
       env: {},
