@@ -3,8 +3,8 @@ import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { isAlive } from "../../runner/is-alive.ts";
 
-const program = `import { endWithParent } from "./kill-with-parent.ts";
-endWithParent();
+const program = `import { exitWithParent } from "./kill-with-parent.ts";
+exitWithParent();
 process.on("SIGTERM", () => process.stdout.write("ended", () => process.exit()));
 setInterval(() => {}, 60_000);
 process.stdout.write(String(process.pid));`;
