@@ -17,24 +17,25 @@ import { createPrinter, formatScenario, formatSummary } from "../real/lab/report
 import { removeLeftovers } from "../real/temp-folders.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import { wrap } from "../report/wrap.ts";
-import { judge } from "./commands/check-history.ts";
+import { checkHistoryFile } from "./commands/check-history.ts";
 import { onTerminationSignal } from "./on-signal.ts";
 
-/** What a cluster of the learner's runs. */
+/** The configuration of a cluster that runs the learner's code. */
 export type ClusterPlan = Omit<SupervisorOptions, "onEvent">;
 
+/** The election timeout of real clusters. etcd gets the same value, so that failover times are comparable. */
 export const electionMs = 500;
 
 /**
- * The learner's store and etcd, one after the other, because both want the whole machine. Gives nothing, and says why, if the learner's
- * doesn't get to the end.
+ * Runs the failover trial on the learner's store and then on etcd, sequentially so that they don't compete for the
+ * CPU. If a trial times out, prints the reason and returns undefined.
  */
-export async function trialsOf(
+export async function runTrials(
   plan: ClusterPlan,
   withEtcd: boolean,
 ): Promise<readonly FailoverTrial[] | undefined> {
-  const own = new LearnerStore(plan);
-  const stores = [own, ...(withEtcd ? [new EtcdCluster(plan.count, plan.electionMs)] : [])];
+  const learner = new LearnerStore(plan);
+  const stores = [learner, ...(withEtcd ? [new EtcdCluster(plan.count, plan.electionMs)] : [])];
   const release = onTerminationSignal(async () => {
     for (const store of stores) await store.close();
   });
@@ -44,42 +45,42 @@ export async function trialsOf(
     return trials;
   } catch (error) {
     if (!(error instanceof TrialTimeoutError)) throw error;
-    console.error(own.fatalError ?? error.message);
+    console.error(learner.fatalError ?? error.message);
     return undefined;
   } finally {
     release();
   }
 }
 
-/** `npm run lab 13`: three scenes with the learner's replicated store, and with etcd if it is on this machine. */
+/** Implements `npm run lab 13`: the failover scenarios on the learner's store, and on etcd if it is installed. */
 export async function compareWithEtcd(against: string | undefined): Promise<number> {
   const { slug } = sessionStore;
-  const works = await loadStoreChapters(chaptersRoot, sessionStore, against);
+  const chapters = await loadStoreChapters(chaptersRoot, sessionStore, against);
   await removeLeftovers();
   const print = createPrinter();
   const version = detectEtcdVersion();
-  const beside =
+  const etcdNote =
     version === undefined
-      ? `etcd isn't on this machine. ${etcdInstallHint}`
-      : `Beside it runs etcd ${version}.`;
-  const [log = "The log between them is the Raft of chapter 12."] = works.fallbackNotices;
-  const intro = `Five processes run your server. ${log} ${beside} This takes a while.`;
+      ? `etcd isn't installed. ${etcdInstallHint}`
+      : `The results are compared with etcd ${version}.`;
+  const [logNote = "They replicate their log with the Raft from chapter 12."] = chapters.fallbackNotices;
+  const intro = `Five processes run your server. ${logNote} ${etcdNote} This takes a while.`;
   print(["13 Replicated KV on real processes", "", ...wrap(intro, 2), ""]);
-  const trials = await trialsOf({ slug, count: 5, electionMs, ...works }, version !== undefined);
+  const trials = await runTrials({ slug, count: 5, electionMs, ...chapters }, version !== undefined);
   if (!trials) return 1;
-  const [own, other] = trials;
-  const results = describeTrials(own!, other);
+  const [learner, etcd] = trials;
+  const results = describeTrials(learner!, etcd);
   for (const result of results) print(formatScenario(result, false));
   print([
     ...formatSummary({ slug, scenarios: trialScenarios }, results, "server.ts, sessions.ts and store.ts"),
     "",
   ]);
-  return judgeRows(own!.operations);
+  return saveAndCheckHistory(learner!.operations);
 }
 
-/** Keeps the answers in a file, and has `npm run check:history` judge it, so that a person can do the same. */
-export function judgeRows(rows: readonly OperationRecord[], level?: IsolationLevel): number {
+/** Saves a history and checks it as `npm run check:history` would, so that the learner can repeat the check. */
+export function saveAndCheckHistory(operations: readonly OperationRecord[], level?: IsolationLevel): number {
   const path = statePath(chaptersRoot, "cluster-history.jsonl");
-  writeFileAtomic(path, formatJsonLines(rows));
-  return judge(displayPath(path), level);
+  writeFileAtomic(path, formatJsonLines(operations));
+  return checkHistoryFile(displayPath(path), level);
 }

@@ -1,33 +1,32 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { findTarget, handoutManifestFile } from "../course/chapters.ts";
 import { isAlive } from "../runner/is-alive.ts";
 import { readJournals } from "../runner/worker/journal.ts";
-import { terminalContextFor } from "./grade/run.ts";
+import { createContextLookup } from "./grade/run.ts";
 
-const here = import.meta.dirname;
-const shelf = mkdtempSync(join(tmpdir(), "workbook-"));
-const fixture = join(here, "runner/fixture");
-afterAll(() => rmSync(shelf, { recursive: true }));
+const graderFolder = join(import.meta.dirname, "..");
+const fixture = join(graderFolder, "runner/fixture");
 
-/** A folder with the fixture's chapter in it, where a test may write. The project's modules are still found. */
-function ownChapters(name: string): string {
-  const root = join(here, "../.workbook/tests", `${process.pid}-${name}`);
+/**
+ * Creates a writable copy of the fixture course. It is inside the project so that the project's modules still resolve.
+ */
+function copyFixture(name: string): string {
+  const root = join(graderFolder, "../.workbook/tests", `${process.pid}-${name}`);
   cpSync(fixture, root, { recursive: true, filter: (path) => !path.includes(".workbook") });
-  const rubric = join(root, "grader/suites/90-counter/rubric.ts");
-  const text = readFileSync(rubric, "utf8");
-  writeFileSync(rubric, text.replace("../../../../course", join(here, "course")));
-  const realms = join(root, "grader/suites/90-counter/3-instances.test.ts");
-  writeFileSync(realms, readFileSync(realms, "utf8").replace("../../../", join(here, "run/")));
+  // The fixture imports the grader by relative path, which breaks in a copy.
+  for (const file of ["rubric.ts", "3-instances.test.ts"]) {
+    const path = join(root, "grader/suites/90-counter", file);
+    writeFileSync(path, readFileSync(path, "utf8").replace("../../../../", `${graderFolder}/runner/`));
+  }
   afterAll(() => rmSync(root, { recursive: true, force: true }));
   return root;
 }
 
-class Session {
+class CliProcess {
   readonly child: ChildProcess;
   output = "";
   readonly #waiting: { text: string; done: () => void }[] = [];
@@ -35,7 +34,7 @@ class Session {
   constructor(root: string, ...args: string[]) {
     const { FORCE_COLOR: _, ...others } = process.env;
     const env = { ...others, WORKBOOK_ROOT: root, NO_COLOR: "1" };
-    this.child = spawn(process.execPath, [join(here, "cli.mjs"), ...args], { cwd: root, env });
+    this.child = spawn(process.execPath, [join(graderFolder, "cli.mjs"), ...args], { cwd: root, env });
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on("data", (chunk) => {
         this.output += chunk;
@@ -44,7 +43,7 @@ class Session {
     }
   }
 
-  /** When the text has been printed; what came before it is forgotten. */
+  /** Waits until the text is printed, then returns and clears the output so far. */
   async until(text: string): Promise<string> {
     if (!this.output.includes(text)) {
       await new Promise<void>((done) => this.#waiting.push({ text, done }));
@@ -60,13 +59,14 @@ class Session {
   }
 }
 
-const run = (root: string, ...args: string[]) => new Session(root, ...args).end();
+const run = (root: string, ...args: string[]) => new CliProcess(root, ...args).end();
 
-test("stubs: nothing started, status 1, and the report is there", async () => {
-  const root = ownChapters("stubs");
+test("the stubs are not started, exit with 1 and produce a report", async () => {
+  const root = copyFixture("stubs");
   const { status, output } = await run(root, "grade", "90", "--seed", "7", "--json", "mine.json");
   expect(output).toMatch(/90\.1 Add +not started\n.*90\.2 Count +not started\n/);
-  expect(output).toContain("base seed 7, 200 runs a campaign");
+  expect(output).toContain("base seed 7, 200 runs per fuzz test");
+  expect(output).toContain("npm run hint 90.1");
   expect(output.trimEnd().split("\n").at(-1)).toBe(
     "Next: read chapters/90-counter.md, section 90.1, and write exercises/90-counter/add.ts.",
   );
@@ -77,94 +77,108 @@ test("stubs: nothing started, status 1, and the report is there", async () => {
   expect(readFileSync(join(root, "mine.json"), "utf8")).toBe(report);
 });
 
-test("solutions: full marks, status 0", async () => {
-  const { status, output } = await run(ownChapters("solutions"), "grade", "--against", "solutions");
+test("generate --check reports stale stubs without writing them", async () => {
+  const root = copyFixture("generate");
+  const path = join(root, "grader/suites/90-counter/stubs.json");
+  writeFileSync(path, "{}");
+  expect((await run(root, "generate", "stubs", "90", "--check")).status).toBe(1);
+  expect(readFileSync(path, "utf8")).toBe("{}");
+  expect((await run(root, "generate", "stubs")).status).toBe(0);
+  expect((await run(root, "generate", "stubs", "--check")).status).toBe(0);
+});
+
+test("the solutions get full marks and exit with 0", async () => {
+  const { status, output } = await run(copyFixture("solutions"), "grade", "--against", "solutions");
   expect(output).toContain("[########################################] 15 of 15 points");
   expect(status).toBe(0);
 });
 
 test("the next step names the folder that was graded", () => {
-  const root = ownChapters("another");
+  const root = copyFixture("another");
   const against = join(root, "theirs");
   cpSync(join(root, "exercises"), against, { recursive: true });
-  const request = { root, targets: [], seed: 0, seeds: 1, json: undefined };
-  const folderOf = (given?: string) =>
-    terminalContextFor({ ...request, against: given })("90-counter").folder;
-  expect(folderOf(against)).toBe(join(against, "90-counter"));
-  expect(folderOf()).toBe(join(root, "exercises/90-counter"));
+  const request = { root, targets: [], seed: 0, runs: 1, json: undefined };
+  const getFolder = (override?: string) =>
+    createContextLookup({ ...request, against: override })("90-counter").folder;
+  expect(getFolder(against)).toBe(join(against, "90-counter"));
+  expect(getFolder()).toBe(join(root, "exercises/90-counter"));
 });
 
 test.each([
-  [["grade", "07"], "There is no chapter 07: there is 90-counter."],
-  [["grade", "90.9"], "Chapter 90-counter has no part 90.9: its parts are 90.1, 90.2, 90.3."],
+  [["grade", "07"], "There is no chapter 07. Available chapters: 90-counter."],
+  [["grade", "90.9"], "Chapter 90-counter has no part 90.9. Its parts are 90.1, 90.2, 90.3."],
   [["grade", "90", "--against", "nowhere"], "--against nowhere: there is no such folder"],
-  [["hint"], "Say for which part: npm run hint 01.2."],
-  [["dance"], 'There is no command "dance"'],
-])("%j is told in one sentence, with status 2", async (args, sentence) => {
+  [["hint"], "Specify a part: npm run hint 01.2."],
+  [["dance"], 'Unknown command "dance"'],
+  [["constructor"], 'Unknown command "constructor"'],
+  [["grade", "90", "--speed"], "Unknown option '--speed'"],
+  [["reset", "90", "91"], 'Unexpected argument "91"'],
+  [["generate", "stub"], "Expected stubs, questions or snippets"],
+])("%j prints a one-line error and exits with 2", async (args, message) => {
   const { status, output } = await run(fixture, ...args);
-  expect(output).toContain(sentence);
+  expect(output).toContain(message);
   expect(output.trim().split("\n").length).toBe(1);
   expect(status).toBe(2);
 });
 
-test("a handout says that it lacks the chapter that a command needs", () => {
-  const root = ownChapters("handout");
+test("a handout reports that a required chapter is missing", () => {
+  const root = copyFixture("handout");
   writeFileSync(join(root, handoutManifestFile), "{}");
   expect(() => findTarget(root, "14")).toThrow(
-    "This handout has no chapter 14, which this command needs: there is 90-counter.",
+    "This command needs chapter 14, which isn't in this handout. Available chapters: 90-counter.",
   );
 });
 
-test("--help prints the usage of a command, status 0", async () => {
+test("--help prints the usage and exits with 0", async () => {
   const { status, output } = await run(fixture, "hint", "90.1", "--help");
   expect(output).toBe("Usage: npm run hint 90.1\n\nPrints the next of a part's three hints.\n");
   expect(status).toBe(0);
   const all = await run(fixture, "--help");
-  expect(all.output).toMatch(/^ {2}grade +Grades every chapter.*^ {2}quotes/ms);
+  expect(all.output).toMatch(/^For learners:.*^ {2}grade +Grades one.*^For maintainers:\n {2}generate/ms);
   expect(all.status).toBe(0);
 });
 
-test("a reader who has read enough ends a command quietly", async () => {
-  const session = new Session(ownChapters("pipe"), "grade", "90");
-  session.child.stdout?.destroy();
-  expect(await session.end()).toEqual({ status: 141, output: "" });
+test("exits quietly when the output pipe is closed", async () => {
+  const cli = new CliProcess(copyFixture("pipe"), "grade", "90");
+  cli.child.stdout?.destroy();
+  expect(await cli.end()).toEqual({ status: 141, output: "" });
 });
 
-test("watch mode grades again on every save, the changed part first", async () => {
-  const root = ownChapters("watch");
+test("watch mode regrades on every save, starting with the changed part", async () => {
+  const root = copyFixture("watch");
   const solution = readFileSync(join(root, "solutions/90-counter/counter.ts"), "utf8");
-  const session = new Session(root, "grade", "90", "--watch");
-  expect(await session.until("waiting for a save")).toMatch(/90\.2 Count +not started/);
+  const cli = new CliProcess(root, "grade", "90", "--watch");
+  expect(await cli.until("waiting for a save")).toMatch(/90\.2 Count +not started/);
   writeFileSync(join(root, "exercises/90-counter/counter.ts"), solution);
-  const second = await session.until("waiting for a save");
+  const second = await cli.until("waiting for a save");
   expect(second).toMatch(
-    /✓ 90\.2 Count +5 of 5\n.*and the other parts\n.*90\.1 Add +not started\n.*✓ 90\.2 Count/s,
+    /✓ 90\.2 Count +5 of 5\n.*grading the other parts\n.*90\.1 Add +not started\n.*✓ 90\.2 Count/s,
   );
-  session.child.kill("SIGTERM");
-  expect((await session.end()).status).toBe(143);
+  cli.child.kill("SIGTERM");
+  expect((await cli.end()).status).toBe(143);
 });
 
 test.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
-  "no fork outlives a grader that gets %s",
+  "no worker outlives a grader that gets %s",
   async (signal) => {
-    const root = ownChapters(signal);
+    const root = copyFixture(signal);
     const hangs =
       'export function add(): number {\n  /^(a+)+$/.test("a".repeat(40) + "b");\n  return 1;\n}\n';
     writeFileSync(join(root, "exercises/90-counter/add.ts"), hangs);
-    const session = new Session(root, "grade", "90.1");
+    const cli = new CliProcess(root, "grade", "90.1");
     const runs = join(root, ".workbook/runs");
     const journals = () =>
       existsSync(runs) ? readdirSync(runs).flatMap((name) => readJournals(join(runs, name, "0"))) : [];
     await expect.poll(() => journals()[0]?.running, { timeout: 20_000 }).toBe("two and two are four");
     const pid = journals()[0]?.pid as number;
     expect(isRunning(pid)).toBe(true);
-    session.child.kill(signal);
-    await session.end();
+    cli.child.kill(signal);
+    await cli.end();
     await expect.poll(() => isRunning(pid), { timeout: 20_000 }).toBe(false);
   },
 );
 
-/** A process that ended and was not asked for its status yet still has a name, and runs no more. */
+/** Like `isAlive`, but returns false for a zombie process, which has exited but hasn't been reaped yet. */
 function isRunning(pid: number): boolean {
   if (!isAlive(pid)) return false;
   try {

@@ -1,9 +1,12 @@
-/** Ends what the grader has started before it is itself ended by a signal. Gives back a function that takes this back. */
-export function onTerminationSignal(abandon: () => void | Promise<void>): () => void {
+/**
+ * Runs `cleanUp` and exits when the process gets SIGINT, SIGTERM or SIGHUP. Returns a function that removes the
+ * handlers.
+ */
+export function onTerminationSignal(cleanUp: () => void | Promise<void>): () => void {
   const statuses = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
   const listeners = Object.entries(statuses).map(([signal, status]) => {
     const listener = async () => {
-      await abandon();
+      await cleanUp();
       process.exit(status);
     };
     process.on(signal, listener);

@@ -8,21 +8,21 @@ import { Grader } from "../runner/grader.ts";
 import { listVariants } from "../variants/variants.ts";
 import { saveWrongAnswer } from "./save-wrong-answer.ts";
 
-const root = mkdtempSync(join(tmpdir(), "workbook-keep-"));
+const root = mkdtempSync(join(tmpdir(), "workbook-save-"));
 const [solution, wrong] = ["solutions/90-counter/add.ts", "grader/suites/90-counter/wrong/1-add.md"];
 const read = (path: string) => readFileSync(join(root, path), "utf8");
 const write = (path: string, text: string) => writeFileSync(join(root, path), text);
-const git = (...words: string[]) => expect(spawnSync("git", words, { cwd: root }).status).toBe(0);
+const git = (...args: string[]) => expect(spawnSync("git", args, { cwd: root }).status).toBe(0);
 let grader: Grader;
 
 beforeAll(async () => {
   const project = join(import.meta.dirname, "../..");
   cpSync(join(import.meta.dirname, "../runner/fixture"), root, { recursive: true });
-  // The fixture's suites reach into the grader by their own path.
+  // The fixture imports the grader by relative path, which breaks in a copy.
   for (const path of ["grader/suites/90-counter/3-instances.test.ts", "grader/suites/90-counter/rubric.ts"])
-    write(path, read(path).replace("../../../../", `${project}/grader/`));
+    write(path, read(path).replace("../../../../", `${project}/grader/runner/`));
   git("init", "--quiet");
-  // Staged is enough: a new chapter has no commit yet.
+  // Staging is enough, just as for a new chapter that has no commits yet.
   git("add", ".");
   grader = await Grader.open({ root });
 });
@@ -32,43 +32,43 @@ afterAll(async () => {
 });
 beforeEach(() => git("checkout", "--quiet", "--", "."));
 
-const keep = (name: string, says?: string, part = "90.1") =>
-  saveWrongAnswer(grader, { slug: "90-counter", part }, { name, says, seed: 0, seeds: 1 });
+const save = (name: string, expectedMessage?: string, part = "90.1") =>
+  saveWrongAnswer(grader, { slug: "90-counter", part }, { name, expectedMessage, seed: 0, runs: 1 });
 
-test("a mistake moves from the solution to the wrong answers", async () => {
-  const right = read(solution);
-  write(solution, right.replace("a + b", "a - b"));
-  const told = (await keep("minus")).join("\n");
-  expect(told).toContain("90.1 catches it: two and two are four");
-  expect(told).toContain(`${solution} is right again`);
-  expect(read(solution)).toBe(right);
+test("saves a bug in the solution as a wrong answer and restores the solution", async () => {
+  const original = read(solution);
+  write(solution, original.replace("a + b", "a - b"));
+  const output = (await save("minus")).join("\n");
+  expect(output).toContain("90.1 catches it: two and two are four");
+  expect(output).toContain(`Restored ${solution}`);
+  expect(read(solution)).toBe(original);
   expect(read(wrong)).toContain(
     "\n## minus\n> sums are right (invariant 1)\n```diff add.ts\n-  return a + b;\n+  return a - b;\n```\n\n## off-by-one\n",
   );
-  const answer = listVariants(root, "90-counter").find(({ name }) => name === "minus");
-  expect((await checkVariant(grader, answer!, 0)).isAsExpected).toBe(true);
+  const variant = listVariants(root, "90-counter").find(({ name }) => name === "minus");
+  expect((await checkVariant(grader, variant!, 0)).isAsExpected).toBe(true);
 });
 
-test("a mistake that no test catches stays where it is, unless its author says what it should be told", async () => {
+test("saves a bug that no test catches only if an expected message is given", async () => {
   const before = read(wrong);
   write(solution, read(solution).replace("a + b", "0 + a + b"));
-  await expect(keep("order")).rejects.toThrow("No test of 90.1 catches this mistake. Nothing was written");
+  await expect(save("order")).rejects.toThrow("No test in 90.1 catches this bug. Nothing was written");
   expect(read(wrong)).toBe(before);
   expect(read(solution)).toContain("0 + a + b");
-  expect((await keep("order", "the order of a sum")).join("\n")).toContain("No test of 90.1 catches it yet.");
+  expect((await save("order", "the order of a sum")).join("\n")).toContain("No test in 90.1 catches it yet.");
   expect(read(wrong)).toContain("## order\n> the order of a sum\n");
   expect(read(solution)).toContain("return a + b");
 });
 
-test("what cannot be kept is refused in a sentence", async () => {
-  await expect(keep("minus")).rejects.toThrow(
-    "solutions/90-counter is as git has it: make the mistake there",
+test("explains why a change can't be saved", async () => {
+  await expect(save("minus")).rejects.toThrow(
+    "solutions/90-counter has no unstaged changes. Introduce the bug there",
   );
-  await expect(keep("Minus One")).rejects.toThrow('"Minus One" cannot be a name');
-  await expect(keep("off-by-one")).rejects.toThrow("already has a wrong answer off-by-one");
+  await expect(save("Minus One")).rejects.toThrow('Invalid name "Minus One"');
+  await expect(save("off-by-one")).rejects.toThrow("already has a wrong answer named off-by-one");
   write(solution, read(solution).replace("a + b", "a + b + 1"));
-  await expect(keep("one-more")).rejects.toThrow(/1-add\.md:10: off-by-one is the same mistake already/);
+  await expect(save("one-more")).rejects.toThrow(/1-add\.md:10: off-by-one already makes the same change/);
   write("solutions/90-counter/new.ts", "");
-  await expect(keep("minus")).rejects.toThrow("git does not have solutions/90-counter/new.ts");
+  await expect(save("minus")).rejects.toThrow("solutions/90-counter/new.ts is untracked");
   rmSync(join(root, "solutions/90-counter/new.ts"));
 });

@@ -19,7 +19,7 @@ export class AuthoringError extends UsageError {
 
 /** Creates an `AuthoringError` with a single problem. */
 export function createAuthoringError(at: string, message: string): AuthoringError {
-  return new AuthoringError([{ location: at, message }]);
+  return new AuthoringError([{ location, message }]);
 }
 
 /** Works like `items.map(transform)`, but continues after an `AuthoringError` and throws all problems at the end. */
@@ -44,8 +44,8 @@ export function mapCollectingErrors<Item, Result>(
 /** Formats the problems, grouped by message, because one changed line in a solution can break many patches. */
 function formatProblems(problems: readonly AuthoringProblem[]): string {
   const locationsByMessage = new Map<string, string[]>();
-  for (const { location: at, message } of problems)
-    locationsByMessage.set(message, [...(locationsByMessage.get(message) ?? []), at]);
+  for (const { location, message } of problems)
+    locationsByMessage.set(message, [...(locationsByMessage.get(message) ?? []), location]);
   return [...locationsByMessage]
     .map(([message, locations]) =>
       locations.length === 1 ? `${locations[0]}: ${message}` : `${locations.join(",\n")}: ${message}`,

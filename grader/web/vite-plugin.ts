@@ -5,7 +5,7 @@ import type { Plugin } from "vite";
 import { listChapters } from "../course/chapters.ts";
 import { chapterPath, folders } from "../course/paths.ts";
 import { createPropertiesEndpoint } from "../practice/properties/endpoint.ts";
-import { questionsForWeb } from "../practice/quiz/for-web.ts";
+import { generateWebQuestions } from "../practice/quiz/for-web.ts";
 import { BookPages } from "./pages/pages.ts";
 import { isSourceFile } from "./server/local-api.ts";
 import { servePages } from "./server/pages.ts";
@@ -37,7 +37,7 @@ export function bookPlugin(root: string): Plugin {
         this.emitFile({ type: "asset", fileName, source });
       emit("search.json", await pages.buildSearchIndex());
       for (const slug of listChapters(root))
-        emit(`questions/${slug}.json`, JSON.stringify(await questionsForWeb(root, slug)));
+        emit(`questions/${slug}.json`, JSON.stringify(await generateWebQuestions(root, slug)));
       // Emit only chapter images. The rest belong to the README, and one of those shows part of a solution.
       for (const image of readdirSync(join(chapters, "images")).filter((name) => /^\d\d-/.test(name)))
         emit(`images/${image}`, readFileSync(join(chapters, "images", image)));

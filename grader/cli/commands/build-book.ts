@@ -1,12 +1,12 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { pluralize } from "#lib/trace";
-import { projectRoot } from "../../course/paths.ts";
+import { folders, projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 
-const folder = ".workbook/book";
+const folder = `${folders.state}/book`;
 
-/** Writes the book as files that any web server can serve. */
+/** Builds the book as a static website. */
 export async function command(args: string[]): Promise<number> {
   parseArguments("build:book", args, {}, 0);
   const { build } = await import("vite");
@@ -16,9 +16,11 @@ export async function command(args: string[]): Promise<number> {
     logLevel: "warn",
   });
   const files = readdirSync(join(projectRoot, folder), { recursive: true, encoding: "utf8" });
-  const bytes = files.map((name) => statSync(join(projectRoot, folder, name))).filter((it) => it.isFile());
-  const size = (bytes.reduce((sum, it) => sum + it.size, 0) / 1e6).toFixed(1);
+  const stats = files
+    .map((name) => statSync(join(projectRoot, folder, name)))
+    .filter((stat) => stat.isFile());
+  const size = (stats.reduce((sum, stat) => sum + stat.size, 0) / 1e6).toFixed(1);
   const pages = pluralize(files.filter((name) => name.endsWith(".html")).length, "page");
-  console.log(`The book is in ${folder}: ${pages}, ${size} MB, for any web server.`);
+  console.log(`The book is in ${folder}: ${pages}, ${size} MB. Any web server can host it.`);
   return 0;
 }

@@ -21,7 +21,7 @@ import { chaptersRoot, statePath } from "../../course/paths.ts";
 import { renderHistoryHtml } from "../../replay/viewer/history-html.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments } from "../args.ts";
-import { type Log, readLog } from "../history-file.ts";
+import { type ParsedHistory, parseHistory } from "../history-file.ts";
 
 const levels: readonly IsolationLevel[] = [
   "read-committed",
@@ -31,82 +31,95 @@ const levels: readonly IsolationLevel[] = [
   "strict-serializable",
 ];
 
-/** Judges the log of a store, one operation a line. */
+/** Checks a history file for linearizability or, if it contains transactions, for an isolation level. */
 export async function command(args: string[]): Promise<number> {
   const options = {
-    level: { placeholder: "LEVEL", description: `of transactions: ${levels.join(", ")}` },
+    level: {
+      placeholder: "LEVEL",
+      description: `the isolation level for transactions: ${levels.join(", ")}`,
+    },
   } as const;
   const { positionals, values } = parseArguments("check:history", args, options, 1);
   const [path] = positionals;
-  if (path === undefined) throw new UsageError("Say which file: npm run check:history -- history.jsonl.");
-  return judge(path, values.level);
+  if (path === undefined) throw new UsageError("Specify a file: npm run check:history -- history.jsonl.");
+  return checkHistoryFile(path, values.level);
 }
 
-/** Says whether a store could have given the answers in a log, and draws them if it could not. Gives the exit status. */
-export function judge(path: string, asked?: string | boolean): number {
-  const log = readLog(path, textOf(path));
-  const level = levelOf(log, asked);
-  const verdict = judged(log, level ?? "serializable", basename(path));
-  const what = `${pluralize(log.operations.length, level ? "transaction" : "operation")} in ${basename(path)}`;
-  const promise = level ?? "linearizable";
+/**
+ * Checks a history file, prints the verdict and returns the exit status. An invalid history also gets a viewer page.
+ */
+export function checkHistoryFile(path: string, requestedLevel?: string): number {
+  const history = parseHistory(path, readText(path));
+  const level = resolveLevel(history, requestedLevel);
+  const verdict = checkHistory(history, level ?? "serializable", basename(path));
+  const subject = `${pluralize(history.operations.length, level ? "transaction" : "operation")} in ${basename(path)}`;
+  const guarantee = level ?? "linearizable";
   if (verdict.ok === true) {
-    console.log(`Right: ${what} could have come from a ${promise} ${level ? "database" : log.kind}.`);
+    console.log(
+      `Valid: ${subject} could have come from a ${guarantee} ${level ? "database" : history.kind}.`,
+    );
     return 0;
   }
   if (verdict.ok === "unknown") {
-    console.error(`Undecided: ${what}, ${verdict.reason}.`);
+    console.error(`Inconclusive: ${subject}, ${verdict.reason}.`);
     return 2;
   }
   const { text, operations } = verdict.witness;
-  const picture = statePath(chaptersRoot, "traces", `${basename(path)}.html`);
-  const claim = `No ${promise} ${level ? "database" : log.kind} gives these answers.`;
+  const viewerPath = statePath(chaptersRoot, "traces", `${basename(path)}.html`);
+  const heading = `No ${guarantee} ${level ? "database" : history.kind} could return these responses.`;
   writeFileAtomic(
-    picture,
+    viewerPath,
     renderHistoryHtml({
       title: basename(path),
-      heading: claim,
+      heading,
       explanation: text,
       witness: operations,
-      operations: log.operations,
+      operations: history.operations,
     }),
   );
-  console.log(`Wrong: ${what}. ${claim}\n\n  ${text}\n`);
+  console.log(`Invalid: ${subject}. ${heading}\n\n  ${text}\n`);
   console.log(
-    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  viewer   ${displayPath(picture)}`,
+    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  viewer   ${displayPath(viewerPath)}`,
   );
   return 1;
 }
 
-function textOf(path: string): string {
+function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
-    const why = (error as NodeJS.ErrnoException).code === "ENOENT" ? "There is no file" : "Cannot read";
-    throw new UsageError(`${why} ${path}: give the path of a file with one operation a line.`);
+    const problem =
+      (error as NodeJS.ErrnoException).code === "ENOENT" ? "There is no file" : "Could not read";
+    throw new UsageError(`${problem} ${path}. Pass a file with one JSON operation per line.`);
   }
 }
 
-function levelOf({ kind }: Log, asked: string | boolean | undefined): IsolationLevel | undefined {
+function resolveLevel(
+  { kind }: ParsedHistory,
+  requestedLevel: string | undefined,
+): IsolationLevel | undefined {
   const isTransactions = kind.endsWith("transactions");
-  if (asked === undefined) return isTransactions ? "serializable" : undefined;
+  if (requestedLevel === undefined) return isTransactions ? "serializable" : undefined;
   if (!isTransactions)
-    throw new UsageError(`--level is for transactions, and this is the log of a ${kind}: leave it out.`);
-  const level = levels.find((it) => it === asked);
+    throw new UsageError(
+      `--level applies only to transactions, but this is the history of a ${kind}. Omit the flag.`,
+    );
+  const level = levels.find((candidate) => candidate === requestedLevel);
   if (level) return level;
-  throw new UsageError(`There is no level "${asked}": there are ${levels.join(", ")}.`);
+  throw new UsageError(`Unknown level "${requestedLevel}". Available levels: ${levels.join(", ")}.`);
 }
 
-function judged(log: Log, level: IsolationLevel, file: string): Verdict {
+function checkHistory(history: ParsedHistory, level: IsolationLevel, file: string): Verdict {
   try {
-    return verdictOn(log, level);
+    return runChecker(history, level);
   } catch (error) {
     if (!(error instanceof MisuseError)) throw error;
-    throw new UsageError(`${file} cannot be judged, where T1 is the transaction of line 1: ${error.message}`);
+    throw new UsageError(`Could not check ${file} (T1 is the transaction on line 1): ${error.message}`);
   }
 }
 
-function verdictOn({ kind, operations }: Log, level: IsolationLevel): Verdict {
-  // The kind of a log is told by its inputs, so they are what the checker takes.
+function runChecker({ kind, operations }: ParsedHistory, level: IsolationLevel): Verdict {
+  // The kind was inferred from the inputs, so they have the types that its checker expects.
   const all = operations as Operation<never, never>[];
   if (kind === "list transactions") return listTransactions(all, level);
   if (kind === "register transactions") return registerTransactions(all, level);

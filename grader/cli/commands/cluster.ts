@@ -14,139 +14,140 @@ import { sessionStore } from "../../real/cluster/stores/session-store.ts";
 import type { StoreDefinition } from "../../real/cluster/stores/store.ts";
 import { removeLeftovers } from "../../real/temp-folders.ts";
 import { parseArguments, parseInteger } from "../args.ts";
-import { type ClusterPlan, electionMs, judgeRows, trialsOf } from "../compare-with-etcd.ts";
+import { type ClusterPlan, electionMs, runTrials, saveAndCheckHistory } from "../compare-with-etcd.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
-/** The stores of keys that have one leader, and can compare and swap. */
-const likeEtcd = [raftStore, sessionStore];
+/** The key-value stores that, like etcd, have a single leader and support compare-and-swap. */
+const etcdLikeStores = [raftStore, sessionStore];
 
-/** The learner's nodes as processes of this machine. Lines from the keyboard, a file or a pipe say what happens to them. */
+/** Runs the learner's nodes as local processes, controlled by commands on standard input. */
 export async function command(args: string[]): Promise<number> {
   exitWithParent();
-  const kinds = {
+  const options = {
     nodes: {
       placeholder: "N",
-      description: "how many processes there are: 5 unless told, or 4 for chapters 05 and 18",
+      description: "the number of processes (default: 5, or 4 for chapters 05 and 18)",
     },
     against: {
       placeholder: "solutions | DIR",
-      description: "runs these files instead of yours",
+      description: "run these files instead of yours",
     },
     maelstrom: {
-      description: "runs one node for Maelstrom, which talks to it on stdin and stdout",
+      description: "run a single node that language Maelstrom's protocol on stdin and stdout",
     },
     compare: {
       placeholder: "etcd",
-      description: "kills the same nodes of etcd, and compares the two",
+      description: "inject the same failures into etcd, and compare the results",
     },
   } as const;
-  const { positionals, values } = parseArguments("cluster", args, kinds, 1);
-  const store = storeFor(positionals[0]);
-  const count = countFor(store, values.nodes);
-  if (values.maelstrom && !likeEtcd.includes(store))
-    throw new UsageError("Maelstrom's clients compare and swap keys: give it the nodes of 12 or 13.");
-  const works = await loadStoreChapters(chaptersRoot, store, values.against);
-  const plan = { slug: store.slug, count, electionMs, ...works };
-  // Maelstrom takes each line of stdout for a message.
-  for (const sentence of works.fallbackNotices) (values.maelstrom ? console.error : console.log)(sentence);
+  const { positionals, values } = parseArguments("cluster", args, options, 1);
+  const store = findStore(positionals[0]);
+  const count = parseNodeCount(store, values.nodes);
+  if (values.maelstrom && !etcdLikeStores.includes(store))
+    throw new UsageError(
+      "Maelstrom's workload needs compare-and-swap, so it only works with chapters 12 and 13.",
+    );
+  const chapters = await loadStoreChapters(chaptersRoot, store, values.against);
+  const plan = { slug: store.slug, count, electionMs, ...chapters };
+  // Maelstrom parses every line of stdout as a message, so notices go to stderr.
+  for (const notice of chapters.fallbackNotices) (values.maelstrom ? console.error : console.log)(notice);
   await removeLeftovers();
   if (values.maelstrom) return await runMaelstromNode(plan);
   if (values.compare !== undefined) return await compare(store, plan, values.compare);
 
-  const lines = createInterface({ input: process.stdin, output: process.stdout, prompt: "> " });
-  // From now on, because lines of a pipe are there before the nodes are.
-  const wishes = lines[Symbol.asyncIterator]();
-  // A pipe has no columns, and neither have some terminals inside of other programs.
-  const isTyped = process.stdin.isTTY && process.stdout.columns > 0;
-  let view: Dashboard | undefined;
-  const print = (line: string) => (view ? view.print(line) : console.log(line));
+  const input = createInterface({ input: process.stdin, output: process.stdout, prompt: "> " });
+  // Start buffering input now, because piped commands arrive before the nodes are up.
+  const commandLines = input[Symbol.asyncIterator]();
+  // Pipes and some embedded terminals report no width, and can't show the dashboard.
+  const isInteractive = process.stdin.isTTY && process.stdout.columns > 0;
+  let dashboard: Dashboard | undefined;
+  const print = (line: string) => (dashboard ? dashboard.print(line) : console.log(line));
   const session = new ClusterConsole(plan, print);
-  const endView = () => {
-    view?.close();
-    view = undefined;
+  const closeDashboard = () => {
+    dashboard?.close();
+    dashboard = undefined;
   };
   const release = onTerminationSignal(async () => {
-    endView();
+    closeDashboard();
     await session.supervisor.close();
   });
-  // The terminal is readline's now, so readline hears of Ctrl-C first.
-  lines.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
+  // readline intercepts Ctrl+C, so forward it as a real signal.
+  input.on("SIGINT", () => process.kill(process.pid, "SIGINT"));
   try {
     await session.open();
     if (session.fatalError === undefined) {
-      if (isTyped) view = new Dashboard(lines, process.stdout, () => session.formatStatus());
-      for (const line of welcome(store, session)) print(line);
-      for await (const line of wishes) {
+      if (isInteractive) dashboard = new Dashboard(input, process.stdout, () => session.formatStatus());
+      for (const line of formatWelcome(store, session)) print(line);
+      for await (const line of commandLines) {
         if (!(await session.execute(line))) break;
       }
     }
   } finally {
-    endView();
-    lines.close();
+    closeDashboard();
+    input.close();
     await session.close();
     release();
   }
   if (session.fatalError !== undefined) {
-    console.log(`Next: see what npm run grade ${store.slug.slice(0, 2)} says.`);
+    console.log(`Next: look for the cause with npm run grade ${store.slug.slice(0, 2)}.`);
     return 1;
   }
-  return verdictOn(store, session);
+  return checkWorkload(store, session);
 }
 
-async function compare(store: StoreDefinition, plan: ClusterPlan, beside: string | boolean): Promise<number> {
-  if (beside !== "etcd") throw new UsageError(`--compare ${beside}: only etcd can stand there.`);
-  if (!likeEtcd.includes(store)) {
-    throw new UsageError("etcd is a store of keys with a leader: compare it with 12 or 13.");
+async function compare(store: StoreDefinition, plan: ClusterPlan, system: string): Promise<number> {
+  if (system !== "etcd") throw new UsageError(`--compare: expected etcd, got "${system}".`);
+  if (!etcdLikeStores.includes(store)) {
+    throw new UsageError("Only the key-value stores of chapters 12 and 13 can be compared with etcd.");
   }
-  const trials = await trialsOf(plan, true);
+  const trials = await runTrials(plan, true);
   if (!trials) return 1;
   for (const line of [...formatComparison(trials), ""]) console.log(line);
-  return judgeRows(trials[0]!.operations);
+  return saveAndCheckHistory(trials[0]!.operations);
 }
 
-function storeFor(asked: string | undefined): StoreDefinition {
+function findStore(argument: string | undefined): StoreDefinition {
   const numbers = stores.map(({ slug }) => slug.slice(0, 2)).join(", ");
-  if (asked === undefined) throw new UsageError(`Say which chapter, of ${numbers}: npm run cluster 12.`);
-  const { slug } = findTarget(chaptersRoot, asked);
-  const store = stores.find((it) => it.slug === slug);
-  if (!store) throw new UsageError(`The nodes of ${asked} don't run as processes; those of ${numbers} do.`);
+  if (argument === undefined)
+    throw new UsageError(`Specify one of the chapters ${numbers}: npm run cluster 12.`);
+  const { slug } = findTarget(chaptersRoot, argument);
+  const store = stores.find((candidate) => candidate.slug === slug);
+  if (!store) throw new UsageError(`Chapter ${argument} can't run as a cluster. Choose one of ${numbers}.`);
   return store;
 }
 
-function countFor(store: StoreDefinition, asked: string | undefined): number {
-  const count = parseInteger("nodes", asked, 1, store.nodeCount ?? 5);
-  if (count > 9) throw new UsageError(`--nodes ${count}: one machine runs 9 processes at most.`);
+function parseNodeCount(store: StoreDefinition, argument: string | undefined): number {
+  const count = parseInteger("nodes", argument, 1, store.nodeCount ?? 5);
+  if (count > 9) throw new UsageError(`--nodes ${count}: a cluster can have at most 9 processes.`);
   if (store === migrationStore && count === 1)
-    throw new UsageError("--nodes 1: a move needs at least 2 processes, one for each store.");
+    throw new UsageError("--nodes 1: a migration needs at least 2 processes, one for each store.");
   return count;
 }
 
-function welcome(store: StoreDefinition, { supervisor: keeper }: ClusterConsole): string[] {
-  const port = keeper.clientPorts[keeper.leader ?? "n1"];
+function formatWelcome(store: StoreDefinition, { supervisor }: ClusterConsole): string[] {
+  const port = supervisor.clientPorts[supervisor.leader ?? "n1"];
   const tools = {
     keys: [`redis-cli -c -p ${port} set x 7`, `curl -L localhost:${port}/x`],
     SQL: [`psql -h localhost -p ${port}`],
     none: ["kill n1"],
   };
-  const homes =
+  const topology =
     store === migrationStore
-      ? ["n1 is the old store. Each other node has a gateway and a copy of the new store."]
+      ? ["n1 is the old store. Every other node runs a gateway and a replica of the new store."]
       : [];
   return [
-    ...homes,
+    ...topology,
     "",
     ...tools[store.language].map((tool) => `  ${tool}`),
     "",
-    "Write help to see what you can do to them.",
+    "Type help for a list of commands.",
   ];
 }
 
-function verdictOn(
-  { language: speaks }: StoreDefinition,
-  { load, violation: wrong }: ClusterConsole,
-): number {
+/** Checks the history of the workload, if one ran, and returns the exit status. */
+function checkWorkload({ language }: StoreDefinition, { load, violation }: ClusterConsole): number {
   if (!load || load.operations.length === 0) return 0;
-  const status = judgeRows(load.operations, speaks === "SQL" ? "strict-serializable" : undefined);
-  if (speaks === "SQL") console.log(wrong ?? "Each client that counted the money found all of it.");
-  return wrong === undefined ? status : 1;
+  const status = saveAndCheckHistory(load.operations, language === "SQL" ? "strict-serializable" : undefined);
+  if (language === "SQL") console.log(violation ?? "Every audit found the correct total balance.");
+  return violation === undefined ? status : 1;
 }

@@ -75,10 +75,10 @@ async function generateQuestions({ slug: only, check, questionCount }: GenerateR
   for (const slug of only ? [only] : listChapters(chaptersRoot)) {
     if (!hasTemplates(chaptersRoot, slug))
       throw new UsageError(`${displayPath(suitePath(chaptersRoot, slug, "questions.ts"))} is missing.`);
-    const { picked, refused } = await buildQuestionBank(chaptersRoot, slug, questionCount);
-    console.log(`${slug}: ${pluralize(picked.length, "question")}`);
-    for (const [reason, times] of [...refused].sort()) console.log(`  rejected ${times} × ${reason}`);
-    const lines = picked.map((entry) => JSON.stringify(entry)).join(",\n");
+    const { entries, rejections } = await buildQuestionBank(chaptersRoot, slug, questionCount);
+    console.log(`${slug}: ${pluralize(entries.length, "question")}`);
+    for (const [reason, times] of [...rejections].sort()) console.log(`  rejected ${times} × ${reason}`);
+    const lines = entries.map((entry) => JSON.stringify(entry)).join(",\n");
     if (!syncFile(questionBankPath(chaptersRoot, slug), `[\n${lines}\n]\n`, check)) stale++;
   }
   return stale;

@@ -17,92 +17,91 @@ import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
-const kinds = {
+const flags = {
   out: {
     placeholder: "OUT",
-    description: "where the results go; with the same folder, the command goes on where it was stopped",
+    description: "the folder for the results; pass the same folder to resume",
   },
   config: {
     placeholder: "class.json",
-    description: "the class's chapters, due dates, points and seed; docs/instructors.md shows one",
+    description: "the class's chapters, due dates, points and seed; see docs/instructors.md",
   },
-  chapters: { placeholder: "01,05", description: "only these chapters" },
+  chapters: { placeholder: "01,05", description: "grade only these chapters" },
   seed: {
     placeholder: "S",
-    description: "the class's base seed, which learners must not know",
+    description: "the base seed, which must be kept secret from learners",
   },
   runs: {
     placeholder: "N",
-    description: "the number of runs in a campaign (200 if you don't say)",
+    description: "the number of runs per fuzz test (default: 200)",
   },
   jobs: {
     placeholder: "N",
-    description: "how many submissions are graded at once (one for each two processors)",
+    description: "the number of submissions to grade in parallel (default: half the CPU cores)",
   },
   shard: {
     placeholder: "I/N",
-    description: "grades only the I-th of N shares of the class, for several machines",
+    description: "grade only shard I of N, to split a class across machines",
   },
   queue: {
     placeholder: "redis://HOST",
-    description:
-      "shares the work with all machines that run this command with the same Redis; without DIR, a machine only helps",
+    description: "distribute submissions through this Redis server; without DIR, act only as a worker",
   },
 } as const;
 
-/** For instructors: grades a class. */
+/** Grades a folder of submissions in sandboxes, locally or through a queue. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("grade:class", args, kinds, 1);
+  const { positionals, values } = parseArguments("grade:class", args, flags, 1);
   const { out, chapters, shard, queue } = values;
-  const [from] = positionals;
+  const [submissionsFolder] = positionals;
   const jobs = parseInteger("jobs", values.jobs, 1, Math.ceil(availableParallelism() / 2));
   const root = chaptersRoot;
   if (queue !== undefined) await loadBullMq();
-  if (from === undefined && queue !== undefined) return await onlyHelp(queue, root, jobs);
-  if (from === undefined || !isFolder(from))
-    throw new UsageError("Say where the submissions are: npm run grade:class -- DIR --out OUT.");
+  if (submissionsFolder === undefined && queue !== undefined) return await runAsWorker(queue, root, jobs);
+  if (submissionsFolder === undefined || !isFolder(submissionsFolder))
+    throw new UsageError("Specify the folder of submissions: npm run grade:class -- DIR --out OUT.");
   if (out === undefined)
-    throw new UsageError("Say where the results go: npm run grade:class -- DIR --out OUT.");
-  const policy = values.config === undefined ? undefined : readPolicy(String(values.config), root);
+    throw new UsageError("Specify a folder for the results: npm run grade:class -- DIR --out OUT.");
+  const policy = values.config === undefined ? undefined : readPolicy(values.config, root);
   const numbers = policy && Object.keys(policy.chapters).join(",");
-  const secret = policy && readSeedFile(policy, String(values.config));
-  const exam = {
+  const secretSeed = policy && readSeedFile(policy, String(values.config));
+  const config = {
     chapters: selectChapters(root, chapters ?? numbers),
-    seed: parseInteger("seed", values.seed ?? secret, 0, defaultSeed),
+    seed: parseInteger("seed", values.seed ?? secretSeed, 0, defaultSeed),
     runs: parseInteger("runs", values.runs, 1, defaultRuns),
   };
   const options = {
     root,
-    submissionsFolder: resolve(from),
+    submissionsFolder: resolve(submissionsFolder),
     out: resolve(out),
-    config: exam,
-    shard: shardOf(shard),
+    config,
+    shard: parseShard(shard),
   };
-  const launch = await safeLaunch();
-  await alone(options.out);
-  const begun = performance.now();
-  const onDone = (record: SubmissionRecord, done: number, all: number) =>
-    tell(lineOf(record), done, all, performance.now() - begun);
+  const sandboxCommand = await createVerifiedSandboxCommand();
+  await lockOutputFolder(options.out);
+  const startMs = performance.now();
+  const onDone = (record: SubmissionRecord, done: number, total: number) =>
+    printProgress(formatRecord(record), done, total, performance.now() - startMs);
   let records: SubmissionRecord[];
   if (queue === undefined) {
     records = await gradeClass({
       ...options,
       jobs,
-      grade: createLocalGrader(root, exam, options.out, launch),
+      grade: createLocalGrader(root, config, options.out, sandboxCommand),
       onDone,
     });
   } else {
-    const others = await createQueueGrader(queue, root, exam, options.out);
-    const own = await startQueueWorker(queue, root, launch, jobs);
-    // All at once, because the queue knows who has time.
-    records = await gradeClass({ ...options, jobs: 1000, grade: others.grade, onDone });
-    await Promise.all([own.close(), others.close()]);
+    const queueGrader = await createQueueGrader(queue, root, config, options.out);
+    const localWorker = await startQueueWorker(queue, root, sandboxCommand, jobs);
+    // Enqueue everything at once, and let each worker take jobs at its own pace.
+    records = await gradeClass({ ...options, jobs: 1000, grade: queueGrader.grade, onDone });
+    await Promise.all([localWorker.close(), queueGrader.close()]);
   }
-  return conclude(root, options.out, records, policy);
+  return publishAndSummarize(root, options.out, records, policy);
 }
 
-/** Writes the pages and tables of a class, and gives back the exit status. */
-export function conclude(
+/** Writes the class's reports, prints a summary and returns the exit status. */
+export function publishAndSummarize(
   root: string,
   out: string,
   records: readonly SubmissionRecord[],
@@ -116,55 +115,65 @@ export function conclude(
   return ungraded === 0 ? 0 : 2;
 }
 
-/** How to start sandboxes. If there are none, or if they don't hold, nothing is graded. */
-async function safeLaunch(): Promise<SandboxCommand> {
-  const gap = checkSandboxSupport() ?? (await checkSandbox()).find(({ failure: why }) => why !== "");
-  if (!gap) return await createSandboxCommand();
-  const why = typeof gap === "string" ? gap : `${gap.guarantee}: ${gap.failure}. See \`npm run doctor\`.`;
-  throw new UsageError(`Nothing was graded, because there is no safe sandbox. ${why}`);
+/** Returns the command that starts a sandbox. Throws if sandboxes are unavailable or fail their self-test. */
+async function createVerifiedSandboxCommand(): Promise<SandboxCommand> {
+  const problem = checkSandboxSupport() ?? (await checkSandbox()).find(({ failure }) => failure !== "");
+  if (!problem) return await createSandboxCommand();
+  const reason =
+    typeof problem === "string"
+      ? problem
+      : `${problem.guarantee}: ${problem.failure}. See \`npm run doctor\`.`;
+  throw new UsageError(`Nothing was graded, because no secure sandbox is available. ${reason}`);
 }
 
-/** Grades what other machines put into the queue, until Ctrl-C. */
-async function onlyHelp(url: string, root: string, jobs: number): Promise<never> {
-  await startQueueWorker(url, root, await safeLaunch(), jobs, (name) => console.log(`graded ${plain(name)}`));
-  console.log("This machine helps, until you press Ctrl-C.");
+/** Grades the submissions that other machines enqueue, until the process is interrupted. */
+async function runAsWorker(url: string, root: string, jobs: number): Promise<never> {
+  await startQueueWorker(url, root, await createVerifiedSandboxCommand(), jobs, (name) =>
+    console.log(`graded ${escapeName(name)}`),
+  );
+  console.log("Waiting for submissions from the queue. Press Ctrl+C to stop.");
   return await new Promise(() => {});
 }
 
-function shardOf(text = "1/1"): { index: number; count: number } {
+function parseShard(text = "1/1"): { index: number; count: number } {
   const [index = 0, count = 0] = /^(\d{1,4})\/(\d{1,4})$/.exec(text)?.slice(1).map(Number) ?? [];
   if (index >= 1 && index <= count) return { index, count };
-  throw new UsageError(`--shard ${text}: write 2/5 for the second of five shares.`);
+  throw new UsageError(`--shard: expected I/N, such as 2/5 for the second of five shards, got "${text}".`);
 }
 
-/** Two graders would do the same work twice. The kernel takes the name back when this process ends, however it ends. */
-async function alone(out: string): Promise<void> {
+/**
+ * Prevents two graders from using the same output folder. The lock is a Linux abstract socket, which the kernel
+ * releases however the process exits.
+ */
+async function lockOutputFolder(out: string): Promise<void> {
   const server = createServer().unref();
   await new Promise<void>((done, fail) => {
     server.on("error", () =>
-      fail(new UsageError(`Another grader is at work on ${displayPath(out)}: wait for its end.`)),
+      fail(
+        new UsageError(`Another grader is already writing to ${displayPath(out)}. Wait for it to finish.`),
+      ),
     );
     server.listen({ path: `\0workbook-class-${sha256Hex(out)}` }, done);
   });
 }
 
-/** A line for each submission. Below the last one, a terminal has a bar. */
-function tell(line: string, done: number, all: number, passedMs: number): void {
-  const left = pluralize(Math.ceil(((passedMs / done) * (all - done)) / 60_000), "minute");
+/** Prints the result of one submission, followed by a progress bar if the output is a terminal. */
+function printProgress(line: string, done: number, total: number, elapsedMs: number): void {
+  const left = pluralize(Math.ceil(((elapsedMs / done) * (total - done)) / 60_000), "minute");
   if (!process.stdout.isTTY) {
-    console.log(`${done}/${all} ${line}${done < all ? ` (about ${left} left)` : ""}`);
+    console.log(`${done}/${total} ${line}${done < total ? ` (about ${left} left)` : ""}`);
     return;
   }
-  const full = Math.floor((30 * done) / all);
-  const bar = `${"█".repeat(full)}${"░".repeat(30 - full)} ${done} of ${all}, about ${left} left`;
-  process.stdout.write(`\r\u001b[K${line}\n${done < all ? bar : ""}`);
+  const full = Math.floor((30 * done) / total);
+  const bar = `${"█".repeat(full)}${"░".repeat(30 - full)} ${done} of ${total}, about ${left} left`;
+  process.stdout.write(`\r\u001b[K${line}\n${done < total ? bar : ""}`);
 }
 
-function lineOf({ name, report, ungradedReason: why }: SubmissionRecord): string {
-  return `${plain(name)}: ${report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${why}`}`;
+function formatRecord({ name, report, ungradedReason }: SubmissionRecord): string {
+  return `${escapeName(name)}: ${report ? `${report.points} of ${report.maxPoints}` : `ungraded: ${ungradedReason}`}`;
 }
 
-/** A name may hold anything that a file's name can. */
-function plain(name: string): string {
+/** Escapes control characters, because submission names come from untrusted file names. */
+function escapeName(name: string): string {
   return JSON.stringify(name).slice(1, -1);
 }

@@ -5,24 +5,27 @@ import { isFolder } from "../../compiler/overlay.ts";
 import { UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
-import { conclude } from "./grade-class.ts";
+import { publishAndSummarize } from "./grade-class.ts";
 
-const kinds = {
-  out: { placeholder: "OUT", description: "where the results of the whole class go" },
-  config: { placeholder: "class.json", description: "the same as for `grade:class`" },
+const options = {
+  out: { placeholder: "OUT", description: "the folder for the merged results" },
+  config: { placeholder: "class.json", description: "the same file that was passed to `grade:class`" },
 } as const;
 
-/** For instructors: makes one class of the shares that several machines have graded. */
+/** Merges the results of shards that were graded on different machines. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("grade:merge", args, kinds, 10_000);
+  const { positionals, values } = parseArguments("grade:merge", args, options, 10_000);
   const { out, config: path } = values;
   if (out === undefined || positionals.length === 0)
-    throw new UsageError("Say which results belong together: npm run grade:merge -- OUT1 OUT2 --out OUT.");
-  const strange = positionals.find((folder) => !isFolder(`${folder}/results`));
-  if (strange !== undefined) throw new UsageError(`${strange} has no results of \`npm run grade:class\`.`);
+    throw new UsageError(
+      "Specify the folders to merge and an output folder: npm run grade:merge -- OUT1 OUT2 --out OUT.",
+    );
+  const invalid = positionals.find((folder) => !isFolder(`${folder}/results`));
+  if (invalid !== undefined)
+    throw new UsageError(`${invalid} contains no results from \`npm run grade:class\`.`);
   const policy = path === undefined ? undefined : readPolicy(path, chaptersRoot);
-  const whole = new ResultStore(resolve(out));
+  const merged = new ResultStore(resolve(out));
   for (const folder of positionals)
-    for (const record of new ResultStore(folder).readAll()) whole.save(record);
-  return conclude(chaptersRoot, resolve(out), whole.readAll(), policy);
+    for (const record of new ResultStore(folder).readAll()) merged.save(record);
+  return publishAndSummarize(chaptersRoot, resolve(out), merged.readAll(), policy);
 }

@@ -3,22 +3,23 @@ import { type BranchUpdate, updateBranches } from "../../classroom/handout/branc
 import { GitRepository } from "../../classroom/handout/git.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
-import { chaptersKind } from "./handout.ts";
+import { chaptersFlag } from "./handout.ts";
 
-/** For instructors: makes or moves the branches `handout` and `solutions`. The work tree and the index are not touched. */
+/** Creates or updates the branches `handout` and `solutions`, without touching the working tree or the index. */
 export async function command(args: string[]): Promise<number> {
-  const { values } = parseArguments("handout:branches", args, chaptersKind, 0);
+  const { values } = parseArguments("handout:branches", args, chaptersFlag, 0);
   for (const branch of await updateBranches(projectRoot, values.chapters)) {
-    console.log(branchLine(branch));
+    console.log(formatBranch(branch));
   }
-  const left = new GitRepository(projectRoot).countUncommittedFiles();
-  if (left > 0) console.log(`Not in them: ${pluralize(left, "file")} with changes that are not committed.`);
+  const uncommitted = new GitRepository(projectRoot).countUncommittedFiles();
+  if (uncommitted > 0) console.log(`Not included: uncommitted changes in ${pluralize(uncommitted, "file")}.`);
   console.log("Nothing was pushed.");
   return 0;
 }
 
-function branchLine({ name, commit, previousCommit: before, fileCount }: BranchUpdate): string {
-  const was = before?.slice(0, 8);
-  const fate = was === undefined ? "is new" : commit === before ? "is as it was" : `was at ${was}`;
-  return `${name.padEnd(9)} ${commit.slice(0, 8)}  ${pluralize(fileCount, "file")}; it ${fate}`;
+function formatBranch({ name, commit, previousCommit, fileCount }: BranchUpdate): string {
+  const previous = previousCommit?.slice(0, 8);
+  const change =
+    previous === undefined ? "created" : commit === previousCommit ? "unchanged" : `updated from ${previous}`;
+  return `${name.padEnd(9)} ${commit.slice(0, 8)}  ${pluralize(fileCount, "file")}, ${change}`;
 }

@@ -6,23 +6,27 @@ import { handoutManifestFile, UsageError } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 
-/** Takes over what is new in a newer handout, for learners who have theirs as a folder. */
+/** Updates this handout from a newer one, for learners who received theirs as a folder instead of a Git repository. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("handout:update", args, {}, 1);
   const [from] = positionals;
-  const old = readManifest(projectRoot);
-  if (!old)
+  const manifest = readManifest(projectRoot);
+  if (!manifest)
     throw new UsageError(
-      `This isn't a handout (it has no ${handoutManifestFile}): update a clone with \`git pull\`.`,
+      `This isn't a handout (it has no ${handoutManifestFile}). To update a clone, run \`git pull\`.`,
     );
   if (from === undefined)
-    throw new UsageError("Say where the newer handout is: npm run handout:update -- ../the-new-one.");
+    throw new UsageError(
+      "Specify the folder of the newer handout: npm run handout:update -- ../new-handout.",
+    );
   const folder = resolve(from);
   if (!isFolder(folder))
-    throw new UsageError(`There is no folder ${displayPath(folder)}: unpack the newer handout first.`);
+    throw new UsageError(`There is no folder ${displayPath(folder)}. Unpack the newer handout first.`);
   if (folder === projectRoot)
-    throw new UsageError("This is the handout itself: name the folder of the newer one.");
-  for (const line of formatUpdateSummary(updateHandout(projectRoot, old, readHandout(folder), new Date())))
+    throw new UsageError("That folder is this handout. Specify the folder of the newer one.");
+  for (const line of formatUpdateSummary(
+    updateHandout(projectRoot, manifest, readHandout(folder), new Date()),
+  ))
     console.log(line);
   return 0;
 }

@@ -10,43 +10,46 @@ import { projectRoot } from "../../course/paths.ts";
 import { parseArguments } from "../args.ts";
 import type { OptionSpecs } from "../help.ts";
 
-export const chaptersKind = {
-  chapters: { placeholder: "01,05", description: "only these chapters" },
+/** The `--chapters` flag, which `handout:branches` shares. */
+export const chaptersFlag = {
+  chapters: { placeholder: "01,05", description: "include only these chapters" },
 } satisfies OptionSpecs;
 
-/** For instructors: writes what a learner gets into a folder. */
+/** Writes a handout to a folder, or updates the handout that is already there. */
 export async function command(args: string[]): Promise<number> {
-  const kinds = {
+  const flags = {
     out: {
       placeholder: "DIR",
-      description: "an empty folder, a new one, or a handout to be brought up to date",
+      description: "a new or empty folder, or an existing handout to update",
     },
-    ...chaptersKind,
+    ...chaptersFlag,
     suites: {
       placeholder: "open|sealed|none",
-      description: "as they are, in a form that you can't read by accident, or left out; sealed unless told",
+      description: "include the suites as source code, obfuscated, or not at all (default: sealed)",
     },
   } as const;
-  const { values } = parseArguments("handout", args, kinds, 0);
+  const { values } = parseArguments("handout", args, flags, 0);
   const { out, chapters, suites = "sealed" } = values;
-  if (out === undefined) throw new UsageError("Say where to: npm run handout -- --out DIR.");
-  if (!isKind(suites)) throw new UsageError(`--suites ${suites}: write open, sealed or none.`);
+  if (out === undefined) throw new UsageError("Specify an output folder: npm run handout -- --out DIR.");
+  if (!isSuiteMode(suites)) throw new UsageError(`--suites must be open, sealed or none, got "${suites}".`);
   const folder = resolve(out);
-  if (folder === projectRoot) throw new UsageError("--out is the workbook itself: name another folder.");
+  if (folder === projectRoot)
+    throw new UsageError("--out points to the workbook itself. Choose another folder.");
   const options = { chapters: selectChapters(projectRoot, chapters), suites };
   const tree = await buildHandout(projectRoot, options, await buildBookArchive(projectRoot, options));
-  const old = readManifest(folder);
-  if (old)
-    for (const line of formatUpdateSummary(updateHandout(folder, old, tree, new Date()))) console.log(line);
+  const manifest = readManifest(folder);
+  if (manifest)
+    for (const line of formatUpdateSummary(updateHandout(folder, manifest, tree, new Date())))
+      console.log(line);
   else writeHandout(folder, tree);
   const bytes = [...tree.values()].reduce((sum, content) => sum + content.length, 0);
-  const what = `${pluralize(options.chapters.length, "chapter")}, suites ${suites}`;
+  const contents = `${pluralize(options.chapters.length, "chapter")}, suites ${suites}`;
   console.log(
-    `${displayPath(folder)}: ${what}; ${pluralize(tree.size, "file")}, ${Math.round(bytes / 1000)} kB.`,
+    `${displayPath(folder)}: ${contents}; ${pluralize(tree.size, "file")}, ${Math.round(bytes / 1000)} kB.`,
   );
   return 0;
 }
 
-function isKind(text: string): text is SuiteMode {
+function isSuiteMode(text: string): text is SuiteMode {
   return text === "open" || text === "sealed" || text === "none";
 }

@@ -17,21 +17,21 @@ import { parseArguments } from "../args.ts";
 import { compareWithEtcd } from "../compare-with-etcd.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
-/** The learner's work on real servers. Gives no points: it shows what the points are worth. */
+/** Runs the learner's code against real database servers. Labs give no points. */
 export async function command(args: string[]): Promise<number> {
-  const kinds = {
+  const options = {
     against: {
       placeholder: "solutions | DIR",
-      description: "runs these files instead of yours",
+      description: "run these files instead of yours",
     },
-    verbose: { description: "tells what happened in every scene" },
+    verbose: { description: "print the event log of every scenario" },
   } as const;
-  const { positionals, values } = parseArguments("lab", args, kinds, 1);
-  const play = playFor(positionals[0]);
-  if (play === "beside etcd") return await compareWithEtcd(values.against);
-  const layers = resolveOverlay(chaptersRoot, play.slug, values.against);
+  const { positionals, values } = parseArguments("lab", args, options, 1);
+  const lab = findLab(positionals[0]);
+  if (lab === "etcd") return await compareWithEtcd(values.against);
+  const overlay = resolveOverlay(chaptersRoot, lab.slug, values.against);
   try {
-    return await onServers(play, layers, values.verbose === true);
+    return await runLab(lab, overlay, values.verbose === true);
   } catch (error) {
     if (!(error instanceof ServerUnavailableError)) throw error;
     console.error(error.message);
@@ -39,71 +39,71 @@ export async function command(args: string[]): Promise<number> {
   }
 }
 
-function playFor(asked: string | undefined): LabDefinition | "beside etcd" {
+function findLab(argument: string | undefined): LabDefinition | "etcd" {
   const numbers = [...labs, sessionStore].map(({ slug }) => slug.slice(0, 2));
-  const usual = `chapters ${listed(numbers)} meet real servers: npm run lab ${numbers[0]}.`;
-  if (asked === undefined) throw new UsageError(`Say which chapter; ${usual}`);
-  const { slug } = findTarget(chaptersRoot, asked);
-  if (slug === sessionStore.slug) return "beside etcd";
-  const play = labs.find((it) => it.slug === slug);
-  if (!play) throw new UsageError(`It is not ${asked}; ${usual}`);
-  return play;
+  const advice = `Chapters ${formatNames(numbers)} have labs, for example: npm run lab ${numbers[0]}.`;
+  if (argument === undefined) throw new UsageError(`Specify a chapter. ${advice}`);
+  const { slug } = findTarget(chaptersRoot, argument);
+  if (slug === sessionStore.slug) return "etcd";
+  const lab = labs.find((candidate) => candidate.slug === slug);
+  if (!lab) throw new UsageError(`Chapter ${argument} has no lab. ${advice}`);
+  return lab;
 }
 
-async function onServers(play: LabDefinition, layers: Overlay, tellsAll: boolean): Promise<number> {
-  const work = compile(play.slug, layers);
+async function runLab(lab: LabDefinition, overlay: Overlay, verbose: boolean): Promise<number> {
+  const submission = compile(lab.slug, overlay);
   await removeLeftovers();
   const print = createPrinter();
-  const files = play.files.map((name) => displayPath(findFile(layers, name) ?? join(layers[0] ?? "", name)));
+  const files = lab.files.map((name) => displayPath(findFile(overlay, name) ?? join(overlay[0] ?? "", name)));
   const results: ScenarioResult[] = [];
-  const started: (() => void | Promise<void>)[] = [];
+  const cleanups: (() => void | Promise<void>)[] = [];
   const stopAll = async () => {
-    for (const stop of started) await stop();
+    for (const stop of cleanups) await stop();
   };
-  let ending: Promise<void> | undefined;
-  const end = () => {
-    ending ??= stopAll();
-    return ending;
+  let stopping: Promise<void> | undefined;
+  const stopOnce = () => {
+    stopping ??= stopAll();
+    return stopping;
   };
-  // Before there is anything to end, since Ctrl-C may come at any time.
-  const release = onTerminationSignal(end);
+  // Install the handler before starting anything, so that an early Ctrl+C can't leave a server running.
+  const release = onTerminationSignal(stopOnce);
   try {
-    const servers = play.createServers(process.env.WORKBOOK_POSTGRES);
-    started.push(() => servers.close());
-    const fork = new LabWorker((line) => print([`      printed: ${line}`]));
-    started.unshift(() => fork.end());
-    const told = await servers.open();
-    print([play.title, "", ...wrap(`${told}.`, 2)]);
-    print([...wrap(`${play.role} ${listed(files)}.`, 2), ""]);
-    const { folder, getUrl: urlOf, controller: killer } = servers;
-    const urls = Object.fromEntries(play.servers.map((name) => [name, urlOf(name)]));
-    for await (const result of fork.run(
-      { submission: work, folder, urls, canKill: killer !== undefined },
+    const servers = lab.createServers(process.env.WORKBOOK_POSTGRES);
+    cleanups.push(() => servers.close());
+    const worker = new LabWorker((line) => print([`      printed: ${line}`]));
+    cleanups.unshift(() => worker.end());
+    const description = await servers.open();
+    print([lab.title, "", ...wrap(`${description}.`, 2)]);
+    print([...wrap(`${lab.role} ${formatNames(files)}.`, 2), ""]);
+    const { folder, getUrl, controller } = servers;
+    const urls = Object.fromEntries(lab.servers.map((name) => [name, getUrl(name)]));
+    for await (const result of worker.run(
+      { submission, folder, urls, canKill: controller !== undefined },
       servers,
     )) {
       results.push(result);
-      print(formatScenario(result, tellsAll));
+      print(formatScenario(result, verbose));
     }
-    print(formatSummary(play, results, listed(files)));
-    writeReport(play, told, files, results);
+    print(formatSummary(lab, results, formatNames(files)));
+    writeReport(lab, description, files, results);
   } finally {
-    await end();
+    await stopOnce();
     release();
   }
   return results.every(({ status }) => status === "passed" || status === "skipped") ? 0 : 1;
 }
 
-function listed(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   return `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`.replace(/^ and /, "");
 }
 
-/** What other programs read: nothing of it is in the report of `npm run grade`. */
+/** Writes the results as JSON for other tools. They are kept separate from the report of `npm run grade`. */
 function writeReport(
   { slug }: LabDefinition,
   servers: string,
   files: readonly string[],
-  scenes: readonly ScenarioResult[],
+  scenarios: readonly ScenarioResult[],
 ): void {
-  const report = { schema: 1, chapter: slug, servers, files, scenes };
+  const report = { schema: 1, chapter: slug, servers, files, scenarios };
   writeFileAtomic(statePath(chaptersRoot, "lab-report.json"), `${JSON.stringify(report, null, 2)}\n`);
 }

@@ -3,44 +3,44 @@ import { pluralize } from "#lib/trace";
 import { findTarget, listChapters, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { onOwnCode, passedParts } from "../../practice/quiz/on-submission.ts";
+import { readPassedParts, regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { openQuestionSource } from "../../practice/quiz/question-source.ts";
 import { chooseQuestions, countAnswers, formatDay } from "../../practice/quiz/spaced-repetition.ts";
 import { formatAnswer, formatQuestion } from "../../practice/quiz/terminal.ts";
 import { parseArguments, parseInteger } from "../args.ts";
 
-const kinds = {
-  count: { placeholder: "N", description: "asks so many questions (5 if you don't say)" },
+const options = {
+  count: { placeholder: "N", description: "the number of questions (default: 5)" },
   answers: {
-    description: "prints questions with their answers, and waits for none",
+    description: "print the questions with their answers instead of asking them",
   },
   seed: {
     placeholder: "S",
-    description: "with --answers: which questions (0 if you don't say)",
+    description: "with --answers: selects the questions (default: 0)",
   },
 } as const;
 
-/** Asks what a cluster will do. Without a chapter, it asks about those in which the reader has answered something. */
+/** Runs a quiz. Without a chapter, it draws on every chapter in which the learner has already answered a question. */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("quiz", args, kinds, 1);
+  const { positionals, values } = parseArguments("quiz", args, options, 1);
   const count = parseInteger("count", values.count, 1, 5);
   const seed = parseInteger("seed", values.seed, 0, 0);
-  const [asked] = positionals;
-  const slugs = asked === undefined ? listChapters(chaptersRoot) : [findTarget(chaptersRoot, asked).slug];
-  if (values.answers) return await print(slugs[0] as string, count, seed);
-  if (values.seed !== undefined)
-    throw new UsageError("--seed chooses what --answers prints: write both, or neither.");
-  return await new Sitting(slugs, count).run();
+  const [argument] = positionals;
+  const slugs =
+    argument === undefined ? listChapters(chaptersRoot) : [findTarget(chaptersRoot, argument).slug];
+  if (values.answers) return await printWithAnswers(slugs[0] as string, count, seed);
+  if (values.seed !== undefined) throw new UsageError("--seed only works together with --answers.");
+  return await new QuizSession(slugs, count).run();
 }
 
-/** Questions with answers, for a teacher or a test: each seed has others. */
-async function print(slug: string, count: number, seed: number): Promise<number> {
-  const { all, load: make } = openQuestionSource(chaptersRoot, slug);
-  if (all.length === 0) throw new UsageError(noQuestions([slug]));
+/** Prints questions with their answers, for instructors and tests. Each seed gives a different selection. */
+async function printWithAnswers(slug: string, count: number, seed: number): Promise<number> {
+  const { all, load } = openQuestionSource(chaptersRoot, slug);
+  if (all.length === 0) throw new UsageError(formatNoQuestions([slug]));
   for (let i = 0; i < Math.min(count, all.length); i++) {
-    // Steps of a prime number lead through easy and hard questions of all kinds.
-    const question = await make(all[((seed * count + i) * 37) % all.length]?.id ?? "");
+    // A prime stride samples across all templates and difficulties.
+    const question = await load(all[((seed * count + i) * 37) % all.length]?.id ?? "");
     if (!question) continue;
     const right = `  Answer: ${question.answer + 1})  ${question.choices[question.answer]}`;
     const lines = [
@@ -57,24 +57,26 @@ async function print(slug: string, count: number, seed: number): Promise<number>
   return 0;
 }
 
-function noQuestions(slugs: readonly string[]): string {
-  return `There are no questions about ${slugs.join(", ")} today. Choose another chapter, or come back tomorrow.`;
+function formatNoQuestions(slugs: readonly string[]): string {
+  return `No questions are due for ${slugs.join(", ")} today. Choose another chapter, or come back tomorrow.`;
 }
 
-interface Open {
+interface PendingQuestion {
   readonly slug: string;
   readonly question: QuizQuestion;
-  /** Whether the run is one of the reader's own code. */
+  /** Whether the question shows a run of the learner's own code. */
   readonly isOwn: boolean;
-  /** Whether it was asked a few minutes ago, and the answer was wrong. */
-  readonly isAgain?: boolean;
+  /** Whether the question is being repeated because of a wrong answer earlier in this session. */
+  readonly isRetry?: boolean;
 }
 
-/** One sitting: what comes back today, then what is new, and at the end once more what was wrong. */
-class Sitting {
+/**
+ * An interactive quiz: due questions first, then new ones, and finally a retry of any that were answered incorrectly.
+ */
+class QuizSession {
   readonly #slugs: readonly string[];
   readonly #count: number;
-  readonly #memory = new QuizProgress(chaptersRoot);
+  readonly #progress = new QuizProgress(chaptersRoot);
   readonly #today = formatDay(new Date());
 
   constructor(slugs: readonly string[], count: number) {
@@ -83,84 +85,85 @@ class Sitting {
   }
 
   async run(): Promise<number> {
-    if (this.#memory.warning) console.log(`${this.#memory.warning}\n`);
-    const open = await this.#choose();
-    if (open.length === 0) throw new UsageError(noQuestions(this.#slugs));
+    if (this.#progress.warning) console.log(`${this.#progress.warning}\n`);
+    const pending = await this.#choose();
+    if (pending.length === 0) throw new UsageError(formatNoQuestions(this.#slugs));
     process.on("SIGINT", () => {
-      leave();
+      printGoodbye();
       process.exit(130);
     });
     const input = createInterface({ input: process.stdin });
     const lines = input[Symbol.asyncIterator]();
-    const count = open.length;
+    const count = pending.length;
     let rightCount = 0;
-    for (let number = 1, next = open.shift(); next; next = open.shift(), number++) {
-      const { slug, question, isOwn, isAgain } = next;
-      const heading = isAgain ? "once more" : `question ${number} of ${count}`;
-      const whose = isOwn ? ", on your own code" : "";
-      console.log(`${question.part}, ${heading}${whose}\n\n${formatQuestion(question).join("\n")}\n`);
-      const choice = await choiceFrom(lines, question.choices.length);
+    for (let number = 1, next = pending.shift(); next; next = pending.shift(), number++) {
+      const { slug, question, isOwn, isRetry } = next;
+      const heading = isRetry ? "second try" : `question ${number} of ${count}`;
+      const suffix = isOwn ? ", on your own code" : "";
+      console.log(`${question.part}, ${heading}${suffix}\n\n${formatQuestion(question).join("\n")}\n`);
+      const choice = await promptForChoice(lines, question.choices.length);
       if (choice === undefined) {
-        leave();
+        printGoodbye();
         return 0;
       }
       const isRight = choice === question.answer;
-      if (!isAgain) this.#memory.recordAnswer(question.id, isRight, this.#today);
-      if (isRight && !isAgain) rightCount++;
-      if (!isRight && !isAgain) open.push({ ...next, isAgain: true });
+      if (!isRetry) this.#progress.recordAnswer(question.id, isRight, this.#today);
+      if (isRight && !isRetry) rightCount++;
+      if (!isRight && !isRetry) pending.push({ ...next, isRetry: true });
       console.log(
         `\n  ${isRight ? "✓ That's right." : `✗ The answer is: ${question.choices[question.answer]}`}\n`,
       );
       console.log(`${formatAnswer(slug, question).join("\n")}\n`);
     }
     input.close();
-    console.log(`You foresaw ${rightCount} of ${count}. ${this.#summary()}`);
+    console.log(`You got ${rightCount} of ${count} right. ${this.#formatSummary()}`);
     return 0;
   }
 
-  async #choose(): Promise<Open[]> {
-    const known = this.#memory.reviews;
-    const begun = this.#slugs.filter((slug) => countAnswers(known, slug.slice(0, 2)).asked > 0);
-    const slugs = begun.length > 0 ? begun : this.#slugs.slice(0, 1);
-    const supplies = new Map(slugs.map((slug) => [slug, openQuestionSource(chaptersRoot, slug)]));
-    const all = [...supplies].flatMap(([slug, supply]) =>
-      supply.all.map(({ id, missed }) => ({ id, missed, slug })),
+  async #choose(): Promise<PendingQuestion[]> {
+    const reviews = this.#progress.reviews;
+    const started = this.#slugs.filter((slug) => countAnswers(reviews, slug.slice(0, 2)).answered > 0);
+    const slugs = started.length > 0 ? started : this.#slugs.slice(0, 1);
+    const sources = new Map(slugs.map((slug) => [slug, openQuestionSource(chaptersRoot, slug)]));
+    const all = [...sources].flatMap(([slug, source]) =>
+      source.all.map(({ id, missed }) => ({ id, missed, slug })),
     );
-    const open: Open[] = [];
-    for (const { id, slug } of chooseQuestions(all, known, this.#today, this.#count)) {
-      const question = await supplies.get(slug)?.load(id);
-      if (question) open.push({ slug, question, isOwn: false });
+    const pending: PendingQuestion[] = [];
+    for (const { id, slug } of chooseQuestions(all, reviews, this.#today, this.#count)) {
+      const question = await sources.get(slug)?.load(id);
+      if (question) pending.push({ slug, question, isOwn: false });
     }
-    return await withOwnCode(open);
+    return await personalizeQuestions(pending);
   }
 
-  #summary(): string {
+  #formatSummary(): string {
     const lines = this.#slugs.flatMap((slug) => {
-      const { asked, foreseen } = countAnswers(this.#memory.reviews, slug.slice(0, 2));
-      return asked === 0 ? [] : [`${foreseen} of ${pluralize(asked, "question")} about ${slug}`];
+      const { answered, correct } = countAnswers(this.#progress.reviews, slug.slice(0, 2));
+      return answered === 0 ? [] : [`${correct} of ${pluralize(answered, "question")} about ${slug}`];
     });
-    return `So far that makes ${lines.join(", ")}.`;
+    return `Correct so far: ${lines.join(", ")}.`;
   }
 }
 
-/** Where a part has full marks, the run that is asked about is one of the reader's own code. */
-async function withOwnCode(open: readonly Open[]): Promise<Open[]> {
-  const passed = passedParts(chaptersRoot);
+/** For the parts that have full marks, replaces each question with one that shows a run of the learner's own code. */
+async function personalizeQuestions(pending: readonly PendingQuestion[]): Promise<PendingQuestion[]> {
+  const passed = readPassedParts(chaptersRoot);
   const own = new Map<string, QuizQuestion>();
-  for (const slug of new Set(open.map((it) => it.slug))) {
-    const some = open
-      .filter((it) => it.slug === slug && passed.has(it.question.part))
-      .map((it) => it.question);
-    for (const question of await onOwnCode(chaptersRoot, slug, some)) own.set(question.id, question);
+  for (const slug of new Set(pending.map((item) => item.slug))) {
+    const eligible = pending
+      .filter((item) => item.slug === slug && passed.has(item.question.part))
+      .map((item) => item.question);
+    for (const question of await regenerateOnSubmission(chaptersRoot, slug, eligible))
+      own.set(question.id, question);
   }
-  return open.map((it) => {
-    const question = own.get(it.question.id);
-    return question ? { ...it, question, isOwn: true } : it;
+  return pending.map((item) => {
+    const question = own.get(item.question.id);
+    return question ? { ...item, question, isOwn: true } : item;
   });
 }
 
-/** The index of a choice; undefined when nothing more can be read. */
-async function choiceFrom(lines: AsyncIterator<string>, count: number): Promise<number | undefined> {
+/** Prompts until the learner enters a valid choice, and returns its index. Returns undefined at the end of input. */
+async function promptForChoice(lines: AsyncIterator<string>, count: number): Promise<number | undefined> {
   for (;;) {
     process.stdout.write(`Your answer, 1 to ${count}: `);
     const { value, done } = await lines.next();
@@ -170,6 +173,6 @@ async function choiceFrom(lines: AsyncIterator<string>, count: number): Promise<
   }
 }
 
-function leave(): void {
-  console.log("\nWe stop here. What you have answered is kept.");
+function printGoodbye(): void {
+  console.log("\nQuiz ended. Your answers so far are saved.");
 }

@@ -8,27 +8,28 @@ import { Grader } from "../../runner/grader.ts";
 import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
-/** Makes one run again from its string, and tells it as text. */
+/** Reproduces a run from its replay string and prints the trace. */
 export async function command(args: string[]): Promise<number> {
-  const kinds = {
+  const options = {
     against: {
       placeholder: "solutions | DIR",
-      description: "runs these files instead of yours",
+      description: "run these files instead of yours",
     },
   } as const;
-  const { positionals, values } = parseArguments("replay", args, kinds, 1);
-  const [line] = positionals;
-  if (line === undefined) throw new UsageError("Say what to replay: npm run replay -- '01/retry:7'.");
-  const scenario = parseExplorationReplay(line) ?? parseReplay(line).scenario;
+  const { positionals, values } = parseArguments("replay", args, options, 1);
+  const [replayString] = positionals;
+  if (replayString === undefined)
+    throw new UsageError("Specify a replay string: npm run replay -- '01/retry:7'.");
+  const scenario = parseExplorationReplay(replayString) ?? parseReplay(replayString).scenario;
   const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
-  const layers = resolveOverlay(chaptersRoot, slug, values.against);
+  const overlay = resolveOverlay(chaptersRoot, slug, values.against);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
   try {
-    const told = await replay(grader, layers, line, slug);
-    for (const text of told.lines) console.log(text);
-    if (told.error === "") return told.isViolated ? 1 : 0;
-    console.error(told.error);
+    const output = await replay(grader, overlay, replayString, slug);
+    for (const text of output.lines) console.log(text);
+    if (output.error === "") return output.isViolated ? 1 : 0;
+    console.error(output.error);
     return 2;
   } finally {
     release();

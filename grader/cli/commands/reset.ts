@@ -7,38 +7,41 @@ import { chaptersRoot, exercisePath, statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { parseArguments } from "../args.ts";
 
-/** Brings a chapter's stubs back. What the learner wrote is moved aside, and named; files of their own stay. */
+/** Restores a chapter's stubs. */
 export async function command(args: string[]): Promise<number> {
   const { positionals } = parseArguments("reset", args, {}, 1);
-  const [asked] = positionals;
-  if (asked === undefined) throw new UsageError("Say which chapter: npm run reset 01.");
-  const { slug, part } = findTarget(chaptersRoot, asked);
+  const [argument] = positionals;
+  if (argument === undefined) throw new UsageError("Specify a chapter: npm run reset 01.");
+  const { slug, part } = findTarget(chaptersRoot, argument);
   if (part !== undefined)
-    throw new UsageError(`A chapter is reset as a whole: npm run reset ${slug.slice(0, 2)}.`);
+    throw new UsageError(`Only a whole chapter can be reset: npm run reset ${slug.slice(0, 2)}.`);
   for (const line of resetChapter(chaptersRoot, slug, new Date())) console.log(line);
   return 0;
 }
 
+/**
+ * Moves the learner's modified files to a backup folder, restores the stubs, and returns the lines to print. Files
+ * that the learner added are left alone.
+ */
 export function resetChapter(root: string, slug: string, now: Date): string[] {
   const stubs = readPristineStubs(root, slug);
   const folder = exercisePath(root, slug);
-  const aside = statePath(root, "backups", now.toISOString().replace(/[:.]/g, "-"), slug);
-  const kept: string[] = [];
+  const backupFolder = statePath(root, "backups", now.toISOString().replace(/[:.]/g, "-"), slug);
+  const backups: string[] = [];
   let restored = 0;
   for (const [file, text] of Object.entries(stubs)) {
     const path = join(folder, file);
     if (existsSync(path)) {
       if (readFileSync(path, "utf8") === text) continue;
-      mkdirSync(aside, { recursive: true });
-      renameSync(path, join(aside, file));
-      kept.push(`  ${displayPath(join(aside, file))}`);
+      mkdirSync(backupFolder, { recursive: true });
+      renameSync(path, join(backupFolder, file));
+      backups.push(`  ${displayPath(join(backupFolder, file))}`);
     }
     writeFileAtomic(path, text);
     restored++;
   }
-  if (restored === 0)
-    return [`${displayPath(folder)} is as it was at the beginning: there is nothing to reset.`];
+  if (restored === 0) return [`${displayPath(folder)} is unchanged, so there is nothing to reset.`];
   const count = pluralize(restored, "file");
-  if (kept.length === 0) return [`${count} of ${displayPath(folder)} restored.`];
-  return [`${count} of ${displayPath(folder)} restored. Your work is kept:`, ...kept];
+  if (backups.length === 0) return [`${count} of ${displayPath(folder)} restored.`];
+  return [`${count} of ${displayPath(folder)} restored. Your code was backed up to:`, ...backups];
 }

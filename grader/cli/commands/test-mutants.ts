@@ -4,7 +4,7 @@ import { pluralize } from "#lib/trace";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { typeCheck } from "../../compiler/type-check.ts";
 import { type ChapterTarget, findTarget, listChapters, loadRubric } from "../../course/chapters.ts";
-import { chaptersRoot, solutionPath, statePath } from "../../course/paths.ts";
+import { chaptersRoot, folders, solutionPath, statePath } from "../../course/paths.ts";
 import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
 import { firstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -18,96 +18,100 @@ import {
 import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
-const kinds = {
+const options = {
   sample: {
     placeholder: "N",
-    description: "only every Nth change, for a sample; 1 unless told",
+    description: "test only every Nth mutant (default: 1)",
   },
 } as const;
 
 /**
- * Makes every small change to a solution that a library of mutations knows, and tells which ones no suite notices. Each of those is a hole in
- * a suite, or it changes nothing: then `harmless.md` says why.
+ * Runs the suites on mutants of the solutions and prints the survivors. A survivor either reveals a gap in a suite or
+ * is equivalent to the solution, in which case it belongs in equivalent-mutants.md.
  */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("test:mutants", args, kinds, 1);
-  const [asked] = positionals;
+  const { positionals, values } = parseArguments("test:mutants", args, options, 1);
+  const [argument] = positionals;
   const targets =
-    asked === undefined
+    argument === undefined
       ? listChapters(chaptersRoot).map((slug) => ({ slug }))
-      : [findTarget(chaptersRoot, asked)];
-  const every = parseInteger("sample", values.sample, 1, 1);
+      : [findTarget(chaptersRoot, argument)];
+  const stride = parseInteger("sample", values.sample, 1, 1);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());
-  let unnoticed = 0;
+  let survived = 0;
   try {
-    for (const target of targets) unnoticed += await tryMutations(grader, target, every);
+    for (const target of targets) survived += await testMutants(grader, target, stride);
   } finally {
     release();
     await grader.close();
   }
-  return unnoticed === 0 ? 0 : 1;
+  return survived === 0 ? 0 : 1;
 }
 
-/** Those of a chapter, or of the files of a part. */
-async function tryMutations(grader: Grader, { slug, part }: ChapterTarget, every: number): Promise<number> {
+/** Tests the mutants of a chapter, or of one part's files, and returns the number of survivors. */
+async function testMutants(grader: Grader, { slug, part }: ChapterTarget, stride: number): Promise<number> {
   const { root } = grader;
   const all = await generateMutants(root, slug);
-  const harmless = readEquivalentMutants(root, slug, all);
+  const equivalents = readEquivalentMutants(root, slug, all);
   const { parts } = await loadRubric(root, slug);
-  const asked = parts.find((one) => one.part === part);
-  const mutations = all.filter(({ file }) => !asked || listPartFiles(asked).includes(file));
-  const sample = mutations.filter((_, i) => i % every === 0);
-  const count = { suites: 0, types: 0, explained: 0, unnoticed: 0 };
-  for (const mutation of sample) {
-    const fate = harmless.has(formatMutantName(mutation))
-      ? "explained"
-      : await fateOf(grader, slug, parts, mutation);
-    count[fate]++;
-    if (fate === "unnoticed") {
-      console.log(`solutions/${slug}/${mutation.file}:${mutation.line}\n- ${formatMutantName(mutation)}`);
+  const targetPart = parts.find((candidate) => candidate.part === part);
+  const mutants = all.filter(({ file }) => !targetPart || listPartFiles(targetPart).includes(file));
+  const sample = mutants.filter((_, i) => i % stride === 0);
+  const count = { suites: 0, types: 0, equivalent: 0, survived: 0 };
+  for (const mutant of sample) {
+    const outcome = equivalents.has(formatMutantName(mutant))
+      ? "equivalent"
+      : await testMutant(grader, slug, parts, mutant);
+    count[outcome]++;
+    if (outcome === "survived") {
+      console.log(
+        `${folders.solutions}/${slug}/${mutant.file}:${mutant.line}\n- ${formatMutantName(mutant)}`,
+      );
     }
   }
   console.log(
-    `${part ?? slug}: ${pluralize(sample.length, "change")}, ${count.suites} caught by the suites, ${count.types} by the type checker, ${count.explained} explained, ${count.unnoticed} unnoticed`,
+    `${part ?? slug}: ${pluralize(sample.length, "mutant")}, ${count.suites} killed by the suites, ${count.types} by the type checker, ${count.equivalent} equivalent, ${count.survived} survived`,
   );
-  return count.unnoticed;
+  return count.survived;
 }
 
-/** Who notices a change. Asked first is what mostly does: the parts of its file, and then the type checker, which is quick. */
-async function fateOf(
+/**
+ * Returns the check that kills a mutant. The likeliest go first: the parts that own its file, then the type checker.
+ */
+async function testMutant(
   grader: Grader,
   slug: string,
   parts: readonly PartRubric[],
-  mutation: Mutant,
-): Promise<"suites" | "types" | "unnoticed"> {
-  const layers = layersOf(grader.root, slug, mutation);
-  const isOwn = (part: PartRubric) => listPartFiles(part).includes(mutation.file);
-  if (await isCaught(grader, slug, parts.filter(isOwn), layers)) return "suites";
-  if ((await withTempFolder((folder) => typeCheck(grader.root, layers, folder))).length > 0) return "types";
+  mutant: Mutant,
+): Promise<"suites" | "types" | "survived"> {
+  const overlay = writeMutant(grader.root, slug, mutant);
+  const isOwn = (part: PartRubric) => listPartFiles(part).includes(mutant.file);
+  if (await isKilled(grader, slug, parts.filter(isOwn), overlay)) return "suites";
+  if ((await withTempFolder((folder) => typeCheck(grader.root, overlay, folder))).length > 0) return "types";
   const others = parts.filter((part) => !isOwn(part));
-  return (await isCaught(grader, slug, others, layers)) ? "suites" : "unnoticed";
+  return (await isKilled(grader, slug, others, overlay)) ? "suites" : "survived";
 }
 
-/** The changed file over the solution. */
-function layersOf(root: string, slug: string, { file, text }: Mutant): Overlay {
+/** Writes the mutated file and returns an overlay that places it on top of the solution. */
+function writeMutant(root: string, slug: string, { file, text }: Mutant): Overlay {
   const folder = statePath(root, "mutant");
-  // Of the change before, nothing may be left.
+  // Remove the previous mutant, which may have been a different file.
   rmSync(folder, { recursive: true, force: true });
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, file), text);
   return [folder, solutionPath(root, slug)];
 }
 
-/** Whether any of these parts is lost. */
-async function isCaught(
+/** Returns whether the mutant fails any of the given parts. */
+async function isKilled(
   grader: Grader,
   chapter: string,
   parts: readonly PartRubric[],
-  layers: Overlay,
+  overlay: Overlay,
 ): Promise<boolean> {
   for (const { part } of parts) {
-    const verdict = await grader.grade({ chapter, overlay: layers, parts: [part], stopAtFirstFailure: true });
+    const verdict = await grader.grade({ chapter, overlay, parts: [part], stopAtFirstFailure: true });
     if (firstFailure(verdict)) return true;
   }
   return false;

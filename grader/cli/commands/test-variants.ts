@@ -9,7 +9,7 @@ import {
   loadRubric,
   UsageError,
 } from "../../course/chapters.ts";
-import { chaptersRoot } from "../../course/paths.ts";
+import { chaptersRoot, folders } from "../../course/paths.ts";
 import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
@@ -20,112 +20,118 @@ import { parseArguments, parseInteger } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { saveWrongAnswer } from "../save-wrong-answer.ts";
 
-const kinds = {
+const options = {
   save: {
     placeholder: "NAME",
-    description: "makes a wrong answer of the mistake that is now in solutions/",
+    description: "save the unstaged changes in solutions/ as a wrong answer",
   },
   expect: {
     placeholder: "TEXT",
-    description: "with --save: the message that it must get, also if no test says it yet",
+    description: "with --save: the expected failure message, even if no test produces it yet",
   },
   isolate: {
-    description: "a new fork for each, so that none begins where another has ended",
+    description: "grade each variant in a fresh worker",
   },
-  seed: { placeholder: "S", description: "the base seed (0 if you don't say)" },
+  seed: { placeholder: "S", description: "the base seed (default: 0)" },
   runs: {
     placeholder: "N",
-    description: "the number of runs in a campaign (200 if you don't say)",
+    description: "the number of runs per fuzz test (default: 200)",
   },
 } as const;
 
-/** Shows for each wrong answer which part it loses, and with what message; and that right answers lose none. */
+/**
+ * Checks that each wrong answer fails its part with the expected message, and that each alternative solution passes.
+ */
 export async function command(args: string[]): Promise<number> {
-  const { positionals, values } = parseArguments("test:variants", args, kinds, Number.POSITIVE_INFINITY);
-  const [asked, ...names] = positionals;
-  const target = asked === undefined ? undefined : findTarget(chaptersRoot, asked);
+  const { positionals, values } = parseArguments("test:variants", args, options, Number.POSITIVE_INFINITY);
+  const [argument, ...names] = positionals;
+  const target = argument === undefined ? undefined : findTarget(chaptersRoot, argument);
   if (target?.part !== undefined) findPart(await loadRubric(chaptersRoot, target.slug), target.part);
   const seed = parseInteger("seed", values.seed, 0, defaultSeed);
-  const seeds = parseInteger("runs", values.runs, 1, defaultRuns);
-  const { save: keep, expect: says } = values;
-  if (typeof keep === "string") {
+  const runs = parseInteger("runs", values.runs, 1, defaultRuns);
+  if (values.save !== undefined) {
     if (target === undefined || names.length > 0)
       throw new UsageError(
         "--save needs one chapter or part, and one name: npm run test:variants 12.1 -- --save NAME",
       );
-    const options = {
-      name: keep,
-      says: says === undefined ? undefined : String(says).replace(/\s+/g, " "),
+    const saveOptions = {
+      name: values.save,
+      expectedMessage: values.expect?.replace(/\s+/g, " "),
       seed,
-      seeds,
+      runs,
     };
     return await withGrader(async (grader) => {
-      for (const line of await saveWrongAnswer(grader, target, options)) console.log(line);
+      for (const line of await saveWrongAnswer(grader, target, saveOptions)) console.log(line);
       return 0;
     });
   }
-  const answers = chosen(target, names);
-  // Before any is graded: a changed line of a solution may spoil many, and their author mends them in one go.
-  mapCollectingErrors(answers, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
-  return await withGrader((grader) => tryAll(grader, answers, seed, seeds), values.isolate === true);
+  if (values.expect !== undefined) throw new UsageError("--expect only works together with --save.");
+  const variants = selectVariants(target, names);
+  // Apply all patches before grading any, so that the author sees every broken patch at once.
+  mapCollectingErrors(variants, ({ slug, name }) => buildVariantOverlay(chaptersRoot, slug, name));
+  return await withGrader((grader) => checkAll(grader, variants, seed, runs), values.isolate === true);
 }
 
-async function withGrader(use: (grader: Grader) => Promise<number>, isFresh = false): Promise<number> {
-  const host = await WorkerPool.open(chaptersRoot, { isolate: isFresh });
-  const grader = await Grader.open({ root: chaptersRoot, pool: host });
+async function withGrader(action: (grader: Grader) => Promise<number>, isolate = false): Promise<number> {
+  const pool = await WorkerPool.open(chaptersRoot, { isolate });
+  const grader = await Grader.open({ root: chaptersRoot, pool });
   const release = onTerminationSignal(() => grader.killWorkers());
   try {
-    return await use(grader);
+    return await action(grader);
   } finally {
     release();
     await grader.close();
   }
 }
 
-async function tryAll(
+async function checkAll(
   grader: Grader,
-  answers: readonly Variant[],
+  variants: readonly Variant[],
   seed: number,
-  seeds: number,
+  runs: number,
 ): Promise<number> {
   let unexpected = 0;
-  for (const answer of answers) {
-    const result = await checkVariant(grader, answer, seed, seeds);
+  for (const variant of variants) {
+    const result = await checkVariant(grader, variant, seed, runs);
     if (!result.isAsExpected) unexpected++;
-    for (const line of resultLines(result)) console.log(line);
+    for (const line of formatResult(result)) console.log(line);
   }
   console.log(
-    `\n${answers.length - unexpected} of ${pluralize(answers.length, "answer")} treated as they should be (base seed ${seed}).`,
+    `\n${variants.length - unexpected} of ${pluralize(variants.length, "variant")} graded as expected (base seed ${seed}).`,
   );
   return unexpected === 0 ? 0 : 1;
 }
 
-/** The answers with these names, wherever in the chapter they are; all of the chapter or part if none is named. */
-function chosen(target: ChapterTarget | undefined, names: readonly string[]): Variant[] {
+/** Returns the named variants, from any part of the chapter. Without names, returns all variants of the target. */
+function selectVariants(target: ChapterTarget | undefined, names: readonly string[]): Variant[] {
   const slugs = target ? [target.slug] : listChapters(chaptersRoot);
-  const answers = mapCollectingErrors(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
+  const variants = mapCollectingErrors(slugs, (slug) => listVariants(chaptersRoot, slug)).flat();
   if (names.length === 0)
-    return answers.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
+    return variants.filter(({ expect }) => target?.part === undefined || expect?.part === target.part);
   return names.flatMap((name) => {
-    const found = answers.filter((answer) => [answer.name, `${answer.kind}/${answer.name}`].includes(name));
+    const found = variants.filter((variant) =>
+      [variant.name, `${variant.kind}/${variant.name}`].includes(name),
+    );
     if (found.length > 0) return found;
-    const close = suggestNames(
+    const suggestions = suggestNames(
       name,
-      answers.map((answer) => answer.name),
+      variants.map((variant) => variant.name),
     ).join(" or ");
     const hint =
-      close === "" ? `grader/${target?.slug}/wrong and right/ have them all.` : `did you mean ${close}?`;
-    throw new UsageError(`${target?.slug} has no answer ${name}: ${hint}`);
+      suggestions === ""
+        ? `See wrong/ and right/ in ${folders.suites}/${target?.slug}.`
+        : `Did you mean ${suggestions}?`;
+    throw new UsageError(`${target?.slug} has no variant named ${name}. ${hint}`);
   });
 }
 
-function resultLines({ answer, isAsExpected, complaint, message, lostTest }: AnswerResult): string[] {
+function formatResult({ answer, isAsExpected, complaint, message, lostTest }: AnswerResult): string[] {
   const { kind, slug, name, expect } = answer;
   const sign = isAsExpected ? colors.green("✓") : colors.red("✗");
-  const fate =
-    kind === "right" ? (lostTest ? "" : "keeps every part") : lostTest ? `loses ${expect?.part}` : "";
+  const outcome =
+    kind === "right" ? (lostTest ? "" : "passes every part") : lostTest ? `fails ${expect?.part}` : "";
   const lines = [
-    `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[fate, complaint].filter(Boolean).join("; ")}`,
+    `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[outcome, complaint].filter(Boolean).join("; ")}`,
   ];
   if (lostTest)
     lines.push(

@@ -18,31 +18,62 @@ import type { GradeOptions, Grader } from "../../runner/grader.ts";
 import type { ChapterVerdict } from "../../runner/score.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
 
+/** The validated arguments of `npm run grade`. */
 export interface GradeRequest {
   readonly root: string;
   readonly targets: readonly ChapterTarget[];
+  /** The value of `--against`: "solutions", a folder, or undefined for the learner's exercises. */
   readonly against: string | undefined;
   readonly seed: number;
-  readonly seeds: number;
+  readonly runs: number;
+  /** An additional path to write the JSON report to. */
   readonly json: string | undefined;
 }
 
-/** Grades what was asked for and prints it. Gives back the exit status. */
+/** Grades the requested targets, prints the results and returns the exit status. */
 export async function gradeAll(grader: Grader, request: GradeRequest): Promise<number> {
   const verdicts: ChapterVerdict[] = [];
-  const around = terminalContextFor(request);
+  const getContext = createContextLookup(request);
   for (const target of request.targets) {
-    const options = optionsFor(request, target);
+    const options = buildGradeOptions(request, target);
     const verdict = await explainFailures(grader, await grader.grade(options), options.overlay);
     verdicts.push(verdict);
-    print(formatChapter(verdict, around(target.slug)));
+    if (request.targets.length > 1 && isUntouched(verdict)) print([formatUntouched(verdict)]);
+    else print(formatChapter(verdict, getContext(target.slug)));
   }
   return finishGrading(request, verdicts);
 }
 
-/** What the grader is to do for one target of a request. */
-export function optionsFor(
-  { root, against, seed, seeds }: GradeRequest,
+/** Returns whether no part of a chapter is started, and there are no type errors or printed lines to show. */
+function isUntouched({ parts, typeErrors }: ChapterVerdict): boolean {
+  return (
+    typeErrors.length === 0 &&
+    parts.every((part) => part.status === "not-started" && part.typeErrors.length + part.output.length === 0)
+  );
+}
+
+/** Formats an untouched chapter as one line, so that a newcomer doesn't get hundreds of lines of "not started". */
+function formatUntouched({ rubric }: ChapterVerdict): string {
+  return `${rubric.chapter.slice(0, 2)} ${rubric.title}: not started`;
+}
+
+/** Returns tips for a learner who hasn't written any code in the graded chapters yet. */
+function formatNewcomerTips({ against }: GradeRequest, verdicts: readonly ChapterVerdict[]): string[] {
+  const part = verdicts[0]?.parts[0]?.rubric.part;
+  if (against !== undefined || part === undefined || !verdicts.every(isUntouched)) return [];
+  return [
+    "",
+    "Each part is a stub for you to fill in. These commands will help:",
+    `  ${"npm start".padEnd(30)}read the book and edit in your browser`,
+    `  ${`npm run grade ${part.slice(0, 2)} -- --watch`.padEnd(30)}regrade whenever you save`,
+    `  ${`npm run hint ${part}`.padEnd(30)}get a hint`,
+    "",
+  ];
+}
+
+/** Builds the grader's options for one target of a request. */
+export function buildGradeOptions(
+  { root, against, seed, runs }: GradeRequest,
   { slug, part }: ChapterTarget,
 ): GradeOptions & { readonly overlay: Overlay } {
   return {
@@ -50,54 +81,64 @@ export function optionsFor(
     overlay: resolveOverlay(root, slug, against),
     ...(part === undefined ? {} : { parts: [part] }),
     seed,
-    runs: seeds,
+    runs,
     types: true,
   };
 }
 
-/** Writes the report, prints the last lines, and gives back the exit status. */
+/** Writes the JSON report, prints the total and the next step, and returns the exit status. */
 export function finishGrading(request: GradeRequest, verdicts: readonly ChapterVerdict[]): number {
-  const { root, seed, seeds, json } = request;
-  const around = terminalContextFor(request);
+  const { root, seed, runs, json } = request;
+  const getContext = createContextLookup(request);
   const report = buildReport(seed, verdicts);
   const text = `${JSON.stringify(report, null, 2)}\n`;
   writeFileAtomic(statePath(root, "report.json"), text);
   if (json !== undefined) writeFileAtomic(resolve(json), text);
-  const last = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(seeds, "run")} a campaign`];
-  print([...last, formatNextStep(verdicts, around), ...annotateGitHub(report, process.env)]);
-  return statusOf(verdicts);
+  const footer = ["", formatProgress(verdicts), `base seed ${seed}, ${pluralize(runs, "run")} per fuzz test`];
+  print([
+    ...footer,
+    ...formatNewcomerTips(request, verdicts),
+    formatNextStep(verdicts, getContext),
+    ...annotateGitHub(report, process.env),
+  ]);
+  return getExitStatus(verdicts);
 }
 
-/** 0 full marks, 1 marks missing, 2 could not grade. Stretch parts count beside the points, so not here. */
-export function statusOf(verdicts: readonly ChapterVerdict[]): number {
+/**
+ * Returns 0 for full marks, 1 if points are missing, and 2 if grading failed. A stretch part counts only if it was
+ * graded on its own.
+ */
+export function getExitStatus(verdicts: readonly ChapterVerdict[]): number {
   const parts = verdicts.flatMap((verdict) => verdict.parts);
   if (parts.some((part) => part.status === "error")) return 2;
-  const only =
+  const required =
     verdicts.length === 1 && parts.length === 1 ? parts : parts.filter((part) => !part.rubric.stretch);
-  return only.every((part) => part.status === "passed") ? 0 : 1;
+  return required.every((part) => part.status === "passed") ? 0 : 1;
 }
 
-export function terminalContextFor({
+/** Returns a function that gives the context in which a chapter's verdict is formatted. */
+export function createContextLookup({
   root,
   against,
-  seeds,
+  runs,
 }: GradeRequest): (slug: string) => TerminalContext {
-  const memory = new HintStore(root);
+  const hints = new HintStore(root);
   return (slug) => ({
     folder: resolveOverlay(root, slug, against)[0] as string,
     isOwnSubmission: against === undefined,
     ...(against === undefined ? {} : { against }),
-    hintsLeft: (part) => memory.remaining(part),
-    showTestNotes: seeds !== defaultRuns,
-    ...nextOf(listChapters(root), slug),
+    hintsLeft: (part) => hints.remaining(part),
+    showTestNotes: runs !== defaultRuns,
+    ...findNextChapter(listChapters(root), slug),
   });
 }
 
-function nextOf(chapters: readonly string[], slug: string): { nextChapter?: string } {
+function findNextChapter(chapters: readonly string[], slug: string): { nextChapter?: string } {
   const nextChapter = chapters[chapters.indexOf(slug) + 1];
   return nextChapter === undefined ? {} : { nextChapter };
 }
 
+/** Prints lines to standard output with a single write. */
 export function print(lines: readonly string[]): void {
   process.stdout.write(`${lines.join("\n")}\n`);
 }

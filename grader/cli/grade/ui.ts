@@ -4,16 +4,18 @@ import { VitestPool } from "../../runner/vitest-pool.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 import { type GradeRequest, gradeAll } from "./run.ts";
 
-/** Grades once and leaves vitest's page open until Ctrl-C. */
+/** Grades once and keeps serving the Vitest UI until the process is interrupted. */
 export async function serveUi(request: GradeRequest, target: ChapterTarget): Promise<number> {
   if (getSuiteMode(request.root, target.slug) !== "open")
-    throw new UsageError("--ui shows the suites, and this handout has them sealed: use --watch.");
-  const host = await VitestPool.open(request.root, { ui: true });
-  const grader = await Grader.open({ root: request.root, pool: host });
+    throw new UsageError(
+      "--ui needs the suites' source code, but this handout's suites are sealed. Use --watch instead.",
+    );
+  const pool = await VitestPool.open(request.root, { ui: true });
+  const grader = await Grader.open({ root: request.root, pool });
   onTerminationSignal(() => grader.killWorkers());
   await gradeAll(grader, { ...request, targets: [target] });
-  console.log(`\nvitest's page is at ${host.address}; Ctrl-C ends it.`);
+  console.log(`\nThe Vitest UI is at ${pool.address}. Press Ctrl+C to stop.`);
   return await new Promise(() => {
-    // Until a signal ends the process: the server keeps it alive.
+    // This never resolves. The server keeps the process alive until a signal ends it.
   });
 }

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { watchFolders } from "./watch-files.ts";
 
-test("a file that was emptied and is not written yet is no save", async () => {
+test("ignores a truncated file until its new content is written", async () => {
   const folder = mkdtempSync(join(tmpdir(), "workbook-watch-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, "add.ts"), "export const one = 1;\n");

@@ -2,55 +2,57 @@ import { type FSWatcher, readdirSync, statSync, watch } from "node:fs";
 import { join } from "node:path";
 import type { Overlay } from "../../compiler/overlay.ts";
 
+/** An event that triggers regrading in watch mode. */
 export interface FileChange {
-  /** "hash.ts", if it is known which file was saved. */
+  /** The name of the saved file, such as "hash.ts". It is absent for the initial run and for manual reruns. */
   readonly file?: string;
 }
 
-interface Saved {
-  readonly atMs: number;
+interface FileStamp {
+  readonly mtimeMs: number;
   readonly size: number;
 }
 
 const pollMs = 500;
-const settleMs = 30;
+const debounceMs = 30;
 
 /**
- * Calls back when a file of the work has new contents. Events come at once where the system sends them; where it does not (network
- * folders, containers, WSL), the times of the files are looked at twice a second.
+ * Calls `onChange` when a TypeScript file in the overlay changes, and returns a function that stops watching. It also
+ * polls twice a second, because network drives, containers and WSL don't always deliver file system events.
  */
-export function watchFolders(layers: Overlay, onChange: (change: FileChange) => void): () => void {
-  let known = savesOf(layers);
-  let settling: NodeJS.Timeout | undefined;
-  const look = () => {
-    const now = savesOf(layers);
-    const changed = [...new Set([...now.keys(), ...known.keys()])].find((path) => {
-      const [before, after] = [known.get(path), now.get(path)];
-      // Many programs empty a file before they write it, and on a busy machine that takes a while. The next look sees the contents.
-      return after?.size !== 0 && (before?.atMs !== after?.atMs || before?.size !== after?.size);
+export function watchFolders(overlay: Overlay, onChange: (change: FileChange) => void): () => void {
+  let previous = readStamps(overlay);
+  let debounceTimer: NodeJS.Timeout | undefined;
+  const scan = () => {
+    const current = readStamps(overlay);
+    const changed = [...new Set([...current.keys(), ...previous.keys()])].find((path) => {
+      const [before, after] = [previous.get(path), current.get(path)];
+      // Many editors truncate a file before writing it. Ignore the empty state, since a later scan will see the
+      // content.
+      return after?.size !== 0 && (before?.mtimeMs !== after?.mtimeMs || before?.size !== after?.size);
     });
     if (changed === undefined) return;
-    known = now;
+    previous = current;
     const file = changed.slice(changed.lastIndexOf("/") + 1);
     onChange({ file });
   };
-  // Editors save in several steps: look when they have settled.
-  const soon = () => {
-    clearTimeout(settling);
-    settling = setTimeout(look, settleMs);
+  // Debounce the events, because editors save in several steps.
+  const scheduleScan = () => {
+    clearTimeout(debounceTimer);
+    debounceTimer = setTimeout(scan, debounceMs);
   };
-  const watchers = layers.flatMap((layer) => watcherOf(layer, soon) ?? []);
-  const poll = setInterval(look, pollMs);
+  const watchers = overlay.flatMap((folder) => tryWatch(folder, scheduleScan) ?? []);
+  const poll = setInterval(scan, pollMs);
   return () => {
     clearInterval(poll);
-    clearTimeout(settling);
+    clearTimeout(debounceTimer);
     for (const watcher of watchers) watcher.close();
   };
 }
 
-function watcherOf(folder: string, soon: () => void): FSWatcher | undefined {
+function tryWatch(folder: string, scheduleScan: () => void): FSWatcher | undefined {
   try {
-    const watcher = watch(folder, soon);
+    const watcher = watch(folder, scheduleScan);
     watcher.on("error", () => watcher.close());
     return watcher;
   } catch {
@@ -58,15 +60,15 @@ function watcherOf(folder: string, soon: () => void): FSWatcher | undefined {
   }
 }
 
-function savesOf(layers: Overlay): Map<string, Saved> {
-  const saves = new Map<string, Saved>();
-  for (const layer of layers) {
-    const stat = statSync(layer, { throwIfNoEntry: false });
+function readStamps(overlay: Overlay): Map<string, FileStamp> {
+  const stamps = new Map<string, FileStamp>();
+  for (const folder of overlay) {
+    const stat = statSync(folder, { throwIfNoEntry: false });
     if (!stat?.isDirectory()) continue;
-    for (const name of readdirSync(layer)) {
-      const file = name.endsWith(".ts") && statSync(join(layer, name), { throwIfNoEntry: false });
-      if (file) saves.set(`${layer}/${name}`, { atMs: file.mtimeMs, size: file.size });
+    for (const name of readdirSync(folder)) {
+      const file = name.endsWith(".ts") && statSync(join(folder, name), { throwIfNoEntry: false });
+      if (file) stamps.set(`${folder}/${name}`, { mtimeMs: file.mtimeMs, size: file.size });
     }
   }
-  return saves;
+  return stamps;
 }

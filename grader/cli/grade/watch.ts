@@ -5,14 +5,23 @@ import { explainFailures } from "../../replay/explain-failures.ts";
 import { readReport } from "../../report/json.ts";
 import { formatChapter } from "../../report/terminal.ts";
 import { Grader } from "../../runner/grader.ts";
-import { nextHint } from "../commands/hint.ts";
+import { revealNextHint } from "../commands/hint.ts";
 import { onTerminationSignal } from "../on-signal.ts";
-import { finishGrading, type GradeRequest, optionsFor, print, statusOf, terminalContextFor } from "./run.ts";
+import {
+  buildGradeOptions,
+  createContextLookup,
+  finishGrading,
+  type GradeRequest,
+  getExitStatus,
+  print,
+} from "./run.ts";
 import { type FileChange, watchFolders } from "./watch-files.ts";
 
-/** Grades again on every save, the changed file's parts first, on one warm vitest. */
+/**
+ * Regrades a chapter on every save, starting with the parts of the changed file. The workers stay warm between runs.
+ */
 export async function watchChapter(request: GradeRequest, target: ChapterTarget): Promise<number> {
-  const session = new Session(
+  const session = new WatchSession(
     await Grader.open({ root: request.root }),
     { ...request, targets: [target] },
     target,
@@ -20,13 +29,13 @@ export async function watchChapter(request: GradeRequest, target: ChapterTarget)
   return await session.run();
 }
 
-class Session {
+class WatchSession {
   readonly #grader: Grader;
   readonly #request: GradeRequest;
   readonly #target: ChapterTarget;
   #status = 1;
   #isRunning = false;
-  #waiting: FileChange | undefined;
+  #pendingChange: FileChange | undefined;
   #finish: (status: number) => void = () => {};
 
   constructor(grader: Grader, request: GradeRequest, target: ChapterTarget) {
@@ -55,53 +64,53 @@ class Session {
     return status;
   }
 
-  /** One run at a time. What is saved meanwhile is graded when the run is over. */
+  /** Grades once. A change that arrives during a run is queued and graded afterward. */
   async #grade(change: FileChange): Promise<void> {
     if (this.#isRunning) {
-      this.#waiting = change;
+      this.#pendingChange = change;
       return;
     }
     this.#isRunning = true;
     clearScreen();
-    if (isScreen()) print(["", `grading ${this.#target.part ?? this.#target.slug} …`]);
-    const began = performance.now();
+    if (isTerminal()) print(["", `grading ${this.#target.part ?? this.#target.slug} …`]);
+    const startMs = performance.now();
     try {
-      this.#status = await this.#verdict(change);
+      this.#status = await this.#gradeAndPrint(change);
     } catch (error) {
       console.error((error as Error).message);
     }
-    const took = `${((performance.now() - began) / 1000).toFixed(1)} s`;
-    const keys = process.stdin.isTTY ? "; r runs again, h gives a hint, q quits" : "";
-    print(["", `graded in ${took}; waiting for a save${keys}`]);
+    const duration = `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
+    const keys = process.stdin.isTTY ? "; press r to rerun, h for a hint, q to quit" : "";
+    print(["", `graded in ${duration}; waiting for a save${keys}`]);
     this.#isRunning = false;
-    const next = this.#waiting;
-    this.#waiting = undefined;
+    const next = this.#pendingChange;
+    this.#pendingChange = undefined;
     if (next) await this.#grade(next);
   }
 
   /**
-   * What was changed is told as soon as it is known, then the whole, and then the runs that failed, made short; each takes the place of
-   * the one before. Where nothing can be taken off the screen, as in a pipe, the whole is told once.
+   * Shows results in up to three stages, each replacing the last: the changed parts, the whole chapter, and the shrunk
+   * failure traces. If the screen can't be cleared, as in a pipe, the whole chapter is printed only once.
    */
-  async #verdict({ file }: FileChange): Promise<number> {
-    const around = terminalContextFor(this.#request)(this.#target.slug);
-    const options = optionsFor(this.#request, this.#target);
+  async #gradeAndPrint({ file }: FileChange): Promise<number> {
+    const context = createContextLookup(this.#request)(this.#target.slug);
+    const options = buildGradeOptions(this.#request, this.#target);
     const verdict = await this.#grader.gradeFileFirst(options, file, (first) => {
-      showOnly([...formatChapter(first, around), "", "… and the other parts"]);
+      redraw([...formatChapter(first, context), "", "… grading the other parts"]);
     });
-    const quick = formatChapter(verdict, around);
-    let status = statusOf([verdict]);
-    if (isScreen() || status !== 1 || this.#waiting) {
-      showOnly(quick);
+    const initial = formatChapter(verdict, context);
+    let status = getExitStatus([verdict]);
+    if (isTerminal() || status !== 1 || this.#pendingChange) {
+      redraw(initial);
       status = finishGrading(this.#request, [verdict]);
     }
-    // What was saved in the meantime is of more interest than what went wrong before.
-    if (status !== 1 || this.#waiting) return status;
-    const retold = await explainFailures(this.#grader, verdict, options.overlay);
-    const told = formatChapter(retold, around);
-    if (isScreen() && told.join("\n") === quick.join("\n")) return status;
-    showOnly(told);
-    return finishGrading(this.#request, [retold]);
+    // Skip shrinking if a newer save is waiting, because its results matter more.
+    if (status !== 1 || this.#pendingChange) return status;
+    const explained = await explainFailures(this.#grader, verdict, options.overlay);
+    const detailed = formatChapter(explained, context);
+    if (isTerminal() && detailed.join("\n") === initial.join("\n")) return status;
+    redraw(detailed);
+    return finishGrading(this.#request, [explained]);
   }
 
   #listenToKeys(): () => void {
@@ -114,7 +123,7 @@ class Session {
       if (key.name === "q" || (key.ctrl && key.name === "c")) {
         this.#quit();
       } else if (key.name === "r") void this.#grade({});
-      else if (key.name === "h" && !this.#isRunning) void this.#hint();
+      else if (key.name === "h" && !this.#isRunning) void this.#printHint();
     });
     return () => {
       stdin.setRawMode(false);
@@ -122,7 +131,7 @@ class Session {
     };
   }
 
-  /** At once, also in the middle of a run: a verdict on what was ended would be wrong. */
+  /** Quits. During a run it exits immediately, since the killed workers would otherwise be reported as failures. */
   #quit(): void {
     if (this.#isRunning) {
       this.#grader.killWorkers();
@@ -132,31 +141,33 @@ class Session {
     this.#finish(this.#status);
   }
 
-  async #hint(): Promise<void> {
+  async #printHint(): Promise<void> {
     const { root } = this.#request;
     const rubric = await loadRubric(root, this.#target.slug);
-    const open = this.#target.part ?? openPart(root) ?? rubric.parts[0]?.part;
-    if (open !== undefined) print(["", ...nextHint(root, findPart(rubric, open))]);
+    const candidate = this.#target.part ?? findPartNeedingHint(root) ?? rubric.parts[0]?.part;
+    if (candidate !== undefined) print(["", ...revealNextHint(root, findPart(rubric, candidate))]);
   }
 }
 
-/** The part of the last report that a hint helps most: one that went wrong, or else one that is not started. */
-function openPart(root: string): string | undefined {
+/**
+ * Picks the part to give a hint for: the first that failed in the last report, or else the first that hasn't passed.
+ */
+function findPartNeedingHint(root: string): string | undefined {
   const parts = readReport(root)?.chapters.flatMap((chapter) => chapter.parts) ?? [];
-  const open =
+  const candidate =
     parts.find((part) => part.status === "failed") ?? parts.find((part) => part.status !== "passed");
-  return open?.part;
+  return candidate?.part;
 }
 
-function isScreen(): boolean {
+function isTerminal(): boolean {
   return process.stdout.isTTY === true;
 }
 
-function showOnly(lines: readonly string[]): void {
+function redraw(lines: readonly string[]): void {
   clearScreen();
   print(lines);
 }
 
 function clearScreen(): void {
-  if (isScreen()) process.stdout.write("\x1b[2J\x1b[3J\x1b[H");
+  if (isTerminal()) process.stdout.write("\x1b[2J\x1b[3J\x1b[H");
 }

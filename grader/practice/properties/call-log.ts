@@ -4,37 +4,39 @@ import { formatMessage, formatValue } from "#lib/trace";
 type Call = (...args: unknown[]) => unknown;
 type SentBy<Message, Timer> = ReturnType<NodeHarness<Message, Timer>["receive"]>;
 
-/** What a design did while an example called it, a line a deed, so that a claim that it breaks can be told as a story. */
+/** Records the calls and messages of an example property, so that a failure can be shown as a trace. */
 export class CallLog {
   lines: string[] = [];
 
-  /** The work with functions that write down their calls. A class stays as it is: its nodes are seen by `solo`. */
-  work(exports: object): object {
+  /**
+   * Wraps an implementation's exported functions to log their calls. Nodes are logged by `createHarnessClass` instead.
+   */
+  wrapExports(exports: object): object {
     return Object.fromEntries(
       Object.entries(exports).map(([name, value]) => [
         name,
-        typeof value === "function" ? this.#toldFunction(name, value as Call) : value,
+        typeof value === "function" ? this.#wrapFunction(name, value as Call) : value,
       ]),
     );
   }
 
-  /** The `NodeHarness` that claims find in #lib/sim: it writes down what its node hears and sends. */
-  solo(): typeof NodeHarness {
-    const tell = (ms: number, who: string, what: string) =>
-      this.lines.push(`${String(ms).padStart(4)} ms  ${who}  ${what}`);
-    /** How much of `sent` is written down. */
-    const told = new WeakMap<object, number>();
-    const tellSent = <M, T>(solo: NodeHarness<M, T>) => {
-      const { self, nowMs, sent } = solo;
-      for (const { to, message } of sent.slice(told.get(solo)))
-        tell(nowMs, `${self} → ${to}`, formatMessage(message));
-      told.set(solo, sent.length);
+  /** Returns a subclass of `NodeHarness` that logs messages, crashes and restarts. */
+  createHarnessClass(): typeof NodeHarness {
+    const log = (ms: number, actor: string, text: string) =>
+      this.lines.push(`${String(ms).padStart(4)} ms  ${actor}  ${text}`);
+    /** The number of entries of each harness's `sent` list that are already logged. */
+    const loggedCounts = new WeakMap<object, number>();
+    const logSent = <M, T>(harness: NodeHarness<M, T>) => {
+      const { self, nowMs, sent } = harness;
+      for (const { to, message } of sent.slice(loggedCounts.get(harness)))
+        log(nowMs, `${self} → ${to}`, formatMessage(message));
+      loggedCounts.set(harness, sent.length);
     };
     return class<Message, Timer> extends NodeHarness<Message, Timer> {
       override receive(from: NodeId, message: Message): SentBy<Message, Timer> {
-        tell(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
+        log(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
         const sent = super.receive(from, message);
-        tellSent(this);
+        logSent(this);
         return sent;
       }
       override receiveAndCrash(
@@ -43,66 +45,67 @@ export class CallLog {
         count: number,
         survive?: SurvivingWrites,
       ): SentBy<Message, Timer> {
-        tell(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
+        log(this.nowMs, `${from} → ${this.self}`, formatMessage(message));
         return super.receiveAndCrash(from, message, count, survive);
       }
       override fire(timer: Timer): SentBy<Message, Timer> {
         const sent = super.fire(timer);
-        tellSent(this);
+        logSent(this);
         return sent;
       }
       override crash(survive?: SurvivingWrites): void {
-        tellSent(this);
-        tell(this.nowMs, this.self, "crashes");
+        logSent(this);
+        log(this.nowMs, this.self, "crashes");
         super.crash(survive);
       }
       override restart(node: Node<Message, Timer>): SentBy<Message, Timer> {
-        if (told.has(this)) tell(this.nowMs, this.self, "restarts");
+        if (loggedCounts.has(this)) log(this.nowMs, this.self, "restarts");
         const sent = super.restart(node);
-        tellSent(this);
+        logSent(this);
         return sent;
       }
       override clearSent(): void {
         super.clearSent();
-        told.set(this, 0);
+        loggedCounts.set(this, 0);
       }
     };
   }
 
-  #toldFunction(name: string, call: Call): Call {
+  #wrapFunction(name: string, call: Call): Call {
     return new Proxy(call, {
-      apply: (target, _, args) => this.#told(name, args, Reflect.apply(target, undefined, args)),
+      apply: (target, _, args) => this.#logCall(name, args, Reflect.apply(target, undefined, args)),
     });
   }
 
-  #told(name: string, args: readonly unknown[], result: unknown): unknown {
-    const methods = methodsOf(result);
+  #logCall(name: string, args: readonly unknown[], result: unknown): unknown {
+    const methods = listMethods(result);
     const values = args.map((value) => formatValue(value, 200)).join(", ");
     this.lines.push(`${name}(${values})${methods.length > 0 ? "" : ` = ${formatValue(result, 300)}`}`);
     if (methods.length === 0) return result;
-    // "createRing" makes a ring: its methods are told as those of the ring.
+    // Name the object after its factory: methods on the result of createRing are logged as `ring.method(…)`.
     const object = name.replace(/^(create|new)(?=[A-Z])/, "").replace(/^./, (letter) => letter.toLowerCase());
     return Object.fromEntries(
       methods.map(([method, call]) => [
         method,
-        (...given: unknown[]) => this.#told(`${object}.${method}`, given, Reflect.apply(call, result, given)),
+        (...methodArgs: unknown[]) =>
+          this.#logCall(`${object}.${method}`, methodArgs, Reflect.apply(call, result, methodArgs)),
       ]),
     );
   }
 }
 
-/** The methods of an object that a factory of the work has made; none of a value that is data. */
-function methodsOf(value: unknown): [name: string, call: Call][] {
-  const found = new Map<string, Call>();
+/** Lists an object's own and inherited methods. Plain data has none. */
+function listMethods(value: unknown): [name: string, call: Call][] {
+  const methods = new Map<string, Call>();
   for (let from = value; isObject(from) && from !== Object.prototype; from = Object.getPrototypeOf(from)) {
     if (Array.isArray(from)) return [];
     for (const name of Object.getOwnPropertyNames(from)) {
       const method = (value as { [name: string]: unknown })[name];
-      if (typeof method === "function" && name !== "constructor" && !found.has(name))
-        found.set(name, method as Call);
+      if (typeof method === "function" && name !== "constructor" && !methods.has(name))
+        methods.set(name, method as Call);
     }
   }
-  return [...found];
+  return [...methods];
 }
 
 function isObject(value: unknown): value is object {

@@ -12,32 +12,33 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-// Chapters with quick runs: all 18 would take minutes.
+// Only two chapters with fast runs, because all 18 would take minutes.
 test.each(["08", "10"])(
-  "the course's own claims hold for all right designs of %s, and each catches a wrong one",
+  "the built-in properties of %s hold for all correct solutions, and each catches a wrong answer",
   async (number) => {
     const { slug } = findTarget(projectRoot, number);
     const parts = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
     const caught = new Map<string, number>();
-    for await (const { claims } of checkProperties(
+    for await (const { properties } of checkProperties(
       grader,
       slug,
       parts,
       join(projectRoot, "grader", "suites", slug, "properties.ts"),
     )) {
-      for (const { claim, refusal, caught: some } of claims) {
-        expect(refusal).toBeUndefined();
-        caught.set(claim, (caught.get(claim) ?? 0) + some.length);
+      for (const { property, rejection, caught: wrongAnswers } of properties) {
+        expect(rejection).toBeUndefined();
+        caught.set(property, (caught.get(property) ?? 0) + wrongAnswers.length);
       }
     }
     expect([...caught].filter(([, count]) => count === 0)).toEqual([]);
   },
 );
 
-test("a claim about all runs that a right design breaks is refused with the shortest of these runs", async () => {
-  const folder = join(projectRoot, ".workbook/tests", `${process.pid}-refused`);
+test("rejects a safety property that a correct solution violates, and shows a shrunk run", async () => {
+  const folder = join(projectRoot, ".workbook/tests", `${process.pid}-rejected`);
   mkdirSync(folder, { recursive: true });
-  // A coordinator that has forgotten a commit answers Abort to a late copy of a vote, which changes nothing.
+  // This property is too strict: a coordinator that has forgotten a commit harmlessly answers a duplicate vote with
+  // Abort.
   const text = `import { agreement } from "#lib/check";
 export const properties = () => [
   agreement("no coordinator sends Commit and Abort of the same transaction", ({ kind, node, message }) =>
@@ -46,15 +47,15 @@ export const properties = () => [
       : undefined),
 ];`;
   writeFileSync(join(folder, "properties.ts"), text);
-  for await (const { claims } of checkProperties(
+  for await (const { properties } of checkProperties(
     grader,
     "10-two-phase-commit",
     ["10.6"],
     join(folder, "properties.ts"),
   )) {
-    expect(claims[0]?.refusal?.sentence).toMatch(/sent Abort, and . sent Commit\.$/);
-    expect(claims[0]?.refusal?.story.join("\n")).toMatch(/is duplicated[\s\S]*← invariant violated/);
-    expect(claims[0]?.caught).toEqual([]);
+    expect(properties[0]?.rejection?.message).toMatch(/sent Abort, and . sent Commit\.$/);
+    expect(properties[0]?.rejection?.trace.join("\n")).toMatch(/is duplicated[\s\S]*← invariant violated/);
+    expect(properties[0]?.caught).toEqual([]);
   }
   rmSync(folder, { recursive: true });
 });

@@ -6,144 +6,159 @@ import { reportProgress } from "../../runner/worker/progress.ts";
 import type { PropertyResult } from "./result.ts";
 
 /** The scenarios in which properties are checked. */
-export interface ChosenRuns {
+export interface ScenarioSelection {
   /** The scenarios that the tests of the parts use. */
   readonly own: readonly string[];
   /** Whether to run all of the chapter's scenarios, because some part has none of its own. */
-  readonly all: boolean;
+  readonly includeAll: boolean;
 }
 
 type Scenarios = { readonly [name: string]: Scenario<unknown> };
-type Place = readonly [scenario: Scenario<unknown>, seed: number];
+type PlannedRun = readonly [scenario: Scenario<unknown>, seed: number];
 
-/** How many seeds a campaign of the part gets. If the part has none, each campaign of the chapter gets one. */
-const ownSeeds = 8;
-/** Where something never comes, a run would go on for long and show nothing new. So it ends after so many events. */
-const mostEvents = 2_500;
-/** How many events the search for a shorter story may have: half a second, or so. */
-const mostSearched = 60_000;
+/** The number of seeds for each of the part's own fuzz scenarios. Other fuzz scenarios get one seed at most. */
+const seedsPerOwnScenario = 8;
+/**
+ * The maximum number of events per run. A variant that makes no progress would otherwise run long and show nothing
+ * new.
+ */
+const maxEventsPerRun = 2_500;
+/** The event budget for shrinking a failing run, which amounts to about half a second. */
+const maxShrinkEvents = 60_000;
 
-/** Holds claims about all that nodes do against one design. If a right design breaks a claim, the shortest run that shows it is told. */
-export function judgeRuns(
-  claims: readonly SafetyProperty[],
-  work: unknown,
+/**
+ * Checks safety properties on simulated runs of one variant. If a property fails on a correct variant, its result
+ * includes a shrunk failure trace.
+ */
+export function checkSafetyProperties(
+  properties: readonly SafetyProperty[],
+  impl: unknown,
   scenarios: Scenarios,
-  runs: ChosenRuns,
-  areRight: boolean,
-): Omit<PropertyResult, "design">[] {
-  const fallen = new Map<SafetyProperty, { readonly place: Place; readonly text: string }>();
-  for (const place of placesIn(scenarios, runs)) {
-    const open = claims.filter((claim) => !fallen.has(claim));
-    if (open.length === 0) break;
-    reportProgress(`the claims were held against ${place[0].name}`);
+  selection: ScenarioSelection,
+  isCorrect: boolean,
+): Omit<PropertyResult, "variant">[] {
+  const violations = new Map<SafetyProperty, { readonly plannedRun: PlannedRun; readonly text: string }>();
+  for (const plannedRun of planRuns(scenarios, selection)) {
+    const remaining = properties.filter((property) => !violations.has(property));
+    if (remaining.length === 0) break;
+    reportProgress(`checking the properties against ${plannedRun[0].name}`);
     try {
-      for (const [claim, text] of brokenIn(place, work, open)) fallen.set(claim, { place, text });
+      for (const [property, text] of findViolations(plannedRun, impl, remaining))
+        violations.set(property, { plannedRun, text });
     } catch (error) {
-      // What a wrong answer sends may be too much for the clients of a run. With a right design, the claims are at fault.
-      if (areRight) throw error;
+      // A wrong answer may send messages that crash the scenario's clients. With a correct variant, an exception must
+      // come from the properties.
+      if (isCorrect) throw error;
     }
   }
-  return claims.map((claim) => {
-    const fall = fallen.get(claim);
-    const came = fall ? "falls" : "holds";
-    const told = fall && areRight ? storyOf(claim, work, fall.place) : { story: [] };
-    return { claim: claim.name, came, sentence: fall?.text ?? "", ...told };
+  return properties.map((property) => {
+    const violation = violations.get(property);
+    const outcome = violation ? "fails" : "holds";
+    const explanation =
+      violation && isCorrect ? explainViolation(property, impl, violation.plannedRun) : { trace: [] };
+    return { property: property.name, outcome, message: violation?.text ?? "", ...explanation };
   });
 }
 
-/** First the part's own scenarios, and then the others. A story goes the same way with each seed. */
-function placesIn(scenarios: Scenarios, { own, all }: ChosenRuns): Place[] {
-  const seedsOf = (name: string, isCampaign: boolean) => {
-    if (own.includes(name)) return isCampaign ? ownSeeds : 1;
-    return all && isCampaign ? 1 : 0;
+/** Lists the runs to perform, starting with the part's own scenarios. A scripted scenario needs only one seed. */
+function planRuns(scenarios: Scenarios, { own, includeAll }: ScenarioSelection): PlannedRun[] {
+  const countSeeds = (name: string, isFuzzed: boolean) => {
+    if (own.includes(name)) return isFuzzed ? seedsPerOwnScenario : 1;
+    return includeAll && isFuzzed ? 1 : 0;
   };
   return Object.entries(scenarios)
     .sort(([a], [b]) => Number(own.includes(b)) - Number(own.includes(a)))
     .flatMap(([name, scenario]) => {
-      const length = seedsOf(name, scenario.faults !== undefined);
-      return Array.from({ length }, (_, i): Place => [scenario, i + 1]);
+      const length = countSeeds(name, scenario.faults !== undefined);
+      return Array.from({ length }, (_, i): PlannedRun => [scenario, i + 1]);
     });
 }
 
-/** Makes one run, and says why claims fall in it. */
-function brokenIn(
-  [scenario, seed]: Place,
-  work: unknown,
-  claims: readonly SafetyProperty[],
+/** Performs one run and returns a message for each property that it violates. */
+function findViolations(
+  [scenario, seed]: PlannedRun,
+  impl: unknown,
+  properties: readonly SafetyProperty[],
 ): Map<SafetyProperty, string> {
-  const broken = new Map<SafetyProperty, string>();
-  const deeds = new ActionTracker();
-  const judges = new Map(claims.map((claim) => [claim, new PropertyMonitor(claim)]));
-  const watch: Invariant = {
-    name: "the claims",
+  const violations = new Map<SafetyProperty, string>();
+  const tracker = new ActionTracker();
+  const monitors = new Map(properties.map((property) => [property, new PropertyMonitor(property)]));
+  const invariant: Invariant = {
+    name: "the properties",
     onEvent(event, sim) {
-      for (const deed of deeds.track(event, sim)) {
-        for (const [claim, judge] of judges) {
-          const text = judge.observe(deed, event.index);
+      for (const action of tracker.track(event, sim)) {
+        for (const [property, monitor] of monitors) {
+          const text = monitor.observe(action, event.index);
           if (text === undefined) continue;
-          judges.delete(claim);
-          broken.set(claim, text);
+          monitors.delete(property);
+          violations.set(property, text);
         }
       }
-      return judges.size === 0 ? "All have fallen." : undefined;
+      return monitors.size === 0 ? "Every property was violated." : undefined;
     },
   };
-  const watched = watchedBy(scenario, () => watch);
-  run(watched, work, { seed });
-  return broken;
+  const monitored = replaceInvariants(scenario, () => invariant);
+  run(monitored, impl, { seed });
+  return violations;
 }
 
-/** The shortest run that breaks the claim. */
-function storyOf(
-  claim: SafetyProperty,
-  work: unknown,
-  [scenario, seed]: Place,
-): { sentence: string; story: string[] } {
-  const watched = watchedBy(scenario, () => toInvariants([claim])[0] as Invariant);
-  const first = run(watched, work, { seed, recorder: new Trace() });
-  const { injectedFaults: deviations = [] } = shrink(watched, work, first, {
-    maxEvents: mostSearched,
+/** Shrinks a run that violates a property and formats its trace. */
+function explainViolation(
+  property: SafetyProperty,
+  impl: unknown,
+  [scenario, seed]: PlannedRun,
+): { message: string; trace: string[] } {
+  const monitored = replaceInvariants(scenario, () => toInvariants([property])[0] as Invariant);
+  const first = run(monitored, impl, { seed, recorder: new Trace() });
+  const { injectedFaults = [] } = shrink(monitored, impl, first, {
+    maxEvents: maxShrinkEvents,
   }).result;
   const trace = new Trace();
-  const { failure } = run(watched, work, { seed, injectedFaults: deviations, recorder: trace });
+  const { failure } = run(monitored, impl, { seed, injectedFaults, recorder: trace });
   const { earlier } = failure ?? {};
-  const told = buildFailureTrace(trace, { faults: deviations, maxLines: 12, ...(earlier && { earlier }) });
+  const explanation = buildFailureTrace(trace, {
+    faults: injectedFaults,
+    maxLines: 12,
+    ...(earlier && { earlier }),
+  });
   return {
-    sentence: failure?.message ?? "",
-    story: [...told.faults.map((text) => `${text}.`), ...told.lines],
+    message: failure?.message ?? "",
+    trace: [...explanation.faults.map((text) => `${text}.`), ...explanation.lines],
   };
 }
 
 /**
- * The scenario with another watch. The chapter's own promises end no run any more. But they still look on, because clients may go by what they
- * know.
+ * Returns a copy of the scenario that can only be failed by the given invariant. The chapter's own invariants still
+ * observe every event, because clients may depend on the state that they track.
  */
-function watchedBy(scenario: Scenario<unknown>, watching: () => Invariant): Scenario<unknown> {
+function replaceInvariants(scenario: Scenario<unknown>, createInvariant: () => Invariant): Scenario<unknown> {
   return {
     ...scenario,
     build(setting) {
       const cluster = scenario.build(setting);
       let events = 0;
-      const onlookers = (cluster.invariants ?? []).map((invariant): Invariant => {
+      const observers = (cluster.invariants ?? []).map((invariant): Invariant => {
         const onEvent: Invariant["onEvent"] = (event, sim) => {
           invariant.onEvent?.(event, sim);
           return undefined;
         };
         return { name: invariant.name, onEvent };
       });
-      const watch = watching();
+      const invariant = createInvariant();
       const counted: Invariant = {
-        name: watch.name,
+        name: invariant.name,
         onEvent(event, sim) {
           events = event.index;
-          return watch.onEvent?.(event, sim);
+          return invariant.onEvent?.(event, sim);
         },
       };
       const isOver = () => Object.values(cluster.eventually ?? {}).every((holds) => holds() === true);
       return {
         ...cluster,
-        invariants: [counted, ...onlookers],
-        eventually: { "the run ends": () => events > mostEvents || isOver() || "It goes on." },
+        invariants: [counted, ...observers],
+        eventually: {
+          "the run ends": () => events > maxEventsPerRun || isOver() || "The run is still in progress.",
+        },
       };
     },
   };

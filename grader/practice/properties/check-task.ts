@@ -8,98 +8,104 @@ import { importModules, importScenarios } from "../../runner/worker/chapter-modu
 import { explainError } from "../../runner/worker/explain-error.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
 import { CallLog } from "./call-log.ts";
-import { type ChosenRuns, judgeRuns } from "./check-runs.ts";
+import { checkSafetyProperties, type ScenarioSelection } from "./check-runs.ts";
 import type { PropertyResult } from "./result.ts";
 
 /** The input of the task: the learner's properties, and one variant to check them on. */
 export interface VariantCheck {
   /** The name of the variant. */
-  readonly design: string;
+  readonly variant: string;
   readonly code: CompiledSubmission;
   /** The learner's file of properties. */
   readonly file: CompiledSubmission;
-  readonly runs: ChosenRuns;
+  readonly selection: ScenarioSelection;
   /** The names of the properties to check. Defaults to all of them. */
   readonly names?: readonly string[];
   /** Whether the variant is correct. A property that fails on a correct variant is explained and then skipped. */
-  readonly areRight: boolean;
+  readonly isCorrect: boolean;
 }
 
-const account = new CallLog();
-/** Claims that a right design has refused: one is enough. */
-const refused = new Set<string>();
+const callLog = new CallLog();
+/** The properties that failed on a correct variant. One counterexample is enough, so they aren't checked again. */
+const rejected = new Set<string>();
 
 /** Checks the learner's properties on one variant of the solution. */
 export const checkTask = defineTask<VariantCheck, PropertyResult[]>(import.meta.filename, async (check) => {
-  const results = await tried(check);
-  return results.map((result) => ({ design: check.design, ...result }));
+  const results = await checkOnVariant(check);
+  return results.map((result) => ({ variant: check.variant, ...result }));
 });
 
-type Result = Omit<PropertyResult, "design">;
+type Result = Omit<PropertyResult, "variant">;
 
-async function tried({ code, file, runs, names, areRight }: VariantCheck): Promise<Result[]> {
-  const work = await loadSubmission(code, await importModules(code.libraries));
-  const all = await claimsFor(work, file);
-  const left = all.filter(({ name }) => !refused.has(name) && (names?.includes(name) ?? true));
-  const found = left.flatMap((claim) => ("holds" in claim ? triedExample(claim, file) : []));
-  const invariants = left.filter((claim): claim is SafetyProperty => "facts" in claim);
+async function checkOnVariant({ code, file, selection, names, isCorrect }: VariantCheck): Promise<Result[]> {
+  const impl = await loadSubmission(code, await importModules(code.libraries));
+  const properties = await loadProperties(impl, file);
+  const selected = properties.filter(({ name }) => !rejected.has(name) && (names?.includes(name) ?? true));
+  const results = selected.flatMap((property) => ("holds" in property ? checkExample(property, file) : []));
+  const invariants = selected.filter((property): property is SafetyProperty => "facts" in property);
   if (invariants.length > 0) {
     const { scenarios } = await importScenarios(code.slug);
-    found.push(...judgeRuns(invariants, work, scenarios, runs, areRight));
+    results.push(...checkSafetyProperties(invariants, impl, scenarios, selection, isCorrect));
   }
-  // The claim that fell says so. Otherwise, the test would fail because of it.
+  // Clear the record of any exceeded step limit. The property's result already reports it, so the task shouldn't fail
+  // too.
   takeRunawayLocation();
-  for (const { claim, came } of found) if (areRight && came !== "holds") refused.add(claim);
-  return left.flatMap(({ name }) => found.find(({ claim }) => claim === name) ?? []);
+  for (const { property, outcome } of results) if (isCorrect && outcome !== "holds") rejected.add(property);
+  return selected.flatMap(({ name }) => results.find(({ property }) => property === name) ?? []);
 }
 
-/** Brings the claims to life for one design. They see its functions and nodes through the account. */
-async function claimsFor(work: object, file: CompiledSubmission): Promise<PropertyList> {
+/** Loads and validates the learner's properties for one variant, with calls and messages routed through the log. */
+async function loadProperties(impl: object, file: CompiledSubmission): Promise<PropertyList> {
   const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
-  if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: account.solo() };
-  const { properties: make } = await loadSubmission(file, libraries);
-  const all: unknown = typeof make === "function" ? make(account.work(work)) : make;
+  if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: callLog.createHarnessClass() };
+  const { properties: exported } = await loadSubmission(file, libraries);
+  const properties: unknown = typeof exported === "function" ? exported(callLog.wrapExports(impl)) : exported;
   const path = file.files[0]?.path;
-  if (!Array.isArray(all))
+  if (!Array.isArray(properties))
     throw new MisuseError(
-      `\`claims\` in ${path} should give a list of claims, but it gives ${formatValue(all)}.`,
+      `The export \`properties\` in ${path} is invalid: expected an array of properties, got ${formatValue(properties)}.`,
     );
   const names = new Set<string>();
-  for (const [i, claim] of all.entries()) {
-    if (typeof claim?.holds !== "function" && typeof claim?.facts !== "function")
-      throw new MisuseError(`Claim ${i + 1} in ${path} is none: write example(…), agreement(…) or never(…).`);
-    if (names.has(claim.name))
-      throw new MisuseError(`${path} has two claims called "${claim.name}": give one of them another name.`);
-    names.add(claim.name);
+  for (const [i, property] of properties.entries()) {
+    if (typeof property?.holds !== "function" && typeof property?.facts !== "function")
+      throw new MisuseError(
+        `Entry ${i + 1} in ${path} isn't a property. Use example(…), agreement(…) or never(…).`,
+      );
+    if (names.has(property.name))
+      throw new MisuseError(`${path} has two properties named "${property.name}". Rename one of them.`);
+    names.add(property.name);
   }
-  return all;
+  return properties;
 }
 
-function triedExample({ name, holds }: ExampleProperty, file: CompiledSubmission): Result {
-  account.lines = [];
+function checkExample({ name, holds }: ExampleProperty, file: CompiledSubmission): Result {
+  callLog.lines = [];
   resetStepBudget();
-  const result = (came: Result["came"], sentence = ""): Result => {
-    return { claim: name, came, sentence, story: account.lines };
+  const result = (outcome: Result["outcome"], message = ""): Result => {
+    return { property: name, outcome, message, trace: callLog.lines };
   };
   try {
     const value: unknown = holds();
-    if (typeof value === "boolean") return result(value ? "holds" : "falls");
+    if (typeof value === "boolean") return result(value ? "holds" : "fails");
     return result(
       "throws",
-      `It gives ${formatValue(value)}, and not true or false: is a \`return\` missing?`,
+      `The property must return true or false, but it returned ${formatValue(value)}. Is a \`return\` missing?`,
     );
   } catch (error) {
-    return result("throws", complaint(error as Error, file.files[0]?.path ?? ""));
+    return result("throws", describeError(error as Error, file.files[0]?.path ?? ""));
   }
 }
 
-/** What was thrown, and where in the claims. Where in the design stays a secret. */
-function complaint(error: Error, path: string): string {
-  const { message: sentence, where } = explainError(error);
-  const isInClaims = where?.startsWith(`${path}:`);
-  if (isInClaims) return `${sentence} (${where})`;
+/**
+ * Describes an exception. Its location is included only if it is in the learner's file, to avoid revealing the
+ * solution.
+ */
+function describeError(error: Error, path: string): string {
+  const { message, where } = explainError(error);
+  const isInLearnerFile = where?.startsWith(`${path}:`);
+  if (isInLearnerFile) return `${message} (${where})`;
   return where === undefined
-    ? sentence
-    : `A call breaks off: ${error.message}. Does it give all that protocol.ts asks for?`;
+    ? message
+    : `A call threw an error: ${error.message}. Do its arguments satisfy protocol.ts?`;
 }

@@ -9,41 +9,46 @@ import type { Grader } from "../../runner/grader.ts";
 import { getDefaultLimits } from "../../runner/limits.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
 import { buildVariantOverlay, listVariants, type Variant } from "../../variants/variants.ts";
-import type { ChosenRuns } from "./check-runs.ts";
+import type { ScenarioSelection } from "./check-runs.ts";
 import { checkTask, type VariantCheck } from "./check-task.ts";
 import type { PropertyResult } from "./result.ts";
 
-/** A wrong answer of a part. */
-export interface Wrong {
-  /** 1, 2, 3 …, by its name. */
+/** One of a part's wrong answers. */
+export interface NumberedWrongAnswer {
+  /** The one-based position in alphabetical order. Learners see only this number until they catch the wrong answer. */
   readonly number: number;
   readonly name: string;
 }
 
-/** A wrong answer that a claim has caught, and what it did. */
-export interface Caught extends Wrong {
-  readonly deeds: readonly string[];
+/** A wrong answer that violates one of the learner's properties. */
+export interface CaughtWrongAnswer extends NumberedWrongAnswer {
+  /** The failure message, or else the last lines of the trace. */
+  readonly evidence: readonly string[];
 }
 
-/** What came of one claim. */
-export interface ClaimResult {
-  readonly claim: string;
-  /** What a right design did that breaks the claim. */
-  readonly refusal: PropertyResult | undefined;
-  readonly caught: readonly Caught[];
+/** The result of checking one property on all variants of a part. */
+export interface PropertyReport {
+  readonly property: string;
+  /** A failure on a correct variant, which shows that the property itself is wrong. */
+  readonly rejection: PropertyResult | undefined;
+  readonly caught: readonly CaughtWrongAnswer[];
 }
 
+/** The result of checking a file of properties against one part. */
 export interface PropertyCheck {
-  /** "12.1" */
+  /** The ID of the part, such as "12.1". */
   readonly part: string;
-  readonly wrong: readonly Wrong[];
-  readonly claims: readonly ClaimResult[];
+  readonly wrong: readonly NumberedWrongAnswer[];
+  readonly properties: readonly PropertyReport[];
 }
 
-/** So many of its last deeds are told of a wrong answer. */
-const mostDeeds = 4;
+/** The maximum number of trace lines shown for a wrong answer that was caught. */
+const maxEvidenceLines = 4;
 
-/** Tries the claims of a file on a chapter's right designs, and those that hold for all of them on the wrong answers of some parts. */
+/**
+ * Checks a file of properties on all correct variants of a chapter. Then checks the properties that held on the wrong
+ * answers of each part, yielding one result per part.
+ */
 export async function* checkProperties(
   grader: Grader,
   slug: string,
@@ -51,71 +56,76 @@ export async function* checkProperties(
   path: string,
 ): AsyncGenerator<PropertyCheck> {
   const { root } = grader;
-  const answers = listVariants(root, slug);
-  const layersOf = (some: readonly Variant[]) =>
-    new Map(some.map(({ name }) => [name, buildVariantOverlay(root, slug, name)]));
-  const file = readClaims(slug, path);
-  const right = layersOf(answers.filter(({ kind }) => kind === "right"));
-  const designs = new Map([["solution", [solutionPath(root, slug)]], ...right]);
-  // A claim meets no run with a wrong answer that it hasn't met with right ones.
-  const runs = runsFor(root, slug, parts);
-  const first = await findings(grader, slug, designs, { file, runs, areRight: true });
-  const names = [...new Set(first.map(({ claim }) => claim))];
-  const refusals = new Map(first.filter(isBroken).map((finding) => [finding.claim, finding]));
-  const left = names.filter((name) => !refusals.has(name));
+  const variants = listVariants(root, slug);
+  const buildOverlays = (subset: readonly Variant[]) =>
+    new Map(subset.map(({ name }) => [name, buildVariantOverlay(root, slug, name)]));
+  const file = compileProperties(slug, path);
+  const alternatives = buildOverlays(variants.filter(({ kind }) => kind === "right"));
+  const correct = new Map([["solution", [solutionPath(root, slug)]], ...alternatives]);
+  // Cover the runs of all parts here, so that wrong answers only face runs in which the property is known to hold.
+  const selection = selectScenarios(root, slug, parts);
+  const baseline = await checkOnVariants(grader, slug, correct, { file, selection, isCorrect: true });
+  const names = [...new Set(baseline.map(({ property }) => property))];
+  const rejections = new Map(baseline.filter(isFailure).map((result) => [result.property, result]));
+  const accepted = names.filter((name) => !rejections.has(name));
   for (const part of parts) {
-    const mistakes = answers.filter(({ expect }) => expect?.part === part);
-    const given = { file, runs: runsFor(root, slug, [part]), names: left, areRight: false };
-    const found = left.length === 0 ? [] : await findings(grader, slug, layersOf(mistakes), given);
-    const wrong = mistakes.map(({ name }, i) => ({ number: i + 1, name }));
-    const claims = names.map((claim) => {
-      const broken = found.filter((it) => it.claim === claim && isBroken(it));
-      return { claim, refusal: refusals.get(claim), caught: wrong.flatMap((it) => caughtIn(broken, it)) };
+    const wrongAnswers = variants.filter(({ expect }) => expect?.part === part);
+    const input = { file, selection: selectScenarios(root, slug, [part]), names: accepted, isCorrect: false };
+    const found =
+      accepted.length === 0 ? [] : await checkOnVariants(grader, slug, buildOverlays(wrongAnswers), input);
+    const wrong = wrongAnswers.map(({ name }, i) => ({ number: i + 1, name }));
+    const properties = names.map((property) => {
+      const failures = found.filter((result) => result.property === property && isFailure(result));
+      return {
+        property,
+        rejection: rejections.get(property),
+        caught: wrong.flatMap((answer) => findCatch(failures, answer)),
+      };
     });
-    yield { part, wrong, claims };
+    yield { part, wrong, properties };
   }
 }
 
-function caughtIn(broken: readonly PropertyResult[], wrong: Wrong): Caught[] {
-  const found = broken.find(({ design }) => design === wrong.name);
+function findCatch(failures: readonly PropertyResult[], wrong: NumberedWrongAnswer): CaughtWrongAnswer[] {
+  const found = failures.find(({ variant }) => variant === wrong.name);
   if (!found) return [];
-  return [{ ...wrong, deeds: found.sentence ? [found.sentence] : found.story.slice(-mostDeeds) }];
+  return [{ ...wrong, evidence: found.message ? [found.message] : found.trace.slice(-maxEvidenceLines) }];
 }
 
-const isBroken = ({ came }: PropertyResult): boolean => came !== "holds";
+const isFailure = ({ outcome }: PropertyResult): boolean => outcome !== "holds";
 
-/** The file with a chapter's claims, ready to be brought to life. */
-function readClaims(slug: string, path: string): CompiledSubmission {
-  const work = compileFiles({
+/** Compiles the learner's file of properties. */
+function compileProperties(slug: string, path: string): CompiledSubmission {
+  const compiled = compileFiles({
     slug,
     files: [{ file: "properties.ts", path: displayPath(path), text: readFileSync(path, "utf8") }],
     indexes: ['export { properties } from "./properties.ts";'],
     libraries: readdirSync(join(projectRoot, "lib")),
   });
-  // It lives beside a design, which has the chapter's name.
-  return { ...work, slug: "claims" };
+  // The variant is loaded under the chapter's slug, so this module needs a different one.
+  return { ...compiled, slug: "properties" };
 }
 
-/** The scenarios that the parts' own tests use. */
-function runsFor(root: string, slug: string, parts: readonly string[]): ChosenRuns {
+/** Finds the scenarios that the parts' tests use, by scanning their source code. */
+function selectScenarios(root: string, slug: string, parts: readonly string[]): ScenarioSelection {
   const own = parts.map((part) => {
     const path = findTestFile(root, slug, part);
     const text = path === undefined ? "" : readFileSync(path, "utf8");
     return [...text.matchAll(/\bscenarios\.(?!ts\b)(\w+)/g)].map(([, name]) => name as string);
   });
-  return { own: [...new Set(own.flat())], all: own.some((names) => names.length === 0) };
+  return { own: [...new Set(own.flat())], includeAll: own.some((names) => names.length === 0) };
 }
 
-async function findings(
+async function checkOnVariants(
   grader: Grader,
   slug: string,
-  layers: ReadonlyMap<string, Overlay>,
-  given: Omit<VariantCheck, "design" | "code">,
+  overlays: ReadonlyMap<string, Overlay>,
+  input: Omit<VariantCheck, "variant" | "code">,
 ): Promise<PropertyResult[]> {
   const results = await grader.runTask(checkTask, {
     chapter: slug,
     overlay: [solutionPath(grader.root, slug)],
-    inputs: [...layers].map(([design, overlay]) => ({ ...given, design, code: compile(slug, overlay) })),
+    inputs: [...overlays].map(([variant, overlay]) => ({ ...input, variant, code: compile(slug, overlay) })),
     // There can be many variants, so only the time for each one is limited.
     limits: {
       ...getDefaultLimits(defaultRuns),
@@ -125,7 +135,7 @@ async function findings(
   });
   // With a correct variant, a failure must be the properties' fault. A wrong answer that crashes doesn't count as caught.
   const failure = results.find((result) => result.failure)?.failure;
-  if (given.areRight && failure) {
+  if (input.isCorrect && failure) {
     // The line that the watchdog names would give away part of the solution.
     const message = failure.message.replace(/ The last line that ran was .*$/, "");
     throw new UsageError(failure.where === undefined ? message : `${message} (${failure.where})`);

@@ -9,20 +9,20 @@ import { checkLearnerFile, learnerPropertiesPath } from "./learner-file.ts";
 import { buildStarterText } from "./starter.ts";
 import type { CheckSummary } from "./summary.ts";
 
-/** What the page asks for. */
+/** The body of a request to check properties. */
 export interface PropertyRequest {
-  /** properties.ts, as the learner has it now. */
+  /** The current content of the learner's properties.ts. */
   readonly text: string;
-  /** "12.1" */
+  /** The IDs of the parts to check, such as "12.1". */
   readonly parts: readonly string[];
 }
 
-/** What the page hears, a line of JSON each: what came of a part, or a sentence about what is wrong with the file. */
+/** One JSON line of the streamed response: the summary for a part, or an error message about the file. */
 export type PropertyResponse = CheckSummary | string;
 
 /**
- * `npm run properties` for the book's pages: `GET /properties/12-raft.json` for the file that a learner begins with, and `POST` to keep the learner's
- * file and try it.
+ * Creates the middleware through which the book's editor checks properties. `GET /properties/12-raft.json` returns the
+ * starter text, and `POST` to the same URL saves the learner's file and streams the results.
  */
 export function createPropertiesEndpoint(root: string): Connect.NextHandleFunction {
   return async (request, response, next) => {
@@ -30,24 +30,24 @@ export function createPropertiesEndpoint(root: string): Connect.NextHandleFuncti
     if (!existsSync(suitePath(root, slug, "properties.ts"))) return next();
     response.setHeader("content-type", "application/json");
     if (request.method !== "POST") return response.end(JSON.stringify(buildStarterText(root, slug)));
-    // Every browser names the page that asks, and another page's requests have been refused before.
+    // Browsers always send Origin with a POST, and earlier middleware has already rejected foreign origins.
     if (request.headers.origin === undefined) return next();
-    const say = (said: PropertyResponse) => response.write(`${JSON.stringify(said)}\n`);
+    const send = (result: PropertyResponse) => response.write(`${JSON.stringify(result)}\n`);
     try {
-      const asked = JSON.parse(await text(request)) as PropertyRequest;
+      const body = JSON.parse(await text(request)) as PropertyRequest;
       const path = learnerPropertiesPath(root, slug);
-      writeFileAtomic(path, asked.text);
+      writeFileAtomic(path, body.text);
       const grader = await Grader.open({ root });
-      // The reader has left the page, or the book is ended.
+      // Stop the workers if the learner leaves the page or the server shuts down.
       response.once("close", () => grader.killWorkers());
       try {
-        for await (const said of checkLearnerFile(grader, slug, asked.parts, path)) say(said);
+        for await (const result of checkLearnerFile(grader, slug, body.parts, path)) send(result);
       } finally {
         await grader.close();
       }
     } catch (error) {
       if (!(error instanceof UsageError)) return next(error);
-      say(error.message);
+      send(error.message);
     }
     response.end();
   };

@@ -10,11 +10,11 @@ import { checkProperties } from "./check.ts";
 import { buildStarterText } from "./starter.ts";
 import { type CheckSummary, summarizeCheck } from "./summary.ts";
 
-/** Where a learner's claims about a chapter are, for `npm run properties` and for the book. */
+/** Returns the path of a learner's properties for a chapter, which the command and the book's editor share. */
 export const learnerPropertiesPath = (root: string, slug: string) =>
   exercisePath(root, slug, "properties.ts");
 
-/** Writes the file that a learner begins with, if there is none. Gives back whether there was none. */
+/** Creates the learner's file from the starter text unless it exists. Returns whether it was created. */
 export function createStarterFile(root: string, slug: string): boolean {
   const path = learnerPropertiesPath(root, slug);
   if (existsSync(path)) return false;
@@ -23,8 +23,8 @@ export function createStarterFile(root: string, slug: string): boolean {
 }
 
 /**
- * Tries the claims of a file on parts of a chapter, and remembers what they catch. At the end come the types that don't fit, a sentence
- * each.
+ * Checks a file of properties and records the wrong answers that they catch. Yields a summary for each part, followed
+ * by a message for each type error in the file.
  */
 export async function* checkLearnerFile(
   grader: Grader,
@@ -33,17 +33,17 @@ export async function* checkLearnerFile(
   path: string,
 ): AsyncGenerator<CheckSummary | string> {
   const { root } = grader;
-  const types = withTempFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
-  const memory = new CaughtVariantStore(root);
-  for await (const trial of checkProperties(grader, slug, parts, path)) {
-    const { part, claims } = trial;
-    yield summarizeCheck(trial, memory.get(part));
-    memory.add(
+  const typeErrors = withTempFolder((folder) => typeCheck(root, [dirname(path)], folder, [path]));
+  const store = new CaughtVariantStore(root);
+  for await (const check of checkProperties(grader, slug, parts, path)) {
+    const { part, properties } = check;
+    yield summarizeCheck(check, store.get(part));
+    store.add(
       part,
-      claims.flatMap(({ caught }) => caught.map(({ name }) => name)),
+      properties.flatMap(({ caught }) => caught.map(({ name }) => name)),
     );
-    // What refuses a right design does so in each part.
-    if (claims.every(({ refusal }) => refusal)) break;
+    // A rejected property is rejected for every part, so there is nothing left to check.
+    if (properties.every(({ rejection }) => rejection)) break;
   }
-  for (const { message: sentence } of await types) yield sentence;
+  for (const { message } of await typeErrors) yield message;
 }

@@ -1,10 +1,12 @@
-/** What came of one claim on one design. */
+/** The result of checking one property on one variant. */
 export interface PropertyResult {
-  readonly design: string;
-  readonly claim: string;
-  readonly came: "holds" | "falls" | "throws";
-  /** What is wrong, if the story alone doesn't say it. */
-  readonly sentence: string;
-  /** What the design did, a line a deed. */
-  readonly story: readonly string[];
+  /** The name of the variant, or "solution". */
+  readonly variant: string;
+  /** The name of the property. */
+  readonly property: string;
+  readonly outcome: "holds" | "fails" | "throws";
+  /** A description of the failure. It is empty if the trace speaks for itself. */
+  readonly message: string;
+  /** The variant's calls or events, one per line. */
+  readonly trace: readonly string[];
 }

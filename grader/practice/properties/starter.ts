@@ -1,19 +1,21 @@
 import { readFileSync } from "node:fs";
 import { suitePath } from "../../course/paths.ts";
 
-const head = `/*
- * Your claims about chapter NN: what must hold for every right design. \`npm run properties NN.1\` first
- * tries them on right designs, and then shows how many wrong answers of part NN.1 they catch.
+const header = `/*
+ * Your properties for chapter NN: statements that hold for every correct
+ * solution. \`npm run properties NN.1\` first checks them on correct solutions,
+ * and then shows how many wrong answers of part NN.1 they catch.
  *
- * \`example\` makes a few calls, and says whether they did what they should. \`agreement\` and
- * \`never\` look at all that nodes do in the runs of the chapter: see lib/check/invariants.ts.
+ * \`example\` makes a few calls and returns whether the results are right.
+ * \`agreement\` and \`never\` observe every action of every node in the chapter's
+ * simulated runs. They are documented in lib/check/invariants.ts.
  */
 `;
 
-/** What a learner begins with: the head of the course's own claims, and the first of them. */
+/** Builds the learner's initial file: the chapter's built-in properties.ts, cut off after its first property. */
 export function buildStarterText(root: string, slug: string): string {
   const text = readFileSync(suitePath(root, slug, "properties.ts"), "utf8");
-  const list = text.indexOf("PropertyList => [");
-  const end = text.indexOf("\n\n", list);
-  return `${head.replaceAll("NN", slug.slice(0, 2))}${text.slice(0, end)}\n];\n`;
+  const listStart = text.indexOf("PropertyList => [");
+  const end = text.indexOf("\n\n", listStart);
+  return `${header.replaceAll("NN", slug.slice(0, 2))}${text.slice(0, end)}\n];\n`;
 }

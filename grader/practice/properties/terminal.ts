@@ -4,30 +4,27 @@ import type { CheckSummary, PropertySummary } from "./summary.ts";
 
 const { bold, dim, green, red } = colors;
 
-/** What is printed about the claims of a part. */
-export function formatCheckSummary(
-  title: string,
-  { properties: claims, caught, progress: soFar }: CheckSummary,
-): string[] {
+/** Formats the result for one part as lines for the terminal. */
+export function formatCheckSummary(title: string, { properties, caught, progress }: CheckSummary): string[] {
   return [
     bold(title),
     "",
-    ...claims.flatMap((claim) => [...formatProperty(claim), ""]),
-    ...caught.flatMap(({ number, name, deeds }) => [
+    ...properties.flatMap((property) => [...formatProperty(property), ""]),
+    ...caught.flatMap(({ number, name, evidence: deeds }) => [
       `  ${String(number).padStart(3)}  ${name}`,
       ...deeds.flatMap((line) => wrap(line, 7).map(dim)),
     ]),
     ...(caught.length > 0 ? [""] : []),
-    soFar,
+    progress,
   ];
 }
 
-function formatProperty({ name: claim, catches, isUseful, rejection: refusal }: PropertySummary): string[] {
-  if (!refusal) return [...wrapHanging(`  ${isUseful ? green("✓") : dim("·")} `, claim), `    ${catches}`];
-  const story = refusal.trace.map((line) => `        ${line}`);
+function formatProperty({ name, catches, isUseful, rejection }: PropertySummary): string[] {
+  if (!rejection) return [...wrapHanging(`  ${isUseful ? green("✓") : dim("·")} `, name), `    ${catches}`];
+  const trace = rejection.trace.map((line) => `        ${line}`);
   return [
-    ...wrapHanging(`  ${red("✗")} `, claim),
-    ...refusal.messages.flatMap((text) => ["", ...wrap(text, 6)]),
-    ...(story.length > 0 ? ["", ...story] : []),
+    ...wrapHanging(`  ${red("✗")} `, name),
+    ...rejection.messages.flatMap((text) => ["", ...wrap(text, 6)]),
+    ...(trace.length > 0 ? ["", ...trace] : []),
   ];
 }

@@ -8,9 +8,10 @@ import type { ImplementationSet } from "./generate.ts";
 
 const templatesPath = (root: string, slug: string) => suitePath(root, slug, "questions.ts");
 
+/** Returns whether a chapter has question templates. */
 export const hasTemplates = (root: string, slug: string) => existsSync(templatesPath(root, slug));
 
-/** The kinds of questions that a chapter has. */
+/** Imports a chapter's question templates. */
 export async function loadTemplates(
   root: string,
   slug: string,
@@ -18,7 +19,7 @@ export async function loadTemplates(
   return (await import(/* @vite-ignore */ pathToFileURL(templatesPath(root, slug)).href)).templates;
 }
 
-/** The solution of a chapter with its right answers, and by the number of a part, the answers that are wrong there. */
+/** Loads a chapter's solution and variants into this process on demand, and caches them. */
 export class ChapterImplementations {
   readonly #root: string;
   readonly #slug: string;
@@ -29,12 +30,13 @@ export class ChapterImplementations {
     this.#slug = slug;
   }
 
+  /** Loads the solution, all alternative solutions, and the wrong answers of the template's part. */
   async loadFor({ name }: QuestionTemplate<object>): Promise<ImplementationSet<object>> {
     const part = name.split("/")[0];
-    const answers = listVariants(this.#root, this.#slug);
-    const right = answers.filter(({ kind }) => kind === "right");
-    const wrong = answers.filter(({ expect }) => expect?.part === part);
-    const load = (some: typeof answers) => Promise.all(some.map((it) => this.#load(it.name)));
+    const variants = listVariants(this.#root, this.#slug);
+    const right = variants.filter(({ kind }) => kind === "right");
+    const wrong = variants.filter(({ expect }) => expect?.part === part);
+    const load = (subset: typeof variants) => Promise.all(subset.map((variant) => this.#load(variant.name)));
     return { reference: await this.loadSolution(), right: await load(right), wrong: await load(wrong) };
   }
 
@@ -43,13 +45,13 @@ export class ChapterImplementations {
   }
 
   #load(name: string): Promise<object> {
-    const known = this.#loaded.get(name);
-    if (known) return known;
-    const layers =
+    const cached = this.#loaded.get(name);
+    if (cached) return cached;
+    const overlay =
       name === ""
         ? [solutionPath(this.#root, this.#slug)]
         : buildVariantOverlay(this.#root, this.#slug, name);
-    const loading = loadInProcess(layers);
+    const loading = loadInProcess(overlay);
     this.#loaded.set(name, loading);
     return loading;
   }

@@ -1,18 +1,18 @@
-/** "n1, n2", or "none". */
+/** Joins names with commas, or returns "none" if there are none. */
 export function formatList(names: readonly string[]): string {
   return names.length === 0 ? "none" : names.join(", ");
 }
 
-/** All ways to choose so many of these, each in their order. */
-export function combinations<T>(from: readonly T[], count: number): T[][] {
+/** Returns all subsets of the given size, keeping the items in their original order. */
+export function combinations<T>(items: readonly T[], count: number): T[][] {
   if (count === 0) return [[]];
-  return from.flatMap((first, i) =>
-    combinations(from.slice(i + 1), count - 1).map((others) => [first, ...others]),
+  return items.flatMap((first, i) =>
+    combinations(items.slice(i + 1), count - 1).map((rest) => [first, ...rest]),
   );
 }
 
-/** All orders of these. */
+/** Returns all orderings of the items. */
 export function permutations<T>(items: readonly T[]): T[][] {
   if (items.length === 0) return [[]];
-  return items.flatMap((first, i) => permutations(items.toSpliced(i, 1)).map((others) => [first, ...others]));
+  return items.flatMap((first, i) => permutations(items.toSpliced(i, 1)).map((rest) => [first, ...rest]));
 }

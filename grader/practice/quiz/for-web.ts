@@ -1,17 +1,19 @@
 import type { QuizQuestion } from "../../course/question.ts";
 import { openQuestionSource } from "./question-source.ts";
 
-/** A page holds so many: enough for weeks, and made within a second. */
-const most = 60;
+/** The maximum number of questions per chapter in the book. It lasts a reader weeks and takes a second to generate. */
+const maxQuestions = 60;
 
-/** Questions of a chapter with their runs and answers, from the easiest to the hardest: for a page, which can't make them itself. */
-export async function questionsForWeb(root: string, slug: string): Promise<QuizQuestion[]> {
-  const { all, load: make } = openQuestionSource(root, slug);
-  const count = Math.min(most, all.length);
-  const made: QuizQuestion[] = [];
+/**
+ * Generates an evenly spaced sample of a chapter's questions, easiest first, for pages that can't generate their own.
+ */
+export async function generateWebQuestions(root: string, slug: string): Promise<QuizQuestion[]> {
+  const { all, load } = openQuestionSource(root, slug);
+  const count = Math.min(maxQuestions, all.length);
+  const questions: QuizQuestion[] = [];
   for (let i = 0; i < count; i++) {
-    const question = await make(all[Math.floor((i * all.length) / count)]?.id ?? "");
-    if (question) made.push(question);
+    const question = await load(all[Math.floor((i * all.length) / count)]?.id ?? "");
+    if (question) questions.push(question);
   }
-  return made;
+  return questions;
 }

@@ -8,68 +8,75 @@ import type {
   QuizQuestion,
 } from "../../course/question.ts";
 
-/** What questions are made of. */
-export interface ImplementationSet<Work> {
-  /** The work whose runs are shown. */
-  readonly reference: Work;
-  /** Other designs that are right: an answer that is not theirs too follows from a design, and not from the rules. */
-  readonly right: readonly Work[];
-  /** What is wrong in one way each. What these foresee are the wrong choices, and how many do is how hard a question is. */
-  readonly wrong: readonly Work[];
+/** The implementations that a question is generated from and validated against. */
+export interface ImplementationSet<Impl> {
+  /** The solution whose run the question shows. */
+  readonly reference: Impl;
+  /**
+   * Alternative solutions. If one answers differently, the answer depends on a design choice instead of the protocol.
+   */
+  readonly right: readonly Impl[];
+  /**
+   * Wrong answers. Their outcomes become distractors, and the number that differ measures the question's difficulty.
+   */
+  readonly wrong: readonly Impl[];
 }
 
-/** How many other futures each question is tried in. */
+/** The alternative timings under which the answer must stay the same (see `QuestionDraw.future`). */
 const futures = [1, 2, 3];
 const maxChoices = 4;
-/** A run has to fit on a screen together with the question. */
+/** The maximum length of a trace, so that it fits on one screen with the question. */
 const maxLines = 25;
 
-/** The question that a template makes from a seed; or the reason why it makes none. */
-export function generateQuestion<Work>(
-  template: QuestionTemplate<Work>,
+/** Generates and validates the question for a seed. If it is unsuitable, returns the reason as a string. */
+export function generateQuestion<Impl>(
+  template: QuestionTemplate<Impl>,
   seed: number,
-  works: ImplementationSet<Work>,
+  impls: ImplementationSet<Impl>,
 ): QuizQuestion | string {
-  const asked = template.make(works.reference, { ...createDraw(template, seed), isTraced: true });
-  if (!asked) return "nothing to ask";
-  if (asked.run.length > maxLines) return "too long";
+  const generated = template.make(impls.reference, { ...createDraw(template, seed), isTraced: true });
+  if (!generated) return "nothing to ask";
+  if (generated.run.length > maxLines) return "too long";
   for (const future of futures) {
-    const other = tryGenerate(template, seed, works.reference, future);
-    if (other?.answer !== asked.answer) return `${asked.answer}, or ${other?.answer}: it depends on chance`;
+    const other = tryGenerate(template, seed, impls.reference, future);
+    if (other?.answer !== generated.answer)
+      return `${generated.answer}, or ${other?.answer}: it depends on timing`;
   }
-  for (const work of works.right) {
-    const other = tryGenerate(template, seed, work);
-    if (other && isSameQuestion(asked, other) && other.answer !== asked.answer)
-      return `${asked.answer}, or ${other.answer}: it depends on the design`;
+  for (const impl of impls.right) {
+    const other = tryGenerate(template, seed, impl);
+    if (other && isSameQuestion(generated, other) && other.answer !== generated.answer)
+      return `${generated.answer}, or ${other.answer}: it depends on the design`;
   }
-  const missed = works.wrong.flatMap((work) => {
-    const other = tryGenerate(template, seed, work);
-    return other && isSameQuestion(asked, other) && other.answer !== asked.answer ? [other.answer] : [];
+  const missed = impls.wrong.flatMap((impl) => {
+    const other = tryGenerate(template, seed, impl);
+    return other && isSameQuestion(generated, other) && other.answer !== generated.answer
+      ? [other.answer]
+      : [];
   });
-  const others = pickDistractors(asked, missed);
-  if (others.length === 0) return "only one choice";
-  return buildQuestion(template, seed, asked, { missed: missed.length, wrong: others });
+  const distractors = pickDistractors(generated, missed);
+  if (distractors.length === 0) return "only one choice";
+  return buildQuestion(template, seed, generated, { missed: missed.length, wrong: distractors });
 }
 
-/** A question that was picked before, made again; undefined if its template has changed since, and asks nothing from this seed. */
-export function regenerateQuestion<Work>(
-  template: QuestionTemplate<Work>,
+/** Regenerates a question of the bank. Returns undefined if the template no longer produces one for this seed. */
+export function regenerateQuestion<Impl>(
+  template: QuestionTemplate<Impl>,
   seed: number,
-  work: Work,
-  picked: Pick<QuestionBankEntry, "missed" | "wrong">,
+  impl: Impl,
+  entry: Pick<QuestionBankEntry, "missed" | "wrong">,
 ): QuizQuestion | undefined {
-  const asked = template.make(work, { ...createDraw(template, seed), isTraced: true });
-  return asked && buildQuestion(template, seed, asked, picked);
+  const generated = template.make(impl, { ...createDraw(template, seed), isTraced: true });
+  return generated && buildQuestion(template, seed, generated, entry);
 }
 
-function buildQuestion<Work>(
-  template: QuestionTemplate<Work>,
+function buildQuestion<Impl>(
+  template: QuestionTemplate<Impl>,
   seed: number,
-  { setting, run, question, answer, next, explanation: because }: GeneratedQuestion,
+  { setting, run, question, answer, next, explanation }: GeneratedQuestion,
   { missed, wrong }: Pick<QuestionBankEntry, "missed" | "wrong">,
 ): QuizQuestion {
-  // In an order that says nothing.
-  const choices = [answer, ...wrong.filter((it) => !isEquivalent(it, answer))].sort(compareChoices);
+  // Sort the choices so that their order doesn't give the answer away.
+  const choices = [answer, ...wrong.filter((choice) => !isEquivalent(choice, answer))].sort(compareChoices);
   return {
     id: `${template.name}:${seed}`,
     part: template.name.split("/")[0] as string,
@@ -79,25 +86,28 @@ function buildQuestion<Work>(
     choices,
     answer: choices.indexOf(answer),
     next,
-    explanation: because,
+    explanation,
     missed,
   };
 }
 
-/** Whether other work has come to the same question: another hash, for example, gives another ring. A run that isn't told is empty. */
+/**
+ * Returns whether another implementation produced the same question. It may not: a different hash function, for
+ * example, gives a different ring. Untraced runs are empty, so they aren't compared.
+ */
 function isSameQuestion({ question, run }: GeneratedQuestion, other: GeneratedQuestion): boolean {
   return other.question === question && (other.run.length === 0 || other.run.join("\n") === run.join("\n"));
 }
 
-/** Wrong work may throw, wherever it is called. Then it foresees nothing. */
-function tryGenerate<Work>(
-  template: QuestionTemplate<Work>,
+/** Runs a template without tracing. Returns undefined if it throws, which a wrong answer can do at any point. */
+function tryGenerate<Impl>(
+  template: QuestionTemplate<Impl>,
   seed: number,
-  work: Work,
+  impl: Impl,
   future = 0,
 ): GeneratedQuestion | undefined {
   try {
-    return template.make(work, createDraw(template, seed, future));
+    return template.make(impl, createDraw(template, seed, future));
   } catch {
     return undefined;
   }
@@ -108,34 +118,33 @@ function createDraw({ name }: { readonly name: string }, seed: number, future = 
   return { seed, random: new Stream(seed, "question", name), future, isTraced: false };
 }
 
-/** A few wrong answers: first those that wrong work gives, the most frequent one before the others. */
-function pickDistractors(
-  { answer, distractors: others }: GeneratedQuestion,
-  missed: readonly string[],
-): string[] {
-  const times = new Map<string, number>();
-  for (const it of missed) times.set(it, (times.get(it) ?? 0) + 1);
-  const often = [...times.keys()].sort((a, b) => (times.get(b) ?? 0) - (times.get(a) ?? 0));
-  return [...new Set([...often, ...others])]
-    .filter((it) => !isEquivalent(it, answer) && !isNear(it, answer))
+/** Picks the incorrect choices, preferring the outcomes that wrong answers produce most often. */
+function pickDistractors({ answer, distractors }: GeneratedQuestion, missed: readonly string[]): string[] {
+  const counts = new Map<string, number>();
+  for (const choice of missed) counts.set(choice, (counts.get(choice) ?? 0) + 1);
+  const byFrequency = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));
+  return [...new Set([...byFrequency, ...distractors])]
+    .filter((choice) => !isEquivalent(choice, answer) && !isNear(choice, answer))
     .slice(0, maxChoices - 1);
 }
 
-/** "n1, n2" and "n2, n1", or "n1, n1, n2": a reader who chose the other one would be right, too. */
+/**
+ * Returns whether two choices list the same items, such as "n1, n2" and "n2, n1", in which case both would be correct.
+ */
 function isEquivalent(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((it) => [...new Set(it.split(", "))].sort().join());
+  const [a, b] = [one, other].map((choice) => [...new Set(choice.split(", "))].sort().join());
   return a === b;
 }
 
-/** 6.42 and 6.43: to tell these apart, a reader would need a calculator. */
+/** Returns whether two numbers are within 1% of each other, so that a reader would need a calculator to choose. */
 function isNear(one: string, other: string): boolean {
   const [a, b] = [Number.parseFloat(one), Number.parseFloat(other)];
   return a !== b && Math.abs(a - b) < 0.01 * Math.abs(b);
 }
 
-/** Numbers by their size, and all else by its letters. */
+/** Orders choices numerically if they are numbers, and in natural sort order otherwise. */
 function compareChoices(a: string, b: string): number {
   const [x, y] = [Number.parseFloat(a), Number.parseFloat(b)];
-  const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, "0"));
-  return x - y || (padded(a) < padded(b) ? -1 : 1);
+  const padNumbers = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, "0"));
+  return x - y || (padNumbers(a) < padNumbers(b) ? -1 : 1);
 }

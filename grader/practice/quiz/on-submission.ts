@@ -5,17 +5,17 @@ import { readReport } from "../../report/json.ts";
 import { Grader } from "../../runner/grader.ts";
 import { regenerateTask } from "./on-submission-task.ts";
 
-/** The parts that have full marks in the last report: "12.1". */
-export function passedParts(root: string): ReadonlySet<string> {
+/** Returns the IDs of the parts that have full marks in the most recent report. */
+export function readPassedParts(root: string): ReadonlySet<string> {
   const parts = (readReport(root)?.chapters ?? []).flatMap((chapter) => chapter.parts);
   return new Set(parts.filter(({ points, maxPoints }) => points === maxPoints).map(({ part }) => part));
 }
 
 /**
- * The same questions, about runs of the reader's own code. One is left out if that code comes to another answer, or to none: the grader
- * speaks of that, and not a question.
+ * Regenerates questions from runs of the learner's own code. A question is dropped if that code gives a different
+ * answer or none, since reporting bugs is the grader's job.
  */
-export async function onOwnCode(
+export async function regenerateOnSubmission(
   root: string,
   slug: string,
   questions: readonly QuizQuestion[],

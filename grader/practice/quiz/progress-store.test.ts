@@ -7,23 +7,23 @@ import { QuizProgress } from "./progress-store.ts";
 let root = "";
 beforeEach(() => {
   mkdirSync(join(projectRoot, ".workbook"), { recursive: true });
-  root = mkdtempSync(join(projectRoot, ".workbook", "memory-"));
+  root = mkdtempSync(join(projectRoot, ".workbook", "quiz-"));
 });
 afterEach(() => rmSync(root, { recursive: true, force: true }));
 
-test("an answer is remembered", () => {
+test("persists an answer", () => {
   new QuizProgress(root).recordAnswer("12.1/vote:1", true, "2026-12-30");
   expect(new QuizProgress(root).reviews).toEqual({ "12.1/vote:1": { right: 1, due: "2026-12-31" } });
 });
 
-test("a memory that can't be read is put aside, with a sentence, and isn't lost", () => {
+test("backs up an unreadable progress file and warns about it", () => {
   mkdirSync(join(root, ".workbook"));
   writeFileSync(join(root, ".workbook", "quiz-progress.json"), '{ "12.1/vote:1": ');
-  const memory = new QuizProgress(root);
-  expect(memory.warning).toMatch(
-    /quiz-progress\.json can't be read, so all questions are new again\. The file is now /,
+  const progress = new QuizProgress(root);
+  expect(progress.warning).toMatch(
+    /quiz-progress\.json is unreadable, so your quiz progress was reset\. The old file was moved to /,
   );
-  memory.recordAnswer("12.1/vote:2", false, "2026-12-30");
+  progress.recordAnswer("12.1/vote:2", false, "2026-12-30");
   expect(readdirSync(join(root, ".workbook"))).toHaveLength(2);
   expect(new QuizProgress(root).warning).toBeUndefined();
 });

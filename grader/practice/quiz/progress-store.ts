@@ -4,29 +4,29 @@ import { statePath } from "../../course/paths.ts";
 import { writeFileAtomic } from "../../report/json.ts";
 import { isReviewState, nextReview, type ReviewState } from "./spaced-repetition.ts";
 
-/** Which questions a reader has answered, and when each comes back. It stays on this machine. */
+/** Stores which questions the learner has answered and when each is due again, in a local file. */
 export class QuizProgress {
   readonly #path: string;
   readonly #reviews: { [id: string]: ReviewState };
-  /** A sentence, if there was a memory that can't be read. */
+  /** A message for the learner if the file was unreadable and had to be moved aside. */
   readonly warning: string | undefined;
 
   constructor(root: string) {
     this.#path = statePath(root, "quiz-progress.json");
-    const found = existsSync(this.#path) ? readReviews(this.#path) : {};
-    this.#reviews = found ?? {};
-    if (found) return;
-    const aside = this.#path.replace(".json", `-${Date.now()}.json`);
-    renameSync(this.#path, aside);
-    this.warning = `${displayPath(this.#path)} can't be read, so all questions are new again. The file is now ${displayPath(aside)}.`;
+    const stored = existsSync(this.#path) ? readReviews(this.#path) : {};
+    this.#reviews = stored ?? {};
+    if (stored) return;
+    const backup = this.#path.replace(".json", `-${Date.now()}.json`);
+    renameSync(this.#path, backup);
+    this.warning = `${displayPath(this.#path)} is unreadable, so your quiz progress was reset. The old file was moved to ${displayPath(backup)}.`;
   }
 
-  /** By their ids: "12.3/survives:7". */
+  /** The review state of each answered question, keyed by an ID such as "12.3/survives:7". */
   get reviews(): { readonly [id: string]: ReviewState } {
     return this.#reviews;
   }
 
-  /** Keeps an answer. */
+  /** Records an answer, schedules the next review and saves the file. */
   recordAnswer(id: string, isRight: boolean, today: string): void {
     this.#reviews[id] = nextReview(this.#reviews[id], isRight, today);
     writeFileAtomic(this.#path, `${JSON.stringify(this.#reviews, null, 1)}\n`);
@@ -35,9 +35,10 @@ export class QuizProgress {
 
 function readReviews(path: string): { [id: string]: ReviewState } | undefined {
   try {
-    const found: unknown = JSON.parse(readFileSync(path, "utf8"));
-    const isTable = typeof found === "object" && found !== null && Object.values(found).every(isReviewState);
-    return isTable ? (found as { [id: string]: ReviewState }) : undefined;
+    const stored: unknown = JSON.parse(readFileSync(path, "utf8"));
+    const isValid =
+      typeof stored === "object" && stored !== null && Object.values(stored).every(isReviewState);
+    return isValid ? (stored as { [id: string]: ReviewState }) : undefined;
   } catch {
     return undefined;
   }

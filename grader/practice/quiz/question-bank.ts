@@ -4,81 +4,89 @@ import type { QuestionBankEntry, QuizQuestion } from "../../course/question.ts";
 import { ChapterImplementations, loadTemplates } from "./chapter-variants.ts";
 import { generateQuestion } from "./generate.ts";
 
+/** Returns the path of a chapter's questions.json. */
 export const questionBankPath = (root: string, slug: string) => suitePath(root, slug, "questions.json");
 
-/** The questions of a chapter that were picked, the easiest first; none if it has none. */
+/** Reads a chapter's question bank, easiest first. Returns an empty list if it has none. */
 export function readQuestionBank(root: string, slug: string): readonly QuestionBankEntry[] {
   const path = questionBankPath(root, slug);
   return existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : [];
 }
 
-/** How often the wrong answers of a part may at most be asked: more would take long, and tell little. */
+/** The maximum number of wrong answers that each question is run on. More would be slow and add little. */
 const maxWrongAnswers = 24;
 
-/** Makes questions of every kind that a chapter has until there are so many, and picks those that have one answer. */
+/**
+ * Generates up to `count` unambiguous questions, taking turns among the chapter's templates. Also returns how many
+ * candidates were rejected for each reason.
+ */
 export async function buildQuestionBank(
   root: string,
   slug: string,
   count: number,
-): Promise<{ picked: QuestionBankEntry[]; refused: Map<string, number> }> {
-  const works = new ChapterImplementations(root, slug);
-  const refused = new Map<string, number>();
-  const picked: QuestionBankEntry[] = [];
-  const texts = new Set<string>();
-  const kinds = (await loadTemplates(root, slug)).map((template) => ({
+): Promise<{ entries: QuestionBankEntry[]; rejections: Map<string, number> }> {
+  const impls = new ChapterImplementations(root, slug);
+  const rejections = new Map<string, number>();
+  const entries: QuestionBankEntry[] = [];
+  const seenTexts = new Set<string>();
+  const generators = (await loadTemplates(root, slug)).map((template) => ({
     template,
     seed: 0,
     answers: [] as string[],
   }));
-  while (picked.length < count && kinds.length > 0) {
-    for (const kind of [...kinds]) {
-      const { template } = kind;
-      const all = await works.loadFor(template);
+  while (entries.length < count && generators.length > 0) {
+    for (const generator of [...generators]) {
+      const { template } = generator;
+      const all = await impls.loadFor(template);
       const found = findNextQuestion(
-        kind,
-        texts,
+        generator,
+        seenTexts,
         (seed) => generateQuestion(template, seed, { ...all, wrong: all.wrong.slice(0, maxWrongAnswers) }),
-        (why) => {
-          refused.set(`${template.name}: ${why}`, (refused.get(`${template.name}: ${why}`) ?? 0) + 1);
+        (reason) => {
+          rejections.set(
+            `${template.name}: ${reason}`,
+            (rejections.get(`${template.name}: ${reason}`) ?? 0) + 1,
+          );
         },
       );
-      if (found && picked.length < count) picked.push(found);
-      // All that this kind can ask has been asked.
-      if (!found) kinds.splice(kinds.indexOf(kind), 1);
+      if (found && entries.length < count) entries.push(found);
+      // This template has run out of new questions.
+      if (!found) generators.splice(generators.indexOf(generator), 1);
     }
   }
-  return { picked: picked.sort((a, b) => a.missed - b.missed || (a.id < b.id ? -1 : 1)), refused };
+  return { entries: entries.sort((a, b) => a.missed - b.missed || (a.id < b.id ? -1 : 1)), rejections };
 }
 
+/** The number of consecutive rejected seeds after which a template counts as exhausted. */
 const maxAttempts = 60;
 
 function findNextQuestion(
-  kind: { seed: number; readonly answers: string[] },
-  texts: Set<string>,
-  make: (seed: number) => QuizQuestion | string,
-  refuse: (why: string) => void,
+  generator: { seed: number; readonly answers: string[] },
+  seenTexts: Set<string>,
+  generate: (seed: number) => QuizQuestion | string,
+  reject: (reason: string) => void,
 ): QuestionBankEntry | undefined {
-  for (let tries = 0; tries < maxAttempts; tries++) {
-    const question = make(++kind.seed);
+  for (let attempt = 0; attempt < maxAttempts; attempt++) {
+    const question = generate(++generator.seed);
     if (typeof question === "string") {
-      refuse(question.includes("depends on") ? question.replace(/^.*: /, "") : question);
+      reject(question.includes("depends on") ? question.replace(/^.*: /, "") : question);
       continue;
     }
     const text = [question.setting, ...question.run, question.question].join("\n");
     const answer = question.choices[question.answer] as string;
-    const sameCount = kind.answers.filter((it) => it === answer).length;
-    // If one answer were right nearly always, a reader could give it without a thought.
-    const isTooOften = sameCount > 2 + kind.answers.length * 0.55;
-    if (texts.has(text) || isTooOften) {
-      refuse(isTooOften ? "the same answer too often" : "the same question");
+    const sameCount = generator.answers.filter((previous) => previous === answer).length;
+    // If one answer dominated, a reader could guess it without thinking.
+    const isTooOften = sameCount > 2 + generator.answers.length * 0.55;
+    if (seenTexts.has(text) || isTooOften) {
+      reject(isTooOften ? "this answer is too frequent" : "duplicate question");
       continue;
     }
-    texts.add(text);
-    kind.answers.push(answer);
+    seenTexts.add(text);
+    generator.answers.push(answer);
     return {
       id: question.id,
       missed: question.missed,
-      wrong: question.choices.filter((it) => it !== answer),
+      wrong: question.choices.filter((choice) => choice !== answer),
     };
   }
   return undefined;

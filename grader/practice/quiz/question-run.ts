@@ -4,17 +4,18 @@ import { formatTraceLines, Trace, type TraceLine } from "#lib/trace";
 import type { QuestionDraw } from "../../course/question.ts";
 import { formatTraceText } from "../../replay/trace-text.ts";
 
+/** The cluster that a `QuestionRun` simulates, and the parts of its trace to show. */
 export interface QuestionRunOptions {
   readonly nodes: { readonly [id: NodeId]: () => AnyNode };
-  /** Clients with a machine of their own. Beside each node there is an application anyway. */
+  /** The IDs of standalone clients. Every node also has a local application, which needs no entry here. */
   readonly clients?: readonly NodeId[];
   readonly delayMs?: number | ((from: NodeId, to: NodeId) => number);
   readonly uncertaintyMs?: number;
-  /** Whether all clocks stay right in every future: for protocols that trust them. */
+  /** Keeps clocks accurate in every future, for protocols that depend on synchronized clocks. */
   readonly trustsClocks?: boolean;
-  /** Of messages and writes, only these fields are told; all unless told. */
+  /** The fields of messages and disk writes to include in the trace. Defaults to all of them. */
   readonly show?: readonly string[];
-  /** Lines that say nothing about the question. */
+  /** Matches the trace lines to omit because they are irrelevant to the question. */
   readonly hide?: RegExp;
 }
 
@@ -24,17 +25,18 @@ interface ReceivedMessage<Message> {
   readonly message: Message;
 }
 
+/** A message that reached its destination. `to` is `app` if that was a node's local application. */
 export interface DeliveredMessage<Message> {
   readonly from: NodeId;
   readonly to: NodeId;
   readonly message: Message;
 }
 
-/** How often an application looks whether it has something to say. */
+/** The interval at which a scripted client flushes its outbox. */
 const pollMs = 5;
 const pollTimer = "look";
 
-/** An application or a client that says what it is told to say. */
+/** A client or application that sends the messages in its outbox and records the ones that it receives. */
 class ScriptedClient<Message> {
   readonly received: ReceivedMessage<Message>[] = [];
   readonly outbox: { readonly to: NodeId; readonly message: Message }[] = [];
@@ -54,8 +56,11 @@ class ScriptedClient<Message> {
 }
 
 /**
- * A small run for a question. It is played up to the moment of the question, `stop`. What comes then must not depend on how quick the
- * network and the clocks are, because a reader can't know that: so in each future they are different.
+ * A small scripted simulation for a quiz question. A template drives it to the moment of the question, calls `stop`,
+ * and continues to find the answer.
+ *
+ * The answer must not depend on timing, which the reader can't know. `stop` therefore perturbs the speed of nodes and
+ * clocks differently in each future, which exposes ambiguous questions.
  */
 export class QuestionRun<Message extends object> {
   readonly sim: Simulation;
@@ -65,10 +70,10 @@ export class QuestionRun<Message extends object> {
   readonly #clients: ReadonlyMap<NodeId, ScriptedClient<Message>>;
   #before: readonly TraceLine[] = [];
   #isStopped = false;
-  /** Every message that has arrived at another machine, and every message between a node and its application. */
+  /** All messages delivered so far, including those between a node and its application. */
   readonly delivered: DeliveredMessage<Message>[] = [];
-  /** Says of a message that it is lost. */
-  loses: ((from: NodeId, to: NodeId, message: Message) => boolean) | undefined;
+  /** An optional filter that returns true for the messages that the network should drop. */
+  shouldDrop: ((from: NodeId, to: NodeId, message: Message) => boolean) | undefined;
 
   constructor(draw: QuestionDraw, options: QuestionRunOptions) {
     this.#draw = draw;
@@ -85,37 +90,38 @@ export class QuestionRun<Message extends object> {
         if (kind !== "message" || from === undefined) return;
         this.delivered.push({ from, to: inApp ? app : node, message: message as Message });
       },
-      shouldDrop: (from, to, message) => this.loses?.(from, to, message as Message) ?? false,
+      shouldDrop: (from, to, message) => this.shouldDrop?.(from, to, message as Message) ?? false,
       ...(delayMs === undefined ? {} : { delayMs }),
       ...(uncertaintyMs === undefined ? {} : { uncertaintyMs }),
     });
   }
 
-  /** The client, or the application beside the node, says this soon: to its own node unless told. */
+  /** Queues a message from a client or application for its next poll. `to` defaults to the application's own node. */
   send(who: NodeId, message: Message, to = who): void {
     this.#getClient(who).outbox.push({ to, message });
   }
 
-  /** What a client, or the application beside a node, has heard so far. */
+  /** Returns the messages that a client or application has received so far. */
   received(who: NodeId): readonly ReceivedMessage<Message>[] {
     return this.#getClient(who).received;
   }
 
+  /** Runs the simulation for the given number of milliseconds. */
   advance(ms: number): void {
     this.sim.runUntil(this.sim.now + ms);
   }
 
-  /** Goes on until this holds after an event. False if it doesn't come about within so many ms. */
-  runUntil(holds: () => boolean, timeoutMs = 5_000): boolean {
-    if (!holds()) this.sim.runUntil(this.sim.now + timeoutMs, holds);
-    return holds();
+  /** Runs the simulation until the condition holds. Returns false if it times out first. */
+  runUntil(condition: () => boolean, timeoutMs = 5_000): boolean {
+    if (!condition()) this.sim.runUntil(this.sim.now + timeoutMs, condition);
+    return condition();
   }
 
-  /** All links between these machines and the others are cut, or mended. */
-  partition(some: readonly NodeId[], isPartitioned = true): void {
-    for (const a of some)
+  /** Partitions the given machines from all others, or heals the partition if `isPartitioned` is false. */
+  partition(group: readonly NodeId[], isPartitioned = true): void {
+    for (const a of group)
       for (const b of this.#clients.keys()) {
-        if (some.includes(b)) continue;
+        if (group.includes(b)) continue;
         for (const [from, to] of [
           [a, b],
           [b, a],
@@ -124,7 +130,7 @@ export class QuestionRun<Message extends object> {
       }
   }
 
-  /** The moment of the question. */
+  /** Marks the moment of the question. Later events belong to the answer. */
   stop(): void {
     this.#before = this.#formatLines();
     this.#isStopped = true;
@@ -138,22 +144,25 @@ export class QuestionRun<Message extends object> {
     }
   }
 
-  /** The run up to the question. What is on its way then is told, too. */
+  /** The trace up to the moment of the question, including the messages that are in flight at that time. */
   get run(): string[] {
     return formatTraceText(this.#before.map(renumberFrom(0)));
   }
 
   /**
-   * The first lines of what came after it: all of them, or those of one machine. The first word to an application is told even if it comes
-   * later, because mostly that is the answer.
+   * Returns the first lines of the trace after the question, optionally only for one machine. The first message to an
+   * application is always included, because it is usually the answer.
    */
-  next(maxLines = 8, of?: NodeId): string[] {
+  next(maxLines = 8, machine?: NodeId): string[] {
     if (!this.#isStopped) return [];
-    const isOf = ({ who }: TraceLine) => of === undefined || who.split(" ").includes(of);
+    const involvesMachine = ({ who }: TraceLine) => machine === undefined || who.split(" ").includes(machine);
     const delivered = this.#before.filter(({ note }) => note !== inFlightNote).length;
-    const lines = this.#formatLines().slice(delivered).filter(isOf).map(renumberFrom(this.#before.length));
-    const word = lines.find(({ who }) => who.endsWith("'s app"));
-    return formatTraceText(lines.filter((line, i) => i < maxLines || line === word));
+    const lines = this.#formatLines()
+      .slice(delivered)
+      .filter(involvesMachine)
+      .map(renumberFrom(this.#before.length));
+    const firstReply = lines.find(({ who }) => who.endsWith("'s app"));
+    return formatTraceText(lines.filter((line, i) => i < maxLines || line === firstReply));
   }
 
   #getClient(who: NodeId): ScriptedClient<Message> {
@@ -171,14 +180,14 @@ export class QuestionRun<Message extends object> {
       .map((line) => (line.note === "still in flight" ? { ...line, note: inFlightNote } : line));
   }
 
-  /** A teller wants every field that it shall show to be there. */
+  /** Drops the names of fields that never occur in the trace, which `formatTraceLines` would reject. */
   #filterPresentFields(show: readonly string[]): string[] {
     const text = JSON.stringify([...this.#trace.rows()].map(({ payload }) => payload));
     return show.filter((name) => new RegExp(`["/]${name}["/]`).test(text));
   }
 }
 
-const inFlightNote = "… on its way";
+const inFlightNote = "… in flight";
 
 const renumberFrom = (before: number) => (line: TraceLine, i: number) => ({
   ...line,

@@ -8,34 +8,37 @@ import { ChapterImplementations, loadTemplates } from "./chapter-variants.ts";
 import { regenerateQuestion } from "./generate.ts";
 import { readQuestionBank } from "./question-bank.ts";
 
-type Choosable = Pick<QuestionBankEntry, "id" | "missed">;
+type QuestionRef = Pick<QuestionBankEntry, "id" | "missed">;
 
-/** The questions of a chapter. */
+/** Provides the quiz questions of one chapter. */
 export interface QuestionSource {
-  /** The easiest first. */
-  readonly all: readonly Choosable[];
-  /** Undefined if the question's template has changed, and asks this no more. */
+  /** The ID and difficulty of every question, easiest first. */
+  readonly all: readonly QuestionRef[];
+  /** Returns the full question, or undefined if its template no longer produces it. */
   load(id: string): Promise<QuizQuestion | undefined>;
 }
 
-/** In a clone, each question is made of a run when it is asked. A handout has no solutions, but its book has questions. */
+/**
+ * Opens the questions of a chapter. A clone generates them on demand from the solution. A handout has no solutions, so
+ * it reads the pregenerated questions in its copy of the book.
+ */
 export function openQuestionSource(root: string, slug: string): QuestionSource {
   return isFolder(solutionPath(root)) ? openRunSource(root, slug) : openBookSource(root, slug);
 }
 
 function openRunSource(root: string, slug: string): QuestionSource {
   const all = readQuestionBank(root, slug);
-  const works = new ChapterImplementations(root, slug);
+  const impls = new ChapterImplementations(root, slug);
   let templates: readonly QuestionTemplate<object>[] | undefined;
   return {
     all,
     async load(id) {
       templates ??= await loadTemplates(root, slug);
       const [name, seed] = id.split(":");
-      const template = templates.find((it) => it.name === name);
-      const picked = all.find((it) => it.id === id);
+      const template = templates.find((candidate) => candidate.name === name);
+      const entry = all.find((question) => question.id === id);
       return (
-        template && picked && regenerateQuestion(template, Number(seed), await works.loadSolution(), picked)
+        template && entry && regenerateQuestion(template, Number(seed), await impls.loadSolution(), entry)
       );
     },
   };
@@ -47,5 +50,5 @@ function openBookSource(root: string, slug: string): QuestionSource {
   const path = join(root, bookArchiveFile);
   book ??= existsSync(path) ? readArchive(readFileSync(path)) : new Map();
   const all = JSON.parse(String(book.get(`questions/${slug}.json`) ?? "[]")) as QuizQuestion[];
-  return { all, load: async (id) => all.find((it) => it.id === id) };
+  return { all, load: async (id) => all.find((question) => question.id === id) };
 }

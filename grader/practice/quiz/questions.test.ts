@@ -7,31 +7,33 @@ import { generateQuestion } from "./generate.ts";
 import { readQuestionBank } from "./question-bank.ts";
 
 const chapters = listChapters(projectRoot).filter((slug) => hasTemplates(projectRoot, slug));
-/** So many of its questions are made again. `npm run generate questions` has tried them all, also with wrong answers. */
+/**
+ * The number of questions to regenerate per chapter. `npm run generate questions` has already validated all of them.
+ */
 const count = inject("thorough") ? 6 : 1;
 
-test.each(chapters)("the questions of %s have one answer, whatever the network does", async (slug) => {
-  const [picked, templates] = [readQuestionBank(projectRoot, slug), await loadTemplates(projectRoot, slug)];
-  expect(picked.length).toBeGreaterThanOrEqual(200);
-  const works = new ChapterImplementations(projectRoot, slug);
+test.each(chapters)("the questions of %s have the same answer under every timing", async (slug) => {
+  const [entries, templates] = [readQuestionBank(projectRoot, slug), await loadTemplates(projectRoot, slug)];
+  expect(entries.length).toBeGreaterThanOrEqual(200);
+  const impls = new ChapterImplementations(projectRoot, slug);
   for (let i = 0; i < count; i++) {
-    const { id, wrong } = picked[Math.floor((picked.length * (i + 0.5)) / count)] as QuestionBankEntry;
+    const { id, wrong } = entries[Math.floor((entries.length * (i + 0.5)) / count)] as QuestionBankEntry;
     const [name, seed] = id.split(":");
-    const template = templates.find((it) => it.name === name);
+    const template = templates.find((candidate) => candidate.name === name);
     expect(
       template,
-      `grader/suites/${slug}/questions.ts has no ${name} any more: npm run generate questions`,
+      `grader/suites/${slug}/questions.ts no longer has ${name}. Run npm run generate questions`,
     ).toBeDefined();
     if (!template) continue;
-    const right = inject("thorough") ? (await works.loadFor(template)).right : [];
+    const right = inject("thorough") ? (await impls.loadFor(template)).right : [];
     const question = generateQuestion(template, Number(seed), {
-      reference: await works.loadSolution(),
+      reference: await impls.loadSolution(),
       right,
       wrong: [],
     });
     expect(question, `${id}: npm run generate questions`).toMatchObject({ id });
     if (typeof question === "string") continue;
-    // A wrong choice that is right would be a trap.
+    // No distractor may equal the correct answer.
     expect(wrong).not.toContain(question.choices[question.answer]);
   }
 });

@@ -1,24 +1,27 @@
-/** What is known of a question that was answered. The page of the book uses the same rules, so nothing here needs Node. */
+/**
+ * The review schedule of an answered question. The book's pages import this module too, so it must not depend on Node.
+ */
 export interface ReviewState {
-  /** How often the answer was right since it was last wrong. */
+  /** The number of consecutive correct answers. */
   readonly right: number;
-  /** The day on which the question comes back: "2026-12-24". */
+  /** The day on which the question is due again, such as "2026-12-24". */
   readonly due: string;
 }
 
-/** After so many days a question comes back when it was right once, twice, … */
+/** The number of days until the next review, after one, two or more consecutive correct answers. */
 const intervalDays = [1, 3, 7, 21, 60];
 
-export function nextReview(reviews: ReviewState | undefined, isRight: boolean, today: string): ReviewState {
-  // A second answer on the same day shows that the first one is remembered, and no more.
-  if (isRight && reviews && reviews.due > today) return reviews;
-  const right = isRight ? (reviews?.right ?? 0) + 1 : 0;
+/** Returns the new schedule of a question that was answered today. A wrong answer brings it back tomorrow. */
+export function nextReview(previous: ReviewState | undefined, isRight: boolean, today: string): ReviewState {
+  // Answering correctly before the due date only shows short-term recall, so it doesn't lengthen the interval.
+  if (isRight && previous && previous.due > today) return previous;
+  const right = isRight ? (previous?.right ?? 0) + 1 : 0;
   return { right, due: addDays(today, intervalDays[Math.min(right, intervalDays.length) - 1] ?? 1) };
 }
 
-/** The day of a moment where the reader is: "2026-12-21". */
+/** Formats a date in the local time zone, such as "2026-12-21". */
 export function formatDay(date: Date): string {
-  const [month, day] = [date.getMonth() + 1, date.getDate()].map((it) => String(it).padStart(2, "0"));
+  const [month, day] = [date.getMonth() + 1, date.getDate()].map((number) => String(number).padStart(2, "0"));
   return `${date.getFullYear()}-${month}-${day}`;
 }
 
@@ -28,26 +31,27 @@ function addDays(day: string, count: number): string {
   return date.toISOString().slice(0, 10);
 }
 
-/** Whether something that was read has the form of `Known`. */
-export function isReviewState(found: unknown): found is ReviewState {
-  const { right, due } = (found ?? {}) as Partial<ReviewState>;
+/** Returns whether a parsed JSON value is a valid `ReviewState`. */
+export function isReviewState(value: unknown): value is ReviewState {
+  const { right, due } = (value ?? {}) as Partial<ReviewState>;
   return Number.isInteger(right) && /^\d{4}-\d\d-\d\d$/.test(due ?? "");
 }
 
-interface Choosable {
+interface QuestionRef {
   readonly id: string;
   readonly missed: number;
 }
 
-/** Where the next questions of a kind lie between its easiest and its hardest one. */
+/** The relative difficulty of successive new questions from one template, where 0 is the easiest. */
 const difficultyCycle = [0, 0.5, 0.25, 0.75];
 
 /**
- * The questions of one sitting: first those that come back today, then new ones. New ones are of different kinds, and begin where most
- * programs are right. Kinds in which the reader was wrong come first. Later questions of a kind are easy and hard in turn, because the
- * easiest are often one question with other numbers.
+ * Chooses the questions for one session: those that are due, followed by new ones.
+ *
+ * New questions are spread across templates, favoring those with a recent wrong answer. Each template starts with its
+ * easiest question and then varies the difficulty, because easy questions often differ only in their numbers.
  */
-export function chooseQuestions<Q extends Choosable>(
+export function chooseQuestions<Q extends QuestionRef>(
   questions: readonly Q[],
   reviews: { readonly [id: string]: ReviewState },
   today: string,
@@ -56,32 +60,34 @@ export function chooseQuestions<Q extends Choosable>(
   const due = questions
     .filter(({ id }) => (reviews[id]?.due ?? "9") <= today)
     .sort((a, b) => ((reviews[a.id] as ReviewState).due < (reviews[b.id] as ReviewState).due ? -1 : 1));
-  const kindOf = (id: string) => id.split(":")[0] as string;
-  const [met, lost] = [new Map<string, number>(), new Set<string>()];
+  const getTemplate = (id: string) => id.split(":")[0] as string;
+  const [seenCounts, failedTemplates] = [new Map<string, number>(), new Set<string>()];
   for (const [id, { right }] of Object.entries(reviews)) {
-    met.set(kindOf(id), (met.get(kindOf(id)) ?? 0) + 1);
-    if (right === 0) lost.add(kindOf(id));
+    seenCounts.set(getTemplate(id), (seenCounts.get(getTemplate(id)) ?? 0) + 1);
+    if (right === 0) failedTemplates.add(getTemplate(id));
   }
   const fresh: Q[] = [];
-  const left = questions.filter(({ id }) => !reviews[id]);
-  while (due.length + fresh.length < count && left.length > 0) {
-    const worth = ({ id }: Q) => (met.get(kindOf(id)) ?? 0) - (lost.has(kindOf(id)) ? 1 : 0);
-    const easiest = left.reduce((best, it) => (worth(it) < worth(best) ? it : best));
-    const alike = left.filter(({ id }) => kindOf(id) === kindOf(easiest.id));
-    const place = difficultyCycle[(met.get(kindOf(easiest.id)) ?? 0) % difficultyCycle.length] ?? 0;
-    const next = alike[Math.floor(place * alike.length)] ?? easiest;
+  const unseen = questions.filter(({ id }) => !reviews[id]);
+  while (due.length + fresh.length < count && unseen.length > 0) {
+    const rank = ({ id }: Q) =>
+      (seenCounts.get(getTemplate(id)) ?? 0) - (failedTemplates.has(getTemplate(id)) ? 1 : 0);
+    const easiest = unseen.reduce((best, question) => (rank(question) < rank(best) ? question : best));
+    const sameTemplate = unseen.filter(({ id }) => getTemplate(id) === getTemplate(easiest.id));
+    const difficulty =
+      difficultyCycle[(seenCounts.get(getTemplate(easiest.id)) ?? 0) % difficultyCycle.length] ?? 0;
+    const next = sameTemplate[Math.floor(difficulty * sameTemplate.length)] ?? easiest;
     fresh.push(next);
-    left.splice(left.indexOf(next), 1);
-    met.set(kindOf(next.id), (met.get(kindOf(next.id)) ?? 0) + 1);
+    unseen.splice(unseen.indexOf(next), 1);
+    seenCounts.set(getTemplate(next.id), (seenCounts.get(getTemplate(next.id)) ?? 0) + 1);
   }
   return [...due.slice(0, count), ...fresh];
 }
 
-/** How far a reader has come with some questions: how many were answered, and of how many the last answer was right. */
+/** Counts the answered questions of a chapter, and how many of them were answered correctly the last time. */
 export function countAnswers(
   reviews: { readonly [id: string]: ReviewState },
   chapter: string,
-): { asked: number; foreseen: number } {
+): { answered: number; correct: number } {
   const all = Object.entries(reviews).filter(([id]) => id.startsWith(`${chapter}.`));
-  return { asked: all.length, foreseen: all.filter(([, { right }]) => right > 0).length };
+  return { answered: all.length, correct: all.filter(([, { right }]) => right > 0).length };
 }

@@ -1,7 +1,8 @@
+import { folders } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
 import { wrap, wrapHanging } from "../../report/wrap.ts";
 
-/** A question as a terminal shows it, with its choices numbered from 1. */
+/** Formats a question for the terminal, with its choices numbered from 1. */
 export function formatQuestion({ setting, run, question, choices }: QuizQuestion): string[] {
   return [
     ...wrap(setting, 2),
@@ -13,12 +14,12 @@ export function formatQuestion({ setting, run, question, choices }: QuizQuestion
   ];
 }
 
-/** How the run went on, and why. */
-export function formatAnswer(slug: string, { part, next, explanation: because }: QuizQuestion): string[] {
+/** Formats the rest of the trace, the explanation, and a pointer to the relevant section of the chapter. */
+export function formatAnswer(slug: string, { part, next, explanation }: QuizQuestion): string[] {
   return [
     ...next.map((line) => `  ${line}`),
     ...(next.length > 0 ? [""] : []),
-    ...wrap(because, 2),
-    ...wrap(`More: ${part} in chapters/${slug}.md`, 2),
+    ...wrap(explanation, 2),
+    ...wrap(`See section ${part} of ${folders.chapters}/${slug}.md`, 2),
   ];
 }

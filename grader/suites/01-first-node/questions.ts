@@ -100,7 +100,7 @@ function repeats(part: "01.2" | "01.4"): QuestionTemplate<Exercise> {
       };
       for (let i = random.between(1, 3); i >= 0; i--) {
         const isLost = random.chance(0.35);
-        play.loses = (from) => isLost && from === "s1";
+        play.shouldDrop = (from) => isLost && from === "s1";
         ask(random.pick(["c1", "c2"]), random.chance(0.35));
         play.advance(30);
         if (!random.chance(0.3)) continue;
@@ -109,7 +109,7 @@ function repeats(part: "01.2" | "01.4"): QuestionTemplate<Exercise> {
         play.sim.restart("s1");
         play.advance(5);
       }
-      play.loses = undefined;
+      play.shouldDrop = undefined;
       const client = random.pick([...last.keys()]);
       const isAgain = random.chance(0.7);
       const before = play.received(client).length;
@@ -172,7 +172,7 @@ const deadline: QuestionTemplate<Exercise> = {
     let count = 0;
     play.advance(10);
     play.stop();
-    play.loses = (from, _to, { type }) => {
+    play.shouldDrop = (from, _to, { type }) => {
       const isReply = from === "s1";
       if (type === "Call" || type === "Done" || trouble === "none" || trouble === "server") return false;
       if (trouble.endsWith("requests") || trouble.endsWith("replies"))

@@ -68,7 +68,7 @@ const comesBack: QuestionTemplate<Exercise> = {
     const votes = random.chance(0.5) ? participants.length : random.int(participants.length);
     const play = bank(work, draw, participants);
     const late = random.shuffle(participants).slice(votes);
-    play.loses = (from, _to, message) => message.type === "Vote" && late.includes(from);
+    play.shouldDrop = (from, _to, message) => message.type === "Vote" && late.includes(from);
     play.send("c", { type: "Submit", request: "r", work: transfer(participants) });
     if (
       !play.runUntil(
@@ -80,11 +80,11 @@ const comesBack: QuestionTemplate<Exercise> = {
     play.stop();
     play.sim.crash("c");
     // What c has sent is lost with it: the question is what c still knows.
-    play.loses = (from) => from === "c" && !play.sim.isUp("c");
+    play.shouldDrop = (from) => from === "c" && !play.sim.isUp("c");
     for (const id of participants) play.sim.blockLink("c", id);
     play.advance(500);
     for (const id of participants) play.sim.unblockLink("c", id);
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.sim.restart("c");
     play.advance(3_000);
     const ends = new Set(outcomes(play, participants));
@@ -122,7 +122,7 @@ const alone: QuestionTemplate<Exercise> = {
     const play = bank(work, draw, participants, { asksOthers });
     const end = random.pick(["no vote", "no commit", "one commit"]);
     const [one = "", ...others] = random.shuffle(participants);
-    play.loses = (from, to, { type }) =>
+    play.shouldDrop = (from, to, { type }) =>
       (end === "no vote" && type === "Prepare" && to === one) ||
       (from === "c" && type === "Commit" && (end === "no commit" || to !== one));
     play.send("c", { type: "Submit", request: "r", work: transfer(participants) });

@@ -206,12 +206,12 @@ const second: QuestionTemplate<Exercise> = {
       .slice(0, random.int(count + 1))
       .sort();
     const heard = random.shuffle(ids).slice(0, count).sort();
-    play.loses = (_from, to, { type }) => type === "Accept" && !reached.includes(to);
+    play.shouldDrop = (_from, to, { type }) => type === "Accept" && !reached.includes(to);
     play.send("p1", { type: "Propose", value: "x" });
     play.advance(60);
     play.stop();
     play.sim.crash("p1");
-    play.loses = (from, to) => [from, to].some((id) => ids.includes(id) && !heard.includes(id));
+    play.shouldDrop = (from, to) => [from, to].some((id) => ids.includes(id) && !heard.includes(id));
     play.send("p2", { type: "Propose", value: "y" });
     play.runUntil(() => play.received("p2").length > 0, 4_000);
     const end = play.received("p2")[0]?.message;

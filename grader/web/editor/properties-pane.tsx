@@ -23,7 +23,7 @@ export async function fetchStarterProperties(slug: string): Promise<{ readonly [
 async function* streamCheck(slug: string, request: PropertyRequest): AsyncGenerator<PropertyResponse> {
   const response = await fetch(`./properties/${slug}.json`, {
     method: "POST",
-    body: JSON.stringify(request),
+    body: JSON.stringify(request)
   });
   if (!response.ok || !response.body) throw new Error(await response.text());
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
@@ -159,7 +159,7 @@ function PartSummaryView({ summary, title }: { summary: CheckSummary; title: str
         <>
           <h4>What the wrong answers did</h4>
           <ol class="caught">
-            {caught.map(({ number, name, deeds }) => (
+            {caught.map(({ number, name, evidence: deeds }) => (
               <li key={name} value={number}>
                 <b>{name.replaceAll("-", " ")}</b>
                 {deeds.length > 0 ? <BehaviorView lines={deeds} id={name} /> : <small> caught earlier</small>}

@@ -7,7 +7,7 @@ import { isFolder, type Overlay } from "../../compiler/overlay.ts";
 import { listChapters } from "../../course/chapters.ts";
 import { exercisePath, folders, statePath } from "../../course/paths.ts";
 import type { QuizQuestion } from "../../course/question.ts";
-import { onOwnCode } from "../../practice/quiz/on-submission.ts";
+import { regenerateOnSubmission } from "../../practice/quiz/on-submission.ts";
 import { QuizProgress } from "../../practice/quiz/progress-store.ts";
 import { formatDay } from "../../practice/quiz/spaced-repetition.ts";
 import { readReport, writeFileAtomic } from "../../report/json.ts";
@@ -154,7 +154,9 @@ function serveOwnQuestions(root: string): Connect.NextHandleFunction {
     const isFromPage = request.method === "POST" && request.headers.origin !== undefined;
     if (!slug || !isFromPage || !listChapters(root).includes(slug)) return next();
     try {
-      const [own = null] = await onOwnCode(root, slug, [JSON.parse(await text(request)) as QuizQuestion]);
+      const [own = null] = await regenerateOnSubmission(root, slug, [
+        JSON.parse(await text(request)) as QuizQuestion,
+      ]);
       response.setHeader("content-type", "application/json");
       response.end(JSON.stringify(own));
     } catch (error) {

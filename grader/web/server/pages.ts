@@ -51,6 +51,6 @@ async function loadQuestions(root: string, slug: string): Promise<QuizQuestion[]
   const { register } = await import("tsx/esm/api");
   register();
   const path = pathToFileURL(join(root, folders.grader, "practice/quiz/for-web.ts")).href;
-  const { questionsForWeb } = (await import(path)) as typeof import("../../practice/quiz/for-web.ts");
-  return await questionsForWeb(root, slug);
+  const { generateWebQuestions } = (await import(path)) as typeof import("../../practice/quiz/for-web.ts");
+  return await generateWebQuestions(root, slug);
 }

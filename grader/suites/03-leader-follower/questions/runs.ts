@@ -35,7 +35,7 @@ export const burns: QuestionTemplate<Exercise> = {
     for (const [id, value] of values.entries()) {
       const unlucky = followers.filter(() => random.chance(0.15 + 0.3 * id));
       const lost = random.pick(["Entries", "Entries", "Status"]);
-      play.loses = (from, to, { type }) => type === lost && unlucky.includes(from === "n1" ? to : from);
+      play.shouldDrop = (from, to, { type }) => type === lost && unlucky.includes(from === "n1" ? to : from);
       play.send("w", { type: "Write", id, key: "x", value }, "n1");
       play.advance(60);
     }
@@ -87,14 +87,14 @@ export const session: QuestionTemplate<Exercise> = {
     const values = ["a", "b", "c"];
     const [n2Has, n3Has, readsAfter] = [random.between(1, 2), random.between(1, 3), random.between(1, 3)];
     for (const [id, value] of values.entries()) {
-      play.loses = (_from, to, { type }) =>
+      play.shouldDrop = (_from, to, { type }) =>
         type === "Entries" ? id >= (to === "n2" ? n2Has : n3Has) : type === "Read" && to === "n2";
       const writer = random.pick(["r", "w", "w"]);
       play.send(writer, { type: "Write", id, key: "x", value }, writer === "r" ? "r" : "n1");
       play.advance(50);
       if (id === readsAfter) get(8);
     }
-    play.loses = (_from, _to, { type }) => type === "Entries";
+    play.shouldDrop = (_from, _to, { type }) => type === "Entries";
     play.stop();
     if (play.run.length > 12) return undefined;
     const seen = Math.max(0, ...play.received("r").map(({ message }) => ("at" in message ? message.at : 0)));

@@ -14,12 +14,12 @@ export const told: QuestionTemplate<Exercise> = {
     const [w, r] = [random.pick([2, 2, 3]), 2];
     const play = store(work, draw, { ...plain, w, r }, { hide: /timer|→ n\d {2}Fetch/ });
     const lost = new Map(replicas.map((id) => [id, random.pick(["Fetch", "Store", "StoreReply", null])]));
-    play.loses = (from, to, { type }) => type === lost.get(from === "k" ? to : from);
+    play.shouldDrop = (from, to, { type }) => type === lost.get(from === "k" ? to : from);
     play.send("k", { type: "Put", id: 1, key: "x", value: "b" });
     play.advance(50);
     if (play.received("k").length > 0) return undefined;
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const down = random
       .shuffle(replicas)
       .slice(0, w === 2 ? 2 : random.between(1, 2))
@@ -75,7 +75,7 @@ export const thenOld: QuestionTemplate<Exercise> = {
       (meets(second) && random.chance(meets(first) ? 0.9 : 0.5))
     )
       return undefined;
-    play.loses = (_from, to, { type }) => type === "Store" && !reached.includes(to);
+    play.shouldDrop = (_from, to, { type }) => type === "Store" && !reached.includes(to);
     play.send("j", { type: "Put", id: 1, key: "x", value: "b" });
     play.advance(50);
     play.sim.crash("j");

@@ -33,12 +33,12 @@ export function bring(play: Store, rows: Rows): void {
 
 /** What k's client reads if only these replicas answer in time. */
 export function read(play: Store, id: number, answering: readonly NodeId[]): string {
-  play.loses = (_from, to, { type }) => type === "Fetch" && !answering.includes(to);
+  play.shouldDrop = (_from, to, { type }) => type === "Fetch" && !answering.includes(to);
   play.send("k", { type: "Get", id, key: "x" });
   const answer = () =>
     play.received("k").find(({ message }) => message.type === "ReadReply" && message.id === id)?.message;
   play.runUntil(() => answer() !== undefined, 1_000);
-  play.loses = undefined;
+  play.shouldDrop = undefined;
   const reply = answer();
   if (reply?.type !== "ReadReply" || reply.outcome === "fail") return "fail";
   return reply.value === null ? "no value" : reply.value;

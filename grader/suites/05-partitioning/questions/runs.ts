@@ -85,11 +85,11 @@ export const cached: QuestionTemplate<Exercise> = {
 /** r reads the key. Returns the nodes that r asks. */
 function ask(play: QuestionRun<DirectoryMessage | RouterMessage>, seq: number): NodeId[] {
   const before = play.delivered.length;
-  play.loses = undefined;
+  play.shouldDrop = undefined;
   play.send("r", { type: "Ask", seq, op: "get", key, value: null });
   play.advance(300);
   // Some directories tell of each new map unasked. r doesn't hear that, so its map gets old with every design.
-  play.loses = (_from, to) => to === "r";
+  play.shouldDrop = (_from, to) => to === "r";
   const asked = play.delivered.slice(before).filter(({ from, to }) => from === "r" && /^[dn]/.test(to));
   return [...new Set(asked.map(({ to }) => to))];
 }
@@ -137,10 +137,10 @@ export const moving: QuestionTemplate<Exercise> = {
     const { play, request, move } = cluster(work, draw, [], /timer|c1|app/);
     request("c1", 1, "n1", "a");
     const lost = random.pick(["BeginMove", "Handover", "HandoverOk", "Copied", "Take", "TakeOk", "Drop"]);
-    play.loses = (_from, _to, { type }) => type === lost;
+    play.shouldDrop = (_from, _to, { type }) => type === lost;
     move();
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     // Whether n1 goes on serving while n2 is down from the start depends on the design.
     const gone = random.pick(["m", "n1", null, ...(["Handover", "Take"].includes(lost) ? ["n2"] : [])]);
     const back = random.pick(["m", "n1", "n2", null].filter((id) => id !== gone));
@@ -196,11 +196,11 @@ export const repeated: QuestionTemplate<Exercise> = {
       }
       const to = random.chance(0.3) ? "n1" : owner;
       const lost = random.pick(step === again ? ["Request", "Done", "Done"] : ["Done", null, null]);
-      play.loses = (_from, _to, { type }) => type === lost;
+      play.shouldDrop = (_from, _to, { type }) => type === lost;
       request(step, 1, to, values[step]);
       if (step === again) isDone = to === owner && lost === "Done";
     }
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     if (random.chance(0.4)) restart(play, "n2");
     play.stop();
     request(again, 1, "n2", values[again]);

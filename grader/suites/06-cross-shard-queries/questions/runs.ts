@@ -50,11 +50,11 @@ export const missing: QuestionTemplate<Exercise> = {
       limit: 2,
     };
     const silent = random.shuffle(ids).slice(0, random.between(1, 2));
-    play.loses = (from) => silent.includes(from);
+    play.shouldDrop = (from) => silent.includes(from);
     play.send("r", { type: "Ask", seq: 1, query, shards: ids });
     play.advance(50);
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const down = random.pick(ids);
     play.sim.crash(down);
     play.advance(600);
@@ -100,13 +100,13 @@ export const halfSaved: QuestionTemplate<Exercise> = {
     const emails = ["b@x", random.pick(["a@x", "c@x", "c@x"])];
     for (const [i, email] of emails.entries()) {
       const lost = random.pick(["Enter", "Entered", "Write", "Written", "Remove", null]);
-      play.loses = (_from, _to, { type }) => type === lost;
+      play.shouldDrop = (_from, _to, { type }) => type === lost;
       play.send(`n${i + 1}`, { type: "Save", seq: 1, user: "ann", email });
       if (store.rows.get("ann")?.email === email || (i === 0 && !lost)) return undefined;
       play.advance(100);
       if (lost) play.sim.crash(`n${i + 1}`);
     }
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.stop();
     const email = random.pick(["a@x", ...emails]);
     play.send("n3", { type: "Find", seq: 1, email });

@@ -90,7 +90,7 @@ export const answer: QuestionTemplate<Exercise> = {
       const at = writers[i] as NodeId;
       const seen = read(at);
       const deaf = nodes.filter(() => random.chance(0.55));
-      play.loses = (_from, to) => deaf.includes(to);
+      play.shouldDrop = (_from, to) => deaf.includes(to);
       play.send(at, { type: "Update", id: ++id, value, replaces: seen.map(({ name }) => name) });
       play.advance(10);
       return `${value} replaced ${
@@ -101,7 +101,7 @@ export const answer: QuestionTemplate<Exercise> = {
       }`;
     });
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.advance(400);
     const left = text(read("n1"));
     const last = written.at(-1) as string;

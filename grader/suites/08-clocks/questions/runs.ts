@@ -39,12 +39,12 @@ export const siblings: QuestionTemplate<Exercise> = {
     const some = () => [random.pick(["c1", "c2"]), random.pick(["n1", "n2"])] as const;
     for (const value of "abc") {
       const isLost = random.chance(0.5);
-      play.loses = (_from, _to, { type }) => isLost && type === "Share";
+      play.shouldDrop = (_from, _to, { type }) => isLost && type === "Share";
       put(...some(), value);
       if (random.chance(0.8)) get(...some());
     }
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const [client, at] = some();
     if (!lastRead(client)?.values.length) return undefined;
     put(client, at, "d");
@@ -95,7 +95,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
     const readsAfter = random.pick(["a", "b", "b", "b"]);
     for (const value of "ab") {
       const isLost = random.chance(0.4);
-      play.loses = (_from, _to, { type }) => isLost && type === "Copy";
+      play.shouldDrop = (_from, _to, { type }) => isLost && type === "Copy";
       play.send("c1", { type: "Write", value, known: null }, "n1");
       play.runUntil(() =>
         play.delivered.some(({ message }) => message.type === "Write" && message.value === value),
@@ -105,7 +105,7 @@ export const lastWriter: QuestionTemplate<Exercise> = {
       if (value === readsAfter) seen = read(random.pick(["n1", "n2", "n2"]));
     }
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const nowMs = play.sim.now + 15;
     play.send("c2", { type: "Write", value: "c", known: seen?.stamp ?? null }, "n2");
     play.advance(50);

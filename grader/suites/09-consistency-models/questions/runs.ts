@@ -80,7 +80,7 @@ export const waitsFor: QuestionTemplate<Exercise> = {
     );
     // Some gateways send a Put to n1 only. For them, too, the Put says whether n2 has enough.
     let hasEnough = false;
-    play.loses = (_from, to, it) => {
+    play.shouldDrop = (_from, to, it) => {
       if (it.type === "Put") hasEnough = (it.after.n1 ?? 0) <= "abc".indexOf(copied) + 1;
       return to === "n1";
     };
@@ -122,7 +122,7 @@ export const shows: QuestionTemplate<Exercise> = {
       return { name: { node, count: written[node] }, time: i + 1, key, value: key, after };
     });
     const send = (post: Post, isLost: boolean) => {
-      play.loses = () => isLost;
+      play.shouldDrop = () => isLost;
       play.send(post.name.node, { type: "Posts", shown: {}, posts: [post] }, "n3");
       play.advance(30);
     };

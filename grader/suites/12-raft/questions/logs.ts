@@ -78,14 +78,14 @@ function succession(
   if (!play.runUntil(() => leads("n1"), 160)) return undefined;
   play.sim.clock("n1").correct(play.sim.now);
   play.advance(40);
-  play.loses = (from, to, message) =>
+  play.shouldDrop = (from, to, message) =>
     (message.type === "AppendEntries" && message.entries.length > 0 && !reached.includes(to)) ||
     (from !== "n1" && to === "n1");
   play.send("n1", { type: "Propose", command: text });
   play.advance(20);
   play.stop();
   for (const id of ["n1", ...alsoDown]) play.sim.crash(id);
-  play.loses = undefined;
+  play.shouldDrop = undefined;
   play.advance(20);
   hurry(play, next, ids, 1);
   if (!play.runUntil(() => leads(next), 160)) return undefined;

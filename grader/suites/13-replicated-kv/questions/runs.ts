@@ -65,14 +65,14 @@ export const retry: QuestionTemplate<Exercise> = {
       ...[a, c].map((from) => ({ op: "cas" as const, key: "x", from, to: b })),
     ]);
     const hasArrived = random.chance(0.6);
-    play.loses = (from, to) => (hasArrived ? to : from) === "c1";
+    play.shouldDrop = (from, to) => (hasArrived ? to : from) === "c1";
     ask("c2", "n1", put(a));
     ask("c1", "n1", own);
     // After this put, the replies show whether c1's request is carried out twice.
     ask("c3", "n1", put(own.op === "cas" && own.from === a && random.chance(0.5) ? a : c));
     play.sim.crash("n1");
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.send("n2", { type: "Leads", term: 2, leader: "n2" });
     ask("c1", "n2", own);
     ask("c4", "n2", get);
@@ -182,7 +182,7 @@ export const moves: QuestionTemplate<Exercise> = {
     const lost = random.pick(["Handover", "HandoverOk", "HandoverOk"]);
     const order = () => play.send("d", { type: "Move", move }, "a1");
     const race = [() => request(play, "c1", "a1", put(one)), order];
-    play.loses = (_from, _to, { type }) => type === lost;
+    play.shouldDrop = (_from, _to, { type }) => type === lost;
     for (const step of isEarly ? race : race.toReversed()) {
       step();
       pass(5);
@@ -191,7 +191,7 @@ export const moves: QuestionTemplate<Exercise> = {
     request(play, "c2", second, put(two));
     pass(40);
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     order();
     pass(120);
     if (asksAgain) request(play, "c1", "b1", put(one));

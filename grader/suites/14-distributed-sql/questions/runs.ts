@@ -36,7 +36,7 @@ function execute(play: Bank, gateway: NodeId, sql: string): void {
 
 /** Goes on without faults until g2 has read its rows, and gives their balances. */
 function balances(play: Bank): number[] | undefined {
-  play.loses = undefined;
+  play.shouldDrop = undefined;
   play.runUntil(() => play.received("g2").length > 0);
   const told = play.received("g2")[0]?.message;
   return told?.type === "Executed"
@@ -69,7 +69,7 @@ export const late: QuestionTemplate<Exercise> = {
       ? [rollback, prewrite]
       : [prewrite, ...random.shuffle([commit, rollback, prewrite])];
     const lost = ["Commit", "Rollback"].filter(() => random.chance(0.3));
-    play.loses = (_from, _to, { type }) => lost.includes(type);
+    play.shouldDrop = (_from, _to, { type }) => lost.includes(type);
     for (const command of commands) {
       play.send(command === rollback ? "g2" : "g1", command, "s1");
       play.advance(30);
@@ -104,7 +104,7 @@ export const snapshot: QuestionTemplate<Exercise> = {
     });
     const amounts = [10 * random.between(1, 4), 10 * random.between(1, 4)] as const;
     const lostFromMs = random.pick([120, 1_000]);
-    play.loses = (from, _to, { type }) =>
+    play.shouldDrop = (from, _to, { type }) =>
       (from === "g2" && type === "Get") || (type === "Commit" && play.sim.now > lostFromMs);
     play.sim.at(random.pick([12, 52, 67, 127, 172, 187, 202]), () => execute(play, "g2", select("A")));
     for (const amount of amounts) {
@@ -151,7 +151,7 @@ export const dead: QuestionTemplate<Exercise> = {
       ["Commit", 2],
     ] as const);
     let count = 0;
-    play.loses = (_from, _to, { type }) => type === lost && ++count === place;
+    play.shouldDrop = (_from, _to, { type }) => type === lost && ++count === place;
     execute(play, "g1", transfer(payer, payee, amount));
     play.advance(120);
     play.sim.crash("g1");
@@ -193,7 +193,7 @@ export const circle: QuestionTemplate<Exercise> = {
     const [older = "", younger = ""] = random.shuffle(["g1", "g2"]);
     const [one, other] = random.shuffle(["s1", "s2"]);
     const gone = random.pick([undefined, older, younger]);
-    play.loses = (from, to, { type }) => type === "Prewrite" && to === (from === "g1" ? one : other);
+    play.shouldDrop = (from, to, { type }) => type === "Prewrite" && to === (from === "g1" ? one : other);
     // If the older gateway is slow, the younger one has its lock first.
     play.sim.slowDown(older, random.pick([0, 20]));
     for (const id of [older, younger]) {
@@ -203,7 +203,7 @@ export const circle: QuestionTemplate<Exercise> = {
     play.advance(100);
     if (gone) play.sim.crash(gone);
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const rollback = () => play.delivered.find(({ message }) => message.type === "Rollback");
     if (!play.runUntil(() => rollback() !== undefined)) return undefined;
     const said = (id: unknown, waits: boolean) =>

@@ -42,11 +42,11 @@ export const gaps: QuestionTemplate<Exercise> = {
     const sent = [1, 2, 3, 4].toSpliced(random.between(3, 4), 0, random.between(1, 2));
     const lost = random.between(1, 3);
     for (const [i, position] of sent.entries()) {
-      play.loses = () => i === lost;
+      play.shouldDrop = () => i === lost;
       play.send("db", { type: "Entries", entries: [ledger.entries[position - 1]!] }, "col");
       play.advance(5);
     }
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.stop();
     play.advance(60);
     play.sim.crash("col");
@@ -92,7 +92,7 @@ export const fresh: QuestionTemplate<Exercise> = {
     const [copied, askedAt] = [random.between(1, 2), random.between(1, 3)];
     const lost = random.chance(0.15) ? "ReadState" : "Select";
     for (const [i, balance] of balances.entries()) {
-      play.loses = (_from, _to, { type }) => type === lost || (type === "Entries" && i >= copied);
+      play.shouldDrop = (_from, _to, { type }) => type === lost || (type === "Entries" && i >= copied);
       play.send("db", { type: "Write", changes: changes("ann", balance) });
       play.advance(30);
       if (i + 1 === askedAt) play.send("r1", { type: "Ask", seq: 1, query, engine: "columns" });
@@ -103,7 +103,7 @@ export const fresh: QuestionTemplate<Exercise> = {
     const isDown = !isBehind || lost === "ReadState" || random.chance(0.5);
     if (isDown) play.sim.crash("db");
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.runUntil(() => totalOf(play) !== silence, 1_200);
     return {
       setting:

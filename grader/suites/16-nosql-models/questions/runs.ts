@@ -25,7 +25,7 @@ class Card {
       show: ["phone"],
       hide: /timer|Changes|RevsDiff|Checkpoint|Open|Edited/,
     });
-    this.play.loses = () => true;
+    this.play.shouldDrop = () => true;
     this.edit("n1", undefined);
     this.send("n1", devices, false);
   }
@@ -49,10 +49,10 @@ class Card {
   /** The device offers its changes once, to these peers. */
   send(device: NodeId, peers: readonly NodeId[], isLost: boolean): void {
     const { play } = this;
-    play.loses = (from, to, { type }) =>
+    play.shouldDrop = (from, to, { type }) =>
       type === "Changes" ? from !== device || !peers.includes(to) : isLost && type === "BulkDocs";
     play.advance(1.5 * syncMs - (play.sim.now % syncMs));
-    play.loses = () => true;
+    play.shouldDrop = () => true;
   }
 
   /** Each writer edits the card, and offers it to a peer. False if a writer has met a conflict: a reader couldn't tell which leaf it edits. */
@@ -67,7 +67,7 @@ class Card {
 
   /** Lets all devices sync, and gives the numbers in the leaves of this one. */
   inTheEnd(device: NodeId): string[] {
-    this.play.loses = undefined;
+    this.play.shouldDrop = undefined;
     this.play.advance(5 * syncMs);
     return this.leaves(device).map(phoneOf).sort();
   }

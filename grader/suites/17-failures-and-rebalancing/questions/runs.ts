@@ -29,7 +29,7 @@ export const around: QuestionTemplate<Exercise> = {
     // The messages about n1's question are counted. The first one, n1's own Ping, is always lost.
     const lost = [0, random.between(1, 2 * hopCount + 3)];
     const sent: { readonly to: NodeId; readonly type: string }[] = [];
-    play.loses = (from, to, message) =>
+    play.shouldDrop = (from, to, message) =>
       ("asker" in message ? message.asker : from) === "n1" &&
       lost.includes(sent.push({ to, type: message.type }) - 1);
     if (!play.runUntil(() => sent.length > 0)) return undefined;
@@ -37,7 +37,7 @@ export const around: QuestionTemplate<Exercise> = {
     play.advance(config.ackMs + 10 * hopCount + 5);
     play.sim.crash(gone);
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     play.sim.runUntil(endMs);
     const helpers = members.filter((id) => id !== "n1" && id !== target);
     const through = helpers.filter((id) =>
@@ -59,7 +59,7 @@ export const around: QuestionTemplate<Exercise> = {
       question: `${gone} stays down, but the network delivers what is on its way, and loses nothing more. Does n1 call ${target} silent at the end of this period?`,
       answer: said(isSilent ? [] : through),
       distractors: [[], helpers, helpers.slice(0, 1), helpers.slice(1)].map(said),
-      next: play.next().filter((line) => !line.includes("on its way")),
+      next: play.next().filter((line) => !line.includes("… in flight")),
       explanation: isSilent
         ? gone === target
           ? `${target} crashed before a Ping reached it, so the helpers have no Ack to pass on.`
@@ -100,12 +100,12 @@ export const rumors: QuestionTemplate<Exercise> = {
     play.advance(85);
     for (const [seq, news] of all.entries()) {
       const asker = random.pick(["n2", "n4"]);
-      play.loses = () => news === lost;
+      play.shouldDrop = () => news === lost;
       play.send(asker, { type: "Ping", seq, asker, news: [news] }, "n1");
       play.advance(200);
     }
     play.stop();
-    play.loses = undefined;
+    play.shouldDrop = undefined;
     const atMs = 200 * random.between(5, 9);
     play.sim.runUntil(atMs - 15);
     play.send("n5", { type: "Ping", seq: 0, asker: "n5", news: [] }, "n1");

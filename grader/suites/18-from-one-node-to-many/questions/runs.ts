@@ -26,9 +26,9 @@ class Shop extends QuestionRun<GatewayMessage> {
 
   /** Lets time pass, in which the network loses the messages of this type. */
   passLosing(ms: number, lost = ""): void {
-    this.loses = (_from, _to, { type }) => type === lost;
+    this.shouldDrop = (_from, _to, { type }) => type === lost;
     this.advance(ms);
-    this.loses = undefined;
+    this.shouldDrop = undefined;
   }
 
   enter(gateway: NodeId, phase: Phase, lost = ""): void {
