@@ -1,6 +1,7 @@
 /*
- * The entry point of every command. It is plain JavaScript so that it can report an outdated Node or a missing `npm ci`
- * with a readable message. Commands marked `bundled` run from a cached bundle, and the rest run from source through tsx.
+ * The entry point of every command. It is plain JavaScript so that it can report an outdated Node or a missing `npm
+ * ci` with a readable message. Commands marked `bundled` run from a cached bundle, and the rest run from source
+ * through tsx.
  */
 import { pathToFileURL } from "node:url";
 import { commands, getCommandFile } from "./course/commands.mjs";

@@ -16,6 +16,8 @@ const operationTypes = {
 } as const satisfies { [kind: string]: { [type: string]: readonly string[] } };
 
 const example = '{"client":"c1","input":{"type":"put","key":"x","value":1},"from":0,"to":4.5}';
+const resultHint = "the returned value, or null if there was none";
+const readValuesHint = "the same steps, with the values that the reads returned";
 
 type Fields = { readonly [name: string]: unknown };
 type Entry = { readonly line: number; readonly row: LogRow<unknown, unknown> };
@@ -100,7 +102,7 @@ function inferKind(file: string, entries: readonly Entry[]): HistoryKind {
     const isRead = !isTransaction && /^(read|get|cas|dequeue)$/.test(String(steps[0]!.type));
     if (to !== null && answer === undefined && (isRead || isTransaction))
       throw new UsageError(
-        `${file}:${line} has no "answer". Add ${isTransaction ? "the same steps, with the values that the reads returned" : "the returned value, or null if there was none"}.`,
+        `${file}:${line} has no "answer". Add ${isTransaction ? readValuesHint : resultHint}.`,
       );
     candidates = matching;
   }

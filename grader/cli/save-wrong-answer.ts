@@ -111,7 +111,8 @@ async function findFailingPart(
         ? [`To try the other parts too:  npm run test:variants ${chapter} -- --save ${name}`]
         : []),
       "If the bug violates an invariant, a test is missing. Write it and run this again.",
-      `To save the bug anyway:      npm run test:variants ${targetPart ?? `${chapter}.P`} -- --save ${name} --expect "expected message"`,
+      `To save the bug anyway:      npm run test:variants ${targetPart ?? `${chapter}.P`} ` +
+        `-- --save ${name} --expect "expected message"`,
     ].join("\n"),
   );
 }

@@ -73,7 +73,8 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
       return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedExtension}`))) as Rubric;
     case "none":
       throw new UsageError(
-        `This handout doesn't include the suites, scenarios or hints of ${slug}, because your instructor grades it. \`npm run grade ${slug.slice(0, 2)}\` runs basic checks on your code.`,
+        `This handout doesn't include the suites, scenarios or hints of ${slug}, because your instructor grades it. ` +
+          `\`npm run grade ${slug.slice(0, 2)}\` runs basic checks on your code.`,
       );
   }
 }

@@ -18,7 +18,7 @@ export class AuthoringError extends UsageError {
 }
 
 /** Creates an `AuthoringError` with a single problem. */
-export function createAuthoringError(at: string, message: string): AuthoringError {
+export function createAuthoringError(location: string, message: string): AuthoringError {
   return new AuthoringError([{ location, message }]);
 }
 

@@ -24,7 +24,9 @@ export function listUnstagedChanges(root: string, folder: string): ChangedFile[]
   const [untracked] = list("ls-files", "--others", "--exclude-standard");
   if (untracked !== undefined)
     throw new UsageError(
-      `${untracked} is untracked, so there is nothing to compare it with. If it belongs to the solution, \`git add\` a correct version. If it belongs to the wrong answer, move its code into an existing file.`,
+      `${untracked} is untracked, so there is nothing to compare it with. ` +
+        `If it belongs to the solution, \`git add\` a correct version. ` +
+        `If it belongs to the wrong answer, move its code into an existing file.`,
     );
   const [deleted] = list("ls-files", "--deleted");
   if (deleted !== undefined)

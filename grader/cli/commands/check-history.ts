@@ -79,8 +79,9 @@ export function checkHistoryFile(path: string, requestedLevel?: string): number 
   );
   console.log(`Invalid: ${subject}. ${heading}\n\n  ${text}\n`);
   console.log(
-    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}\n  viewer   ${displayPath(viewerPath)}`,
+    `  lines    ${operations.join(", ")} of ${basename(path)}${level ? ", where T1 is line 1" : ""}`,
   );
+  console.log(`  viewer   ${displayPath(viewerPath)}`);
   return 1;
 }
 

@@ -71,7 +71,8 @@ async function testMutants(grader: Grader, { slug, part }: ChapterTarget, stride
     }
   }
   console.log(
-    `${part ?? slug}: ${pluralize(sample.length, "mutant")}, ${count.suites} killed by the suites, ${count.types} by the type checker, ${count.equivalent} equivalent, ${count.survived} survived`,
+    `${part ?? slug}: ${pluralize(sample.length, "mutant")}, ${count.suites} killed by the suites, ` +
+      `${count.types} by the type checker, ${count.equivalent} equivalent, ${count.survived} survived`,
   );
   return count.survived;
 }

@@ -97,7 +97,8 @@ async function checkAll(
     for (const line of formatResult(result)) console.log(line);
   }
   console.log(
-    `\n${variants.length - unexpected} of ${pluralize(variants.length, "variant")} graded as expected (base seed ${seed}).`,
+    `\n${variants.length - unexpected} of ${pluralize(variants.length, "variant")} graded as expected ` +
+      `(base seed ${seed}).`,
   );
   return unexpected === 0 ? 0 : 1;
 }

@@ -38,29 +38,29 @@ export async function gradeAll(grader: Grader, request: GradeRequest): Promise<n
     const options = buildGradeOptions(request, target);
     const verdict = await explainFailures(grader, await grader.grade(options), options.overlay);
     verdicts.push(verdict);
-    if (request.targets.length > 1 && isUntouched(verdict)) print([formatUntouched(verdict)]);
+    if (request.targets.length > 1 && isNotStarted(verdict)) print([formatNotStarted(verdict)]);
     else print(formatChapter(verdict, getContext(target.slug)));
   }
   return finishGrading(request, verdicts);
 }
 
 /** Returns whether no part of a chapter is started, and there are no type errors or printed lines to show. */
-function isUntouched({ parts, typeErrors }: ChapterVerdict): boolean {
+function isNotStarted({ parts, typeErrors }: ChapterVerdict): boolean {
   return (
     typeErrors.length === 0 &&
     parts.every((part) => part.status === "not-started" && part.typeErrors.length + part.output.length === 0)
   );
 }
 
-/** Formats an untouched chapter as one line, so that a newcomer doesn't get hundreds of lines of "not started". */
-function formatUntouched({ rubric }: ChapterVerdict): string {
+/** Formats a chapter that isn't started as one line, so that a newcomer doesn't get hundreds of lines of "not started". */
+function formatNotStarted({ rubric }: ChapterVerdict): string {
   return `${rubric.chapter.slice(0, 2)} ${rubric.title}: not started`;
 }
 
 /** Returns tips for a learner who hasn't written any code in the graded chapters yet. */
 function formatNewcomerTips({ against }: GradeRequest, verdicts: readonly ChapterVerdict[]): string[] {
   const part = verdicts[0]?.parts[0]?.rubric.part;
-  if (against !== undefined || part === undefined || !verdicts.every(isUntouched)) return [];
+  if (against !== undefined || part === undefined || !verdicts.every(isNotStarted)) return [];
   return [
     "",
     "Each part is a stub for you to fill in. These commands will help:",

@@ -64,7 +64,7 @@ async function loadProperties(impl: object, file: CompiledSubmission): Promise<P
   const path = file.files[0]?.path;
   if (!Array.isArray(properties))
     throw new MisuseError(
-      `The export \`properties\` in ${path} is invalid: expected an array of properties, got ${formatValue(properties)}.`,
+      `Invalid export in ${path}: expected an array of properties, got ${formatValue(properties)}.`,
     );
   const names = new Set<string>();
   for (const [i, property] of properties.entries()) {

@@ -133,7 +133,7 @@ async function checkOnVariants(
       chapterMs: Number.POSITIVE_INFINITY,
     },
   });
-  // With a correct variant, a failure must be the properties' fault. A wrong answer that crashes doesn't count as caught.
+  // A crash on a correct variant must be the properties' fault. A wrong answer that crashes doesn't count as caught.
   const failure = results.find((result) => result.failure)?.failure;
   if (input.isCorrect && failure) {
     // The line that the watchdog names would give away part of the solution.

@@ -12,7 +12,7 @@ const header = `/*
  */
 `;
 
-/** Builds the learner's initial file: the chapter's built-in properties.ts, cut off after its first property. */
+/** Builds the learner's initial file: the chapter's built-in properties.ts, truncated after its first property. */
 export function buildStarterText(root: string, slug: string): string {
   const text = readFileSync(suitePath(root, slug, "properties.ts"), "utf8");
   const listStart = text.indexOf("PropertyList => [");

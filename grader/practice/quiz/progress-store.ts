@@ -18,7 +18,9 @@ export class QuizProgress {
     if (stored) return;
     const backup = this.#path.replace(".json", `-${Date.now()}.json`);
     renameSync(this.#path, backup);
-    this.warning = `${displayPath(this.#path)} is unreadable, so your quiz progress was reset. The old file was moved to ${displayPath(backup)}.`;
+    this.warning =
+      `${displayPath(this.#path)} is unreadable, so your quiz progress was reset. ` +
+      `The old file was moved to ${displayPath(backup)}.`;
   }
 
   /** The review state of each answered question, keyed by an ID such as "12.3/survives:7". */

@@ -63,7 +63,7 @@ test("stays available and linearizable when the leader is killed", async () => {
   terminal.type("kill all", "start all", "wait 1", "quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
   expect(terminal.output).toMatch(
-    /Right: [\d,]+ operations in cluster\.jsonl could have come from a linearizable store/,
+    /Valid: [\d,]+ operations in cluster-history\.jsonl could have come from a linearizable store/,
   );
 });
 
@@ -84,7 +84,7 @@ test("a leaderless store keeps serving while one replica is paused", async () =>
   expect(terminal.output).toMatch(
     /n3 .* paused\n3 clients, [1-9]\d* responses? in the last second\nNetwork faults \(type heal to clear\): slow n1 5\n/,
   );
-  expect(terminal.output).toContain("Right: ");
+  expect(terminal.output).toContain("Valid: ");
   expect(terminal.output).toContain('Unknown command "explode". Type help for a list of commands.');
 });
 
@@ -104,7 +104,7 @@ test("members detect that a node has failed, and that it has rejoined", async ()
 
 test("a transfer commits atomically when a node is killed between BEGIN and COMMIT", async () => {
   const terminal = new ClusterProcess("14");
-  await terminal.waitForOutput(/Write help/);
+  await terminal.waitForOutput(/Type help/);
   const port = Number(/psql .* -p (\d+)/.exec(terminal.output)?.[1]);
   const client = new pg.Client({ host: "127.0.0.1", port, user: "ann" });
   await client.connect();
@@ -127,12 +127,12 @@ test("a transfer commits atomically when a node is killed between BEGIN and COMM
   await client.end();
   terminal.type("load 2", "wait 1", "start all", "wait 1", "quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
-  expect(terminal.output).toContain("Each client that counted the money found all of it.");
+  expect(terminal.output).toContain("Every audit found the correct total balance.");
 });
 
 test("a migration survives a gateway crash, after which the old store can be shut down", async () => {
   const terminal = new ClusterProcess("18");
-  await terminal.waitForOutput(/Write help/);
+  await terminal.waitForOutput(/Type help/);
   const url = `http://127.0.0.1:${/-p (\d+)/.exec(terminal.output)?.[1]}/x`;
   await fetch(url, { method: "PUT", body: "7" });
   terminal.type("load 2", "kill n3", ...fullMigration, "start n3");
@@ -142,7 +142,7 @@ test("a migration survives a gateway crash, after which the old store can be shu
   expect((await (await fetch(url)).text()).trim()).toBe("7");
   terminal.type("quit");
   expect(await terminal.exitCode(), terminal.output).toBe(0);
-  expect(terminal.output).toContain("Right: ");
+  expect(terminal.output).toContain("Valid: ");
 });
 
 test.skipIf(detectEtcdVersion() === undefined)(
@@ -159,7 +159,7 @@ test.each(["SIGKILL", "SIGINT", "SIGTERM", "SIGHUP"] as const)(
   "%s leaves no process behind",
   async (signal) => {
     const terminal = new ClusterProcess("12");
-    await terminal.waitForOutput(/Write help/);
+    await terminal.waitForOutput(/Type help/);
     terminal.type("pause n1", "status");
     await terminal.waitForOutput(/n1 .* paused/);
     const children = listChildren(terminal.child);

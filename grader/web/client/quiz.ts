@@ -32,8 +32,9 @@ export async function showQuizProgress(): Promise<void> {
   if (elements.length === 0) return;
   const reviews = await loadReviews();
   for (const element of elements) {
-    const { answered: asked, correct: foreseen } = countAnswers(reviews,
-      (element.dataset.chapter ?? "").slice(0, 2)
+    const { answered: asked, correct: foreseen } = countAnswers(
+      reviews,
+      (element.dataset.chapter ?? "").slice(0, 2),
     );
     element.textContent = asked === 0 ? "" : `${foreseen} of ${asked} correct`;
   }

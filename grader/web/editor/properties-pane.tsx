@@ -23,7 +23,7 @@ export async function fetchStarterProperties(slug: string): Promise<{ readonly [
 async function* streamCheck(slug: string, request: PropertyRequest): AsyncGenerator<PropertyResponse> {
   const response = await fetch(`./properties/${slug}.json`, {
     method: "POST",
-    body: JSON.stringify(request)
+    body: JSON.stringify(request),
   });
   if (!response.ok || !response.body) throw new Error(await response.text());
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();

@@ -233,7 +233,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     const text = await container.innerText();
     expect(text).toMatch(/no hash is below 0\s+catches 1 of 11 wrong answers: 7\n/);
     expect(text).toMatch(
-      /✗ all keys have one hash\s+This claim refuses a right design, which did this:\s+hashKey\(a\) = \d+/,
+      /✗ all keys have one hash\s+This property fails on a correct solution, in the following run:\s+hashKey\(a\) = \d+/,
     );
     expect(text).toContain("negative hash");
     expect(text).not.toMatch(/eight.bit.hash/);
