@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node";
 
 declare module "vitest" {
   export interface ProvidedContext {
-    /** Whether a test should try all that it can, and not only what `npm test` has time for. */
+    /** Whether tests should run their full, slow set of cases instead of the sample that `npm test` uses. */
     readonly thorough: boolean;
   }
 }
@@ -12,46 +12,46 @@ declare module "vitest" {
 /** `npm run test:full` passes `--mode full`. Tests read the result with `inject("thorough")`. */
 const isThorough = (mode: string) => mode === "full" || process.env.THOROUGH === "1";
 
-/** The files that take longest, in this order. They start first, because otherwise one core waits for the other at the end. */
-const longest = [
-  "site/book",
-  "checks/right-answers",
-  "bench/verdicts",
-  "sandbox/sandbox",
-  "figures.slow",
-  "sandbox/exploits",
-  "checks/determinism",
-  "checks/marks",
-  "postgres/real",
-  "checks/wrong-",
-  "handout/branches",
-  "cluster/cluster",
-  "picture/browser",
-  "postgres/fork",
-  "checks/explorations",
-  "linearizable/brute-force",
-  "handout/tree",
-  "run/mistakes",
-  "text/quotes",
-  "lib/check/anomalies",
-  "grader/cli",
+/** The slowest test files, slowest first. Starting them early keeps one worker from idling at the end of the run. */
+const slowestFiles = [
+  "grader/web/book.slow",
+  "grader/dev/checks/right-answers",
+  "grader/web/editor/same-results",
+  "grader/runner/sandbox/sandbox",
+  "grader/web/figures/figures.slow",
+  "grader/runner/sandbox/exploits",
+  "grader/dev/checks/determinism",
+  "grader/dev/checks/stubs-and-solutions",
+  "grader/real/postgres/two-phase-commit/",
+  "grader/dev/checks/wrong-answers",
+  "grader/classroom/handout/branches",
+  "grader/real/cluster/cluster",
+  "grader/replay/viewer/in-browser",
+  "grader/real/lab/worker",
+  "grader/dev/checks/explorations",
+  "lib/check/linearizable/brute-force",
+  "grader/classroom/handout/build",
+  "grader/runner/grader.test",
+  "grader/docgen/snippets",
+  "lib/check/brute-force",
+  "grader/cli/main",
 ];
 
-class LongestFirst extends BaseSequencer {
+class SlowestFirstSequencer extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
-    const placeOf = ({ moduleId }: TestSpecification) => {
-      const place = longest.findIndex((name) => moduleId.includes(name));
-      return place < 0 ? longest.length : place;
+    const getRank = ({ moduleId }: TestSpecification) => {
+      const rank = slowestFiles.findIndex((prefix) => moduleId.includes(`/${prefix}`));
+      return rank < 0 ? slowestFiles.length : rank;
     };
-    return (await super.sort(files)).sort((a, b) => placeOf(a) - placeOf(b));
+    return (await super.sort(files)).sort((a, b) => getRank(a) - getRank(b));
   }
 }
 
-/** The project's own tests. The chapters' suites are not among them: they run on a piece of work, through the grader. */
+/** Configures the project's own tests. Chapter suites are excluded, because the grader runs them on a submission. */
 export default defineConfig(({ mode }) => ({
   test: {
     root: join(import.meta.dirname, ".."),
-    include: ["lib/**/*.test.ts", "grader/**/*.test.ts", "chapters/**/*.test.ts"],
+    include: ["lib/**/*.test.ts", "grader/**/*.test.ts"],
     exclude: [
       "**/node_modules/**",
       "grader/suites/**",
@@ -59,14 +59,14 @@ export default defineConfig(({ mode }) => ({
       ...(isThorough(mode) ? [] : ["**/*.slow.test.ts"]),
     ],
     provide: { thorough: isThorough(mode) },
-    sequence: { sequencer: LongestFirst },
+    sequence: { sequencer: SlowestFirstSequencer },
     pool: "forks",
     maxWorkers: 2,
-    // Explorations make much that is soon forgotten: with more room for it, they spend a sixth less of their time on clearing up.
+    // Model checking allocates many short-lived objects, and a larger young generation cuts its time by about a sixth.
     execArgv: ["--min-semi-space-size=16"],
-    // Most files need no process of their own, and a third of their time went into starting one.
+    // Few files need their own process, and starting one per file took a third of their time.
     isolate: false,
-    // For what hangs. On a busy machine, everything else may take ten times as long as on a quiet one.
+    // These timeouts only catch hangs. A test can take ten times longer than usual on a busy machine.
     testTimeout: 600_000,
     hookTimeout: 600_000,
   },

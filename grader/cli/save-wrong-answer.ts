@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { type ChapterTarget, findPart, loadRubric, UsageError } from "../course/chapters.ts";
 import { folders, solutionPath } from "../course/paths.ts";
-import { firstFailure, type Loss } from "../dev/check-variant.ts";
+import { findFirstFailure, type FirstFailure } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
 import { type ChangedFile, listUnstagedChanges, restoreFiles } from "../variants/git-changes.ts";
@@ -58,7 +58,7 @@ export async function saveWrongAnswer(
   const files = changes.map(({ file }) => `${folder}/${file}`);
   restoreFiles(root, files);
   const outcome = failure
-    ? [`${part} catches it: ${failure.lostTest}`, ...failure.message.split("\n").map((line) => `  ${line}`)]
+    ? [`${part} catches it: ${failure.failedTest}`, ...failure.message.split("\n").map((line) => `  ${line}`)]
     : [`No test in ${part} catches it yet.`];
   return [
     ...outcome,
@@ -84,8 +84,8 @@ function assertNameAvailable(root: string, slug: string, name: string): void {
 async function findFailingPart(
   grader: Grader,
   { slug, part: targetPart }: ChapterTarget,
-  { name, expectedMessage, seed, runs }: SaveVariantOptions,
-): Promise<{ part: string; title: string; failure?: Loss }> {
+  { name, expectedMessage, seed, runs }: SaveVariantOptions
+): Promise<{ part: string; title: string; failure?: FirstFailure }> {
   const rubric = await loadRubric(grader.root, slug);
   const parts = targetPart === undefined ? rubric.parts : [findPart(rubric, targetPart)];
   const overlay = [solutionPath(grader.root, slug)];
@@ -98,8 +98,8 @@ async function findFailingPart(
       seed,
       runs,
     });
-    const failure = firstFailure(verdict);
-    if (failure?.isOurs) throw new UsageError(`Part ${part} could not be graded: ${failure.message}`);
+    const failure = findFirstFailure(verdict);
+    if (failure?.isGraderError) throw new UsageError(`Part ${part} could not be graded: ${failure.message}`);
     if (failure) return { part, title, failure };
     if (targetPart !== undefined && expectedMessage !== undefined) return { part, title };
   }

@@ -4,7 +4,7 @@ import { Grader } from "../runner/grader.ts";
 import { listVariants } from "../variants/variants.ts";
 import { checkVariant } from "./check-variant.ts";
 
-const root = join(import.meta.dirname, "fixture");
+const root = join(import.meta.dirname, "..", "runner", "fixture");
 let grader: Grader;
 
 beforeAll(async () => {
@@ -12,21 +12,25 @@ beforeAll(async () => {
 });
 afterAll(() => grader.close());
 
-test("an answer is tried on its part up to the first loss, and its message compared", async () => {
-  const answers = listVariants(root, "90-counter");
-  expect(answers.map(({ kind, name }) => `${kind}/${name}`)).toEqual([
+test("checkVariant reports the first failure, and whether it was the expected one", async () => {
+  const variants = listVariants(root, "90-counter");
+  expect(variants.map(({ kind, name }) => `${kind}/${name}`)).toEqual([
     "wrong/harmless",
     "wrong/off-by-one",
     "right/by-hand",
   ]);
   const results = [];
-  for (const answer of answers) results.push(await checkVariant(grader, answer, 1));
-  expect(results.map(({ isAsExpected, complaint, lostTest }) => [isAsExpected, complaint, lostTest])).toEqual(
-    [
-      [false, "it keeps part 90.1", ""],
-      [true, "", "two and two are four"],
-      [true, "", ""],
-    ],
-  );
+  for (const variant of variants) results.push(await checkVariant(grader, variant, 1));
+  expect(
+    results.map(({ isAsExpected, problem: complaint, failedTest: lostTest }) => [
+      isAsExpected,
+      complaint,
+      lostTest,
+    ]),
+  ).toEqual([
+    [false, "expected part 90.1 to fail, but it passed", ""],
+    [true, "", "two and two are four"],
+    [true, "", ""],
+  ]);
   expect(results[1]?.message).toContain("2 + 2: expected 4, got 5");
 });

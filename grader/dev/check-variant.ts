@@ -3,67 +3,77 @@ import type { Grader } from "../runner/grader.ts";
 import type { ChapterVerdict } from "../runner/score.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
 
-export interface AnswerResult {
-  readonly answer: Variant;
-  /** Whether the suites treat it as they should. */
+/** The result of grading one variant and comparing the verdict with its expectation. */
+export interface VariantResult {
+  readonly variant: Variant;
+  /** Whether a wrong answer failed with its expected message, or an alternative solution passed. */
   readonly isAsExpected: boolean;
-  /** Why not, if not. */
-  readonly complaint: string;
-  /** What it was told at the first test that it lost; empty if it lost none. */
+  /** The reason that the result is unexpected, or an empty string. */
+  readonly problem: string;
+  /** The message of the first failed test, or an empty string if no test failed. */
   readonly message: string;
-  /** The title of that test. */
-  readonly lostTest: string;
+  /** The title of the first failed test, or an empty string. */
+  readonly failedTest: string;
 }
 
-/** Grades one answer: a wrong one only on its part and up to the first loss, a right one on every part. */
+/** Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure. */
 export async function checkVariant(
   grader: Grader,
-  answer: Variant,
+  variant: Variant,
   seed: number,
-  seeds?: number,
-): Promise<AnswerResult> {
-  const { slug, name, expect } = answer;
+  runs?: number,
+): Promise<VariantResult> {
+  const { slug, name, expect } = variant;
   const verdict = await grader.grade({
     chapter: slug,
     overlay: buildVariantOverlay(grader.root, slug, name),
     seed,
-    ...(seeds === undefined ? {} : { runs: seeds }),
+    ...(runs === undefined ? {} : { runs }),
     ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),
   });
-  const lost = firstFailure(verdict);
-  const complaint = expect ? complaintAboutWrong(lost, expect) : lost ? `it lost "${lost.lostTest}"` : "";
+  const failure = findFirstFailure(verdict);
+  const complaint = expect
+    ? checkWrongAnswer(failure, expect)
+    : failure
+      ? `expected every test to pass, but it failed "${failure.failedTest}"`
+      : "";
   return {
-    answer,
+    variant,
     isAsExpected: complaint === "",
-    complaint,
-    message: lost?.message ?? "",
-    lostTest: lost?.lostTest ?? "",
+    problem: complaint,
+    message: failure?.message ?? "",
+    failedTest: failure?.failedTest ?? "",
   };
 }
 
-export interface Loss {
-  readonly lostTest: string;
+/** The first test that a submission failed. */
+export interface FirstFailure {
+  readonly failedTest: string;
   readonly message: string;
-  /** Whether the grader is at fault. */
-  readonly isOurs: boolean;
+  /** Whether the test failed because of the grader, and not because of the submission. */
+  readonly isGraderError: boolean;
 }
 
-/** A test that stopped at a first loss leaves others without a result: those lost nothing of their own. */
-export function firstFailure(verdict: ChapterVerdict): Loss | undefined {
+/** Returns the first failed test. Real failures take priority within a part, since stopping early leaves errors. */
+export function findFirstFailure(verdict: ChapterVerdict): FirstFailure | undefined {
   for (const part of verdict.parts) {
     const failed = part.tests.find((test) => test.status === "failed" || test.status === "not-started");
-    const lost = failed ?? part.tests.find((test) => test.status === "error");
-    if (lost)
-      return { lostTest: lost.name, message: formatTestMessage(lost), isOurs: lost.status === "error" };
+    const failure = failed ?? part.tests.find((test) => test.status === "error");
+    if (failure)
+      return {
+        failedTest: failure.name,
+        message: formatTestMessage(failure),
+        isGraderError: failure.status === "error",
+      };
   }
   return undefined;
 }
 
-function complaintAboutWrong(
-  lost: Loss | undefined,
+function checkWrongAnswer(
+  failure: FirstFailure | undefined,
   { part, message }: { part: string; message: string },
 ): string {
-  if (!lost) return `it keeps part ${part}`;
-  if (lost.isOurs) return `part ${part} could not be graded: ${lost.message}`;
-  return lost.message.includes(message) ? "" : `its message does not say "${message}"`;
+  if (!failure) return `expected part ${part} to fail, but it passed`;
+  if (failure.isGraderError) return `part ${part} could not be graded: ${failure.message}`;
+  return failure.message.includes(message) ? "" : `expected the message to contain "${message}"`;
 }

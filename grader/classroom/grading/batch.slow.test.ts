@@ -4,10 +4,10 @@ import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { withKills, withQueue } from "../../dev/class-crash-drill.ts";
 import { Grader } from "../../runner/grader.ts";
 import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
 import { computeGradingVersion } from "./batch.ts";
+import { runKillDrill, runQueueDrill } from "./crash-drill.ts";
 import { gradeSubmission, prepareScratchFolder } from "./grade-submission.ts";
 
 const sandboxProblem = checkSandboxSupport();
@@ -79,13 +79,13 @@ test("helper files that a learner added are graded along with the exercise files
 test.skipIf(sandboxProblem !== undefined)(
   "a grader that is killed repeatedly neither loses nor repeats a result",
   async () => {
-    expect(await withKills(4, 3)).toMatchObject({ wronged: [], redone: [] });
+    expect(await runKillDrill(4, 3)).toMatchObject({ misgraded: [], regraded: [] });
   },
 );
 
 test.skipIf(sandboxProblem !== undefined || !hasQueue)(
   "if one of two machines is killed, the other one finishes the class",
   async () => {
-    expect(await withQueue(4)).toMatchObject({ wronged: [], redone: [] });
+    expect(await runQueueDrill(4)).toMatchObject({ misgraded: [], regraded: [] });
   },
 );

@@ -6,7 +6,7 @@ import { typeCheck } from "../../compiler/type-check.ts";
 import { type ChapterTarget, findTarget, listChapters, loadRubric } from "../../course/chapters.ts";
 import { chaptersRoot, folders, solutionPath, statePath } from "../../course/paths.ts";
 import { listPartFiles, type PartRubric } from "../../course/rubric.ts";
-import { firstFailure } from "../../dev/check-variant.ts";
+import { findFirstFailure } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
 import {
@@ -113,7 +113,7 @@ async function isKilled(
 ): Promise<boolean> {
   for (const { part } of parts) {
     const verdict = await grader.grade({ chapter, overlay, parts: [part], stopAtFirstFailure: true });
-    if (firstFailure(verdict)) return true;
+    if (findFirstFailure(verdict)) return true;
   }
   return false;
 }

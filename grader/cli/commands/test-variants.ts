@@ -10,7 +10,7 @@ import {
   UsageError,
 } from "../../course/chapters.ts";
 import { chaptersRoot, folders } from "../../course/paths.ts";
-import { type AnswerResult, checkVariant } from "../../dev/check-variant.ts";
+import { checkVariant, type VariantResult } from "../../dev/check-variant.ts";
 import { Grader } from "../../runner/grader.ts";
 import { defaultRuns, defaultSeed } from "../../runner/worker/settings.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
@@ -126,7 +126,13 @@ function selectVariants(target: ChapterTarget | undefined, names: readonly strin
   });
 }
 
-function formatResult({ answer, isAsExpected, complaint, message, lostTest }: AnswerResult): string[] {
+function formatResult({
+  variant: answer,
+  isAsExpected,
+  problem: complaint,
+  message,
+  failedTest: lostTest
+}: VariantResult): string[] {
   const { kind, slug, name, expect } = answer;
   const sign = isAsExpected ? colors.green("✓") : colors.red("✗");
   const outcome =

@@ -1,13 +1,13 @@
 import { explore, exploreModel } from "#lib/explore";
-import { abstractCommit } from "../checks/explorer/abstract-commit.ts";
-import { atomicCommit } from "../checks/explorer/atomic-commit.ts";
+import { createAbstractCommitModel } from "../checks/explorer/abstract-commit.ts";
+import { createCommitModel } from "../checks/explorer/atomic-commit.ts";
 import { type BenchmarkResult, measureBestSeconds } from "./result.ts";
 
 /** Measures the model checker on two models of two-phase commit. */
 export function* benchmarkModelChecker(): Generator<BenchmarkResult> {
   let states = 0;
   const abstractSeconds = measureBestSeconds(5, () => {
-    states = exploreModel(abstractCommit(5)).states;
+    states = exploreModel(createAbstractCommitModel(5)).states;
   });
   yield {
     name: "explore: state throughput",
@@ -15,9 +15,9 @@ export function* benchmarkModelChecker(): Generator<BenchmarkResult> {
     value: states / abstractSeconds,
     unit: "states/s",
   };
-  let result = explore(atomicCommit(3));
+  let result = explore(createCommitModel(3));
   const seconds = measureBestSeconds(5, () => {
-    result = explore(atomicCommit(3));
+    result = explore(createCommitModel(3));
   });
   const input = "message-passing two-phase commit with 3 participants and 1 crash";
   const source = "an earlier prototype of this model checker, recorded on two cores";

@@ -3,7 +3,7 @@ import { Grader } from "../../runner/grader.ts";
 import { checkSandboxSupport, createSandboxCommand } from "../../runner/sandbox/launch.ts";
 import { type SandboxCommand, SandboxProcess } from "../../runner/worker/sandbox-pool.ts";
 import { WorkerPool, type WorkerPoolOptions } from "../../runner/worker-pool.ts";
-import { firstFailure } from "../check-variant.ts";
+import { findFirstFailure } from "../check-variant.ts";
 import { type BenchmarkResult, measureBestSeconds, SideBySideResult } from "./result.ts";
 
 /** Raft is the worst case: it has the most events, and each one is a round trip to a sandbox. */
@@ -47,10 +47,10 @@ async function measureGradingSeconds(options: WorkerPoolOptions, chapter: string
   const start = performance.now();
   const grader = await Grader.open({ pool: await WorkerPool.open(projectRoot, options) });
   try {
-    const failure = firstFailure(
+    const failure = findFirstFailure(
       await grader.grade({ chapter, overlay: [solutionPath(projectRoot, chapter)] }),
     );
-    if (failure) throw new Error(`The solution failed "${failure.lostTest}": ${failure.message}`);
+    if (failure) throw new Error(`The solution failed "${failure.failedTest}": ${failure.message}`);
     return (performance.now() - start) / 1_000;
   } finally {
     await grader.close();

@@ -12,22 +12,22 @@ const root = join(projectRoot, "grader/runner/fixture");
 const chapter = "90-counter";
 const solution = join(root, "solutions", chapter);
 
-test("a part counts as passed only with the very code that it has passed with", async () => {
-  const host = new CachingPool(await WorkerPool.open(root));
-  const grader = await Grader.open({ root, pool: host });
+test("a cached pass is invalidated only by changes to code that the suite reaches", async () => {
+  const pool = new CachingPool(await WorkerPool.open(root));
+  const grader = await Grader.open({ root, pool });
   onTestFinished(() => grader.close());
   await withTempFolder(async (folder) => {
-    const layers = [folder, solution];
-    const passed = () => ["90.1", "90.2"].filter((part) => host.hasPassed(part, compile(chapter, layers)));
+    const overlay = [folder, solution];
+    const passed = () => ["90.1", "90.2"].filter((part) => pool.hasPassed(part, compile(chapter, overlay)));
     writeFileSync(join(folder, "add.ts"), 'export * from "./inner.ts";');
     writeFileSync(join(folder, "inner.ts"), readFileSync(join(solution, "add.ts")));
     expect(passed()).toEqual([]);
-    await grader.grade({ chapter, overlay: layers, runs: 1 });
+    await grader.grade({ chapter, overlay, runs: 1 });
     expect(passed()).toEqual(["90.1", "90.2"]);
 
     writeFileSync(join(folder, "inner.ts"), "export const add = () => 0;");
     expect(passed()).toEqual(["90.2"]);
-    await grader.grade({ chapter, overlay: layers, runs: 1 });
+    await grader.grade({ chapter, overlay, runs: 1 });
     expect(passed()).toEqual(["90.2"]);
   });
 });

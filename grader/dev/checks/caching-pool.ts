@@ -1,58 +1,58 @@
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { Pool, PoolJob, PoolResult } from "../../runner/pool.ts";
 
-/** A suite has passed with these exports, which were made of this code. */
-interface Pass {
+/** A record that a suite passed: the exports that it used, and all code reachable from them. */
+interface PassingRun {
   readonly suite: string;
   readonly used: readonly string[];
   readonly code: string;
 }
 
-/**
- * Runs suites on another host, and remembers with which code each suite has passed. With the same code and the same seeds, a suite does
- * exactly the same again, so a test needn't wait for that.
- */
+/** Wraps a pool and records the code that each suite passed with. Runs are deterministic, so tests can skip reruns. */
 export class CachingPool implements Pool {
-  readonly #host: Pool;
-  readonly #passes: Pass[] = [];
+  readonly #pool: Pool;
+  readonly #passingRuns: PassingRun[] = [];
 
-  constructor(host: Pool) {
-    this.#host = host;
+  constructor(pool: Pool) {
+    this.#pool = pool;
   }
 
   async run(job: PoolJob): Promise<PoolResult> {
-    const result = await this.#host.run(job);
+    const result = await this.#pool.run(job);
     for (const { suite, errors, testNames: names, passed, usedExports: used } of result.suites) {
       const isClean =
         errors.length + result.uncaughtErrors.length === 0 && names.every((name) => passed.has(name));
-      if (isClean && used) this.#passes.push({ suite, used, code: codeOf(job.submission, used) });
+      if (isClean && used)
+        this.#passingRuns.push({ suite, used, code: getReachableCode(job.submission, used) });
     }
     return result;
   }
 
-  /** Whether the suite has passed with a work that differs from this one only in files that the suite doesn't reach. */
-  hasPassed(suite: string, work: CompiledSubmission): boolean {
-    return this.#passes.some((pass) => pass.suite === suite && pass.code === codeOf(work, pass.used));
+  /** Returns whether the suite has passed with a submission that differs only in files that the suite can't reach. */
+  hasPassed(suite: string, submission: CompiledSubmission): boolean {
+    return this.#passingRuns.some(
+      (pass) => pass.suite === suite && pass.code === getReachableCode(submission, pass.used),
+    );
   }
 
   cancel(): Promise<void> {
-    return this.#host.cancel();
+    return this.#pool.cancel();
   }
 
   close(): Promise<void> {
-    return this.#host.close();
+    return this.#pool.close();
   }
 }
 
-/** The files of these exports, and all files that they import, as one text. */
-function codeOf({ exports, files }: CompiledSubmission, used: readonly string[]): string {
-  const homes = used.map((name) => exports[name]);
-  const reached = new Set(homes);
-  const texts: (string | undefined)[] = [];
+/** Serializes the files that define the `used` exports, together with their transitive imports. */
+function getReachableCode({ exports, files }: CompiledSubmission, used: readonly string[]): string {
+  const entryFiles = used.map((name) => exports[name]);
+  const reached = new Set(entryFiles);
+  const sources: (string | undefined)[] = [];
   for (const name of reached) {
     const { code, imports = [] } = files.find(({ file }) => file === name) ?? {};
-    texts.push(code);
+    sources.push(code);
     for (const { from } of imports) if (from.startsWith("./")) reached.add(from.slice(2));
   }
-  return JSON.stringify([homes, texts]);
+  return JSON.stringify([entryFiles, sources]);
 }

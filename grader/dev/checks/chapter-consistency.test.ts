@@ -2,39 +2,42 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readPristineStubs, readStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { drift, missingPlaces, slugs, type Trees, treesOf } from "./chapter-consistency.ts";
+import {
+  type ChapterSources,
+  findInconsistencies,
+  findMissingPaths,
+  listSlugs,
+  readChapterSources,
+} from "./chapter-consistency.ts";
 
-test.each(slugs())("%s is a text, an exercise, a solution and suites", (slug) => {
-  expect(missingPlaces(slug)).toEqual([]);
+test.each(listSlugs())("%s has a text, exercises, a solution and suites", (slug) => {
+  expect(findMissingPaths(slug)).toEqual([]);
 });
 
-test.each(slugs())(
-  "the stubs, the solution, the suites and the rubric of %s belong together",
-  async (slug) => {
-    expect(drift(await treesOf(slug))).toEqual([]);
-  },
-);
+test.each(listSlugs())("the stubs, solution, suites and rubric of %s are consistent", async (slug) => {
+  expect(findInconsistencies(await readChapterSources(slug))).toEqual([]);
+});
 
 /*
- * Nobody's own work in exercises/ is a fault of the project, so at home a difference is only mentioned. Where nobody
- * works, in CI, it means that the author of a stub forgot `npm run generate stubs`.
+ * A local clone may contain a learner's edits to exercises/, so a difference is only a warning there. In CI, it means
+ * that someone changed a stub and forgot to run `npm run generate stubs`.
  */
-test.each(slugs())("stubs.json of %s is what exercises/ holds", (slug) => {
-  const [stubs, there] = [readPristineStubs(projectRoot, slug), readStubs(projectRoot, slug)];
-  const names = [...new Set([...Object.keys(stubs), ...Object.keys(there)])];
+test.each(listSlugs())("stubs.json of %s matches exercises/", (slug) => {
+  const [stubs, current] = [readPristineStubs(projectRoot, slug), readStubs(projectRoot, slug)];
+  const names = [...new Set([...Object.keys(stubs), ...Object.keys(current)])];
   const different = names
-    .filter((name) => stubs[name] !== there[name])
+    .filter((name) => stubs[name] !== current[name])
     .map((name) => join("exercises", slug, name));
-  if (process.env.CI) expect(different, "run `npm run generate stubs`, or put the stubs back").toEqual([]);
+  if (process.env.CI) expect(different, "run `npm run generate stubs`, or restore the stubs").toEqual([]);
   else if (different.length > 0) {
     console.warn(
-      `Note: work has been done on ${different.join(", ")}. The checks use grader/suites/${slug}/stubs.json.`,
+      `Note: ${different.join(", ")} changed. The checks use the stubs in grader/suites/${slug}/stubs.json.`,
     );
   }
 });
 
 const hints = ["Why?", "See there.", "Do so."] as const;
-const trees: Trees = {
+const sources: ChapterSources = {
   rubric: {
     chapter: "90-counter",
     title: "Counter",
@@ -49,26 +52,26 @@ const trees: Trees = {
   suites: ["1-add.test.ts"],
 };
 
-test("trees that belong together have not drifted", () => {
-  expect(drift(trees)).toEqual([]);
+test("consistent sources have no mismatches", () => {
+  expect(findInconsistencies(sources)).toEqual([]);
 });
 
-const stubs = (file: string, text: string) => ({ ...trees, stubs: { ...trees.stubs, [file]: text } });
-const solution = (file: string, text: string) => ({
-  ...trees,
-  solution: { ...trees.solution, [file]: text },
+const withStub = (file: string, text: string) => ({ ...sources, stubs: { ...sources.stubs, [file]: text } });
+const withSolution = (file: string, text: string) => ({
+  ...sources,
+  solution: { ...sources.solution, [file]: text },
 });
 
-test.each<[Trees, string]>([
-  [stubs("extra.ts", ""), "solutions/90-counter has no extra.ts"],
-  [solution("extra.ts", ""), "solutions/90-counter has extra.ts"],
-  [solution("index.ts", 'export { sum } from "./add.ts";'), "solutions' index.ts has no add"],
-  [solution("protocol.ts", ""), "solutions/90-counter has protocol.ts"],
-  [solution("add.ts", 'todo("90.1")'), "solutions/90-counter/add.ts has a todo"],
-  [stubs("add.ts", ""), 'add.ts has no todo("90.1")'],
-  [stubs("index.ts", 'todo("90.7")'), "the rubric has no such part"],
-  [{ ...trees, suites: [] }, "part 90.1 has 0 suites"],
-  [{ ...trees, suites: ["1-add.test.ts", "2-b.test.ts"] }, "2-b.test.ts is the suite of part 90.2"],
-])("a drift is told (%#)", (drifted, sentence) => {
-  expect(drift(drifted).join("\n")).toContain(sentence);
+test.each<[ChapterSources, string]>([
+  [withStub("extra.ts", ""), "solutions/90-counter has no extra.ts"],
+  [withSolution("extra.ts", ""), "solutions/90-counter has extra.ts"],
+  [withSolution("index.ts", 'export { sum } from "./add.ts";'), "solutions' index.ts has no add"],
+  [withSolution("protocol.ts", ""), "solutions/90-counter has protocol.ts"],
+  [withSolution("add.ts", 'todo("90.1")'), "solutions/90-counter/add.ts has a todo"],
+  [withStub("add.ts", ""), 'add.ts has no todo("90.1")'],
+  [withStub("index.ts", 'todo("90.7")'), "the rubric has no such part"],
+  [{ ...sources, suites: [] }, "part 90.1: expected 1 suite, got 0"],
+  [{ ...sources, suites: ["1-add.test.ts", "2-b.test.ts"] }, "2-b.test.ts is the suite of part 90.2"],
+])("a mismatch is reported (%#)", (inconsistent, message) => {
+  expect(findInconsistencies(inconsistent).join("\n")).toContain(message);
 });

@@ -2,103 +2,111 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { getChild, getChildren, parse } from "../../compiler/ast.ts";
 import { loadRubric, readPristineStubs } from "../../course/chapters.ts";
-import { projectRoot, solutionPath, suitePath } from "../../course/paths.ts";
+import { folders, projectRoot, solutionPath, suitePath } from "../../course/paths.ts";
 import type { Rubric } from "../../course/rubric.ts";
 
-export interface Files {
+/** File contents by file name. */
+export interface FileTexts {
   readonly [file: string]: string;
 }
 
-/** One chapter's four trees, as text. */
-export interface Trees {
+/** The sources of one chapter that have to agree with each other. */
+export interface ChapterSources {
   readonly rubric: Rubric;
-  /** From stubs.json: exercises/ may hold somebody's work by now. */
-  readonly stubs: Files;
-  readonly solution: Files;
-  /** The names of the suites. */
+  /** The stubs from stubs.json, because a learner may have edited exercises/. */
+  readonly stubs: FileTexts;
+  readonly solution: FileTexts;
+  /** The file names of the parts' suites. */
   readonly suites: readonly string[];
 }
 
-/** Everything that is called NN-slug somewhere, and so should be everywhere. */
-export function slugs(): string[] {
-  const found = ["chapters", "exercises", "solutions", "grader"].flatMap((top) =>
-    readdirSync(join(projectRoot, top)),
-  );
+const chapterFolders = [folders.chapters, folders.exercises, folders.solutions, folders.suites];
+
+/** Lists every chapter slug that appears in any of the four per-chapter locations. */
+export function listSlugs(): string[] {
+  const found = chapterFolders.flatMap((top) => readdirSync(join(projectRoot, top)));
   const names = found.filter((name) => /^\d\d-/.test(name)).map((name) => name.replace(/\.md$/, ""));
   return [...new Set(names)].sort();
 }
 
-/** The places of the four in which a chapter is missing. */
-export function missingPlaces(slug: string): string[] {
-  const places = [`chapters/${slug}.md`, `exercises/${slug}`, `solutions/${slug}`, `grader/suites/${slug}`];
-  return places.filter((place) => !existsSync(join(projectRoot, place)));
+/** Returns the per-chapter paths that should exist for `slug`, but don't. */
+export function findMissingPaths(slug: string): string[] {
+  const paths = [`chapters/${slug}.md`, `exercises/${slug}`, `solutions/${slug}`, `grader/suites/${slug}`];
+  return paths.filter((path) => !existsSync(join(projectRoot, path)));
 }
 
-export async function treesOf(slug: string): Promise<Trees> {
+/** Loads a chapter's rubric, stubs, solution and suite names. */
+export async function readChapterSources(slug: string): Promise<ChapterSources> {
   return {
     rubric: await loadRubric(projectRoot, slug),
     stubs: readPristineStubs(projectRoot, slug),
-    solution: filesIn(solutionPath(projectRoot, slug)),
+    solution: readTypeScriptFiles(solutionPath(projectRoot, slug)),
     suites: readdirSync(suitePath(projectRoot, slug)).filter((name) => name.endsWith(".test.ts")),
   };
 }
 
-export function filesIn(folder: string): Files {
+function readTypeScriptFiles(folder: string): FileTexts {
   const names = readdirSync(folder).filter((name) => name.endsWith(".ts"));
   return Object.fromEntries(names.map((name) => [name, readFileSync(join(folder, name), "utf8")]));
 }
 
-/** Where the trees of a chapter have drifted apart, one sentence for each. */
-export function drift({ rubric, stubs, solution, suites }: Trees): string[] {
+/** Returns one message for each mismatch between a chapter's rubric, stubs, solution and suites. */
+export function findInconsistencies({ rubric, stubs, solution, suites }: ChapterSources): string[] {
   const { chapter, parts } = rubric;
   const stubNames = Object.keys(stubs).filter((name) => name !== "protocol.ts");
-  const complaints = [
-    ...compare(`solutions/${chapter}`, Object.keys(solution), "the stubs", stubNames),
-    ...compare(
+  const problems = [
+    ...compareNames(`solutions/${chapter}`, Object.keys(solution), "the stubs", stubNames),
+    ...compareNames(
       "solutions' index.ts",
-      exportsOf(solution["index.ts"]),
+      listExports(solution["index.ts"]),
       "the stubs' index.ts",
-      exportsOf(stubs["index.ts"]),
+      listExports(stubs["index.ts"]),
     ),
   ];
-  if (!("protocol.ts" in stubs)) complaints.push(`exercises/${chapter} has no protocol.ts`);
-  const named = new Set(parts.map(({ part }) => part));
+  if (!("protocol.ts" in stubs)) problems.push(`exercises/${chapter} has no protocol.ts`);
+  const rubricParts = new Set(parts.map(({ part }) => part));
   for (const [file, text] of Object.entries(stubs)) {
-    for (const part of todosIn(text)) {
-      if (!named.has(part)) complaints.push(`${file} has todo("${part}"), and the rubric has no such part`);
+    for (const part of findTodos(text)) {
+      if (!rubricParts.has(part))
+        problems.push(`${file} has todo("${part}"), but the rubric has no such part`);
     }
   }
   for (const { part, file } of parts) {
-    if (!todosIn(stubs[file] ?? "").includes(part)) complaints.push(`${file} has no todo("${part}")`);
-    const own = suites.filter((name) => name.startsWith(`${part.slice(3)}-`));
-    if (own.length !== 1) complaints.push(`part ${part} has ${own.length} suites: it should have one`);
+    if (!findTodos(stubs[file] ?? "").includes(part)) problems.push(`${file} has no todo("${part}")`);
+    const partSuites = suites.filter((name) => name.startsWith(`${part.slice(3)}-`));
+    if (partSuites.length !== 1) problems.push(`part ${part}: expected 1 suite, got ${partSuites.length}`);
   }
   for (const suite of suites) {
     const part = `${chapter.slice(0, 2)}.${suite.split("-")[0]}`;
-    if (!named.has(part))
-      complaints.push(`${suite} is the suite of part ${part}, which the rubric does not have`);
+    if (!rubricParts.has(part))
+      problems.push(`${suite} is the suite of part ${part}, which the rubric does not have`);
   }
   for (const [file, text] of Object.entries(solution)) {
-    if (todosIn(text).length > 0) complaints.push(`solutions/${chapter}/${file} has a todo`);
+    if (findTodos(text).length > 0) problems.push(`solutions/${chapter}/${file} has a todo`);
   }
-  return complaints;
+  return problems;
 }
 
-function compare(what: string, found: readonly string[], like: string, wanted: readonly string[]): string[] {
-  const missing = wanted.filter((name) => !found.includes(name));
-  const extra = found.filter((name) => !wanted.includes(name));
+function compareNames(
+  label: string,
+  actual: readonly string[],
+  reference: string,
+  expected: readonly string[],
+): string[] {
+  const missing = expected.filter((name) => !actual.includes(name));
+  const extra = actual.filter((name) => !expected.includes(name));
   return [
-    ...missing.map((name) => `${what} has no ${name}, and ${like} have`),
-    ...extra.map((name) => `${what} has ${name}, and ${like} have not`),
+    ...missing.map((name) => `${label} has no ${name}, unlike ${reference}`),
+    ...extra.map((name) => `${label} has ${name}, unlike ${reference}`),
   ];
 }
 
-/** The parts whose `todo` stands in a text. */
-export function todosIn(text: string): string[] {
+/** Returns the part numbers of the `todo("NN.N")` calls in `text`. */
+export function findTodos(text: string): string[] {
   return [...text.matchAll(/\btodo\("([^"]*)"\)/g)].map(([, part]) => part as string);
 }
 
-function exportsOf(text = ""): string[] {
+function listExports(text = ""): string[] {
   return getChildren(parse(text), "body").flatMap((statement) =>
     getChildren(statement, "specifiers").map((specifier) => String(getChild(specifier, "exported")?.name)),
   );

@@ -9,30 +9,36 @@ import { listSeeds } from "../../testkit/fuzz.ts";
 const seeds = listSeeds(0, inject("thorough") ? 200 : 8);
 
 for (const slug of listChapters(projectRoot)) {
-  const work = await loadInProcess([join(projectRoot, "solutions", slug)]);
-  const campaigns = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
+  const implementation = await loadInProcess([join(projectRoot, "solutions", slug)]);
+  const scenarios = Object.values(await loadScenarios(slug)).filter(({ faults = [] }) => faults.length > 0);
 
   describe(slug, () => {
-    test.each(campaigns)("$name: equal seeds give equal runs, different seeds different ones", (scenario) => {
-      const struck: string[] = [];
-      for (const seed of seeds) {
-        const [first, second] = [make(scenario, work, seed), make(scenario, work, seed)];
-        expect(second, `seed ${seed} again`).toEqual(first);
-        // Runs without a fault may be equal.
-        if (first.faultKinds > 0) struck.push(first.hash);
-      }
-      expect(new Set(struck).size).toBe(struck.length);
-      expect(struck.length).toBeGreaterThan(seeds.length / 2);
-    });
+    test.each(scenarios)(
+      "$name: the same seed gives the same run, and different seeds differ",
+      (scenario) => {
+        const hashes: string[] = [];
+        for (const seed of seeds) {
+          const [first, second] = [
+            runAndSummarize(scenario, implementation, seed),
+            runAndSummarize(scenario, implementation, seed),
+          ];
+          expect(second, `second run of seed ${seed}`).toEqual(first);
+          // Fault-free runs may legitimately be identical.
+          if (first.faultKinds > 0) hashes.push(first.hash);
+        }
+        expect(new Set(hashes).size).toBe(hashes.length);
+        expect(hashes.length).toBeGreaterThan(seeds.length / 2);
+      },
+    );
   });
 }
 
-function make(
+function runAndSummarize(
   scenario: Scenario<object>,
-  work: object,
+  implementation: object,
   seed: number,
 ): Pick<RunResult, "hash" | "eventCount"> & { readonly faultKinds: number } {
-  const { hash, eventCount, failure, faultCounts: struck } = run(scenario, work, { seed });
+  const { hash, eventCount, failure, faultCounts } = run(scenario, implementation, { seed });
   expect(failure?.message, `${scenario.name}:${seed}`).toBeUndefined();
-  return { hash, eventCount, faultKinds: struck.size };
+  return { hash, eventCount, faultKinds: faultCounts.size };
 }

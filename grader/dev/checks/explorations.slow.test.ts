@@ -5,28 +5,33 @@ import { projectRoot } from "../../course/paths.ts";
 import { loadExplorations, loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 import { listVariants } from "../../variants/variants.ts";
 
-/** A chapter's explorations on every right answer. A quick run has those of the solution too, because the chapter's suites run them. */
-async function cases(): Promise<[name: string, slug: string, work: string][]> {
-  const found: [string, string, string][] = [];
+/** Pairs each model-checking configuration with the solution and with each alternative solution. */
+async function listCases(): Promise<[name: string, slug: string, submission: string][]> {
+  const combinations: [string, string, string][] = [];
   for (const slug of listChapters(projectRoot)) {
-    const others = listVariants(projectRoot, slug).filter(({ kind }) => kind === "right");
+    const alternatives = listVariants(projectRoot, slug).filter(({ kind }) => kind === "right");
     for (const name of Object.keys(await loadExplorations(slug))) {
-      for (const work of [
+      for (const submission of [
         "solutions",
-        ...others.map((other) => `grader/suites/${slug}/right/${other.name}`),
+        ...alternatives.map((variant) => `grader/suites/${slug}/right/${variant.name}`),
       ]) {
-        found.push([name, slug, work]);
+        combinations.push([name, slug, submission]);
       }
     }
   }
-  return found;
+  return combinations;
 }
 
-test.each(await cases())("%s of %s finds nothing wrong with %s", async (name, slug, work) => {
-  const exploration = (await loadExplorations(slug))[name];
-  const found = explore(
-    exploration?.options((await loadInProcess(resolveWorkAttribute(slug, work))) as never) ?? { nodes: {} },
-  );
-  expect(found.violation?.message).toBeUndefined();
-  expect(found.states).toBeGreaterThan(10);
-});
+test.each(await listCases())(
+  "model checking %s of %s finds no violation in %s",
+  async (name, slug, submission) => {
+    const exploration = (await loadExplorations(slug))[name];
+    const result = explore(
+      exploration?.options((await loadInProcess(resolveWorkAttribute(slug, submission))) as never) ?? {
+        nodes: {},
+      },
+    );
+    expect(result.violation?.message).toBeUndefined();
+    expect(result.states).toBeGreaterThan(10);
+  },
+);

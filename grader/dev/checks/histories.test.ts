@@ -4,45 +4,45 @@ import type { Operation } from "#lib/history";
 import { type CounterHistory, type HistoryName, histories, type Observed } from "#protocol/01-first-node";
 import { loadInProcess, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 
-/** A counter whose `add` answers the new value, as that of chapter 01. */
+/** The counter of chapter 01, whose `add` returns the new value. */
 const counter: Model<Observed, number, number> = {
   name: "counter",
   initial: 0,
   step: (sum, { amount }) => ({ state: sum + amount, output: sum + amount }),
 };
 
-/** Places instead of times: of what happens at the same ms, the beginnings come first. */
-function operationsOf(history: CounterHistory): Operation<Observed, number>[] {
-  const moments = history.flatMap(({ beganMs, endedMs }, id) => [
+/** Converts timestamps to positions in a total order. Within a millisecond, invocations precede responses. */
+function toOperations(history: CounterHistory): Operation<Observed, number>[] {
+  const events = history.flatMap(({ beganMs, endedMs }, id) => [
     { id, ms: beganMs, isEnd: false },
     ...(endedMs === null ? [] : [{ id, ms: endedMs, isEnd: true }]),
   ]);
-  moments.sort((a, b) => a.ms - b.ms || Number(a.isEnd) - Number(b.isEnd));
-  const placeOf = (id: number, isEnd: boolean) =>
-    moments.findIndex((it) => it.id === id && it.isEnd === isEnd);
+  events.sort((a, b) => a.ms - b.ms || Number(a.isEnd) - Number(b.isEnd));
+  const findPosition = (id: number, isEnd: boolean) =>
+    events.findIndex((event) => event.id === id && event.isEnd === isEnd);
   return history.map((input, id): Operation<Observed, number> => {
-    const began = {
+    const invocation = {
       id,
       process: input.client,
       input,
-      invokedAt: placeOf(id, false),
+      invokedAt: findPosition(id, false),
       invokedMs: input.beganMs,
     };
-    if (input.endedMs === null || input.answer === null) return { ...began, outcome: "info" };
+    if (input.endedMs === null || input.answer === null) return { ...invocation, outcome: "info" };
     const { answer: output, endedMs: returnedMs } = input;
-    return { ...began, outcome: "ok", output, returnedAt: placeOf(id, true), returnedMs };
+    return { ...invocation, outcome: "ok", output, returnedAt: findPosition(id, true), returnedMs };
   });
 }
 
 const slug = "01-first-node";
-const work = (await loadInProcess(resolveWorkAttribute(slug))) as {
+const solution = (await loadInProcess(resolveWorkAttribute(slug))) as {
   verdict(name: HistoryName): { possible: boolean };
 };
 
 test.each(Object.keys(histories) as HistoryName[])(
   "the checker and the solution of chapter 01 agree on %s",
   (name) => {
-    const { ok } = linearizable(operationsOf(histories[name]), counter);
-    expect(ok).toBe(work.verdict(name).possible);
+    const { ok } = linearizable(toOperations(histories[name]), counter);
+    expect(ok).toBe(solution.verdict(name).possible);
   },
 );

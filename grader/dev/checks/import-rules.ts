@@ -1,10 +1,8 @@
 import { posix } from "node:path";
+import { isTestFile } from "./source-files.ts";
 
-/**
- * The modules of lib that each may import. A module that is not here may import none; what stands higher stands
- * on what stands lower, and never the other way.
- */
-const below: { readonly [module: string]: readonly string[] } = {
+/** The modules of lib/ that each module may import. A module without an entry may import none. */
+const libDependencies: { readonly [module: string]: readonly string[] } = {
   random: [],
   exercise: [],
   sim: ["random", "exercise"],
@@ -17,70 +15,108 @@ const below: { readonly [module: string]: readonly string[] } = {
   explore: ["check", "history", "sim", "random", "exercise"],
 };
 
-/** The rooms of the grader. Each imports only rooms that stand before it, so that the way of the data is a straight one. */
-const rooms =
-  "build course work fork picture report run sandbox suite replay ask claims real log text book handout tab checks benchmarks class commands".split(
-    " ",
+/** The packages of grader/, lowest layer first. Each may import only the packages that are listed before it. */
+export const graderPackages: readonly string[] = [
+  "build",
+  "course",
+  "compiler",
+  "variants",
+  "runner",
+  "report",
+  "testkit",
+  "replay",
+  "practice",
+  "docgen",
+  "suites",
+  "real",
+  "web",
+  "classroom",
+  "dev",
+  "cli",
+];
+
+/** Returns the project path that a relative specifier refers to, or undefined if the specifier isn't relative. */
+export function resolveRelative(path: string, specifier: string): string | undefined {
+  return specifier.startsWith(".") ? posix.join(posix.dirname(path), specifier) : undefined;
+}
+
+/** Returns the rule that forbids the file at `path` to import `specifier`, or undefined if the import is allowed. */
+export function checkImport(path: string, specifier: string): string | undefined {
+  const target = resolveRelative(path, specifier);
+  if (target !== undefined && !/\.\w+(\?\w+)?$|\*$/.test(target)) {
+    return "a relative import must include the file extension, such as .ts";
+  }
+  const [top, folder = ""] = path.split("/");
+  if (top === "lib") return isTestFile(path) ? undefined : checkLibImport(folder, specifier, target);
+  if (top === "exercises" || top === "solutions") return checkChapterCodeImport(top, path, folder, specifier);
+  const [, slug, file = ""] = /^grader\/suites\/([^/]+)\/(.+)/.exec(path) ?? [];
+  // Variants are overlaid on the solution, so they follow its rules.
+  if (slug && /^(wrong|right)\//.test(file)) return checkChapterCodeImport("variants", path, slug, specifier);
+  return (
+    checkSubmissionImport(path, slug, specifier, target) ??
+    checkLayers(path, target) ??
+    (slug && isScenarioFile(path) ? checkScenarioImport(slug, specifier, target) : undefined)
   );
-
-/** Why a file may not import something: a sentence, or nothing if it may. */
-export function mayImport(path: string, from: string): string | undefined {
-  const [top = "", folder = ""] = path.split("/");
-  const [kind = "", name = ""] = from.split("/");
-  if (
-    top === "lib" &&
-    from.startsWith("../") &&
-    posix.join(posix.dirname(path), from).startsWith(`lib/${folder}/`)
-  )
-    return undefined;
-  if (from.startsWith("./"))
-    return /\.tsx?$/.test(from) ? undefined : "write the file's whole name, with .ts";
-  switch (top) {
-    case "lib":
-      return libMay(folder, kind, name);
-    case "exercises":
-    case "solutions":
-      if (kind === "#lib" || from === `#protocol/${folder}`) return undefined;
-      return `${top} import #lib, #protocol/${folder} and their own folder`;
-    case "chapters":
-      return kind === "#work"
-        ? "the pages show the protocol and lib; the work is loaded by the reader"
-        : undefined;
-    default:
-      return graderMay(path, folder, from, kind);
-  }
 }
 
-function libMay(module: string, kind: string, name: string): string | undefined {
-  if (kind !== "#lib") return "lib imports no package, nothing of Node's, and nothing above it";
-  if (name === module) return "inside a module, import ./file.ts";
-  const allowed = below[module] ?? [];
-  return allowed.includes(name)
+function checkLibImport(module: string, specifier: string, target: string | undefined): string | undefined {
+  if (target?.startsWith(`lib/${module}/`)) return undefined;
+  const [prefix, imported = ""] = specifier.split("/");
+  if (prefix !== "#lib") return "lib may import only #lib/NAME and files of the same module";
+  if (imported === module) return "use a relative import within a module";
+  const allowed = libDependencies[module] ?? [];
+  return allowed.includes(imported)
     ? undefined
-    : `lib/${module} may import ${allowed.join(", ") || "no other module"}`;
+    : `lib/${module} may import ${allowed.length > 0 ? `only ${allowed.join(", ")}` : "no other module"}`;
 }
 
-function graderMay(path: string, folder: string, from: string, kind: string): string | undefined {
-  // Wrong and right answers are laid over solutions, and import what those import.
-  const [, answersOf] = /^grader\/(\d\d-[a-z0-9-]+)\/(wrong|right)\//.exec(path) ?? [];
-  if (answersOf !== undefined) {
-    return kind === "#lib" || from === `#protocol/${answersOf}`
-      ? undefined
-      : "an answer imports what a solution imports";
+function checkChapterCodeImport(
+  kind: string,
+  path: string,
+  slug: string,
+  specifier: string,
+): string | undefined {
+  if (specifier.startsWith("#lib/") || specifier === `#protocol/${slug}`) return undefined;
+  if (resolveRelative(path, specifier)?.startsWith(`${posix.dirname(path)}/`)) return undefined;
+  return `${kind} may import only #lib, #protocol/${slug} and their own folder`;
+}
+
+/** The runner substitutes the submission for `#work/NN-slug`. Any other route would bypass it and its sandbox. */
+function checkSubmissionImport(
+  path: string,
+  slug: string | undefined,
+  specifier: string,
+  target = "",
+): string | undefined {
+  if (specifier.startsWith("#work/") && specifier !== `#work/${slug}`) {
+    return "only a chapter's own suite may import its #work";
   }
-  // They measure the solutions, whatever a learner has in exercises/.
-  if (folder === "benchmarks") return undefined;
-  if (/(exercises|solutions)\//.test(from) && from.startsWith(".."))
-    return "work is imported as #work/NN-slug";
-  const [, other = ""] = posix.join(posix.dirname(path), from).split("/");
-  if (from.startsWith("../") && rooms.includes(folder) && rooms.indexOf(other) > rooms.indexOf(folder))
-    return `grader/${folder} stands before grader/${other}, and imports only what stands before it`;
-  const isChapter = /^\d\d-/.test(folder);
-  if (kind === "#work" && !(isChapter && from === `#work/${folder}`))
-    return "only a chapter's own suite imports its work";
-  if (!/\/(scenarios|explorations)\.ts$|^grader\/\d\d-[^/]+\/cluster\//.test(path)) return undefined;
-  // So that the grader, a replay, a page and a real process run the very same thing.
-  return kind === "#lib" || from === `#protocol/${folder}`
-    ? undefined
-    : "scenarios import #lib, their #protocol, and what stands in cluster/";
+  // Benchmarks always measure the reference solutions, regardless of what is in exercises/.
+  if (path.startsWith("grader/dev/benchmarks/")) return undefined;
+  return /^(exercises|solutions)\//.test(target) ? "import a submission as #work/NN-slug" : undefined;
+}
+
+function checkLayers(path: string, target = ""): string | undefined {
+  const [from, to] = [path, target].map((file) => /^grader\/([^/]+)\//.exec(file)?.[1]);
+  // Files directly in grader/, such as cli.mjs, are entry points: they may import anything, but nothing imports them.
+  if (from === undefined) return undefined;
+  if (to === undefined) {
+    return target.startsWith("grader/") ? "a package must not import an entry point of grader/" : undefined;
+  }
+  const unknown = [from, to].find((name) => !graderPackages.includes(name));
+  if (unknown) return `grader/${unknown} is not a known package`;
+  return graderPackages.indexOf(to) > graderPackages.indexOf(from)
+    ? `grader/${from} must not import grader/${to}, which is a higher layer`
+    : undefined;
+}
+
+function isScenarioFile(path: string): boolean {
+  return /^grader\/suites\/[^/]+\/(scenarios\.ts$|explorations\.ts$|cluster\/)/.test(path);
+}
+
+/** Scenarios must run unchanged in the grader, in a replay, in the browser and in a real process. */
+function checkScenarioImport(slug: string, specifier: string, target = ""): string | undefined {
+  if (specifier.startsWith("#lib/") || specifier === `#protocol/${slug}`) return undefined;
+  if (target.startsWith(`grader/suites/${slug}/`) && isScenarioFile(target)) return undefined;
+  return `scenarios may import only #lib, #protocol/${slug} and their chapter's other scenario files`;
 }

@@ -1,35 +1,36 @@
 /*
- * A process of its own, which makes runs again from their replay strings: `node --import tsx grader/dev/checks/rerun.ts`, with a JSON
- * list of runs on its standard input, prints what came of them.
+ * A subprocess for shrink.slow.test.ts. Reads a JSON array of requests from stdin, replays each run, and prints a JSON
+ * array of responses.
  */
 
 import { text } from "node:stream/consumers";
 import { parseReplay, run } from "#lib/nemesis";
 import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
 
-/** A run of a piece of work, which is named as quotes name it: `grader/suites/05-partitioning/wrong/no-sessions`. */
-export interface Rerun {
+/** A run to replay. `work` is a folder as in Markdown fences: `grader/suites/05-partitioning/wrong/no-sessions`. */
+export interface RerunRequest {
   readonly slug: string;
   readonly work: string;
-  readonly line: string;
+  readonly replay: string;
 }
 
-/** What came of it. */
-export interface Rerunning {
+/** The trace hash of a replayed run, and its failure if it had one. */
+export interface RerunResponse {
   readonly hash: string;
   readonly kind: string | undefined;
-  readonly claim: string | undefined;
+  readonly invariant: string | undefined;
 }
 
-async function rerun({ slug, work, line }: Rerun): Promise<Rerunning> {
-  const { scenario: name, seed, injectedFaults: deviations } = parseReplay(line);
+async function rerun({ slug, work, replay }: RerunRequest): Promise<RerunResponse> {
+  const { scenario: name, seed, injectedFaults } = parseReplay(replay);
   const scenario = Object.values(await loadScenarios(slug)).find((candidate) => candidate.name === name);
-  if (!scenario) throw new Error(`there is no scenario ${name}`);
-  const options = { seed, ...(deviations && { injectedFaults: deviations }) };
+  if (!scenario) throw new Error(`Unknown scenario ${name}`);
+  const options = { seed, ...(injectedFaults && { injectedFaults }) };
   const { hash, failure } = run(scenario, await loadInProcess(resolveWorkAttribute(slug, work)), options);
-  return { hash, kind: failure?.kind, claim: failure?.invariant };
+  return { hash, kind: failure?.kind, invariant: failure?.invariant };
 }
 
-const results: Rerunning[] = [];
-for (const it of JSON.parse(await text(process.stdin)) as Rerun[]) results.push(await rerun(it));
+const results: RerunResponse[] = [];
+for (const request of JSON.parse(await text(process.stdin)) as RerunRequest[])
+  results.push(await rerun(request));
 console.log(JSON.stringify(results));

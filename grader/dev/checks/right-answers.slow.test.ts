@@ -1,6 +1,6 @@
 /*
- * Each right answer that is designed differently from the solution keeps every part: a suite that refuses one is too narrow. After a
- * change to a suite, `npm run test:variants NN` tries the answers of its chapter at once.
+ * Every alternative solution must pass every part. A suite that rejects one is testing the design instead of the
+ * specification. To check a single chapter quickly, run `npm run test:variants NN`.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -10,29 +10,29 @@ import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { WorkerPool } from "../../runner/worker-pool.ts";
 import { buildVariantOverlay, listVariants } from "../../variants/variants.ts";
-import { firstFailure } from "../check-variant.ts";
+import { findFirstFailure } from "../check-variant.ts";
 import { CachingPool } from "./caching-pool.ts";
 
-const answers = listChapters(projectRoot).flatMap((slug) => listVariants(projectRoot, slug));
-let host: CachingPool;
+const variants = listChapters(projectRoot).flatMap((slug) => listVariants(projectRoot, slug));
+let pool: CachingPool;
 let grader: Grader;
 
 beforeAll(async () => {
-  host = new CachingPool(await WorkerPool.open(projectRoot));
-  grader = await Grader.open({ root: projectRoot, pool: host });
+  pool = new CachingPool(await WorkerPool.open(projectRoot));
+  grader = await Grader.open({ root: projectRoot, pool });
 });
 afterAll(() => grader.close());
 
-test.each(answers.filter(({ kind }) => kind === "right"))(
-  "$slug/right/$name keeps every part",
+test.each(variants.filter(({ kind }) => kind === "right"))(
+  "$slug/right/$name passes every part",
   async ({ slug, name }) => {
-    const layers = buildVariantOverlay(projectRoot, slug, name);
-    const work = compile(slug, layers);
-    const all = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
-    // Most answers change a single file, and share all others with the answer before them.
-    const parts = all.filter((part) => !host.hasPassed(part, work));
-    expect(parts, "the parts that reach what is new in this answer").not.toEqual([]);
-    const lost = firstFailure(await grader.grade({ chapter: slug, overlay: layers, parts }));
-    if (lost) expect.fail(`it lost "${lost.lostTest}"\n\n${lost.message}`);
+    const overlay = buildVariantOverlay(projectRoot, slug, name);
+    const submission = compile(slug, overlay);
+    const allParts = (await loadRubric(projectRoot, slug)).parts.map(({ part }) => part);
+    // Most variants change only one file, so skip the parts that have already passed with identical code.
+    const parts = allParts.filter((part) => !pool.hasPassed(part, submission));
+    expect(parts, "the parts that reach this variant's changes").not.toEqual([]);
+    const failure = findFirstFailure(await grader.grade({ chapter: slug, overlay, parts }));
+    if (failure) expect.fail(`It failed "${failure.failedTest}"\n\n${failure.message}`);
   },
 );

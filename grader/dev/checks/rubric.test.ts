@@ -9,7 +9,7 @@ import { parseMarkdown } from "../../docgen/markdown.ts";
 let vitest: Vitest;
 let modules: readonly TestModule[];
 
-/** The suites are loaded, on the solutions, and not run: what vitest finds in them is what a rubric must list. */
+/** Collects the suites' tests against the solutions, without running them. */
 beforeAll(async () => {
   vitest = await createVitest(
     "test",
@@ -18,7 +18,7 @@ beforeAll(async () => {
       root: projectRoot,
       watch: false,
       reporters: [],
-      include: ["grader/[0-9][0-9]-*/*.test.ts"],
+      include: ["grader/suites/[0-9][0-9]-*/*.test.ts"],
       isolate: false,
       maxWorkers: 1,
     },
@@ -52,7 +52,7 @@ test.each(listChapters(projectRoot))(
 );
 
 test.each(listChapters(projectRoot))(
-  "a hint of %s is words: a question, an idea, a step, and none is the code",
+  "the hints of %s are distinct, start with a question, and contain no code",
   async (slug) => {
     for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
       expect(hints[0], `the first hint of ${part} asks a question`).toContain("?");
@@ -63,21 +63,18 @@ test.each(listChapters(projectRoot))(
   },
 );
 
-test.each(listChapters(projectRoot))(
-  "a hint of %s sends the learner to a section that exists",
-  async (slug) => {
-    const { headings } = parseMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
-    // "Sizes" is enough for the section "04.1 Sizes".
-    const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
-    for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
-      const named = hints.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
-      for (const name of named) expect(sections, `a hint of ${part}`).toContain(name);
-    }
-  },
-);
+test.each(listChapters(projectRoot))("the hints of %s refer only to sections that exist", async (slug) => {
+  const { headings } = parseMarkdown(readFileSync(join(projectRoot, "chapters", `${slug}.md`), "utf8"));
+  // A hint may refer to the section "04.1 Sizes" as just "Sizes".
+  const sections = headings.flatMap(({ text }) => [text, text.replace(/^\d\d\.\d /, "")]);
+  for (const { part, hints } of (await loadRubric(projectRoot, slug)).parts) {
+    const named = hints.flatMap((hint) => [...hint.matchAll(/“([^”]+)”/g)].map(([, name]) => name));
+    for (const name of named) expect(sections, `a hint of ${part}`).toContain(name);
+  }
+});
 
 test("every suite is found", () => {
   const files = modules.map(({ moduleId }) => moduleId);
-  expect(files.filter((file) => !file.startsWith(join(projectRoot, "grader")))).toEqual([]);
+  expect(files.filter((file) => !file.startsWith(join(projectRoot, "grader", "suites")))).toEqual([]);
   expect(files.length).toBeGreaterThan(0);
 });

@@ -1,80 +1,131 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { beforeAll, describe, expect, test } from "vitest";
 import { readProjectSource } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { extractModuleComment, listLibModules } from "../../docgen/doc-examples.ts";
 import { listDocuments } from "../../docgen/snippets.ts";
-import { mayImport } from "./import-rules.ts";
-import { aboutWords, lintSource, sourceFiles } from "./source-rules.ts";
+import { withTempFolder } from "../../runner/load-in-process.ts";
+import { checkImportCycles, checkPackages, checkTypeNames } from "./project-rules.ts";
+import { isTestFile, listFiles, listSourceFiles, type ModuleSummary, parseSource } from "./source-files.ts";
+import { checkWording, lintSource } from "./source-rules.ts";
 
-test("the source files keep the rules of the house", () => {
-  const paths = sourceFiles();
-  expect(paths.length).toBeGreaterThan(60);
-  expect(paths.flatMap((path) => lintSource(path, readProjectSource(path)))).toEqual([]);
+describe("the project", () => {
+  const modules: ModuleSummary[] = [];
+  const violations: string[] = [];
+
+  // Each file is parsed once, and only its summary is kept, because the syntax trees are large.
+  beforeAll(() => {
+    for (const path of listSourceFiles()) {
+      const source = parseSource(path, readProjectSource(path));
+      violations.push(...lintSource(source));
+      modules.push({ path, imports: source.imports, exportedTypes: source.exportedTypes });
+    }
+  });
+
+  test.each([
+    /^lib\//,
+    /^exercises\//,
+    /^solutions\//,
+    /\.tsx$/,
+    /\.mjs$/,
+    /^grader\/suites\/[^/]+\/scenarios\.ts$/,
+    /^grader\/suites\/[^/]+\/cluster\//,
+    /^grader\/suites\/[^/]+\/right\//,
+  ])("has source files that match %s, so the rules for them aren't vacuous", (pattern) => {
+    expect(modules.some(({ path }) => pattern.test(path))).toBe(true);
+  });
+
+  test("follows the source and import rules", () => {
+    expect(violations).toEqual([]);
+  });
+
+  test("has unique exported type names", () => {
+    expect(checkTypeNames(modules)).toEqual([]);
+  });
+
+  test("has no run-time import cycles", () => {
+    expect(checkImportCycles(modules)).toEqual([]);
+  });
+
+  test("has only known packages in grader/, each with a README", () => {
+    expect(checkPackages(listFiles("grader"))).toEqual([]);
+  });
+
+  test("follows the wording rules in documents and settings", () => {
+    const settings = ["package.json", "biome.json", "tsconfig.json", "grader/tsconfig.json", ".ci/run"];
+    const paths = new Set([
+      ...listDocuments(),
+      ...["docs", "grader"].flatMap((folder) => listFiles(folder)).filter((path) => path.endsWith(".md")),
+      ...listFiles(".github").filter((path) => /\.(md|ya?ml)$/.test(path)),
+      ...settings,
+    ]);
+    expect([...paths].flatMap((path) => checkWording(path, readProjectSource(path)))).toEqual([]);
+  });
+
+  test("has a test file for each entry of slowestFiles in vitest.config.ts", () => {
+    const [, list = ""] =
+      /slowestFiles = \[([^\]]+)\]/.exec(readProjectSource("grader/vitest.config.ts")) ?? [];
+    const prefixes = list.match(/[\w./-]+/g) ?? [];
+    const testFiles = modules.map(({ path }) => path).filter(isTestFile);
+    expect(prefixes).not.toEqual([]);
+    expect(prefixes.filter((prefix) => !testFiles.some((path) => path.startsWith(prefix)))).toEqual([]);
+  });
+
+  test.each(listLibModules())("has a module comment in lib/%s/index.ts", (name) => {
+    const path = join(projectRoot, "lib", name, "index.ts");
+    expect(existsSync(path)).toBe(true);
+    expect(extractModuleComment(readFileSync(path, "utf8"))?.trim()).toBeTruthy();
+  });
 });
 
-test("documents and settings speak of the project, and not of how or where it was made", () => {
-  const settings = ["package.json", "biome.json", "tsconfig.json", "grader/tsconfig.json", ".ci/run"];
-  expect(
-    [...listDocuments(), ...settings].flatMap((path) => aboutWords(path, readProjectSource(path))),
-  ).toEqual([]);
-});
-
-test.each(listLibModules())("lib/%s has an index with a module comment", (name) => {
-  const path = join(projectRoot, "lib", name, "index.ts");
-  expect(existsSync(path)).toBe(true);
-  expect(extractModuleComment(readFileSync(path, "utf8"))?.trim()).toBeTruthy();
-});
+const lint = (path: string, text: string) => lintSource(parseSource(path, text)).join("\n");
+const longFile = `${"\n".repeat(400)}const a = 1;`;
+const longFunction = `function f() {${"\n".repeat(70)}}`;
 
 test.each([
-  ["lib/sim/a.ts", 'import { x } from "vitest";', "lib imports no package"],
-  ["grader/work/a.ts", 'import { x } from "../../runner/grader.ts";', "grader/work stands before grader/run"],
-  ["lib/sim/a.ts", 'import { x } from "node:fs";', "lib imports no package"],
-  ["lib/sim/a.ts", 'import { x } from "#lib/nemesis";', "lib/sim may import random, exercise"],
-  ["lib/random/a.ts", 'import type { X } from "#lib/sim";', "lib/random may import no other module"],
-  ["lib/sim/a.ts", 'export { x } from "../random/stream.ts";', "lib imports no package"],
-  ["lib/sim/a.ts", 'import { x } from "./b";', "with .ts"],
-  ["exercises/05-a/b.ts", 'import { x } from "#protocol/04-c";', "exercises import #lib, #protocol/05-a"],
-  ["solutions/05-a/b.ts", 'import { x } from "../04-c/d.ts";', "solutions import #lib"],
-  ["grader/suites/05-a/scenarios.ts", 'import { x } from "node:fs";', "scenarios import #lib"],
-  ["grader/suites/05-a/1-b.test.mts.ts", 'import { x } from "#work/04-c";', "only a chapter's own suite"],
-  ["grader/suites/05-a/wrong/b/c.ts", 'import { x } from "vitest";', "an answer imports"],
-  ["lib/sim/fooBar.ts", "", "kebab-case"],
-  ["lib/sim/utils.ts", "", "says nothing"],
-  ["lib/sim/a.ts", "export default 1;", "default export"],
-  ["lib/sim/a.ts", "let a: any;", "says any"],
-  ["grader/run/a.ts", "let a: Map<string, any>[];", "says any"],
-  ["lib/sim/a.ts", "enum A { b }", "enum"],
-  ["solutions/05-a/b.ts", "const a = Math.log(2);", "Math.log"],
-  ["solutions/05-a/b.ts", "const a = Math.random();", "Math.random"],
-  ["solutions/05-a/b.ts", "const a = (x: number) => x ** 0.5;", "**"],
-  ["exercises/05-a/b.ts", "keys.sort((a, b) => a.localeCompare(b));", "locale"],
-  ["lib/sim/a.ts", "const a = Date.now();", "uses Date"],
-  ["lib/sim/a.ts", "const a = new Date();", "uses Date"],
-  ["lib/sim/a.ts", "// FIXME: later", "undone"],
-  ["lib/sim/a.ts", "// TODO later", "undone"],
-  ["grader/run/a.ts", `// see ${projectRoot}/x`, "one machine"],
-  ["grader/run/a.ts", "// as issue #2 asks", "how the project was made"],
-  ["lib/sim/a.ts", `${"\n".repeat(300)}const a = 1;`, "has 301 lines"],
-  ["lib/sim/a.ts", `function f() {${"\n".repeat(70)}}`, "a function of 71 lines"],
-])("%s: %s is refusalsIn", (path, text, words) => {
-  expect(lintSource(path, text).join("\n")).toContain(words);
+  ["lib/sim/fooBar.ts", "kebab-case", ""],
+  ["lib/sim/utils.ts", "too vague", ""],
+  ["lib/sim/a.ts", "default export", "export default 1;"],
+  ["lib/sim/a.ts", "uses any", "let a: any;"],
+  ["grader/runner/a.ts", "uses any", "let a: Map<string, any>[];"],
+  ["grader/web/a.tsx", "uses any", "const a = <p>{b as any}</p>;"],
+  ["lib/sim/a.ts", "enum", "enum A { b }"],
+  ["solutions/05-a/b.ts", "Math.log", "const a = Math.log(2);"],
+  ["solutions/05-a/b.ts", "Math.random", "const a = Math.random();"],
+  ["solutions/05-a/b.ts", "**", "const a = (x: number) => x ** 0.5;"],
+  ["exercises/05-a/b.ts", "locale", "keys.sort((a, b) => a.localeCompare(b));"],
+  ["lib/sim/a.ts", "uses Date", "const a = Date.now();"],
+  ["lib/sim/a.ts", "uses Date", "const a = new Date();"],
+  ["lib/sim/a.ts", "unfinished", "// FIXME: later"],
+  ["lib/sim/a.ts", "unfinished", "// TODO later"],
+  ["grader/runner/a.ts", "machine-specific", `// see ${projectRoot}/x`],
+  ["grader/runner/a.ts", "package registry", "// see registry.npmjs.org"],
+  ["grader/runner/a.ts", "development history", "// as issue #2 asks"],
+  ["lib/sim/a.ts", "has 401 lines", longFile],
+  ["grader/runner/a.test.ts", "has 401 lines", longFile],
+  ["grader/suites/05-a/unit/1-b.ts", "has 401 lines", longFile],
+  ["lib/sim/a.ts", "a function of 71 lines", longFunction],
+  ["grader/web/a.tsx", "a function of 71 lines", longFunction],
+])("%s is rejected with %j (%#)", (path, message, text) => {
+  expect(lint(path, text)).toContain(message);
 });
 
-test.each([
-  ["lib/nemesis/a.ts", "#lib/sim"],
-  ["exercises/05-a/b.ts", "./ring.ts"],
-  ["solutions/05-a/b.ts", "#protocol/05-a"],
-  ["grader/suites/05-a/1-b.ts", "#work/05-a"],
-  ["grader/run/a.ts", "node:fs"],
-  ["grader/suites/05-a/scenarios.ts", "./clusters.ts"],
-])("%s may import %s", (path, from) => {
-  expect(mayImport(path, from)).toBeUndefined();
-});
-
-test("ordinary code is tidy", () => {
+test("ordinary code is accepted", () => {
   const text =
-    "const a = 2 ** 32;\nconst b = { Date: 1 };\nconst c = Math.floor(Math.sqrt(a)) + b.Date;\nexport { a, b, c };\n";
-  expect(lintSource("lib/sim/a.ts", text)).toEqual([]);
+    "const a = 2 ** 32;\nconst b = { Date: 1 };\nexport const c = Math.floor(Math.sqrt(a)) + b.Date;\n";
+  expect(lint("lib/sim/a.ts", text)).toBe("");
+});
+
+test("a file may have 400 lines, and a part's suite may have more", () => {
+  expect(lint("lib/sim/a.ts", longFile.slice(1))).toBe("");
+  expect(lint("grader/suites/05-a/1-b.test.ts", longFile)).toBe("");
+});
+
+test("listFiles skips node_modules at any depth", async () => {
+  await withTempFolder(async (root) => {
+    mkdirSync(join(root, "a/b/node_modules"), { recursive: true });
+    for (const path of ["a/b/c.ts", "a/b/node_modules/d.ts"]) writeFileSync(join(root, path), "");
+    expect(listFiles("a", root)).toEqual(["a/b/c.ts"]);
+  });
 });

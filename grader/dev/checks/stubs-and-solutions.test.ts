@@ -1,6 +1,6 @@
 /*
- * What makes a grader worth trusting, the one half: the stubs get nothing, and the solutions get everything. The other half is
- * wrong-answers.ts.
+ * Checks both ends of the scale: the stubs earn no points, and the solutions earn full marks. wrong-answers.ts covers
+ * the submissions in between.
  */
 
 import { writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
 import { defaultRuns } from "../../runner/worker/settings.ts";
-import { todosIn } from "./chapter-consistency.ts";
+import { findTodos } from "./chapter-consistency.ts";
 
 let grader: Grader;
 
@@ -32,27 +32,27 @@ test.each(chapters)("the stubs of %s score nothing, and every part is not starte
   for (const { rubric, status, tests } of verdict.parts) {
     expect(`${rubric.part} ${status}`).toBe(`${rubric.part} not-started`);
     for (const { name, outcome } of tests) {
-      const [reached = "none"] = todosIn(outcome.message);
+      const [reached = "none"] = findTodos(outcome.message);
       expect(reached <= rubric.part, `"${name}" of ${rubric.part} needs ${reached}, a later part`).toBe(true);
     }
   }
 });
 
 test.each(chapters)("the solution of %s has full marks", async (slug) => {
-  const layers = [join(projectRoot, "solutions", slug)];
-  const seeds = inject("thorough") ? defaultRuns : 25;
-  const verdict = await grader.grade({ chapter: slug, overlay: layers, runs: seeds });
-  const lost = verdict.parts.flatMap(({ rubric, tests }) =>
+  const overlay = [join(projectRoot, "solutions", slug)];
+  const runs = inject("thorough") ? defaultRuns : 25;
+  const verdict = await grader.grade({ chapter: slug, overlay, runs });
+  const failures = verdict.parts.flatMap(({ rubric, tests }) =>
     tests
       .filter(({ status }) => status !== "passed")
       .map(({ name, outcome }) => `${rubric.part} ${name}: ${outcome.message}`),
   );
-  expect(lost).toEqual([]);
+  expect(failures).toEqual([]);
   expect([verdict.points, verdict.stretchPoints]).toEqual([verdict.maxPoints, verdict.maxStretchPoints]);
 });
 
-test("right work keeps its marks if its few runs happen to complete little", async () => {
-  const layers = [join(projectRoot, "solutions/12-raft")];
-  const verdict = await grader.grade({ chapter: "12-raft", overlay: layers, parts: ["12.6"], runs: 2 });
+test("a correct submission passes even if its few runs complete few operations", async () => {
+  const overlay = [join(projectRoot, "solutions/12-raft")];
+  const verdict = await grader.grade({ chapter: "12-raft", overlay, parts: ["12.6"], runs: 2 });
   expect(verdict.parts.map(({ status }) => status)).toEqual(["passed"]);
 });

@@ -1,6 +1,6 @@
 /*
- * Chapter 10 in all its states. A learner's work is explored as far as a budget goes; here the solution must be right in
- * every state, and a slip must be found by the shortest path.
+ * Model checks chapter 10 exhaustively, whereas the grader stops at a state budget. The solution must be safe in every
+ * reachable state, and each known bug must be found by a shortest counterexample.
  */
 import { expect, inject, test } from "vitest";
 import { type ExplorationResult, explore } from "#lib/explore";
@@ -13,30 +13,42 @@ import {
 import { type Explored, exploration } from "../../suites/10-two-phase-commit/explorations.ts";
 
 const slug = "10-two-phase-commit";
-const one = { participantCount: 3, crashes: 1 };
-const two = { participantCount: 2, crashes: 1 };
+const threeParticipants = { participantCount: 3, crashes: 1 };
+const twoParticipants = { participantCount: 2, crashes: 1 };
 
-async function exploreWork(work: string, what: Explored, most = 1_000_000): Promise<ExplorationResult> {
-  const classes = (await loadInProcess(resolveWorkAttribute(slug, work))) as Exercise;
-  return explore({ ...exploration(classes, what), maxStates: most });
+async function modelCheck(
+  submission: string,
+  config: Explored,
+  maxStates = 1_000_000,
+): Promise<ExplorationResult> {
+  const classes = (await loadInProcess(resolveWorkAttribute(slug, submission))) as Exercise;
+  return explore({ ...exploration(classes, config), maxStates });
 }
 
 const thorough = inject("thorough");
 
-const whole: readonly (readonly [string, Explored, number])[] = [
-  ["two participants and two crashes", { ...two, crashes: 2 }, 7_042],
-  ["three participants and a crash", one, 10_426],
-  ["three participants and two crashes", { ...one, crashes: 2 }, 69_416],
-  ["two participants, a crash, and a client that looks", { ...two, looks: true }, 22_676],
-  ["two participants that ask each other, and two crashes", { ...two, crashes: 2, asksOthers: true }, 20_524],
-  ["three that ask each other, one refuses", { ...one, asksOthers: true, refuses: true }, 21_949],
+const configurations: readonly (readonly [string, Explored, number])[] = [
+  ["two participants and two crashes", { ...twoParticipants, crashes: 2 }, 7_042],
+  ["three participants and a crash", threeParticipants, 10_426],
+  ["three participants and two crashes", { ...threeParticipants, crashes: 2 }, 69_416],
+  ["two participants, a crash, and a client that reads", { ...twoParticipants, looks: true }, 22_676],
+  [
+    "two participants with cooperative termination, and two crashes",
+    { ...twoParticipants, crashes: 2, asksOthers: true },
+    20_524,
+  ],
+  [
+    "three participants with cooperative termination, one voting no",
+    { ...threeParticipants, asksOthers: true, refuses: true },
+    21_949,
+  ],
 ];
 
-// The chapter shows the numbers of the first three, so every run of the tests explores these anyway, for the figures.
-test.each(thorough ? whole : whole.slice(3))(
-  "the solution is right in every state: %s",
-  async (_, what, states) => {
-    expect(await exploreWork("solutions", what)).toMatchObject({
+// The first three are checked on every test run anyway, because the chapter quotes their state counts.
+test.each(thorough ? configurations : configurations.slice(3))(
+  "the solution is safe in every state: %s",
+  async (_, config, states) => {
+    expect(await modelCheck("solutions", config)).toMatchObject({
       stopped: "complete",
       merging: "by state",
       states,
@@ -45,46 +57,46 @@ test.each(thorough ? whole : whole.slice(3))(
 );
 
 test.runIf(thorough)(
-  "the solution is right in every state: three that ask each other, and a crash",
+  "the solution is safe in every state: three participants with cooperative termination, and a crash",
   async () => {
-    const found = await exploreWork("solutions", { ...one, asksOthers: true });
-    expect(found).toMatchObject({ stopped: "complete", states: 435_395 });
+    const result = await modelCheck("solutions", { ...threeParticipants, asksOthers: true });
+    expect(result).toMatchObject({ stopped: "complete", states: 435_395 });
   },
 );
 
 test.runIf(thorough).each([
   ["log-and-eager-locks", "complete"],
   ["begin-logged", "complete"],
-  // It writes with each acknowledgement, and never syncs for it: its disks have ever more writes that may be lost.
+  // This one writes on each acknowledgment without syncing, so its unsynced writes grow without bound.
   ["one-table-and-batches", "state budget"],
-])("%s is right in every state that was visited: %s", async (name, stopped) => {
-  const found = await exploreWork(`grader/suites/${slug}/right/${name}`, one, 200_000);
-  expect([found.violation?.message, found.stopped]).toEqual([undefined, stopped]);
+])("%s is safe in every state that was visited: %s", async (name, stopped) => {
+  const result = await modelCheck(`grader/suites/${slug}/right/${name}`, threeParticipants, 200_000);
+  expect([result.violation?.message, result.stopped]).toEqual([undefined, stopped]);
 });
 
-test("the grader's own coordinator and participant are right in every state", () => {
+test("the reference coordinator and participant are safe in every state", () => {
   const classes = { Coordinator: PlainCoordinator, Participant: PlainParticipant } as unknown as Exercise;
-  const found = explore(exploration(classes, one));
-  expect([found.violation?.message, found.stopped]).toEqual([undefined, "complete"]);
+  const result = explore(exploration(classes, threeParticipants));
+  expect([result.violation?.message, result.stopped]).toEqual([undefined, "complete"]);
 });
 
-// What is said before it is safe, and how many steps the shortest way to the harm has.
-const slips: readonly (readonly [string, Explored, number])[] = [
-  ["vote-before-log", one, 18],
-  ["vote-not-synced", one, 18],
-  ["vote-before-log", { ...two, looks: true }, 4],
-  ["announced-before-logged", one, 12],
-  ["told-before-logged", one, 11],
-  ["decision-not-synced", one, 11],
-  ["ack-before-safe", one, 18],
-  ["forgets-at-first-ack", one, 12],
-  ["answers-abort-then-votes-yes", { ...two, asksOthers: true }, 8],
-  ["refuses-in-memory", { ...two, asksOthers: true }, 10],
-  ["all-prepared-so-commit", { ...two, asksOthers: true }, 6],
-  ["locks-not-rebuilt", { ...two, looks: true }, 5],
+// Each row has a wrong answer, a configuration, and the length of the shortest counterexample.
+const bugs: readonly (readonly [string, Explored, number])[] = [
+  ["vote-before-log", threeParticipants, 18],
+  ["vote-not-synced", threeParticipants, 18],
+  ["vote-before-log", { ...twoParticipants, looks: true }, 4],
+  ["announced-before-logged", threeParticipants, 12],
+  ["told-before-logged", threeParticipants, 11],
+  ["decision-not-synced", threeParticipants, 11],
+  ["ack-before-safe", threeParticipants, 18],
+  ["forgets-at-first-ack", threeParticipants, 12],
+  ["answers-abort-then-votes-yes", { ...twoParticipants, asksOthers: true }, 8],
+  ["refuses-in-memory", { ...twoParticipants, asksOthers: true }, 10],
+  ["all-prepared-so-commit", { ...twoParticipants, asksOthers: true }, 6],
+  ["locks-not-rebuilt", { ...twoParticipants, looks: true }, 5],
 ];
 
-test.each(slips)("%s is found, with %o, in %i steps", async (name, what, steps) => {
-  const found = await exploreWork(`grader/suites/${slug}/wrong/${name}`, what, 30_000);
-  expect([found.stopped, found.violation?.steps.length]).toEqual(["violation", steps]);
+test.each(bugs)("%s is caught with %o in %i steps", async (name, config, steps) => {
+  const result = await modelCheck(`grader/suites/${slug}/wrong/${name}`, config, 30_000);
+  expect([result.stopped, result.violation?.steps.length]).toEqual(["violation", steps]);
 });

@@ -1,4 +1,4 @@
-import { countAnswers, tryEverySecond } from "./wrong-answers.ts";
+import { testVariantCounts, testWrongAnswers } from "./wrong-answers.ts";
 
-countAnswers();
-tryEverySecond(0);
+testVariantCounts();
+testWrongAnswers(0);

@@ -1,3 +1,3 @@
-import { tryEverySecond } from "./wrong-answers.ts";
+import { testWrongAnswers } from "./wrong-answers.ts";
 
-tryEverySecond(1);
+testWrongAnswers(1);

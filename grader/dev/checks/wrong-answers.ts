@@ -1,6 +1,6 @@
 /*
- * What makes a grader worth trusting, the other half: each wrong answer loses the part it is named for, with the words that it
- * should get. One warm grader, one base seed, only the named part, and that only up to its first loss.
+ * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader and
+ * one base seed, and grade only that part, up to its first failure.
  */
 
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -12,27 +12,35 @@ import { listVariants } from "../../variants/variants.ts";
 import { checkVariant } from "../check-variant.ts";
 
 const chapters = listChapters(projectRoot);
-const all = chapters
+const wrongAnswers = chapters
   .flatMap((slug) => listVariants(projectRoot, slug))
   .filter(({ kind }) => kind === "wrong");
 
-/** Tries every second answer, from the first or from the second on: two test files keep two cores at work. */
-export function tryEverySecond(first: 0 | 1): void {
+/** Registers tests for the even- or odd-numbered wrong answers, so that two files can run them in parallel. */
+export function testWrongAnswers(parity: 0 | 1): void {
   let grader: Grader;
   beforeAll(async () => {
     grader = await Grader.open({ root: projectRoot });
   });
   afterAll(() => grader.close());
 
-  test.each(all.filter((_, i) => i % 2 === first))("$slug/wrong/$name loses $expect.part", async (answer) => {
-    const { isAsExpected, complaint, lostTest, message } = await checkVariant(grader, answer, defaultSeed);
-    if (!isAsExpected) expect.fail(`${complaint}\n\n${lostTest}\n${message}`);
-  });
+  test.each(wrongAnswers.filter((_, i) => i % 2 === parity))(
+    "$slug/wrong/$name fails $expect.part",
+    async (variant) => {
+      const {
+        isAsExpected,
+        problem: complaint,
+        failedTest: lostTest,
+        message,
+      } = await checkVariant(grader, variant, defaultSeed);
+      if (!isAsExpected) expect.fail(`${complaint}\n\n${lostTest}\n${message}`);
+    },
+  );
 }
 
-/** Whether there is enough to try. */
-export function countAnswers(): void {
-  test.each(chapters)("%s has eight wrong answers at least, and a second right one", (slug) => {
+/** Registers tests that every chapter has enough variants. */
+export function testVariantCounts(): void {
+  test.each(chapters)("%s has at least eight wrong answers and one alternative solution", (slug) => {
     const kinds = listVariants(projectRoot, slug).map(({ kind }) => kind);
     expect(kinds.filter((kind) => kind === "wrong").length).toBeGreaterThanOrEqual(8);
     expect(kinds).toContain("right");

@@ -1,8 +1,7 @@
 import { run, type Scenario } from "#lib/nemesis";
 import type { SimEvent, Simulation } from "#lib/sim";
 import type { Exercise, ReaderMessage, Rule } from "#protocol/03-leader-follower";
-import { ordersOn } from "./cluster/failover.ts";
-import type { ServerMessage } from "./cluster/server.ts";
+import { ordersOn, type ServerMessage } from "./cluster/server.ts";
 import { roundTripMs, timeWrites } from "./cluster/wan.ts";
 import { scenarios } from "./scenarios.ts";
 

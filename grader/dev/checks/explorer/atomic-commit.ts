@@ -3,7 +3,7 @@ import type { ExploreOptions } from "#lib/explore";
 import { app, type Context, type Node, type NodeId } from "#lib/sim";
 
 /*
- * Two-phase commit of one transaction, small and right, and what people get wrong in it: for the explorer's tests and its bench.
+ * A minimal two-phase commit of one transaction, with optional bugs, for testing and benchmarking the model checker.
  */
 
 type Outcome = "commit" | "abort";
@@ -13,16 +13,16 @@ type Message =
   | { readonly type: "Vote"; readonly yes: boolean }
   | { readonly type: "Decision"; readonly outcome: Outcome }
   | { readonly type: "Inquiry" }
-  /** From the application of a participant: this transaction cannot commit here. */
+  /** Sent by a participant's application to make it vote no. */
   | { readonly type: "Refuse" }
-  /** To the application. */
+  /** Reports the outcome to the node's application. */
   | { readonly type: "Outcome"; readonly outcome: Outcome };
 
 type Timer = "late" | "inquire";
 type Ctx = Context<Message, Timer>;
 
-/** One mistake; none is right. */
-export type Slip =
+/** The bug to inject, or "none" for the correct protocol. */
+export type CommitBug =
   | "a yes is counted twice"
   | "the announcement comes before the log"
   | "the decision is not synced"
@@ -37,27 +37,27 @@ export type Slip =
 
 class Coordinator implements Node<Message, Timer> {
   readonly participants: readonly NodeId[];
-  readonly slip: Slip;
+  readonly bug: CommitBug;
   decision: Outcome | null = null;
-  /** Who has voted yes, in order. */
+  /** The participants that have voted yes, sorted. */
   votes: NodeId[] = [];
 
-  constructor(participants: readonly NodeId[], slip: Slip) {
+  constructor(participants: readonly NodeId[], bug: CommitBug) {
     this.participants = participants;
-    this.slip = slip;
+    this.bug = bug;
   }
 
   onStart(ctx: Ctx): void {
-    const known = ctx.disk.get<Outcome>("decision");
-    if (known !== undefined) {
-      this.#announce(ctx, known);
+    const logged = ctx.disk.get<Outcome>("decision");
+    if (logged !== undefined) {
+      this.#announce(ctx, logged);
       return;
     }
-    if (this.slip === "the coordinator forgets a commit" && ctx.disk.get("began")) {
+    if (this.bug === "the coordinator forgets a commit" && ctx.disk.get("began")) {
       this.#decide(ctx, "abort");
       return;
     }
-    if (this.slip === "the coordinator forgets a commit") {
+    if (this.bug === "the coordinator forgets a commit") {
       ctx.disk.set("began", true);
       ctx.disk.sync();
     }
@@ -74,22 +74,22 @@ class Coordinator implements Node<Message, Timer> {
       this.#decide(ctx, "abort");
       return;
     }
-    if (this.slip !== "a yes is counted twice" && this.votes.includes(from)) return;
-    // Kept in one order, whatever the order of arrival: two equal sets of votes are one state.
+    if (this.bug !== "a yes is counted twice" && this.votes.includes(from)) return;
+    // Sorting lets the model checker merge states that differ only in the order in which votes arrived.
     this.votes = [...this.votes, from].sort();
     if (this.votes.length === this.participants.length) this.#decide(ctx, "commit");
   }
 
   onTimer(ctx: Ctx): void {
     if (this.decision) return;
-    this.#decide(ctx, this.slip === "a missing vote counts as yes" ? "commit" : "abort");
+    this.#decide(ctx, this.bug === "a missing vote counts as yes" ? "commit" : "abort");
   }
 
   #decide(ctx: Ctx, outcome: Outcome): void {
-    if (this.slip === "the announcement comes before the log") this.#announce(ctx, outcome);
-    if (this.slip !== "the coordinator forgets a commit") ctx.disk.set("decision", outcome);
-    if (this.slip !== "the decision is not synced") ctx.disk.sync();
-    if (this.slip !== "the announcement comes before the log") this.#announce(ctx, outcome);
+    if (this.bug === "the announcement comes before the log") this.#announce(ctx, outcome);
+    if (this.bug !== "the coordinator forgets a commit") ctx.disk.set("decision", outcome);
+    if (this.bug !== "the decision is not synced") ctx.disk.sync();
+    if (this.bug !== "the announcement comes before the log") this.#announce(ctx, outcome);
   }
 
   #announce(ctx: Ctx, outcome: Outcome): void {
@@ -101,11 +101,11 @@ class Coordinator implements Node<Message, Timer> {
 }
 
 class Participant implements Node<Message, Timer> {
-  readonly slip: Slip;
+  readonly bug: CommitBug;
   state: "working" | "refused" | "prepared" | Outcome = "working";
 
-  constructor(slip: Slip) {
-    this.slip = slip;
+  constructor(bug: CommitBug) {
+    this.bug = bug;
   }
 
   onStart(ctx: Ctx): void {
@@ -121,8 +121,8 @@ class Participant implements Node<Message, Timer> {
 
   onTimer(ctx: Ctx): void {
     if (this.state !== "prepared") return;
-    if (this.slip === "a participant aborts alone after yes") this.#learn(ctx, "abort");
-    else if (this.slip === "a participant commits alone after yes") this.#learn(ctx, "commit");
+    if (this.bug === "a participant aborts alone after yes") this.#learn(ctx, "abort");
+    else if (this.bug === "a participant commits alone after yes") this.#learn(ctx, "commit");
     else {
       ctx.send("c", { type: "Inquiry" });
       ctx.setTimer("inquire", 100);
@@ -138,17 +138,17 @@ class Participant implements Node<Message, Timer> {
 
   #prepare(ctx: Ctx, to: NodeId): void {
     this.state = "prepared";
-    if (this.slip === "the vote is sent before the sync") ctx.send(to, { type: "Vote", yes: true });
-    if (this.slip !== "the vote is not saved") {
+    if (this.bug === "the vote is sent before the sync") ctx.send(to, { type: "Vote", yes: true });
+    if (this.bug !== "the vote is not saved") {
       ctx.disk.set("state", "prepared");
       ctx.disk.sync();
     }
-    if (this.slip !== "the vote is sent before the sync") ctx.send(to, { type: "Vote", yes: true });
+    if (this.bug !== "the vote is sent before the sync") ctx.send(to, { type: "Vote", yes: true });
     ctx.setTimer("inquire", 100);
   }
 
   #refuse(ctx: Ctx, to: NodeId): void {
-    if (this.slip === "a no is not saved") ctx.send(app, { type: "Outcome", outcome: "abort" });
+    if (this.bug === "a no is not saved") ctx.send(app, { type: "Outcome", outcome: "abort" });
     else this.#learn(ctx, "abort");
     ctx.send(to, { type: "Vote", yes: false });
   }
@@ -163,18 +163,18 @@ class Participant implements Node<Message, Timer> {
   }
 }
 
-const oneOutcome = agreement<Message>("all are told the same outcome", (action) =>
+const uniformOutcome = agreement<Message>("all nodes report the same outcome", (action) =>
   action.kind === "notify" && action.message.type === "Outcome"
     ? {
         key: "outcome",
         value: action.message.outcome,
-        text: `${action.node} was told ${action.message.outcome}`,
+        text: `${action.node} reported ${action.message.outcome}`,
       }
     : undefined,
 );
 
-const votes = (participants: readonly NodeId[]) =>
-  precedence<Message>("a commit is announced when all have voted yes", (action) => {
+const requireUnanimity = (participants: readonly NodeId[]) =>
+  precedence<Message>("a commit is announced only after all participants vote yes", (action) => {
     if (action.kind !== "send") return undefined;
     const { node, to, message } = action;
     if (message.type === "Vote" && message.yes) {
@@ -183,43 +183,55 @@ const votes = (participants: readonly NodeId[]) =>
     if (message.type !== "Decision" || message.outcome !== "commit") return undefined;
     return {
       key: "commit",
-      text: `${node} said commit to ${to}`,
+      text: `${node} sent commit to ${to}`,
       after: participants.map((id) => `${id} voted yes`),
     };
   });
 
-const log = precedence<Message>("what is said is safe on the disk before", (action) => {
-  if (action.kind === "persist") {
-    const key = `${action.value} is safe on ${action.node}`;
-    return { key, text: key };
-  }
-  if (action.kind !== "send") return undefined;
-  const said = saidBy(action);
-  if (said === undefined) return undefined;
-  const text = `${action.node} said ${said}`;
-  return { key: text, text, after: [`${said} is safe on ${action.node}`] };
-});
+const writeAheadRule = precedence<Message>(
+  "votes and decisions are durable before they are sent",
+  (action) => {
+    if (action.kind === "persist") {
+      const key = `${action.value} is durable on ${action.node}`;
+      return { key, text: key };
+    }
+    if (action.kind !== "send") return undefined;
+    const announced = getAnnouncedState(action);
+    if (announced === undefined) return undefined;
+    const text = `${action.node} announced ${announced}`;
+    return { key: text, text, after: [`${announced} is durable on ${action.node}`] };
+  },
+);
 
-function saidBy({ message }: Extract<NodeAction<Message>, { kind: "send" }>): string | undefined {
+function getAnnouncedState({ message }: Extract<NodeAction<Message>, { kind: "send" }>): string | undefined {
   if (message.type === "Vote" && message.yes) return "prepared";
   return message.type === "Decision" ? message.outcome : undefined;
 }
 
-/** The claims: about outcomes alone, or about each step towards them. */
-export function commitClaims(participants: readonly NodeId[], which: "outcome" | "steps"): SafetyProperty[] {
-  return which === "outcome" ? [oneOutcome] : [oneOutcome, votes(participants), log];
+/** Returns the invariants: agreement on the outcome, and for "steps" also the rules for voting and logging. */
+export function listCommitInvariants(
+  participants: readonly NodeId[],
+  level: "outcome" | "steps",
+): SafetyProperty[] {
+  return level === "outcome"
+    ? [uniformOutcome]
+    : [uniformOutcome, requireUnanimity(participants), writeAheadRule];
 }
 
-/** A coordinator `c` and participants `p1` …, each of which may be asked to refuse; any one node may crash. */
-export function atomicCommit(participantCount: number, slip: Slip = "none", crashes = 1): ExploreOptions {
+/** Returns a model with coordinator `c` and participants `p1`, `p2`, …, any of which may vote no or crash. */
+export function createCommitModel(
+  participantCount: number,
+  bug: CommitBug = "none",
+  crashes = 1,
+): ExploreOptions {
   const participants = Array.from({ length: participantCount }, (_, i) => `p${i + 1}`);
   return {
     nodes: {
-      c: () => new Coordinator(participants, slip),
-      ...Object.fromEntries(participants.map((id) => [id, () => new Participant(slip)])),
+      c: () => new Coordinator(participants, bug),
+      ...Object.fromEntries(participants.map((id) => [id, () => new Participant(bug)])),
     },
     requests: Object.fromEntries(participants.map((id) => [id, [{ type: "Refuse" }]])),
     budgets: crashes > 0 ? [{ crashes }] : [],
-    invariants: commitClaims(participants, "outcome"),
+    invariants: listCommitInvariants(participants, "outcome"),
   };
 }

@@ -14,15 +14,15 @@ import {
 } from "#lib/sim";
 
 /*
- * An explorer as simple as can be: no tables, no numbers, no sharing; each state is a path, taken again from the start for every
- * question. It is here to count the same states as the real one.
+ * A deliberately naive model checker that serves as a test oracle for lib/explore. It has no memoization or structural
+ * sharing: a state is represented by a path, which is replayed from the start whenever the state is needed.
  */
 
 interface Machine {
   readonly id: string;
-  readonly make: () => AnyNode;
+  readonly createNode: () => AnyNode;
   actor: ReturnType<typeof createActor> | undefined;
-  hasLived: boolean;
+  hasStarted: boolean;
   disk: DurableDisk;
   readonly timers: Map<string, unknown>;
 }
@@ -32,63 +32,70 @@ interface World {
   readonly sent: Map<string, { from: string; to: string; message: unknown }>;
   crashes: number;
   timers: number;
-  readonly asked: Set<string>;
-  /** How many effects the last handler had. */
+  readonly requested: Set<string>;
+  /** The number of effects that the most recent handler produced. */
   effectCount: number;
 }
 
-/** The number of states, for configurations with a budget of crashes and one of timers, both in all. */
+/** Counts the reachable states. Supports only one cluster-wide crash budget and one cluster-wide timer budget. */
 export function countStates(options: ExploreOptions): number {
   const crashes =
     options.budgets?.flatMap((budget) => ("crashes" in budget ? budget.crashes : [])).at(0) ?? 0;
   const timers = options.budgets?.flatMap((budget) => ("timers" in budget ? budget.timers : [])).at(0);
   const paths: PathStep[][] = [[]];
-  const known = new Set([keyOf(take(options, [])) + spentIn(take(options, []))]);
+  const visited = new Set([getStateKey(replayPath(options, [])) + getBudgetKey(replayPath(options, []))]);
   for (const path of paths) {
-    const before = take(options, path);
-    for (const step of stepsFrom(options, before)) {
-      const after = take(options, [...path, step]);
+    const before = replayPath(options, path);
+    for (const step of listSteps(options, before)) {
+      const after = replayPath(options, [...path, step]);
       if (after.crashes > crashes || after.timers > (timers ?? Number.POSITIVE_INFINITY)) continue;
-      // A crash behind the last effect is a step of its own.
+      // A crash after the last effect is already covered by the separate crash step.
       if (step.crashAfter !== undefined && step.crashAfter >= after.effectCount) continue;
-      if (keyOf(after) === keyOf(before)) continue;
-      const key = keyOf(after) + spentIn(after, timers === undefined);
-      if (known.has(key)) continue;
-      known.add(key);
+      if (getStateKey(after) === getStateKey(before)) continue;
+      const key = getStateKey(after) + getBudgetKey(after, timers === undefined);
+      if (visited.has(key)) continue;
+      visited.add(key);
       paths.push([...path, step]);
     }
   }
   return paths.length;
 }
 
-function take(options: ExploreOptions, path: readonly PathStep[]): World {
+function replayPath(options: ExploreOptions, path: readonly PathStep[]): World {
   const world: World = {
-    machines: Object.entries(options.nodes).map(([id, make]) => {
-      return { id, make, actor: undefined, hasLived: false, disk: new DurableDisk(), timers: new Map() };
+    machines: Object.entries(options.nodes).map(([id, createNode]) => {
+      return {
+        id,
+        make: createNode,
+        actor: undefined,
+        hasLived: false,
+        disk: new DurableDisk(),
+        timers: new Map(),
+      };
     }),
     sent: new Map(),
     crashes: 0,
     timers: 0,
-    asked: new Set(),
+    requested: new Set(),
     effectCount: 0,
   };
-  for (const step of path) happen(options, world, step);
+  for (const step of path) applyStep(options, world, step);
   return world;
 }
 
-function happen(options: ExploreOptions, world: World, step: PathStep): void {
+function applyStep(options: ExploreOptions, world: World, step: PathStep): void {
   const machine = world.machines.find(({ id }) => id === step.node) as Machine;
   if (step.kind !== "crash") {
-    const effects = run(options, machine, step);
+    const effects = runStepHandler(options, machine, step);
     world.effectCount = effects.length;
     if (step.kind === "timer") {
       machine.timers.delete(timerKey(step.timer));
       world.timers++;
     }
-    if (step.kind === "request") world.asked.add(step.node + canonical(step.message));
-    for (const effect of effects.slice(0, step.crashAfter)) perform(world, machine, effect);
+    if (step.kind === "request") world.requested.add(step.node + canonical(step.message));
+    for (const effect of effects.slice(0, step.crashAfter)) applyEffect(world, machine, effect);
   }
-  machine.hasLived = true;
+  machine.hasStarted = true;
   if (step.kind !== "crash" && step.crashAfter === undefined) return;
   world.crashes++;
   machine.disk.crash(0);
@@ -96,10 +103,10 @@ function happen(options: ExploreOptions, world: World, step: PathStep): void {
   machine.actor = undefined;
 }
 
-function run(options: ExploreOptions, machine: Machine, step: PathStep): readonly Effect[] {
-  const { id, make, disk } = machine;
+function runStepHandler(options: ExploreOptions, machine: Machine, step: PathStep): readonly Effect[] {
+  const { id, createNode, disk } = machine;
   if (!machine.actor) {
-    machine.actor = createActor(id, 0, make);
+    machine.actor = createActor(id, 0, createNode);
     const ids = Object.keys(options.nodes);
     machine.actor.ctx = new RecordingContext(
       id,
@@ -114,7 +121,7 @@ function run(options: ExploreOptions, machine: Machine, step: PathStep): readonl
   return "effects" in handled ? handled.effects : [];
 }
 
-function perform(world: World, { id, disk, timers }: Machine, effect: Effect): void {
+function applyEffect(world: World, { id, disk, timers }: Machine, effect: Effect): void {
   if (effect.effect === "send") {
     const { to, message } = effect;
     world.sent.set(canonical([id, to, message]), { from: id, to, message });
@@ -124,32 +131,32 @@ function perform(world: World, { id, disk, timers }: Machine, effect: Effect): v
   else if (effect.effect === "sync") disk.sync();
 }
 
-/** Every step, and each of them with a crash after each effect that it could have. */
-function stepsFrom(options: ExploreOptions, world: World): PathStep[] {
-  const asleep = world.machines.find(({ hasLived }) => !hasLived);
-  const steps = (asleep ? [asleep] : world.machines).flatMap((machine): PathStep[] => {
+/** Lists the enabled steps, plus variants of each that crash after the first 1 to 8 effects. */
+function listSteps(options: ExploreOptions, world: World): PathStep[] {
+  const unstarted = world.machines.find(({ hasStarted }) => !hasStarted);
+  const steps = (unstarted ? [unstarted] : world.machines).flatMap((machine): PathStep[] => {
     const { id: node } = machine;
     if (!machine.actor) return [{ kind: "start", node }];
     const messages = [...world.sent.values()].filter(({ to }) => to === node);
-    const asks = (options.requests?.[node] ?? []).filter(
-      (message) => !world.asked.has(node + canonical(message)),
+    const requests = (options.requests?.[node] ?? []).filter(
+      (message) => !world.requested.has(node + canonical(message)),
     );
     return [
       ...messages.map(({ from, message }): PathStep => ({ kind: "message", node, from, message })),
       ...[...machine.timers.values()].map((timer): PathStep => ({ kind: "timer", node, timer })),
-      ...asks.map((message): PathStep => ({ kind: "request", node, from: app, message })),
+      ...requests.map((message): PathStep => ({ kind: "request", node, from: app, message })),
       { kind: "crash", node },
     ];
   });
-  const cut = [1, 2, 3, 4, 5, 6, 7, 8].flatMap((crashAfter) =>
+  const interrupted = [1, 2, 3, 4, 5, 6, 7, 8].flatMap((crashAfter) =>
     steps.filter(({ kind }) => kind !== "crash").map((step) => ({ ...step, crashAfter })),
   );
-  return [...steps, ...cut];
+  return [...steps, ...interrupted];
 }
 
-function keyOf({ machines, sent }: World): string {
-  const nodes = machines.map(({ actor, hasLived, disk, timers }) => [
-    actor?.node ? inspectState(actor.node).fields : hasLived,
+function getStateKey({ machines, sent }: World): string {
+  const nodes = machines.map(({ actor, hasStarted, disk, timers }) => [
+    actor?.node ? inspectState(actor.node).fields : hasStarted,
     [...disk.durable.records],
     disk.unsynced,
     [...timers.keys()].sort(),
@@ -157,6 +164,6 @@ function keyOf({ machines, sent }: World): string {
   return canonical([nodes, [...sent.keys()].sort()]);
 }
 
-function spentIn({ crashes, timers, asked }: World, isFree = false): string {
-  return canonical([crashes, isFree ? 0 : timers, [...asked].sort()]);
+function getBudgetKey({ crashes, timers, requested }: World, ignoreTimers = false): string {
+  return canonical([crashes, ignoreTimers ? 0 : timers, [...requested].sort()]);
 }

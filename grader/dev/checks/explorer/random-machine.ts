@@ -7,7 +7,7 @@ type Ctx = Context<Letter, "t">;
 type Action = (ctx: Ctx, machine: RandomMachine) => void;
 type Table = readonly (readonly Action[])[];
 
-/** A node that does what a table says for its number and the event. Nothing in it makes sense, so nothing is left out. */
+/** A node that looks up its actions by event and state in a random table, to cover cases that no sane protocol would. */
 class RandomMachine implements Node<Letter, "t"> {
   state = 0;
   readonly #tables: { readonly [event: string]: Table };
@@ -32,20 +32,20 @@ class RandomMachine implements Node<Letter, "t"> {
   }
 }
 
-/** Two or three nodes with random tables, an ask each, a crash or none, and one or two timers that may run out. */
-export function randomMachines(seed: number): ExploreOptions {
+/** Returns a model of two or three random nodes, with two requests, at most one crash, and one or two timeouts. */
+export function createRandomModel(seed: number): ExploreOptions {
   const random = new Stream(seed, "machine");
   const ids = random.chance(0.7) ? ["n1", "n2"] : ["n1", "n2", "n3"];
-  const tables = () => {
-    const table = (most: number): Table =>
+  const createTables = () => {
+    const createTable = (maxActions: number): Table =>
       Array.from({ length: 3 }, () =>
-        Array.from({ length: random.int(most + 1) }, () => randomAction(random, ids)),
+        Array.from({ length: random.int(maxActions + 1) }, () => pickAction(random, ids)),
       );
-    return { start: table(2), a: table(4), b: table(4), t: table(4) };
+    return { start: createTable(2), a: createTable(4), b: createTable(4), t: createTable(4) };
   };
   const nodes = ids.map((id) => {
-    const own = tables();
-    return [id, () => new RandomMachine(own)] as const;
+    const nodeTables = createTables();
+    return [id, () => new RandomMachine(nodeTables)] as const;
   });
   return {
     nodes: Object.fromEntries(nodes),
@@ -54,7 +54,7 @@ export function randomMachines(seed: number): ExploreOptions {
   };
 }
 
-function randomAction(random: Stream, ids: readonly NodeId[]): Action {
+function pickAction(random: Stream, ids: readonly NodeId[]): Action {
   const value = random.int(3);
   const letter = random.pick<Letter>(["a", "b"]);
   const to = random.pick([...ids, app]);

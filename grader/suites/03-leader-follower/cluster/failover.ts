@@ -1,11 +1,9 @@
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import type { Application, Context, NodeId, Simulation } from "#lib/sim";
+import type { Application, Context, NodeId } from "#lib/sim";
 import type { Exercise, Replaced } from "#protocol/03-leader-follower";
 import { Offices } from "./leader-terms.ts";
-import { Arbiter, type OrderEntry, Server, type ServerMessage } from "./server.ts";
-
-export const servers = ["n1", "n2", "n3"];
+import { Arbiter, Server, type ServerMessage, servers } from "./server.ts";
 
 export interface FailoverPlan {
   readonly waitFor: number;
@@ -119,10 +117,4 @@ class Operator implements Application<ServerMessage, "ask"> {
     ctx.cancelTimer("ask");
     this.onStart(ctx);
   }
-}
-
-/** The orders on a server's disk. */
-export function ordersOn(sim: Simulation, server: NodeId): Set<number> {
-  const entries = sim.disk(server).entries as unknown as readonly OrderEntry[];
-  return new Set(entries.flatMap(({ order }) => (order === null ? [] : [order])));
 }

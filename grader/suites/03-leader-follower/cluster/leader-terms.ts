@@ -1,7 +1,6 @@
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Replaced } from "#protocol/03-leader-follower";
-import { ordersOn, servers } from "./failover.ts";
-import type { OrderEntry, ServerMessage } from "./server.ts";
+import { type OrderEntry, ordersOn, type ServerMessage, servers } from "./server.ts";
 
 interface Promise {
   readonly waitFor: number;

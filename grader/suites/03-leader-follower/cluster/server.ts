@@ -1,6 +1,8 @@
-import { app, type Context, type Node, type NodeId } from "#lib/sim";
+import { app, type Context, type Node, type NodeId, type Simulation } from "#lib/sim";
 import type { EpochEnd, FailoverMessage, Follow, Log, Position } from "#protocol/03-leader-follower";
 import { entriesOf } from "./reference-nodes.ts";
+
+export const servers = ["n1", "n2", "n3"];
 
 /** An entry of a server's log: an order of the shop, or null, with which a new leader begins its epoch. */
 export interface OrderEntry {
@@ -234,4 +236,10 @@ export class Arbiter implements Node<FailoverMessage> {
     ctx.disk.sync();
     ctx.send(from, { type: "Grant", epoch });
   }
+}
+
+/** The orders on a server's disk. */
+export function ordersOn(sim: Simulation, server: NodeId): Set<number> {
+  const entries = sim.disk(server).entries as unknown as readonly OrderEntry[];
+  return new Set(entries.flatMap(({ order }) => (order === null ? [] : [order])));
 }
