@@ -4,7 +4,7 @@
  * through tsx.
  */
 import { pathToFileURL } from "node:url";
-import { commands, getCommandFile } from "./course/commands.mjs";
+import { commands, getCommandFile, listCommands } from "./course/commands.mjs";
 
 function exitWithError(message) {
   console.error(message);
@@ -28,7 +28,8 @@ async function loadCli({ bundled, preload } = {}) {
   try {
     if (bundled) {
       const { bundleCli } = await import("./build/bundle-cache.mjs");
-      const { main, files } = await import(pathToFileURL(await bundleCli()).href);
+      const commandFiles = listCommands((info) => info.bundled).map((name) => [name, getCommandFile(name)]);
+      const { main, files } = await import(pathToFileURL(await bundleCli(commandFiles)).href);
       return { main, load: (name) => files[name]() };
     }
     if (preload) await import(preload);

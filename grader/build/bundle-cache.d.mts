@@ -7,8 +7,10 @@
 export declare function bundleProgram(
   name: "worker" | "cluster-node" | "compiler" | "book-server",
 ): Promise<string>;
-/** Bundles the CLI together with the commands that are marked as `bundled`. */
-export declare function bundleCli(): Promise<string>;
+/** Bundles the CLI together with the given commands, whose files are relative to the project root. */
+export declare function bundleCli(
+  commandFiles: readonly (readonly [name: string, file: string])[],
+): Promise<string>;
 /** Bundles a program that runs inside a sandbox. */
 export declare function bundleSandboxProgram(name: "sandbox" | "probes"): Promise<string>;
 /** Bundles the browser script of the trace viewer. */

@@ -16,7 +16,6 @@ import {
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { Script } from "node:vm";
-import { getCommandFile, listCommands } from "../course/commands.mjs";
 
 const thisFile = fileURLToPath(import.meta.url);
 const projectRoot = join(dirname(thisFile), "..", "..");
@@ -63,9 +62,9 @@ export async function bundleProgram(name) {
 }
 
 /** Bundles the CLI. The bundle exports `main`, and `files`, which has a loader for each bundled command. */
-export async function bundleCli() {
-  const files = listCommands(({ bundled }) => bundled)
-    .map((name) => [name, join(projectRoot, getCommandFile(name))])
+export async function bundleCli(commandFiles) {
+  const files = commandFiles
+    .map(([name, file]) => [name, join(projectRoot, file)])
     // Handouts omit some commands.
     .filter(([, path]) => existsSync(path));
   const text = createReexport(join(projectRoot, "grader/cli/main.ts")) + createLoaderTable(files);

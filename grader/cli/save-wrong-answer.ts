@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { displayPath } from "../compiler/overlay.ts";
 import { type ChapterTarget, findPart, loadRubric, UsageError } from "../course/chapters.ts";
 import { folders, solutionPath } from "../course/paths.ts";
-import { findFirstFailure, type FirstFailure } from "../dev/check-variant.ts";
+import { type FirstFailure, findFirstFailure } from "../dev/check-variant.ts";
 import { writeFileAtomic } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
 import { type ChangedFile, listUnstagedChanges, restoreFiles } from "../variants/git-changes.ts";
@@ -84,7 +84,7 @@ function assertNameAvailable(root: string, slug: string, name: string): void {
 async function findFailingPart(
   grader: Grader,
   { slug, part: targetPart }: ChapterTarget,
-  { name, expectedMessage, seed, runs }: SaveVariantOptions
+  { name, expectedMessage, seed, runs }: SaveVariantOptions,
 ): Promise<{ part: string; title: string; failure?: FirstFailure }> {
   const rubric = await loadRubric(grader.root, slug);
   const parts = targetPart === undefined ? rubric.parts : [findPart(rubric, targetPart)];

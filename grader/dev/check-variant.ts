@@ -1,6 +1,5 @@
-import { formatTestMessage } from "../report/json.ts";
 import type { Grader } from "../runner/grader.ts";
-import type { ChapterVerdict } from "../runner/score.ts";
+import { type ChapterVerdict, formatTestMessage } from "../runner/score.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
 
 /** The result of grading one variant and comparing the verdict with its expectation. */
@@ -32,15 +31,15 @@ export async function checkVariant(
     ...(expect ? { parts: [expect.part], stopAtFirstFailure: true } : {}),
   });
   const failure = findFirstFailure(verdict);
-  const complaint = expect
+  const problem = expect
     ? checkWrongAnswer(failure, expect)
     : failure
       ? `expected every test to pass, but it failed "${failure.failedTest}"`
       : "";
   return {
     variant,
-    isAsExpected: complaint === "",
-    problem: complaint,
+    isAsExpected: problem === "",
+    problem,
     message: failure?.message ?? "",
     failedTest: failure?.failedTest ?? "",
   };

@@ -1,7 +1,13 @@
 import { closeSync, fsyncSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { statePath } from "../course/paths.ts";
-import { type ChapterVerdict, type PartVerdict, sum, type TestVerdict } from "../runner/score.ts";
+import {
+  type ChapterVerdict,
+  formatTestMessage,
+  type PartVerdict,
+  sum,
+  type TestVerdict,
+} from "../runner/score.ts";
 
 /** The machine-readable result of grading, as described by report.schema.json. */
 export interface GradeReport {
@@ -84,14 +90,6 @@ function buildTestReport(test: TestVerdict): TestReport {
     ...(trace === undefined ? {} : { trace }),
     ...(viewer === undefined ? {} : { viewer }),
   };
-}
-
-/** Formats a test's invariant, message and source location as one string, which is empty if the test passed. */
-export function formatTestMessage({ status, outcome }: TestVerdict): string {
-  if (status === "passed") return "";
-  const { message, invariant, where } = outcome;
-  const located = where === undefined ? message : `${message} (${where})`;
-  return [...(invariant === undefined || message.includes(invariant) ? [] : [invariant]), located].join("\n");
 }
 
 /** Writes a file through a temporary file and a rename, so that a reader never sees partial contents. */

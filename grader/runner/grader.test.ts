@@ -2,10 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { formatTestMessage } from "../report/json.ts";
 import { Grader } from "./grader.ts";
 import type { ResourceLimits } from "./limits.ts";
 import type { ChapterVerdict } from "./score.ts";
+import { formatTestMessage } from "./score.ts";
 
 const root = join(import.meta.dirname, "fixture");
 const solution = join(root, "solutions/90-counter");

@@ -154,3 +154,11 @@ export function sum(numbers: readonly number[]): number {
 export function formatPoints(hundredths: number): string {
   return String(Math.floor(hundredths / 10) / 10);
 }
+
+/** Formats a test's invariant, message and source location as one string, which is empty if the test passed. */
+export function formatTestMessage({ status, outcome }: TestVerdict): string {
+  if (status === "passed") return "";
+  const { message, invariant, where } = outcome;
+  const located = where === undefined ? message : `${message} (${where})`;
+  return [...(invariant === undefined || message.includes(invariant) ? [] : [invariant]), located].join("\n");
+}

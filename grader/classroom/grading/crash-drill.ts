@@ -162,7 +162,7 @@ export async function runQueueDrill(
     )
       await setTimeout(200);
     const recovery = {
-      openCount: activeJobKeys.length,
+      activeJobCount: activeJobKeys.length,
       recoverySeconds: (performance.now() - killedAtMs) / 1000,
     };
     await exited;

@@ -131,7 +131,7 @@ function formatResult({
   isAsExpected,
   problem: complaint,
   message,
-  failedTest: lostTest
+  failedTest: lostTest,
 }: VariantResult): string[] {
   const { kind, slug, name, expect } = answer;
   const sign = isAsExpected ? colors.green("✓") : colors.red("✗");

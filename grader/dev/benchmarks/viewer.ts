@@ -3,10 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { missingBrowserReason, openBrowser } from "../../replay/viewer/chromium.ts";
+import { buildLongRun } from "../../replay/viewer/sample-runs.ts";
 import { viewerLimits } from "../../replay/viewer/serialize.ts";
 import { renderTraceHtml } from "../../replay/viewer/trace-html.ts";
 import type { BenchmarkResult } from "./result.ts";
-import { buildLongRun } from "./sample-runs.ts";
 
 /** Users notice the delay if stepping to the next event takes longer than this. */
 const maxStepMs = 50;

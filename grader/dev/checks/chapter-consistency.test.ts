@@ -10,7 +10,7 @@ import {
   readChapterSources,
 } from "./chapter-consistency.ts";
 
-test.each(listSlugs())("%s has a text, exercises, a solution and suites", (slug) => {
+test.each(listSlugs())("%s has a Markdown file, exercises, a solution and suites", (slug) => {
   expect(findMissingPaths(slug)).toEqual([]);
 });
 

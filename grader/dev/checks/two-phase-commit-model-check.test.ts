@@ -69,7 +69,7 @@ test.runIf(thorough).each([
   ["begin-logged", "complete"],
   // This one writes on each acknowledgment without syncing, so its unsynced writes grow without bound.
   ["one-table-and-batches", "state budget"],
-])("%s is safe in every state that was visited: %s", async (name, stopped) => {
+])("%s is safe in every visited state: %s", async (name, stopped) => {
   const result = await modelCheck(`grader/suites/${slug}/right/${name}`, threeParticipants, 200_000);
   expect([result.violation?.message, result.stopped]).toEqual([undefined, stopped]);
 });

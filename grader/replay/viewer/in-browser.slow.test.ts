@@ -4,14 +4,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import {
-  barsOfEachOutcome,
-  buildLongRun,
-  getSampleRun,
-  type SampleName,
-} from "../../dev/benchmarks/sample-runs.ts";
 import { missingBrowserReason, openBrowser } from "./chromium.ts";
 import type { ViewerData } from "./data.ts";
+import { barsOfEachOutcome, buildLongRun, getSampleRun, type SampleName } from "./sample-runs.ts";
 import { viewerLimits } from "./serialize.ts";
 import { renderTraceHtml } from "./trace-html.ts";
 import { buildHostileData, hostileStrings } from "./xss-fixtures.ts";

@@ -1,9 +1,9 @@
 import { describe, expect, test } from "vitest";
 import { History } from "#lib/history";
 import { type StateChange, Trace, type TraceRow } from "#lib/trace";
-import { getSampleRun, samples } from "../../dev/benchmarks/sample-runs.ts";
 import type { ViewerData } from "./data.ts";
 import { buildViewerData } from "./from-run.ts";
+import { getSampleRun, samples } from "./sample-runs.ts";
 import { type PackedViewerData, packViewerData, viewerLimits } from "./serialize.ts";
 import { renderTraceHtml } from "./trace-html.ts";
 import { hostileStrings } from "./xss-fixtures.ts";

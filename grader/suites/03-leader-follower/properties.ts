@@ -17,6 +17,19 @@ const samePositions = agreement<StreamMessage>(
   },
 );
 
+const changes = [
+  { id: "pen", row: null },
+  { id: "cup", row: { id: "cup", color: "red" } },
+];
+
+const [old, next] = [
+  [{ epoch: 1, end: 6 }],
+  [
+    { epoch: 1, end: 3 },
+    { epoch: 2, end: 5 },
+  ],
+];
+
 export const properties = ({
   applyBatch,
   Leader,
@@ -27,10 +40,6 @@ export const properties = ({
 }: Exercise): PropertyList => [
   example("a copy applies a batch only when it's the next one, and then all of it", () => {
     const copy = { next: 7, rows: ["pen", "cup"].map((id) => ({ id, stock: 5 })) };
-    const changes = [
-      { id: "pen", row: null },
-      { id: "cup", row: { id: "cup", color: "red" } },
-    ];
     const [early, now, late] = [6, 7, 8].map((index) => applyBatch(copy, { index, changes }));
     return (
       jsonEquals([early, late], [copy, copy]) &&
@@ -63,13 +72,6 @@ export const properties = ({
   example(
     "the log with the newest epoch is further than a longer one, and they fork where the epoch ends",
     () => {
-      const [old, next] = [
-        [{ epoch: 1, end: 6 }],
-        [
-          { epoch: 1, end: 3 },
-          { epoch: 2, end: 5 },
-        ],
-      ];
       return furthest({ n1: old, n2: next }) === "n2" && forkPoint(old, next) === 3;
     },
   ),

@@ -12,6 +12,21 @@ const [left, right] = [edit("b", first), edit("c", first)];
 
 const config = { memtableSize: 2, mostSegments: 2 };
 
+const order = {
+  items: [
+    { name: "tea", price: 5 },
+    { name: "cup", price: 12 },
+  ],
+};
+
+const segments = [
+  [
+    ["a", null],
+    ["b", "2"],
+  ],
+  [["a", "1"]],
+] as const;
+
 export const properties = ({
   matches,
   winner,
@@ -21,12 +36,6 @@ export const properties = ({
   mergeSegments,
 }: Exercise): PropertyList => [
   example("an element of a list meets all conditions of a `some` alone", () => {
-    const order = {
-      items: [
-        { name: "tea", price: 5 },
-        { name: "cup", price: 12 },
-      ],
-    };
     const where = [
       { path: "name", is: "=", to: "tea" },
       { path: "price", is: ">=", to: 10 },
@@ -76,13 +85,6 @@ export const properties = ({
   }),
 
   example("a merge keeps a tombstone as long as an older segment may have the key", () => {
-    const segments = [
-      [
-        ["a", null],
-        ["b", "2"],
-      ],
-      [["a", "1"]],
-    ] as const;
     return jsonEquals(
       [true, false].map((hasOlder) => mergeSegments(segments, hasOlder)),
       [segments[0], [["b", "2"]]],

@@ -66,9 +66,9 @@ function replayPath(options: ExploreOptions, path: readonly PathStep[]): World {
     machines: Object.entries(options.nodes).map(([id, createNode]) => {
       return {
         id,
-        make: createNode,
+        createNode,
         actor: undefined,
-        hasLived: false,
+        hasStarted: false,
         disk: new DurableDisk(),
         timers: new Map(),
       };

@@ -1,11 +1,11 @@
 import { formatReplay, type ReplaySpec, run, type Scenario, shrink } from "#lib/nemesis";
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
-import type { OperationBar, ViewerData } from "../../replay/viewer/data.ts";
-import { buildViewerData } from "../../replay/viewer/from-run.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
 import { buildVariantOverlay } from "../../variants/variants.ts";
-import { StoreNode, storeScenario } from "./simulator.ts";
+import type { OperationBar, ViewerData } from "./data.ts";
+import { buildViewerData } from "./from-run.ts";
+import { StoreNode, storeScenario } from "./sample-store.ts";
 
 /** Failing runs of real wrong answers, which the trace viewer's tests use as input. */
 export const samples = {
