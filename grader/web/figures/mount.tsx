@@ -7,12 +7,12 @@ const chapters = import.meta.glob("./chapters/*.tsx") as { readonly [path: strin
 
 /** Renders a figure into its placeholder, such as `data-live="12/cut-leader"`. The caption is kept for printing. */
 export async function mount(placeholder: HTMLElement): Promise<void> {
-  const [number = "", name = ""] = (placeholder.dataset.container ?? "").split("/");
+  const [number = "", name = ""] = (placeholder.dataset.live ?? "").split("/");
   const path = Object.keys(chapters).find((candidate) => candidate.startsWith(`./chapters/${number}-`));
   const figure = path && (await chapters[path]?.())?.figures[name];
   if (!path || !figure)
     throw new Error(
-      `The chapter refers to figure ${placeholder.dataset.container}, but figures/chapters/ doesn't define it`,
+      `The chapter refers to figure ${placeholder.dataset.live}, but figures/chapters/ doesn't define it`,
     );
   const container = document.createElement("div");
   placeholder.append(container);
