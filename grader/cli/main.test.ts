@@ -81,6 +81,7 @@ test("generate --check reports stale stubs without writing them", async () => {
   const root = copyFixture("generate");
   const path = join(root, "grader/suites/90-counter/stubs.json");
   writeFileSync(path, "{}");
+  writeFileSync(join(root, "exercises/90-counter/instances.ts"), '// todo("90.3")');
   expect((await run(root, "generate", "stubs", "90", "--check")).status).toBe(1);
   expect(readFileSync(path, "utf8")).toBe("{}");
   expect((await run(root, "generate", "stubs")).status).toBe(0);

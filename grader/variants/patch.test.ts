@@ -45,7 +45,7 @@ function captureError(action: () => unknown): string {
 test("parses the name, message and edits of a section", () => {
   const [patch, ...others] = parsePatches(validFile, "1-add.md");
   expect(others).toEqual([]);
-  expect(patch).toMatchObject({ name: "off-by-one", at: "1-add.md:3", message: "expected 4, got 5" });
+  expect(patch).toMatchObject({ name: "off-by-one", location: "1-add.md:3", message: "expected 4, got 5" });
   expect(applyPatch(solution, patch!.edits[0]!, "add.ts")).toBe(solution.replace("a + b", "a + b + 1"));
 });
 

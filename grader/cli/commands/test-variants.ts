@@ -126,23 +126,17 @@ function selectVariants(target: ChapterTarget | undefined, names: readonly strin
   });
 }
 
-function formatResult({
-  variant: answer,
-  isAsExpected,
-  problem: complaint,
-  message,
-  failedTest: lostTest,
-}: VariantResult): string[] {
-  const { kind, slug, name, expect } = answer;
+function formatResult({ variant, isAsExpected, problem, message, failedTest }: VariantResult): string[] {
+  const { kind, slug, name, expect } = variant;
   const sign = isAsExpected ? colors.green("✓") : colors.red("✗");
   const outcome =
-    kind === "right" ? (lostTest ? "" : "passes every part") : lostTest ? `fails ${expect?.part}` : "";
+    kind === "right" ? (failedTest ? "" : "passes every part") : failedTest ? `fails ${expect?.part}` : "";
   const lines = [
-    `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[outcome, complaint].filter(Boolean).join("; ")}`,
+    `${sign} ${slug.slice(0, 2)} ${kind}/${name} ${[outcome, problem].filter(Boolean).join("; ")}`,
   ];
-  if (lostTest)
+  if (failedTest)
     lines.push(
-      `    ${lostTest}`,
+      `    ${failedTest}`,
       ...message
         .split("\n")
         .slice(0, 3)

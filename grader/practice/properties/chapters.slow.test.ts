@@ -37,8 +37,7 @@ test.each(["08", "10"])(
 test("rejects a safety property that a correct solution violates, and shows a shrunk run", async () => {
   const folder = join(projectRoot, ".workbook/tests", `${process.pid}-rejected`);
   mkdirSync(folder, { recursive: true });
-  // This property is too strict: a coordinator that has forgotten a commit harmlessly answers a duplicate vote with
-  // Abort.
+  // Too strict: a coordinator that has forgotten a commit harmlessly answers a duplicate vote with Abort.
   const text = `import { agreement } from "#lib/check";
 export const properties = () => [
   agreement("no coordinator sends Commit and Abort of the same transaction", ({ kind, node, message }) =>

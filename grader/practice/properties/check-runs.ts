@@ -18,10 +18,7 @@ type PlannedRun = readonly [scenario: Scenario<unknown>, seed: number];
 
 /** The number of seeds for each of the part's own fuzz scenarios. Other fuzz scenarios get one seed at most. */
 const seedsPerOwnScenario = 8;
-/**
- * The maximum number of events per run. A variant that makes no progress would otherwise run long and show nothing
- * new.
- */
+/** The maximum number of events per run, which ends runs of variants that make no progress. */
 const maxEventsPerRun = 2_500;
 /** The event budget for shrinking a failing run, which amounts to about half a second. */
 const maxShrinkEvents = 60_000;

@@ -42,13 +42,12 @@ async function checkOnVariant({ code, file, selection, names, isCorrect }: Varia
   const properties = await loadProperties(impl, file);
   const selected = properties.filter(({ name }) => !rejected.has(name) && (names?.includes(name) ?? true));
   const results = selected.flatMap((property) => ("holds" in property ? checkExample(property, file) : []));
-  const invariants = selected.filter((property): property is SafetyProperty => "facts" in property);
+  const invariants = selected.filter((property): property is SafetyProperty => "deriveFacts" in property);
   if (invariants.length > 0) {
     const { scenarios } = await importScenarios(code.slug);
     results.push(...checkSafetyProperties(invariants, impl, scenarios, selection, isCorrect));
   }
-  // Clear the record of any exceeded step limit. The property's result already reports it, so the task shouldn't fail
-  // too.
+  // An exceeded step limit is already reported in the property's result, so don't let it fail the task too.
   takeRunawayLocation();
   for (const { property, outcome } of results) if (isCorrect && outcome !== "holds") rejected.add(property);
   return selected.flatMap(({ name }) => results.find(({ property }) => property === name) ?? []);
@@ -68,7 +67,7 @@ async function loadProperties(impl: object, file: CompiledSubmission): Promise<P
     );
   const names = new Set<string>();
   for (const [i, property] of properties.entries()) {
-    if (typeof property?.holds !== "function" && typeof property?.facts !== "function")
+    if (typeof property?.holds !== "function" && typeof property?.deriveFacts !== "function")
       throw new MisuseError(
         `Entry ${i + 1} in ${path} isn't a property. Use example(…), agreement(…) or never(…).`,
       );
@@ -97,10 +96,7 @@ function checkExample({ name, holds }: ExampleProperty, file: CompiledSubmission
   }
 }
 
-/**
- * Describes an exception. Its location is included only if it is in the learner's file, to avoid revealing the
- * solution.
- */
+/** Describes an exception. Locations outside the learner's file are omitted, as they would reveal the solution. */
 function describeError(error: Error, path: string): string {
   const { message, where } = explainError(error);
   const isInLearnerFile = where?.startsWith(`${path}:`);
