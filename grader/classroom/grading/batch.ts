@@ -4,9 +4,9 @@ import { exercisePath, folders, projectRoot, suitePath } from "../../course/path
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import {
   type GradingConfig,
-  type GradingResult,
   gradeSubmission,
   prepareScratchFolder,
+  type SubmissionResult,
 } from "./grade-submission.ts";
 import { type ClassSubmission, listSubmissions, readSubmission } from "./intake.ts";
 import { ResultStore, type SubmissionRecord, sha256Hex } from "./result-store.ts";
@@ -36,7 +36,7 @@ export interface BatchOptions {
 export type GradeFunction = (
   submission: ClassSubmission,
   key: string,
-  save: (result: GradingResult) => void,
+  save: (result: SubmissionResult) => void,
 ) => Promise<void>;
 
 /** Grades every submission that has no up-to-date result in `out`, and returns all the results stored there. */
@@ -57,7 +57,7 @@ export async function gradeClass(options: BatchOptions): Promise<SubmissionRecor
       const { name, id, rejection, files, commitTimes } = submission;
       const key = sha256Hex(JSON.stringify([version, rejection, commitTimes, ...files]));
       const finish = (record: SubmissionRecord) => options.onDone(record, ++done, entries.length);
-      const save = (result: GradingResult) => {
+      const save = (result: SubmissionResult) => {
         const record = { name, id, key, commitTimes, ...result };
         store.save(record);
         finish(record);

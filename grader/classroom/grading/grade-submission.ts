@@ -23,7 +23,7 @@ export interface GradingConfig {
 }
 
 /** The outcome of grading a submission: either a report, or the reason why there is none. */
-export type GradingResult = Pick<SubmissionRecord, "report" | "ungradedReason">;
+export type SubmissionResult = Pick<SubmissionRecord, "report" | "ungradedReason">;
 
 /** Returns the folder that holds submissions during grading. Its subfolders are named after the grader's process ID. */
 const scratchFolder = (root: string) => statePath(root, "class");
@@ -44,7 +44,7 @@ export async function gradeSubmission(
   config: GradingConfig,
   { files }: Pick<ClassSubmission, "files">,
   sandbox: SandboxCommand | undefined,
-): Promise<GradingResult> {
+): Promise<SubmissionResult> {
   try {
     const verdicts = new Map<string, ChapterVerdict>();
     for (const chapter of config.chapters) {

@@ -5,9 +5,9 @@ import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { computeGradingVersion, type GradeFunction } from "./batch.ts";
 import {
   type GradingConfig,
-  type GradingResult,
   gradeSubmission,
   prepareScratchFolder,
+  type SubmissionResult,
 } from "./grade-submission.ts";
 import { sha256Hex } from "./result-store.ts";
 
@@ -16,7 +16,7 @@ interface BullMq {
   readonly Queue: new (name: string, options: object) => Queue;
   readonly Worker: new (
     name: string,
-    processJob: (job: Job) => Promise<GradingResult>,
+    processJob: (job: Job) => Promise<SubmissionResult>,
     options: object,
   ) => Closable;
 }
@@ -35,7 +35,7 @@ interface Queue extends Closable {
 
 interface Job {
   readonly data: JobData;
-  readonly returnvalue: GradingResult | null;
+  readonly returnvalue: SubmissionResult | null;
   readonly failedReason?: string;
   remove(): Promise<void>;
 }

@@ -20,26 +20,27 @@ import { onTerminationSignal } from "../on-signal.ts";
 /** The key-value stores that, like etcd, have a single leader and support compare-and-swap. */
 const etcdLikeStores = [raftStore, sessionStore];
 
+const options = {
+  nodes: {
+    placeholder: "N",
+    description: "the number of processes (default: 5, or 4 for chapters 05 and 18)",
+  },
+  against: {
+    placeholder: "solutions | DIR",
+    description: "run these files instead of yours",
+  },
+  maelstrom: {
+    description: "run a single node that speaks Maelstrom's protocol on stdin and stdout",
+  },
+  compare: {
+    placeholder: "etcd",
+    description: "inject the same failures into etcd, and compare the results",
+  },
+} as const;
+
 /** Runs the learner's nodes as local processes, controlled by commands on standard input. */
 export async function command(args: string[]): Promise<number> {
   exitWithParent();
-  const options = {
-    nodes: {
-      placeholder: "N",
-      description: "the number of processes (default: 5, or 4 for chapters 05 and 18)",
-    },
-    against: {
-      placeholder: "solutions | DIR",
-      description: "run these files instead of yours",
-    },
-    maelstrom: {
-      description: "run a single node that language Maelstrom's protocol on stdin and stdout",
-    },
-    compare: {
-      placeholder: "etcd",
-      description: "inject the same failures into etcd, and compare the results",
-    },
-  } as const;
   const { positionals, values } = parseArguments("cluster", args, options, 1);
   const store = findStore(positionals[0]);
   const count = parseNodeCount(store, values.nodes);

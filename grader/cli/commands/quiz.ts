@@ -66,7 +66,7 @@ interface PendingQuestion {
   readonly question: QuizQuestion;
   /** Whether the question shows a run of the learner's own code. */
   readonly isOwn: boolean;
-  /** Whether the question is being repeated because of a wrong answer earlier in this session. */
+  /** Whether the question is being repeated because of a wrong answer earlier in the same quiz. */
   readonly isRetry?: boolean;
 }
 

@@ -1,7 +1,7 @@
 import { clearReachedTodos, getReachedTodos, resetStepBudget } from "#lib/exercise";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { recordRun, type ScenarioTable } from "./record-run.ts";
+import { type FigureScenarios, recordRun } from "./record-run.ts";
 import type { FigureRequest, RunParams } from "./worker-protocol.ts";
 
 /**
@@ -12,7 +12,7 @@ export type FigureComputations = { readonly [name: string]: (submission: never, 
 type Modules<Module> = { readonly [path: string]: () => Promise<Module> };
 const libraries = import.meta.glob(["../../../lib/*/index.ts", "../../../exercises/*/protocol.ts"]);
 const scenarioModules = import.meta.glob("../../suites/[0-9][0-9]-*/scenarios.ts") as Modules<{
-  scenarios: ScenarioTable;
+  scenarios: FigureScenarios;
 }>;
 const computeModules = import.meta.glob("./chapters/*-compute.ts") as Modules<{
   computations: FigureComputations;

@@ -4,11 +4,11 @@ import { formatValue, Trace, type TraceRow } from "#lib/trace";
 import type { MessageFlight, NodeStep, RecordedRun, RunParams, TimerSpan } from "./worker-protocol.ts";
 
 /** The scenarios that a chapter exports, keyed by export name. */
-export type ScenarioTable = { readonly [name: string]: Scenario<object> };
+export type FigureScenarios = { readonly [name: string]: Scenario<object> };
 
 /** Simulates a replay string up to `untilMs`, and returns the run as plain data for drawing. */
 export function recordRun(
-  scenarios: ScenarioTable,
+  scenarios: FigureScenarios,
   submission: object,
   { replay, untilMs }: RunParams,
 ): RecordedRun {
