@@ -9,4 +9,5 @@ export { AssertionFailure, assertEqual, assertThat } from "./assert.ts";
 export { type CrashPoint, crashPoints } from "./crash-points.ts";
 export { type FuzzOptions, type FuzzResult, fuzz, runScenario } from "./fuzz.ts";
 export { modelCheck } from "./model-check.ts";
+export { RestartableHarness } from "./restartable-harness.ts";
 export { countSteps } from "./step-count.ts";

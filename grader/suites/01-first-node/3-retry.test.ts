@@ -6,17 +6,17 @@ import { twinSeed } from "./cluster/scripted-scenarios.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkGrowth, checkLimits, checkPlateau, checkSpread, checkTogether } from "./unit/3-back-off.ts";
 import { checkTwins } from "./unit/3-views.ts";
-import { type Asked, ClientBench, endsOf, timesOf } from "./unit/client-harness.ts";
+import { type Asked, ClientHarness, endsOf, timesOf } from "./unit/client-harness.ts";
 
 const exercise: Exercise = work;
 const take: Operation = { type: "Add", counter: "seats", amount: -2 };
 
-function bench(seed = 1): ClientBench {
-  return new ClientBench(exercise.Client, seed);
+function harness(seed = 1): ClientHarness {
+  return new ClientHarness(exercise.Client, seed);
 }
 
 test("a call is sent to the server at once, as a request", () => {
-  const client = bench();
+  const client = harness();
   client.call(take);
   const [first] = client.asked;
   assertThat(first !== undefined, "The program called at 0 ms, and c1 sent nothing to s1.");
@@ -29,7 +29,7 @@ test("a call is sent to the server at once, as a request", () => {
 });
 
 test("all copies of a request are the same request (invariant 3)", () => {
-  const client = bench();
+  const client = harness();
   client.call(take);
   client.advance(1999);
   assertThat(
@@ -48,7 +48,7 @@ test("all copies of a request are the same request (invariant 3)", () => {
 });
 
 test("two calls have different numbers, which grow from 1 on", () => {
-  const client = bench();
+  const client = harness();
   const numbers = [1, 2, 3, 4].map(() => {
     client.call(take);
     return client.lastNumber;
@@ -63,7 +63,7 @@ test("two calls have different numbers, which grow from 1 on", () => {
 test("no number is used again after a crash (invariant 3)", () => {
   for (const survive of ["none", "all"] as const) {
     for (let count = 0, isWhole = false; !isWhole; count++) {
-      const client = bench();
+      const client = harness();
       client.call(take);
       client.call(take);
       const cut = client.callAndCrash(count, survive);
@@ -80,7 +80,7 @@ test("no number is used again after a crash (invariant 3)", () => {
 });
 
 test("oldest is the smallest number that the client is waiting for", () => {
-  const client = bench();
+  const client = harness();
   const numbers = [1, 2, 3].map(() => {
     client.call(take, 5000);
     return client.lastNumber;
@@ -117,10 +117,9 @@ test("oldest is the smallest number that the client is waiting for", () => {
 });
 
 test("after a crash, the client waits for nothing from before", () => {
-  const client = bench();
+  const client = harness();
   client.call(take);
-  client.solo.crash();
-  client.restart();
+  client.crashAndRestart();
   client.advance(3000);
   client.call(take);
   assertEqual(
@@ -134,7 +133,7 @@ test("a wait is from 1 ms to capMs, and the first one at most three times baseMs
   checkLimits(exercise.Client));
 
 test("a request is sent again until it is answered", () => {
-  const client = bench();
+  const client = harness();
   client.call(take, 10_000);
   client.advance(9900);
   const lastMs = client.asked.at(-1)?.ms ?? 0;
@@ -150,7 +149,7 @@ test("waits that have come near capMs stay there", () => checkPlateau(exercise.C
 test("clients that begin together don't retry together", () => checkSpread(exercise.Client));
 
 test("a request isn't sent again after its answer", () => {
-  const client = bench();
+  const client = harness();
   client.call(take);
   client.advance(300);
   client.counted(client.lastNumber, 4);
@@ -163,7 +162,7 @@ test("a request isn't sent again after its answer", () => {
 });
 
 test("Counted ends a call as ok, with its value", () => {
-  const client = bench();
+  const client = harness();
   const call = client.call(take);
   client.advance(20);
   client.counted(client.lastNumber, 4);
@@ -175,7 +174,7 @@ test("Counted ends a call as ok, with its value", () => {
 });
 
 test("Refused ends a call as fail (invariant 4)", () => {
-  const client = bench();
+  const client = harness();
   const call = client.call(take);
   client.advance(20);
   client.refused(client.lastNumber);
@@ -188,7 +187,7 @@ test("Refused ends a call as fail (invariant 4)", () => {
 
 test("after silence until the deadline, the outcome is info (invariants 4 and 5)", () => {
   for (const withinMs of [700, 1234]) {
-    const client = bench();
+    const client = harness();
     client.call(take, withinMs);
     client.advance(withinMs - 1);
     assertThat(
@@ -215,7 +214,7 @@ test("after silence until the deadline, the outcome is info (invariants 4 and 5)
 });
 
 test("a call ends once", () => {
-  const client = bench();
+  const client = harness();
   const first = client.call(take);
   const number = client.lastNumber;
   client.advance(100);
@@ -236,7 +235,7 @@ test("a call ends once", () => {
 });
 
 test("a reply ends the call whose request has its number, and no other (invariant 1)", () => {
-  const client = bench();
+  const client = harness();
   const first = client.call({ type: "Read", counter: "seats" });
   const one = client.lastNumber;
   const second = client.call({ type: "Read", counter: "rows" });
@@ -269,11 +268,10 @@ test("a reply ends the call whose request has its number, and no other (invarian
 });
 
 test("a reply to a request from before a crash ends no call (invariants 1 and 3)", () => {
-  const client = bench();
+  const client = harness();
   client.call({ type: "Read", counter: "rows" });
   const old = client.lastNumber;
-  client.solo.crash();
-  client.restart();
+  client.crashAndRestart();
   client.call({ type: "Read", counter: "seats" });
   client.counted(old, 77);
   assertThat(
@@ -283,9 +281,9 @@ test("a reply to a request from before a crash ends no call (invariants 1 and 3)
 });
 
 test("an old timer doesn't touch a call that is still waiting", () => {
-  const client = bench();
+  const client = harness();
   client.call(take);
-  const stale = client.solo.timers.map(({ timer }) => timer);
+  const stale = client.node.timers.map(({ timer }) => timer);
   client.counted(client.lastNumber, 4);
   const second = client.call(take);
   for (const timer of stale) client.fire(timer);

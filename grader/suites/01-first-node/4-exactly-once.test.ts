@@ -4,18 +4,18 @@ import * as work from "#work/01-first-node";
 import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { checkApart, checkCut, checkKept, checkMany, checkNames, checkOvertaken } from "./unit/4-memory.ts";
-import { addOf, remains, ServerBench, told } from "./unit/server-harness.ts";
+import { addOf, remains, ServerHarness, told } from "./unit/server-harness.ts";
 
 const exercise: Exercise = work;
 
 const make = () => new exercise.OnceServer();
 
-function bench(): ServerBench {
-  return new ServerBench(make);
+function harness(): ServerHarness {
+  return new ServerHarness(make);
 }
 
 test("the first copy of an Add is done, and gets an answer", () => {
-  const server = bench();
+  const server = harness();
   const first = server.add("c1", 1, "seats", 5);
   assertEqual(
     told(first),
@@ -24,17 +24,17 @@ test("the first copy of an Add is done, and gets an answer", () => {
   );
   const second = server.add("c1", 2, "seats", -7);
   assertEqual(told(second), "Refused to c1 (request 2)", "What s1 sent when c1 would take 7 from 5 seats");
-  assertEqual(server.valueOf("seats"), 5, "seats, after 5 were added and 7 were refused");
+  assertEqual(server.readValue("seats"), 5, "seats, after 5 were added and 7 were refused");
   const third = server.add("c1", 3, "seats", -5);
   assertEqual(told(third), "Counted 0 to c1 (request 3)", "What s1 sent when c1 took all of 5 seats");
 });
 
 test("a later copy changes nothing and gets the same answer (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   const first = server.add("c1", 1, "seats", 5);
   server.add("c2", 9, "seats", 10, 1);
   const again = server.add("c1", 1, "seats", 5);
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 15,
     `c1 added 5, c2 added 10, and a copy of c1's request 1 came: seats is ${value}, not 15.`,
@@ -43,18 +43,18 @@ test("a later copy changes nothing and gets the same answer (invariant 6)", () =
 });
 
 test("a refused Add stays refused (invariants 4 and 6)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", -3);
   server.add("c2", 9, "seats", 10, 1);
   const again = server.add("c1", 1, "seats", -3);
   assertThat(
-    again[0]?.message.type === "Refused" && server.valueOf("seats") === 10,
-    `c1 was Refused when it would take 3 from 0 seats, and believes that they never will be taken. Then c2 added 10, and a copy of the refused request came: s1 sent ${told(again)}, and seats is ${server.valueOf("seats")}.`,
+    again[0]?.message.type === "Refused" && server.readValue("seats") === 10,
+    `c1 was Refused when it would take 3 from 0 seats, and believes that they never will be taken. Then c2 added 10, and a copy of the refused request came: s1 sent ${told(again)}, and seats is ${server.readValue("seats")}.`,
   );
 });
 
 test("an Add that was done stays done (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 10);
   const first = server.add("c1", 2, "seats", -10, 1);
   assertEqual(
@@ -66,7 +66,7 @@ test("an Add that was done stays done (invariant 6)", () => {
   assertEqual(told(again), told(first), "The answer to a copy of request 2");
   server.add("c2", 9, "seats", 25, 1);
   const late = server.add("c1", 2, "seats", -10, 1);
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 25 && told(late) === told(first),
     `c1's request 2 took all of 10 seats and was told Counted 0. c2 added 25, and a copy of request 2 came: s1 sent ${told(late)}, and seats is ${value}, not 25.`,
@@ -74,7 +74,7 @@ test("an Add that was done stays done (invariant 6)", () => {
 });
 
 test("two requests of one client don't mix (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   const first = server.add("c1", 1, "seats", 1);
   const second = server.add("c1", 2, "seats", 2, 1);
   const third = server.add("c1", 3, "seats", 4, 1);
@@ -84,9 +84,9 @@ test("two requests of one client don't mix (invariant 6)", () => {
     "The answer to c1's third request, while it still waits for its first",
   );
   const copies = [addOf(1, "seats", 1), addOf(2, "seats", 2, 1), addOf(3, "seats", 4, 1)].map((copy) =>
-    server.solo.receive("c1", copy),
+    server.node.receive("c1", copy),
   );
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 7,
     `c1 waits for requests 1, 2 and 3, which added 1, 2 and 4. Copies of all three came: seats is ${value}, not 7.`,
@@ -101,7 +101,7 @@ test("two requests of one client don't mix (invariant 6)", () => {
 });
 
 test("the same number from two clients means two requests (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 5);
   const other = server.add("c2", 1, "seats", 2);
   assertEqual(
@@ -114,11 +114,11 @@ test("the same number from two clients means two requests (invariant 6)", () => 
 });
 
 test("a Read returns the present value and changes nothing", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 5);
   const read: Request = { type: "Read", request: 2, oldest: 2, counter: "seats" };
   assertEqual(
-    told(server.solo.receive("c1", read)),
+    told(server.node.receive("c1", read)),
     "Counted 5 to c1 (request 2)",
     "The answer to a Read of seats, which is 5",
   );
@@ -128,15 +128,15 @@ test("a Read returns the present value and changes nothing", () => {
 });
 
 test("the server recognizes a copy after a crash (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   const answers = [
     server.add("c1", 1, "seats", 5),
     server.add("c1", 2, "seats", -9, 1),
     server.add("c2", 1, "seats", 3),
   ];
-  server.crash();
+  server.crashAndRestart();
   assertEqual(
-    server.valueOf("seats"),
+    server.readValue("seats"),
     8,
     "seats, which c2 was told is 8, after s1 crashed and started again",
   );
@@ -152,7 +152,7 @@ test("the server recognizes a copy after a crash (invariant 6)", () => {
       "The answer to a copy that came after s1 had crashed and started again",
     );
   }
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 8,
     `5 and 3 were added, s1 crashed, and copies of all requests came: seats is ${value}, not 8.`,
@@ -162,13 +162,13 @@ test("the server recognizes a copy after a crash (invariant 6)", () => {
 test("the change of an Add and its answer are safe together or not at all (invariants 2 and 6)", () => {
   for (const survive of remains) {
     for (let count = 0, isWhole = false; !isWhole; count++) {
-      const server = bench();
+      const server = harness();
       server.add("c2", 1, "seats", 1);
       const cut = server.addAndCrash("c1", addOf(1, "seats", 5), count, survive);
       isWhole = cut.isWhole;
-      const between = server.valueOf("seats");
+      const between = server.readValue("seats");
       const again = server.add("c1", 1, "seats", 5);
-      const value = server.valueOf("seats");
+      const value = server.readValue("seats");
       const story = `seats was 1. s1 got request 1 of c1, which adds 5, and crashed ${cut.when}; seats was ${between} then. A copy of the request came, s1 sent ${told(again)}, and seats is ${value}`;
       assertThat(
         value !== 11,
@@ -186,18 +186,18 @@ test("the change of an Add and its answer are safe together or not at all (invar
 test("no answer leaves before it is safe (invariants 2 and 4)", () => {
   for (const survive of ["none", "all"] as const) {
     for (let count = 0, isWhole = false; !isWhole; count++) {
-      const server = bench();
+      const server = harness();
       server.add("c2", 1, "seats", 1);
       const done = server.addAndCrash("c1", addOf(1, "seats", 5), count, survive);
       isWhole = done.isWhole;
-      const value = server.valueOf("seats");
+      const value = server.readValue("seats");
       assertThat(
         done.sent.length === 0 || value === 6,
         `s1 sent ${told(done.sent)} and crashed ${done.when}. After its restart seats is ${value}: the answer left before its value was safe.`,
       );
     }
     for (let count = 0, isWhole = false; !isWhole; count++) {
-      const server = bench();
+      const server = harness();
       const refused = server.addAndCrash("c1", addOf(1, "seats", -5), count, survive);
       isWhole = refused.isWhole;
       if (refused.sent.length === 0) continue;
@@ -212,14 +212,14 @@ test("no answer leaves before it is safe (invariants 2 and 4)", () => {
 });
 
 test("an answer is kept while its client waits for it, however old it is (invariant 7)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 5);
   for (let hour = 1; hour <= 48; hour++) {
-    server.solo.advance(3_600_000);
+    server.node.advance(3_600_000);
     if (hour % 24 !== 0) continue;
     for (let i = 1; i <= 200; i++) server.add("c2", hour * 1000 + i, "rows", 1);
     const again = server.add("c1", 1, "seats", 5);
-    const value = server.valueOf("seats");
+    const value = server.readValue("seats");
     assertThat(
       value === 5 && told(again) === "Counted 5 to c1 (request 1)",
       `c1 still waits for the answer to request 1. A copy of it came ${hour} hours after the first, and s1 sent ${told(again)}; seats is ${value}, not 5.`,
@@ -228,7 +228,7 @@ test("an answer is kept while its client waits for it, however old it is (invari
 });
 
 test("an answer is forgotten when its client no longer waits for it (invariant 7)", () => {
-  const server = bench();
+  const server = harness();
   for (let number = 1; number <= 600; number++) {
     server.add("c1", number, "seats", number % 5 === 0 ? -1_000_000 : 1);
     if (number % 3 === 0) server.add("c2", number, "rows", 1, number - 6);
@@ -243,17 +243,17 @@ test("an answer is forgotten when its client no longer waits for it (invariant 7
   }
 });
 
-function sizeOf(server: ServerBench): number {
-  const { records: cells, entries } = server.solo.disk;
+function sizeOf(server: ServerHarness): number {
+  const { records: cells, entries } = server.node.disk;
   return JSON.stringify([...cells]).length + JSON.stringify(entries).length;
 }
 
 test("a late copy below oldest does nothing (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 5);
   server.add("c1", 2, "rows", 1, 2);
   const late = server.add("c1", 1, "seats", 5);
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 5,
     `c1's request 1 added 5 to seats. Its request 2, for rows, said that it waits for nothing below 2. Then a late copy of request 1 came, and seats is ${value}, not 5: the Add was done again.`,
@@ -263,10 +263,10 @@ test("a late copy below oldest does nothing (invariant 6)", () => {
     "nothing",
     "What s1 sent for a late copy of request 1, whose answer c1 no longer waits for",
   );
-  server.crash();
+  server.crashAndRestart();
   server.add("c1", 1, "seats", 5);
   assertEqual(
-    server.valueOf("seats"),
+    server.readValue("seats"),
     5,
     "seats, after s1 crashed, started again, and got one more late copy of request 1",
   );
@@ -274,13 +274,13 @@ test("a late copy below oldest does nothing (invariant 6)", () => {
 });
 
 test("a late message doesn't bring back an older oldest (invariant 6)", () => {
-  const server = bench();
+  const server = harness();
   server.add("c1", 1, "seats", 1);
   server.add("c1", 4, "seats", 2, 4);
   server.add("c1", 5, "seats", 4, 1);
   server.add("c1", 1, "seats", 1);
   server.add("c1", 2, "seats", 8, 1);
-  const value = server.valueOf("seats");
+  const value = server.readValue("seats");
   assertThat(
     value === 7,
     `A copy of c1's request 4 said oldest: 4. Request 5, which c1 had sent before that copy, said oldest: 1 and came after it; then came late copies of requests 1 and 2. They do nothing, so seats should be 7, and is ${value}.`,

@@ -8,7 +8,7 @@ import { scenarios } from "./scenarios.ts";
 const exercise: Exercise = work;
 
 /** A front alone: marginMs is 50, the backend is b1, the clients are c1 and c2. */
-function bench(): NodeHarness<FrontMessage, never> {
+function harness(): NodeHarness<FrontMessage, never> {
   const front = new exercise.Front({ backend: "b1", marginMs: 50 });
   return new NodeHarness<FrontMessage, never>(front, { self: "f1", peers: ["b1", "c1", "c2", "c11"] });
 }
@@ -34,7 +34,7 @@ function told(sent: readonly { to: NodeId; message: FrontMessage }[]): string {
 }
 
 test("an Ask is passed on at once, for the client that asked", () => {
-  const front = bench();
+  const front = harness();
   const sent = front.receive("c1", ask("c1", 7));
   assertThat(
     sent.length === 1 && sent[0]?.to === "b1",
@@ -49,7 +49,7 @@ test("an Ask is passed on at once, for the client that asked", () => {
 });
 
 test("a node passes on no more time than it has left (invariant 8)", () => {
-  const front = bench();
+  const front = harness();
   front.advance(1000);
   for (const [request, withinMs] of [
     [1, 500],
@@ -67,7 +67,7 @@ test("a node passes on no more time than it has left (invariant 8)", () => {
 
 test("if no time is left, the front answers info and doesn't ask the backend (invariants 4 and 8)", () => {
   for (const withinMs of [50, 20, 0, -5]) {
-    const front = bench();
+    const front = harness();
     const sent = front.receive("c1", ask("c1", 1, withinMs));
     assertEqual(
       told(sent),
@@ -78,7 +78,7 @@ test("if no time is left, the front answers info and doesn't ask the backend (in
 });
 
 test("the backend's answer goes to its client, unchanged", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   front.receive("c1", ask("c1", 2));
   front.advance(30);
@@ -90,7 +90,7 @@ test("the backend's answer goes to its client, unchanged", () => {
 });
 
 test("an answer goes to the client that asked, even if another has the same number (invariant 1)", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   front.receive("c2", ask("c2", 1));
   const second = front.receive("b1", ok("c2", 1, 20));
@@ -121,7 +121,7 @@ test("an answer goes to the client that asked, even if another has the same numb
 
 test("if the backend is silent, the front answers info in time (invariants 4 and 5)", () => {
   for (const withinMs of [500, 120]) {
-    const front = bench();
+    const front = harness();
     front.receive("c1", ask("c1", 1, withinMs));
     const early = front.advance(withinMs - 51).filter(({ to }) => to === "c1");
     assertEqual(
@@ -142,7 +142,7 @@ test("if the backend is silent, the front answers info in time (invariants 4 and
 });
 
 test("a late answer isn't passed on (invariant 5)", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   front.advance(450);
   front.receive("c1", ask("c1", 2));
@@ -157,7 +157,7 @@ test("a late answer isn't passed on (invariant 5)", () => {
 });
 
 test("a request gets one answer (invariant 5)", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   front.advance(10);
   front.receive("c1", ask("c1", 1, 490));
@@ -183,7 +183,7 @@ test("a request gets one answer (invariant 5)", () => {
 });
 
 test("an old timer does nothing", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   const stale = front.timers.map(({ timer }) => timer);
   front.receive("b1", ok("c1", 1, 10));
@@ -199,7 +199,7 @@ test("an old timer does nothing", () => {
 });
 
 test("the front repeats nothing by itself", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1, 3000));
   const waiting = front.advance(2900);
   assertEqual(
@@ -215,7 +215,7 @@ test("the front repeats nothing by itself", () => {
 });
 
 test("a client can ask again after its answer", () => {
-  const front = bench();
+  const front = harness();
   front.receive("c1", ask("c1", 1));
   front.advance(450);
   const again = front.receive("c1", ask("c1", 1, 300));
@@ -247,7 +247,7 @@ test("a client can ask again after its answer", () => {
 });
 
 test("silence for one client doesn't keep another from its answer", () => {
-  const front = bench();
+  const front = harness();
   for (let number = 1; number <= 300; number++) front.receive("c1", ask("c1", number));
   front.receive("c2", ask("c2", 1));
   const sent = front.receive("b1", ok("c2", 1, 3));

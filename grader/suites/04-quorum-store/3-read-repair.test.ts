@@ -11,7 +11,7 @@ import {
   repairsInTime,
   repairsWhereTold,
 } from "./unit/3-repair.ts";
-import { Bench, isEqual, plain, replyText, row, rowText } from "./unit/replica-harness.ts";
+import { isEqual, plain, ReplicaHarness, replyText, row, rowText } from "./unit/replica-harness.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -76,15 +76,15 @@ test("replicas that agree need no repair", () => {
 });
 
 /** n1 with its peers' rows; it has `mine`. */
-function bench(mine: Row | null, rows: { readonly [node: string]: Row }): Bench {
-  const n1 = new Bench(Replica, config);
+function harness(mine: Row | null, rows: { readonly [node: string]: Row }): ReplicaHarness {
+  const n1 = new ReplicaHarness(Replica, config);
   if (mine) n1.store(mine);
   for (const [node, it] of Object.entries(rows)) n1.peers.get(node)?.set("x", it);
   return n1;
 }
 
 /** A get of x that these peers answer. */
-function read(n1: Bench, nodes: readonly string[]): void {
+function read(n1: ReplicaHarness, nodes: readonly string[]): void {
   const id = n1.ask("get", "x");
   n1.run(nodes, soon);
   assertThat(
@@ -95,7 +95,7 @@ function read(n1: Bench, nodes: readonly string[]): void {
 
 /** What the rules below say of repairs would say nothing of a node that makes none. */
 function makesRepairs(): void {
-  const n1 = bench(c2, { n2: a1 });
+  const n1 = harness(c2, { n2: a1 });
   read(n1, ["n2"]);
   const theirs = n1.peers.get("n2")?.get("x");
   assertThat(
@@ -106,14 +106,14 @@ function makesRepairs(): void {
 
 test("a read repairs the replicas that it found out of date (invariant 9)", () => {
   makesRepairs();
-  const ahead = bench(a1, { n2: c2 });
+  const ahead = harness(a1, { n2: c2 });
   read(ahead, ["n2"]);
   const mine = ahead.fetch("x");
   assertThat(
     isEqual(mine?.version, c2.version) && mine?.value === "c",
     `n1, which coordinates, has ${rowText(a1)} and n2 answered ${rowText(c2)}. After get x, n1 should have ${rowText(c2)}, and it has ${rowText(mine)} (invariant 9)`,
   );
-  const empty = bench(c2, {});
+  const empty = harness(c2, {});
   read(empty, ["n2"]);
   const new2 = empty.peers.get("n2")?.get("x");
   assertThat(
@@ -126,7 +126,7 @@ test("a read repairs the replicas that it found out of date (invariant 9)", () =
 test("a repair keeps the version of the row that was found (invariant 5)", () => {
   makesRepairs();
   for (const newer of [c2, dead]) {
-    const n1 = bench(newer, { n2: a1 });
+    const n1 = harness(newer, { n2: a1 });
     read(n1, ["n2"]);
     for (const { to, message } of n1.sent("Store")) {
       assertThat(
@@ -138,8 +138,8 @@ test("a repair keeps the version of the row that was found (invariant 5)", () =>
 });
 
 /** n3's answer comes when the read is over. */
-function lateAnswer(mine: Row, second: Row, third: Row): Bench | undefined {
-  const n1 = bench(mine, { n2: second, n3: third });
+function lateAnswer(mine: Row, second: Row, third: Row): ReplicaHarness | undefined {
+  const n1 = harness(mine, { n2: second, n3: third });
   read(n1, ["n2"]);
   const question = n1.sent("Fetch", "n3")[0]?.message;
   // Who asks R replicas only, and no more unless they are silent, waits for no late answers.
@@ -180,7 +180,7 @@ test("when timeoutMs is over, a read repairs nothing more", () => {
 test("a read of replicas that agree sends no Store", () => {
   makesRepairs();
   for (const it of [c2, dead]) {
-    const n1 = bench(it, { n2: it, n3: it });
+    const n1 = harness(it, { n2: it, n3: it });
     read(n1, ["n2", "n3"]);
     n1.advance(2 * plain.timeoutMs);
     const count = n1.sent("Store").length;
@@ -194,7 +194,7 @@ test("a read of replicas that agree sends no Store", () => {
 
 test("a read doesn't wait for its repairs", () => {
   makesRepairs();
-  const n1 = bench(c2, { n2: a1 });
+  const n1 = harness(c2, { n2: a1 });
   const id = n1.ask("get", "x");
   for (let ms = 0; ms < soon; ms += 25) {
     for (const { to, message } of n1.sent("Fetch", "n2")) n1.receive(to, n1.replyOf(to, message) as Message);
@@ -208,7 +208,7 @@ test("a read doesn't wait for its repairs", () => {
 
 test("a read sends a repair once, and the next read sends it again if it was lost", () => {
   makesRepairs();
-  const n1 = lateAnswer(c2, a1, a1) ?? bench(c2, { n2: a1 });
+  const n1 = lateAnswer(c2, a1, a1) ?? harness(c2, { n2: a1 });
   // The network may repeat an answer.
   for (const { to, message } of n1.sent("Fetch"))
     n1.receive(to, { type: "FetchReply", op: message.op, key: "x", row: a1 });
@@ -225,7 +225,7 @@ test("a read sends a repair once, and the next read sends it again if it was los
 
 test("a repair never replaces something newer (invariant 6)", () => {
   makesRepairs();
-  const n1 = bench(a1, { n2: b2 });
+  const n1 = harness(a1, { n2: b2 });
   n1.ask("get", "x");
   const newer = row("x", 9, "n3", "newer");
   n1.store(newer);

@@ -7,11 +7,11 @@ import * as collecting from "./unit/4-collect.ts";
 import { counterOutlivesCrashes } from "./unit/4-counter.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
 import {
-  Bench,
   five,
   isBelow,
   isEqual,
   plain,
+  ReplicaHarness,
   replyText,
   row,
   rowText,
@@ -29,13 +29,13 @@ const value = row("x", 4, "n2", "a");
 const tombstone = row("x", 5, "n2", null);
 
 /** n1, which has these rows of x, in this order. */
-function n1With(...rows: readonly Row[]): Bench {
-  const n1 = new Bench(Replica, config);
+function n1With(...rows: readonly Row[]): ReplicaHarness {
+  const n1 = new ReplicaHarness(Replica, config);
   for (const it of rows) n1.store(it);
   return n1;
 }
 
-function collect(n1: Bench, { key, version }: Row): void {
+function collect(n1: ReplicaHarness, { key, version }: Row): void {
   n1.receive("n2", { type: "Collect", key, version });
 }
 
@@ -71,7 +71,7 @@ test("a key that never existed can be deleted", () => {
 });
 
 test("a delete waits for W, like a put (invariants 1 and 7)", () => {
-  const n1 = new Bench(Replica, { ...five, graceMs });
+  const n1 = new ReplicaHarness(Replica, { ...five, graceMs });
   const id = n1.ask("delete", "x");
   for (let ms = 0; ms < plain.timeoutMs + 50; ms += 25) {
     n1.answer(["n2"], 2, five.replicas);
@@ -130,7 +130,7 @@ test("Collect goes to every replica when all have confirmed the tombstone, and n
     early === undefined,
     `n1 and n2 have confirmed the tombstone of x, and n3 has not: it may still have the value. n1 sent Collect to ${early?.to} (invariant 10)`,
   );
-  n1.run(["n2", "n3"], plain.timeoutMs - n1.solo.nowMs - 1);
+  n1.run(["n2", "n3"], plain.timeoutMs - n1.node.nowMs - 1);
   for (const to of ["n2", "n3"]) {
     const got = n1.sent("Collect", to)[0]?.message;
     assertThat(
@@ -168,13 +168,13 @@ test("without Collect, or without a graceMs, a tombstone stays (invariant 10)", 
     n1.fetch("x")?.value === null,
     `No Collect came, and after ${3 * graceMs} ms n1 has ${rowText(n1.fetch("x"))} where the tombstone was (invariant 10)`,
   );
-  n1.crash();
+  n1.crashAndRestart();
   n1.advance(3 * graceMs);
   assertThat(
     n1.fetch("x")?.value === null,
     `No Collect came; n1 crashed and started again, and after ${3 * graceMs} ms it has ${rowText(n1.fetch("x"))} where the tombstone was: a replica that missed it may still have the value (invariant 10)`,
   );
-  const never = new Bench(Replica, plain);
+  const never = new ReplicaHarness(Replica, plain);
   never.store(tombstone);
   collect(never, tombstone);
   never.advance(3 * graceMs);
@@ -183,7 +183,7 @@ test("without Collect, or without a graceMs, a tombstone stays (invariant 10)", 
     got?.value === null,
     `graceMs is null, and Collect came: n1 should keep the tombstone, and it has ${rowText(got)}`,
   );
-  const asked = new Bench(Replica, plain);
+  const asked = new ReplicaHarness(Replica, plain);
   asked.ask("delete", "x");
   asked.run(["n2", "n3"], 2 * plain.timeoutMs);
   assertThat(
@@ -218,7 +218,7 @@ test("a crash doesn't shorten graceMs (invariant 10)", () => {
   const n1 = n1With(value, tombstone);
   collect(n1, tombstone);
   n1.advance(graceMs / 2);
-  n1.crash();
+  n1.crashAndRestart();
   n1.store(value);
   n1.advance(graceMs / 2 - 10);
   n1.store(value);
@@ -231,8 +231,8 @@ test("a crash doesn't shorten graceMs (invariant 10)", () => {
 test("a wrong clock doesn't shorten graceMs (invariant 10)", () => {
   const n1 = n1With(value, tombstone);
   collect(n1, tombstone);
-  n1.solo.clockErrorMs = 2 * graceMs;
-  n1.crash();
+  n1.node.clockErrorMs = 2 * graceMs;
+  n1.crashAndRestart();
   n1.advance(graceMs - 10);
   n1.store(value);
   assertThat(
@@ -268,7 +268,7 @@ test("when a tombstone has been removed, the next write is still newer than it w
     const n1 = n1With(value, tombstone);
     collect(n1, tombstone);
     n1.advance(graceMs + 1);
-    if (crashes) n1.crash();
+    if (crashes) n1.crashAndRestart();
     const id = n1.ask("put", "x", "b");
     n1.run(["n2"], soon);
     const version = n1.written(id)?.version;

@@ -16,10 +16,10 @@ import {
 } from "./unit/5-hints.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
 import {
-  Bench,
   isBelow,
   isEqual,
   plain,
+  ReplicaHarness,
   replyText,
   row,
   rowText,
@@ -79,14 +79,14 @@ test("each silent replica gets a spare of its own, as long as there are spares",
 });
 
 /** n4, a spare. */
-function spare(...hints: readonly { readonly home: string; readonly row: Row }[]): Bench {
-  const n4 = new Bench(Replica, strict, "n4");
+function spare(...hints: readonly { readonly home: string; readonly row: Row }[]): ReplicaHarness {
+  const n4 = new ReplicaHarness(Replica, strict, "n4");
   for (const { home, row: it } of hints) n4.receive("n1", { type: "Hint", ...it, home });
   return n4;
 }
 
 /** What n4 sends to a node within two tries. */
-function handedTo(n4: Bench, home: string): readonly Row[] {
+function handedTo(n4: ReplicaHarness, home: string): readonly Row[] {
   const before = n4.sent("Store", home).length;
   n4.advance(2 * handOffMs);
   return n4
@@ -122,7 +122,7 @@ test("a hint is kept until its home has confirmed it (invariant 11)", () => {
       `n4 has a hint for n3, who has confirmed nothing for ${2 * i * handOffMs} ms, and now n4 tries no more: n3 may come back tomorrow (invariant 11)`,
     );
   }
-  n4.crash();
+  n4.crashAndRestart();
   assertThat(
     handedTo(n4, "n3").length > 0,
     "n4 had a hint for n3, crashed and started again, and sends n3 no Store any more (invariant 11)",
@@ -187,9 +187,9 @@ test("of two hints for the same home and key, the newer is kept (invariants 6 an
 test("what a spare has confirmed survives a crash at any moment (invariants 2 and 11)", () => {
   const hint = { type: "Hint", ...first, home: "n3" } as const;
   const probe = spare();
-  for (const crash of probe.crashesAt("n1", hint)) {
+  for (const crash of probe.listCrashPoints("n1", hint)) {
     const n4 = spare();
-    const sent = n4.receiveAndCrash("n1", hint, crash);
+    const sent = n4.receiveCrashAndRestart("n1", hint, crash).before;
     if (!sent.some(({ message }) => message.type === "HintReply")) continue;
     const rows = [...n4.sent("Store", "n3").map((it) => it.message), ...handedTo(n4, "n3")];
     assertThat(
@@ -200,7 +200,7 @@ test("what a spare has confirmed survives a crash at any moment (invariants 2 an
 });
 
 test("a replica that is silent for retryMs costs a hint, and one that answers costs none", () => {
-  const n1 = new Bench(Replica, strict);
+  const n1 = new ReplicaHarness(Replica, strict);
   const id = n1.ask("put", "x", "a");
   n1.run(["n2", "n4", "n5"], 3 * retryMs);
   const version = n1.written(id)?.version;
@@ -217,7 +217,7 @@ test("a replica that is silent for retryMs costs a hint, and one that answers co
     `Only n3 was silent for put x = a ${versionText(version)}, and n1 sent ${strange?.to} a hint of ${rowText(strange?.message)} for ${strange?.message.home} (invariant 5)`,
   );
   goesOnTrying(Replica, strict);
-  const calm = new Bench(Replica, strict);
+  const calm = new ReplicaHarness(Replica, strict);
   calm.ask("put", "x", "a");
   calm.run(["n2", "n3"], 3 * retryMs);
   assertThat(
@@ -227,7 +227,7 @@ test("a replica that is silent for retryMs costs a hint, and one that answers co
 });
 
 test("in a strict quorum, a hint doesn't count (invariants 1 and 4)", () => {
-  const n1 = new Bench(Replica, strict);
+  const n1 = new ReplicaHarness(Replica, strict);
   const id = n1.ask("put", "x", "a");
   for (let ms = 0; ms <= 2 * timeoutMs; ms += 25) {
     n1.answer(["n4", "n5"], 1, ["n2", "n3", "n4", "n5"]);
@@ -249,7 +249,7 @@ test("in a sloppy quorum, W different nodes are enough, and fewer are not (invar
     [3, ["n4"], "info"],
     [2, [], "fail"],
   ] as const) {
-    const n1 = new Bench(Replica, { ...sloppy, w });
+    const n1 = new ReplicaHarness(Replica, { ...sloppy, w });
     const id = n1.ask("put", "x", "a");
     for (let ms = 0; ms <= 2 * timeoutMs; ms += 25) {
       n1.answer(up, 2);
@@ -277,7 +277,7 @@ test("in a sloppy quorum, a spare answers a Fetch with its newest hint", () =>
   answersWithTheNewest(Replica, sloppy));
 
 test("after timeoutMs, a Put sends nothing more (invariant 8)", () => {
-  const n1 = new Bench(Replica, strict);
+  const n1 = new ReplicaHarness(Replica, strict);
   const id = n1.ask("put", "x", "a");
   n1.run(["n2", "n4"], timeoutMs + 1);
   const what = "n1 and n2 confirmed put x = a, n4 has a hint of it, and n3 was silent";

@@ -7,10 +7,10 @@ import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { changed, compareMs, many, Pair, pairConfig } from "./unit/6-pair-harness.ts";
 import {
-  Bench,
   isBelow,
   isEqual,
   plain,
+  ReplicaHarness,
   row,
   rowText,
   version,
@@ -120,12 +120,12 @@ test("after a comparison, two replicas agree, whichever began (invariant 12)", (
       for (const key of keys) {
         const rows = [...first, ...second].filter((it) => it.key === key);
         const best = rows.reduce((a, b) => (isBelow(a.version, b.version) ? b : a));
-        for (const [i, bench] of pair.benches.entries()) {
+        for (const [i, harness] of pair.harnesses.entries()) {
           const had = (i === 0 ? first : second).find((it) => it.key === key);
-          const got = bench.fetch(key);
+          const got = harness.fetch(key);
           assertThat(
             isEqual(got?.version, best.version) && got?.value === best.value,
-            `Of ${key}, n1 had ${rowText(first.find((it) => it.key === key))} and n2 ${rowText(second.find((it) => it.key === key))}. They compared themselves, n${starter + 1} first, and ${bench.self}, which had ${rowText(had)}, has ${rowText(got)} (invariants 6 and 12)`,
+            `Of ${key}, n1 had ${rowText(first.find((it) => it.key === key))} and n2 ${rowText(second.find((it) => it.key === key))}. They compared themselves, n${starter + 1} first, and ${harness.self}, which had ${rowText(had)}, has ${rowText(got)} (invariants 6 and 12)`,
           );
         }
       }
@@ -137,8 +137,8 @@ test("rows that a comparison has brought survive a crash (invariant 12)", () => 
   const pair = new Pair(Replica, [older], [newer]);
   pair.compare(0);
   pair.compare(1);
-  pair.benches[0].crash();
-  const got = pair.benches[0].fetch("x");
+  pair.harnesses[0].crashAndRestart();
+  const got = pair.harnesses[0].fetch("x");
   assertThat(
     got?.value === "new",
     `n1 had ${rowText(older)} and got ${rowText(newer)} from n2; it crashed and started again, and has ${rowText(got)}`,
@@ -150,7 +150,7 @@ test("a write is newer than a tombstone that a comparison brought, even if the t
   const pair = new Pair(Replica, [older], [tombstone]);
   pair.compare(0);
   pair.compare(1);
-  const [n1] = pair.benches;
+  const [n1] = pair.harnesses;
   assertThat(
     n1.fetch("x")?.value === null,
     `n2 had ${rowText(tombstone)}, and n1 has ${rowText(n1.fetch("x"))}`,
@@ -195,12 +195,12 @@ test("the bytes of a comparison grow with the difference, not with the data (inv
 
 test("a replica compares its rows with each of the others, again and again", () => {
   for (const self of plain.replicas) {
-    const bench = new Bench(Replica, { ...plain, compareMs }, self);
+    const harness = new ReplicaHarness(Replica, { ...plain, compareMs }, self);
     for (const when of ["", " after a crash and a restart"]) {
-      const before = bench.everSent.length;
-      bench.advance(40 * compareMs);
+      const before = harness.everSent.length;
+      harness.advance(40 * compareMs);
       for (const to of plain.replicas.filter((node) => node !== self)) {
-        const isSent = bench.everSent
+        const isSent = harness.everSent
           .slice(before)
           .some((it) => it.to === to && it.message.type === "Compare");
         assertThat(
@@ -208,26 +208,26 @@ test("a replica compares its rows with each of the others, again and again", () 
           `compareMs is ${compareMs}, and within ${40 * compareMs} ms${when} ${self} sent no Compare to ${to} (invariant 12)`,
         );
       }
-      bench.crash();
+      harness.crashAndRestart();
     }
     assertThat(
-      !bench.solo.sent.some(({ to, message }) => to === self && message.type === "Compare"),
+      !harness.node.sent.some(({ to, message }) => to === self && message.type === "Compare"),
       `${self} sent itself Compare: it should compare itself with one of the other replicas (invariant 12)`,
     );
   }
-  const alone = new Bench(Replica, { ...plain, replicas: ["n1"], w: 1, r: 1, compareMs });
+  const alone = new ReplicaHarness(Replica, { ...plain, replicas: ["n1"], w: 1, r: 1, compareMs });
   alone.advance(2 * compareMs);
   assertThat(
-    alone.solo.sent.every(({ message }) => message.type !== "Compare"),
+    alone.node.sent.every(({ message }) => message.type !== "Compare"),
     "n1 is the only replica and has no other replica to compare itself with, but it sent Compare",
   );
-  const stranger = new Bench(Replica, { ...plain, compareMs }, "n6");
+  const stranger = new ReplicaHarness(Replica, { ...plain, compareMs }, "n6");
   stranger.advance(40 * compareMs);
   assertThat(
     stranger.sent("Compare").length === 0,
     "n6 is no replica and has nothing to compare, and it sent Compare",
   );
-  const never = new Bench(Replica, plain);
+  const never = new ReplicaHarness(Replica, plain);
   never.advance(40 * compareMs);
   assertThat(never.sent("Compare").length === 0, "compareMs is null, and n1 sent Compare");
 });

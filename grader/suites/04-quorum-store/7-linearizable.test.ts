@@ -6,7 +6,16 @@ import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { eachVersionOnItsOwn, eachWritesBack } from "./unit/7-reads.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
-import { Bench, five, isEqual, plain, replyText, row, rowText, versionText } from "./unit/replica-harness.ts";
+import {
+  five,
+  isEqual,
+  plain,
+  ReplicaHarness,
+  replyText,
+  row,
+  rowText,
+  versionText,
+} from "./unit/replica-harness.ts";
 
 const exercise: Exercise = work;
 const { Replica } = exercise;
@@ -51,7 +60,7 @@ test("the newest row is written back unless W replicas are known to have it (inv
 
 /** n1 of five, where n2 alone has the newer row. It reads, and these confirm Stores. */
 function readWith(newest: Row, confirming: readonly string[], ms: number, more: Partial<ReplicaConfig> = {}) {
-  const n1 = new Bench(Replica, { ...config, ...more });
+  const n1 = new ReplicaHarness(Replica, { ...config, ...more });
   n1.store(old);
   for (const node of ["n3", "n4", "n5"]) n1.peers.get(node)?.set("x", old);
   n1.peers.get("n2")?.set("x", newest);
@@ -63,7 +72,7 @@ function readWith(newest: Row, confirming: readonly string[], ms: number, more: 
   return { n1, id };
 }
 
-function isWrittenBack(n1: Bench, newest: Row): void {
+function isWrittenBack(n1: ReplicaHarness, newest: Row): void {
   assertThat(
     n1.sent("Store").length > 0,
     `get x found ${rowText(newest)} at n2 alone, and n1 sent no Store (invariant 13)`,
@@ -124,7 +133,7 @@ test("a read that can't write back fails (invariants 8 and 13)", () => {
 });
 
 test("a read gets no extra time to write back (invariant 8)", () => {
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   n1.store(old);
   n1.peers.get("n2")?.set("x", late);
   const id = n1.ask("get", "x");
@@ -185,7 +194,7 @@ test("if two reads are open at the same time, each writes back what it found (in
 test("if the replicas agree or have nothing, a read succeeds as well", () => {
   isWrittenBack(readWith(late, ["n2", "n3"], 4 * retryMs).n1, late);
   for (const it of [null, old, dead]) {
-    const n1 = new Bench(Replica, config);
+    const n1 = new ReplicaHarness(Replica, config);
     if (it) n1.store(it);
     for (const node of ["n2", "n3"]) if (it) n1.peers.get(node)?.set("x", it);
     const id = n1.ask("get", "x");

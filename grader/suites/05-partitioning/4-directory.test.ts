@@ -3,7 +3,7 @@ import { app, NodeHarness } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { DirectoryMessage, Exercise, RouterMessage, ShardMap } from "#protocol/05-partitioning";
 import * as work from "#work/05-partitioning";
-import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { assertThat, fuzz, RestartableHarness, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { keepsVersions } from "./unit/4-directory.ts";
 import {
@@ -26,10 +26,11 @@ const inS1 = "";
 const alsoInS1 = "toString";
 const inS3 = "constructor";
 
-const newDirectory = () => new Directory({ map: map9 });
+const newDirectory = () =>
+  new RestartableHarness(() => new Directory({ map: map9 }), { self: "d", peers: ["a1", "a2", "r1", "r2"] });
 
 function directory(): NodeHarness<DirectoryMessage, unknown> {
-  return new NodeHarness(newDirectory(), { self: "d", peers: ["a1", "a2", "r1", "r2"] });
+  return newDirectory().node;
 }
 
 test("the directory answers with the newest map", () => {
@@ -90,8 +91,7 @@ test("an Assign for another version changes nothing", () => {
   }
 });
 
-test("the directory tells no version that a crash could take back", () =>
-  keepsVersions(directory, newDirectory));
+test("the directory tells no version that a crash could take back", () => keepsVersions(newDirectory));
 
 function router(map?: ShardMap): NodeHarness<RouterMessage, unknown> {
   const r = new NodeHarness(new Router({ directory: "d", retryMs: 100 }), {

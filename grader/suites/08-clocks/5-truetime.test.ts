@@ -6,19 +6,19 @@ import * as work from "#work/08-clocks";
 import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import * as rules from "./unit/5-truetime.ts";
-import { type Answered, TransactionBench } from "./unit/truetime-harness.ts";
+import { type Answered, TransactionHarness } from "./unit/truetime-harness.ts";
 
 const { TransactionServer }: Exercise = work;
 
-const bench = (uncertaintyMs?: number) => new TransactionBench(TransactionServer, uncertaintyMs);
+const harness = (uncertaintyMs?: number) => new TransactionHarness(TransactionServer, uncertaintyMs);
 
 const at = ({ committed }: Answered) => committed.timestamp;
 
 test("a transaction is answered with its timestamp, and with what its keys held", () =>
-  rules.answersWithWhatWasThere(bench));
+  rules.answersWithWhatWasThere(harness));
 
 test("an answer goes to the client that asked", () => {
-  const n1 = bench();
+  const n1 = harness();
   n1.ask("T1", ["x"], "c2");
   n1.ask("T2", ["y"], "c3");
   const went = [n1.answered("T1").to, n1.answered("T2").to];
@@ -32,8 +32,8 @@ test("a timestamp is no less than `latest`", () => {
     [15, 20],
     [90, 20],
   ] as const) {
-    const n1 = bench(uncertaintyMs);
-    n1.solo.clockErrorMs = errorMs;
+    const n1 = harness(uncertaintyMs);
+    n1.node.clockErrorMs = errorMs;
     const { earliest, latest } = n1.interval;
     const timestamp = at(n1.done("T1", ["x"]));
     assertThat(
@@ -43,11 +43,11 @@ test("a timestamp is no less than `latest`", () => {
   }
 });
 
-test("a timestamp isn't much larger than necessary", () => rules.isNotMuchLarger(bench));
+test("a timestamp isn't much larger than necessary", () => rules.isNotMuchLarger(harness));
 
 test("no client hears of a timestamp before it is surely past", () => {
   for (const uncertaintyMs of [0, 4, 20, 150]) {
-    const n1 = bench(uncertaintyMs);
+    const n1 = harness(uncertaintyMs);
     const answer = n1.done("T1", ["x"]);
     assertThat(
       answer.earliestMs > at(answer),
@@ -58,7 +58,7 @@ test("no client hears of a timestamp before it is surely past", () => {
 
 test("the wait ends as soon as the timestamp is surely past", () => {
   for (const uncertaintyMs of [0, 4, 20, 150]) {
-    const n1 = bench(uncertaintyMs);
+    const n1 = harness(uncertaintyMs);
     const answer = n1.done("T1", ["x"]);
     assertThat(
       answer.earliestMs <= at(answer) + 10,
@@ -69,7 +69,7 @@ test("the wait ends as soon as the timestamp is surely past", () => {
       `T1 came at 1000 ms, the clock of n1 was sure within ${uncertaintyMs} ms to either side, and the answer, with the timestamp ${at(answer)}, was sent at ${answer.trueMs} ms: a wait is about twice that long`,
     );
   }
-  const n1 = bench(50);
+  const n1 = harness(50);
   n1.ask("T1", ["x"]);
   n1.advance(90);
   n1.ask("T1", ["x"]);
@@ -81,30 +81,30 @@ test("the wait ends as soon as the timestamp is surely past", () => {
 });
 
 test("the wait goes on when the clock becomes less sure", () => {
-  const n1 = bench(10);
+  const n1 = harness(10);
   n1.ask("T1", ["x"]);
   n1.advance(15);
-  n1.solo.uncertaintyMs = 60;
+  n1.node.uncertaintyMs = 60;
   const wider = n1.answered("T1");
   assertThat(
     wider.earliestMs > at(wider),
     `n1's clock was sure within 10 ms when T1 came, and within 60 ms after 15 ms; T1, with the timestamp ${at(wider)}, was answered when its earliest was ${wider.earliestMs}: that may not be past yet (invariant 10)`,
   );
-  const ever = bench(10);
+  const ever = harness(10);
   ever.ask("T1", ["x"]);
   for (let i = 0; i < 200; i++) {
     ever.advance(1);
-    ever.solo.uncertaintyMs++;
+    ever.node.uncertaintyMs++;
   }
   const late = ever.answered("T1");
   assertThat(
     late.earliestMs > at(late),
     `n1's clock was sure within 10 ms when T1 came, and became less sure by 1 ms in each of the next 200; T1, with the timestamp ${at(late)}, was answered when its earliest was ${late.earliestMs}: that may not be past yet (invariant 10)`,
   );
-  const other = bench(10);
+  const other = harness(10);
   other.ask("T1", ["x"]);
   other.advance(5);
-  other.solo.clockErrorMs = -80;
+  other.node.clockErrorMs = -80;
   const back = other.answered("T1");
   assertThat(
     back.earliestMs > at(back),
@@ -113,7 +113,7 @@ test("the wait goes on when the clock becomes less sure", () => {
 });
 
 test("a transaction has a larger timestamp than the values that it finds", () => {
-  const n1 = bench(40);
+  const n1 = harness(40);
   n1.ask("T1", ["x"]);
   n1.advance(1);
   n1.ask("T2", ["x"]);
@@ -129,7 +129,7 @@ test("a transaction has a larger timestamp than the values that it finds", () =>
   );
   // The clock becomes surer while T3 waits, and its latest is less than before.
   n1.ask("T3", ["x"]);
-  n1.solo.uncertaintyMs = 0;
+  n1.node.uncertaintyMs = 0;
   n1.ask("T4", ["x"]);
   const [third, fourth] = [n1.answered("T3"), n1.answered("T4")];
   assertThat(
@@ -139,7 +139,7 @@ test("a transaction has a larger timestamp than the values that it finds", () =>
 });
 
 test("the clock is read when a transaction has all of its keys", () => {
-  const n1 = bench(30);
+  const n1 = harness(30);
   n1.ask("T1", ["x"]);
   n1.advance(3);
   n1.ask("T2", ["x", "y"]);
@@ -164,10 +164,10 @@ test("the clock is read when a transaction has all of its keys", () => {
   );
 });
 
-test("transactions without a common key don't wait for each other", () => rules.waitsForNoOther(bench));
+test("transactions without a common key don't wait for each other", () => rules.waitsForNoOther(harness));
 
 test("a repeated Transact isn't made again", () => {
-  const n1 = bench(20);
+  const n1 = harness(20);
   n1.ask("T1", ["x"]);
   n1.advance(5);
   n1.ask("T1", ["x"]);
@@ -184,11 +184,11 @@ test("a repeated Transact isn't made again", () => {
     { x: "T2/x" },
     "What T3 found after T1, T2, and a late copy of T1 (invariant 12)",
   );
-  rules.knowsAllAgain(bench);
+  rules.knowsAllAgain(harness);
 });
 
 test("a Transact may be repeated while it waits for another", () => {
-  const n1 = bench(40);
+  const n1 = harness(40);
   n1.ask("T1", ["x"]);
   n1.ask("T2", ["x"], "c2");
   n1.advance(3);
@@ -211,9 +211,9 @@ test("a Transact may be repeated while it waits for another", () => {
 });
 
 test("an answered transaction survives a crash", () => {
-  const n1 = bench(20);
+  const n1 = harness(20);
   const first = n1.done("T1", ["x", "y"]);
-  n1.crash();
+  n1.crashAndRestart();
   n1.answers.length = 0;
   const again = n1.done("T1", ["x", "y"], "was answered, n1 crashed, T1 came again");
   assertEqual(again.committed, first.committed, "The answer to T1 after a crash (invariant 12)");
@@ -224,13 +224,14 @@ test("an answered transaction survives a crash", () => {
   );
 });
 
-test("after a crash, a transaction is there as a whole or not at all", () => rules.makesNothingInPart(bench));
+test("after a crash, a transaction is there as a whole or not at all", () =>
+  rules.makesNothingInPart(harness));
 
 test("a crash doesn't shorten a wait", () => {
-  const n1 = bench(60);
+  const n1 = harness(60);
   n1.ask("T1", ["x"]);
   n1.advance(10);
-  n1.crash();
+  n1.crashAndRestart();
   n1.ask("T1", ["x"]);
   const answer = n1.answered("T1", "came, n1 crashed 10 ms later, T1 came again");
   assertThat(
@@ -240,12 +241,12 @@ test("a crash doesn't shorten a wait", () => {
 });
 
 test("after a crash, timestamps go on from the largest one before", () => {
-  const n1 = bench(80);
+  const n1 = harness(80);
   const first = n1.done("T1", ["x"]);
   n1.ask("T2", ["x"]);
   n1.advance(5);
-  n1.crash();
-  n1.solo.uncertaintyMs = 0;
+  n1.crashAndRestart();
+  n1.node.uncertaintyMs = 0;
   const third = n1.done("T3", ["x"]);
   const found = third.committed.before.x;
   n1.ask("T2", ["x"]);

@@ -2,7 +2,7 @@ import { type Query, type Row, toSql } from "#lib/query";
 import { Stream } from "#lib/random";
 import { bytesOf, type Column, type Exercise } from "#protocol/15-htap";
 import { shopColumns as columns, shopOrders, shopStatistics, sumOfAll, sumWhere } from "./cluster/shop.ts";
-import { shopBench, sumOf } from "./unit/3-bytes.ts";
+import { shopHarness, sumOf } from "./unit/3-bytes.ts";
 
 /** The numbers of the chapter, from real runs of the work that is given. */
 export function figures(work: Exercise): { readonly [name: string]: string } {
@@ -19,7 +19,7 @@ const queries: readonly Query[] = [
 
 /** What either copy reads for each query: by the planner, and for the columns also as counted. */
 function cells(work: Exercise): string {
-  const col = shopBench(work);
+  const col = shopHarness(work);
   const statistics = shopStatistics(work);
   const lines = queries.map((query) => {
     col.read.clear();
@@ -49,7 +49,7 @@ function changedOrders(): Row[] {
 function merges(work: Exercise): string {
   const changed = changedOrders();
   const lines = [1, 10, 100].map((mergeAt) => {
-    const col = shopBench(work, mergeAt);
+    const col = shopHarness(work, mergeAt);
     for (const row of changed) col.send(col.commit({ id: String(row.id), row }).position);
     const { cells } = work.chooseEngine(sumOfAll, { ...shopStatistics(work), waitingCount: mergeAt - 1 });
     return [mergeAt, sumOf(col.written.values()), cells]
@@ -65,7 +65,7 @@ function merges(work: Exercise): string {
 /** How many bytes a single merge writes into each column after 100 orders have changed, in both ways to merge. */
 function written(work: Exercise): string {
   const lines = [false, true].map((byColumn) => {
-    const col = shopBench(work, 100, 1, { byColumn });
+    const col = shopHarness(work, 100, 1, { byColumn });
     for (const row of changedOrders()) col.send(col.commit({ id: String(row.id), row }).position);
     const bytes = [...columns, "chunks"].map((name) =>
       sumOf([...col.written].flatMap(([cell, count]) => (cell.split("/").at(-1) === name ? count : []))),

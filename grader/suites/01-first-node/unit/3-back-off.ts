@@ -1,6 +1,6 @@
 import type { Exercise, Operation } from "#protocol/01-first-node";
 import { assertThat } from "../../../testkit/index.ts";
-import { type Asked, ClientBench, timesOf } from "./client-harness.ts";
+import { type Asked, ClientHarness, timesOf } from "./client-harness.ts";
 
 /* How long a client waits between two copies of a request. */
 
@@ -8,7 +8,7 @@ const take: Operation = { type: "Add", counter: "seats", amount: -2 };
 
 /** However many calls wait, the next one is sent without a wait. */
 function checkAtOnce(Client: Exercise["Client"]): void {
-  const client = new ClientBench(Client);
+  const client = new ClientHarness(Client);
   for (let count = 1; count <= 100; count++) {
     client.call(take);
     assertThat(
@@ -21,7 +21,7 @@ function checkAtOnce(Client: Exercise["Client"]): void {
 /** Every wait lies between 1 ms and capMs, and the first within three times baseMs. */
 export function checkLimits(Client: Exercise["Client"]): void {
   for (let seed = 1; seed <= 30; seed++) {
-    const client = new ClientBench(Client, seed);
+    const client = new ClientHarness(Client, seed);
     client.call(take, 8000);
     client.advance(7999);
     const waits = waitsOf(client.asked);
@@ -49,7 +49,7 @@ export function checkTogether(Client: Exercise["Client"]): void {
   checkAtOnce(Client);
   for (let seed = 1; seed <= 5; seed++) {
     checkAfterAnEnd(Client, seed);
-    const [quiet, busy] = [new ClientBench(Client, seed), new ClientBench(Client, seed)];
+    const [quiet, busy] = [new ClientHarness(Client, seed), new ClientHarness(Client, seed)];
     for (const client of [quiet, busy]) {
       client.call(take, 9000);
       client.advance(3000);
@@ -73,7 +73,7 @@ export function checkTogether(Client: Exercise["Client"]): void {
 }
 
 function checkAfterAnEnd(Client: Exercise["Client"], seed: number): void {
-  const client = new ClientBench(Client, seed);
+  const client = new ClientHarness(Client, seed);
   client.call(take);
   const one = client.lastNumber;
   const call = client.call(take);
@@ -88,8 +88,8 @@ function checkAfterAnEnd(Client: Exercise["Client"], seed: number): void {
 }
 
 /** Every call keeps to the limits, however many wait. */
-function checkEachWait(client: ClientBench): void {
-  const nowMs = client.solo.nowMs;
+function checkEachWait(client: ClientHarness): void {
+  const nowMs = client.node.nowMs;
   for (const number of new Set(client.asked.map(({ request }) => request.request))) {
     const copies = copiesOf(client, number);
     const times = [...copies.map(({ ms }) => ms), nowMs];
@@ -104,7 +104,7 @@ function checkEachWait(client: ClientBench): void {
   }
 }
 
-function copiesOf(client: ClientBench, number: number, sinceMs = -1): Asked[] {
+function copiesOf(client: ClientHarness, number: number, sinceMs = -1): Asked[] {
   return client.asked.filter(({ ms, request }) => ms > sinceMs && request.request === number);
 }
 
@@ -129,7 +129,7 @@ export function checkGrowth(Client: Exercise["Client"]): void {
 /** A call that waits for long is sent again as seldom at its end as in its middle. */
 export function checkPlateau(Client: Exercise["Client"]): void {
   const all = Array.from({ length: 10 }, (_, i) => {
-    const client = new ClientBench(Client, 2000 + i);
+    const client = new ClientHarness(Client, 2000 + i);
     client.call(take, 60_000);
     client.advance(59_000);
     return waitsOf(client.asked);
@@ -166,9 +166,9 @@ export function checkSpread(Client: Exercise["Client"]): void {
 function firstWaits(Client: Exercise["Client"], clientCount: number, waitCount: number): number[][] {
   return Array.from({ length: clientCount }, (_, i) => {
     const config = { server: "s1", baseMs: 10, capMs: 100_000 };
-    const client = new ClientBench(Client, 1000 + i, config);
+    const client = new ClientHarness(Client, 1000 + i, config);
     client.call(take, 1_000_000);
-    while (client.asked.length <= waitCount && client.solo.nowMs < 900_000) client.advance(200);
+    while (client.asked.length <= waitCount && client.node.nowMs < 900_000) client.advance(200);
     return waitsOf(client.asked).slice(0, waitCount);
   });
 }

@@ -1,9 +1,10 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeHarness, NodeId } from "#lib/sim";
 import type { Add, Counted, Exercise, Request, ServerMessage } from "#protocol/01-first-node";
+import { RestartableHarness } from "../../../testkit/index.ts";
 import { momentOf } from "./crash-point-text.ts";
 import { clientNames } from "./names.ts";
 
-/* A server on a bench, and short words for what a test says to it and hears from it. */
+/* A server on a harness, and short words for what a test says to it and hears from it. */
 
 /** What a crash may leave of the writes that were not synced: none, all, or some that are not the first ones. */
 export const remains: readonly Survivors[] = ["none", "all", 0b10, 0b100, 0b110];
@@ -17,40 +18,32 @@ export type Make = () => InstanceType<Exercise["Server"]>;
 export const manyClients = Array.from({ length: 150 }, (_, i) => `guest-${i + 1}`);
 
 /** A server alone, with its clients. */
-export class ServerBench {
-  readonly solo: NodeHarness<ServerMessage>;
-  readonly #make: Make;
+export class ServerHarness extends RestartableHarness<ServerMessage> {
   #readCount = 0;
 
   constructor(make: Make) {
-    this.#make = make;
     const peers = ["c2", "c3", "observer", ...clientNames, ...manyClients];
-    this.solo = new NodeHarness<ServerMessage>(make(), { self: "s1", peers });
+    super(make, { self: "s1", peers });
   }
 
   add(from: NodeId, request: number, counter: string, amount: number, oldest = request) {
-    return this.solo.receive(from, addOf(request, counter, amount, oldest));
+    return this.node.receive(from, addOf(request, counter, amount, oldest));
   }
 
   read(from: NodeId, request: number, counter: string) {
-    return this.solo.receive(from, { type: "Read", request, oldest: request, counter });
+    return this.node.receive(from, { type: "Read", request, oldest: request, counter });
   }
 
   /** The value of a counter, as a client learns it that has no other part in the test. */
-  valueOf(counter: string): unknown {
+  readValue(counter: string): unknown {
     const [sent] = this.read("observer", ++this.#readCount, counter);
     return sent?.message.type === "Counted" ? sent.message.value : undefined;
   }
 
-  crash(survive: "none" | "all" = "none"): void {
-    this.solo.crash(survive);
-    this.solo.restart(this.#make());
-  }
-
   addAndCrash(from: NodeId, add: Request, effectCount: number, survive: Survivors) {
-    const sent = this.solo.receiveAndCrash(from, add, effectCount, survive);
-    const isWhole = this.solo.effects.length < effectCount;
-    this.solo.restart(this.#make());
+    const sent = this.node.receiveAndCrash(from, add, effectCount, survive);
+    const isWhole = this.node.effects.length < effectCount;
+    this.restart();
     return { sent, isWhole, when: momentOf(effectCount, isWhole) };
   }
 }

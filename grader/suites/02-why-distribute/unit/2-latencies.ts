@@ -1,14 +1,14 @@
 import { formatMessage } from "#lib/trace";
 import { assertThat } from "../../../testkit/index.ts";
 import { isSame, reportOn } from "../cluster/report.ts";
-import type { LoadBench } from "./load-harness.ts";
+import type { LoadHarness } from "./load-harness.ts";
 
 /* What a load generator reports: one function for each rule. */
 
-type Make = (connections?: number) => LoadBench;
+type Make = (connections?: number) => LoadHarness;
 
 /** Fails unless there is a report, and it is right about these latencies. */
-function demandReport(g: LoadBench, latencies: readonly number[], story: string, rule: string): void {
+function demandReport(g: LoadHarness, latencies: readonly number[], story: string, rule: string): void {
   const report = g.report;
   assertThat(
     report !== undefined,
@@ -21,8 +21,8 @@ function demandReport(g: LoadBench, latencies: readonly number[], story: string,
   );
 }
 
-export function countsFromDue(bench: Make): void {
-  const g = bench(1);
+export function countsFromDue(harness: Make): void {
+  const g = harness(1);
   g.measure(2, 10);
   g.advance(50);
   g.answer(0);
@@ -36,7 +36,7 @@ export function countsFromDue(bench: Make): void {
     waited,
     "a user who came at 1010 ms and had an answer at 1054 ms has waited for 44 ms, no matter where (invariant 3)",
   );
-  const late = bench();
+  const late = harness();
   late.measure(3, 10);
   late.answer(0);
   late.standStill(100);
@@ -51,8 +51,8 @@ export function countsFromDue(bench: Make): void {
   );
 }
 
-export function reportsOnceAtTheEnd(bench: Make): void {
-  const g = bench();
+export function reportsOnceAtTheEnd(harness: Make): void {
+  const g = harness();
   g.measure(3, 10);
   g.advance(25);
   g.answer(2);
@@ -77,9 +77,9 @@ export function reportsOnceAtTheEnd(bench: Make): void {
   );
 }
 
-export function reportsRanks(bench: Make): void {
+export function reportsRanks(harness: Make): void {
   for (const count of [200, 60]) {
-    const g = bench();
+    const g = harness();
     g.measure(count, 1);
     g.advance(2_000 - count);
     // Answers that come in another order than the questions, each some ms after the one before.
@@ -100,8 +100,8 @@ export function reportsRanks(bench: Make): void {
   }
 }
 
-export function countsOnce(bench: Make): void {
-  const g = bench(2);
+export function countsOnce(harness: Make): void {
+  const g = harness(2);
   g.measure(4, 10);
   g.advance(15);
   g.answer(0);
@@ -125,8 +125,8 @@ export function countsOnce(bench: Make): void {
   );
 }
 
-export function forgetsTheOld(bench: Make): void {
-  const g = bench(1);
+export function forgetsTheOld(harness: Make): void {
+  const g = harness(1);
   g.measure(2, 10);
   g.answerAll(1_030, 2);
   g.measure(2, 10);

@@ -1,12 +1,12 @@
 import { assertThat } from "../../../testkit/index.ts";
-import type { Asked, LoadBench } from "./load-harness.ts";
+import type { Asked, LoadHarness } from "./load-harness.ts";
 
 /* When a load generator asks: one function for each rule. */
 
-type Make = (connections?: number) => LoadBench;
+type Make = (connections?: number) => LoadHarness;
 
 /** Fails unless these questions were asked, and at these times. */
-function demandAsked(g: LoadBench, expected: readonly Asked[], story: string, rule: string): void {
+function demandAsked(g: LoadHarness, expected: readonly Asked[], story: string, rule: string): void {
   const at = Array.from({ length: Math.max(g.asked.length, expected.length) }, (_, i) => i).find(
     (i) => g.asked[i]?.n !== expected[i]?.n || g.asked[i]?.ms !== expected[i]?.ms,
   );
@@ -24,13 +24,13 @@ function demandAsked(g: LoadBench, expected: readonly Asked[], story: string, ru
 const every = (count: number, everyMs: number, fromMs = 1_000, first = 0): Asked[] =>
   Array.from({ length: count }, (_, i) => ({ n: first + i, ms: fromMs + i * everyMs }));
 
-export function asksWhenDue(bench: Make): void {
+export function asksWhenDue(harness: Make): void {
   for (const [count, everyMs] of [
     [5, 10],
     [1, 7],
     [12, 1],
   ] as const) {
-    const g = bench();
+    const g = harness();
     g.measure(count, everyMs);
     g.answerAll(1_100, 3);
     const story = `At 1000 ms g was told to ask ${count} questions, one every ${everyMs} ms, and had each answer after 3 ms.`;
@@ -38,17 +38,17 @@ export function asksWhenDue(bench: Make): void {
   }
 }
 
-export function waitsForNoAnswer(bench: Make): void {
-  const g = bench();
+export function waitsForNoAnswer(harness: Make): void {
+  const g = harness();
   g.measure(6, 10);
   g.advance(100);
   const story = "At 1000 ms g was told to ask 6 questions, one every 10 ms, and no answer came.";
   demandAsked(g, every(6, 10), story, "a question is due even if the questions before it have no answer");
 }
 
-export function keepsToItsConnections(bench: Make): void {
+export function keepsToItsConnections(harness: Make): void {
   for (const connections of [1, 3]) {
-    const g = bench(connections);
+    const g = harness(connections);
     g.measure(10, 5);
     g.advance(100);
     const story = `g has ${connections} ${connections === 1 ? "connection" : "connections"}. At 1000 ms it was told to ask 10 questions, one every 5 ms, and no answer came.`;
@@ -56,8 +56,8 @@ export function keepsToItsConnections(bench: Make): void {
   }
 }
 
-export function usesRoomAtOnce(bench: Make): void {
-  const g = bench(2);
+export function usesRoomAtOnce(harness: Make): void {
+  const g = harness(2);
   g.measure(6, 10);
   g.advance(33);
   g.answer(1);
@@ -69,7 +69,7 @@ export function usesRoomAtOnce(bench: Make): void {
     "g has 2 connections. At 1000 ms it was told to ask 6 questions, one every 10 ms. The answer to question 1 came at 1033 ms, and that to question 0 at 1037 ms.";
   demandAsked(g, expected, story, "an overdue question takes the first connection that is free");
   // Here the answer is there before the next question is due: it makes room, and nothing is to be sent yet.
-  const early = bench(1);
+  const early = harness(1);
   early.measure(3, 10);
   early.answerAll(1_060, 4);
   const calm =
@@ -77,8 +77,8 @@ export function usesRoomAtOnce(bench: Make): void {
   demandAsked(early, every(3, 10), calm, "no question is asked before it is due");
 }
 
-export function catchesUp(bench: Make): void {
-  const g = bench();
+export function catchesUp(harness: Make): void {
+  const g = harness();
   g.measure(30, 10);
   g.answerAll(1_025, 2);
   g.standStill(200);
@@ -94,8 +94,8 @@ export function catchesUp(bench: Make): void {
   );
 }
 
-export function countsOn(bench: Make): void {
-  const g = bench();
+export function countsOn(harness: Make): void {
+  const g = harness();
   g.measure(3, 10);
   g.answerAll(1_050, 2);
   g.measure(2, 5);

@@ -1,6 +1,6 @@
-import { app, NodeHarness } from "#lib/sim";
+import { app } from "#lib/sim";
 import type { Exercise, LoadMessage, Measured } from "#protocol/02-why-distribute";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 /** A question, and when it was asked. */
 export interface Asked {
@@ -9,18 +9,16 @@ export interface Asked {
 }
 
 /** One generator alone, g; the test is its program, its server s, and time. Measurements begin at 1,000 ms. */
-export class LoadBench {
+export class LoadHarness extends RestartableHarness<LoadMessage> {
   readonly asked: Asked[] = [];
   readonly reports: { readonly measured: Measured; readonly ms: number }[] = [];
-  readonly #solo: NodeHarness<LoadMessage, unknown>;
 
   constructor(Generator: Exercise["LoadGenerator"], connections = 1_000) {
-    const generator = new Generator({ server: "s", connections });
-    this.#solo = new NodeHarness(generator, { self: "g", peers: ["s"], nowMs: 1_000 });
+    super(() => new Generator({ server: "s", connections }), { self: "g", peers: ["s"], nowMs: 1_000 });
   }
 
   get nowMs(): number {
-    return this.#solo.nowMs;
+    return this.node.nowMs;
   }
 
   /** The latest report. */
@@ -29,28 +27,28 @@ export class LoadBench {
   }
 
   measure(count: number, everyMs: number): void {
-    this.#solo.receive(app, { type: "Measure", count, everyMs });
+    this.node.receive(app, { type: "Measure", count, everyMs });
     this.advance(0);
   }
 
   answer(...numbers: readonly number[]): void {
-    for (const n of numbers) this.#solo.receive("s", { type: "Answer", n });
+    for (const n of numbers) this.node.receive("s", { type: "Answer", n });
     this.advance(0);
   }
 
   /** Time passes, ms by ms. */
   advance(ms: number): void {
-    this.#solo.advance(0);
+    this.node.advance(0);
     this.#collect();
     for (let i = 0; i < ms; i++) {
-      this.#solo.advance(1);
+      this.node.advance(1);
       this.#collect();
     }
   }
 
   /** Time passes, and the generator notices it only at the end: its timers run out late. */
   standStill(ms: number): void {
-    this.#solo.nowMs += ms;
+    this.node.nowMs += ms;
     this.advance(0);
   }
 
@@ -68,7 +66,7 @@ export class LoadBench {
   }
 
   #collect(): void {
-    for (const { to, message } of this.#solo.sent) {
+    for (const { to, message } of this.node.sent) {
       if (message.type === "Ask") {
         assertThat(to === "s", `g sent an Ask to ${to}: the server of its configuration is s`);
         this.asked.push({ n: message.n, ms: this.nowMs });
@@ -78,6 +76,6 @@ export class LoadBench {
         this.reports.push({ measured: message, ms: this.nowMs });
       }
     }
-    this.#solo.clearSent();
+    this.node.clearSent();
   }
 }

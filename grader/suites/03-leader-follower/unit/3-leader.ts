@@ -1,18 +1,18 @@
 import type { StreamMessage } from "#protocol/03-leader-follower";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { entriesTo, followers, LeaderBench, type LeaderClass, writtenIn } from "./leader-harness.ts";
+import { entriesTo, followers, type LeaderClass, LeaderHarness, writtenIn } from "./leader-harness.ts";
 
 const [n2 = "", n22 = "", other = ""] = followers;
 
 export function acknowledges(Leader: LeaderClass): void {
-  const alone = new LeaderBench(Leader, { waitFor: 0 });
+  const alone = new LeaderHarness(Leader, { waitFor: 0 });
   assertEqual(
     writtenIn(alone.write("a", "1", "c1", 0)),
     ["c1: write 0 is entry 1"],
     "waitFor is 0, and c1 writes. Who is told",
   );
   for (const waitFor of [1, 2]) {
-    const n1 = new LeaderBench(Leader, { waitFor });
+    const n1 = new LeaderHarness(Leader, { waitFor });
     for (const id of followers) n1.start(id, 0);
     const before = [];
     for (let i = 1; i <= 11; i++) before.push(...writtenIn(n1.write(`k${i}`, null, "c1", i)));
@@ -46,7 +46,7 @@ export function acknowledges(Leader: LeaderClass): void {
 }
 
 export function answersEachClient(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader);
+  const n1 = new LeaderHarness(Leader);
   n1.start(n2, 0);
   const early = [
     ...n1.write("a", "1", "c1", 7),
@@ -79,7 +79,7 @@ export function answersEachClient(Leader: LeaderClass): void {
 }
 
 export function sendsWhatComesNext(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader);
+  const n1 = new LeaderHarness(Leader);
   n1.writeMany(11);
   const from = (first: number, last: number) =>
     Array.from({ length: last - first + 1 }, (_, i) => `${first + i}: "k${first + i}" = "${first + i}"`);
@@ -112,7 +112,7 @@ export function sendsWhatComesNext(Leader: LeaderClass): void {
 }
 
 export function sendsNewEntries(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader);
+  const n1 = new LeaderHarness(Leader);
   n1.start(n2, 0);
   n1.start(n22, 0);
   const first = n1.write("a", "1");
@@ -135,16 +135,16 @@ export function sendsNewEntries(Leader: LeaderClass): void {
 export function keepsItsPlaces(Leader: LeaderClass): void {
   for (const waitFor of [0, 1]) {
     const make = () => {
-      const n1 = new LeaderBench(Leader, { waitFor });
+      const n1 = new LeaderHarness(Leader, { waitFor });
       n1.write("a", "1");
       n1.start(n2, 0);
       n1.confirm(n2, 1);
       return n1;
     };
     const message: StreamMessage = { type: "Write", id: 50, key: "b", value: "2" };
-    for (const crash of make().crashesAt("c1", message)) {
+    for (const crash of make().listCrashPoints("c1", message)) {
       const n1 = make();
-      const sent = n1.receiveAndCrash("c1", message, crash);
+      const sent = n1.receiveCrashAndRestart("c1", message, crash).before;
       const heard = [
         ...entriesTo(sent, n2).map((it) => `n2 got entry ${it}`),
         ...writtenIn(sent).map((it) => `c1 was told of entry 2 (${it})`),
@@ -161,7 +161,7 @@ export function keepsItsPlaces(Leader: LeaderClass): void {
 }
 
 export function ignoresOldNews(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader, { waitFor: 1 });
+  const n1 = new LeaderHarness(Leader, { waitFor: 1 });
   n1.writeMany(11);
   n1.start(n2, 0);
   n1.confirm(n2, 4);
@@ -186,10 +186,10 @@ export function ignoresOldNews(Leader: LeaderClass): void {
 }
 
 export function keepsTheLogShort(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader, { keep: 5, waitFor: 0 });
+  const n1 = new LeaderHarness(Leader, { keep: 5, waitFor: 0 });
   for (let i = 1; i <= 40; i++) {
     n1.write(`k${i % 7}`, `${i}`);
-    const count = n1.solo.bufferedDisk.entries.length;
+    const count = n1.node.bufferedDisk.entries.length;
     assertThat(
       count <= 10,
       `keep is 5, and after ${i} writes the log on n1's disk has ${count} entries: at most 10 (invariant 7)`,
@@ -206,7 +206,7 @@ export function keepsTheLogShort(Leader: LeaderClass): void {
 }
 
 export function sendsSnapshots(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader, { keep: 3, waitFor: 0 });
+  const n1 = new LeaderHarness(Leader, { keep: 3, waitFor: 0 });
   const right = new Map<string, string>();
   for (let i = 1; i <= 30; i++) {
     const key = ["a", "", "constructor", "__proto__", "k1"][i % 5]!;
@@ -234,14 +234,14 @@ const sorted = (table: ReadonlyMap<string, string>) =>
 /** Every crash in the write after which the log is cut. */
 export function losesNoRow(Leader: LeaderClass): void {
   const make = () => {
-    const n1 = new LeaderBench(Leader, { keep: 2, waitFor: 0 });
+    const n1 = new LeaderHarness(Leader, { keep: 2, waitFor: 0 });
     n1.writeMany(4);
     return n1;
   };
   const message: StreamMessage = { type: "Write", id: 50, key: "k5", value: "5" };
-  for (const crash of make().crashesAt("c1", message)) {
+  for (const crash of make().listCrashPoints("c1", message)) {
     const n1 = make();
-    n1.receiveAndCrash("c1", message, crash);
+    n1.receiveCrashAndRestart("c1", message, crash);
     const text = `n1 keeps 2 entries. It had k1 to k4, and c1 wrote k5; ${crash.text}`;
     for (const more of [0, 1, 7]) {
       for (let i = 0; i < more; i++) n1.write("last", `${i}`);
@@ -257,7 +257,7 @@ export function losesNoRow(Leader: LeaderClass): void {
 
 /** The log is cut again and again, and the leader still answers from its whole table. */
 export function readsItsWholeTable(Leader: LeaderClass): void {
-  const n1 = new LeaderBench(Leader, { keep: 3, waitFor: 0 });
+  const n1 = new LeaderHarness(Leader, { keep: 3, waitFor: 0 });
   n1.writeMany(11);
   n1.write("k2", null);
   for (const [key, value] of [
@@ -267,7 +267,7 @@ export function readsItsWholeTable(Leader: LeaderClass): void {
     ["constructor", null],
   ] as const) {
     assertEqual(
-      n1.solo.receive("c1", { type: "Read", id: 7, key, after: 12 }).map(({ message }) => message),
+      n1.node.receive("c1", { type: "Read", id: 7, key, after: 12 }).map(({ message }) => message),
       [{ type: "ReadReply", id: 7, behind: false, value, at: 12, end: 12 }],
       `n1 keeps 3 entries. It got k1 to k11, and then k2 was deleted. c1 reads ${key} from n1. The reply (invariant 5)`,
     );

@@ -2,8 +2,8 @@ import type { StreamMessage } from "#protocol/03-leader-follower";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   entries,
-  FollowerBench,
   type FollowerClass,
+  FollowerHarness,
   log,
   retryMs,
   saidIn,
@@ -11,39 +11,39 @@ import {
 } from "./follower-harness.ts";
 
 export function asksAgain(Follower: FollowerClass): void {
-  const n2 = new FollowerBench(Follower);
-  assertEqual(saidIn(n2.solo.sent), ["asks after 0"], "n2 starts for the first time. What it tells n1");
+  const n2 = new FollowerHarness(Follower);
+  assertEqual(saidIn(n2.node.sent), ["asks after 0"], "n2 starts for the first time. What it tells n1");
   for (const round of [1, 2, 3]) {
-    const said = saidIn(n2.solo.advance(retryMs + 1));
+    const said = saidIn(n2.node.advance(retryMs + 1));
     assertThat(
       said.includes("asks after 0"),
       `n1 has been silent for ${round} times retryMs. n2 should ask for what comes after 0, and it says: ${said.join(", ") || "nothing"} (invariant 14)`,
     );
   }
   n2.append(0, 10);
-  n2.solo.advance(retryMs + 1);
-  const said = saidIn(n2.solo.advance(retryMs + 1));
+  n2.node.advance(retryMs + 1);
+  const said = saidIn(n2.node.advance(retryMs + 1));
   assertThat(
     said.includes("asks after 10"),
     `n2 has 10 entries, and nothing new has come for twice retryMs. It should ask for what comes after 10, and it says: ${said.join(", ") || "nothing"} (invariant 14)`,
   );
   const meanwhile = Array.from({ length: 12 }, () => {
     n2.read("a");
-    return n2.solo.advance(retryMs / 4);
+    return n2.node.advance(retryMs / 4);
   });
   assertThat(
     saidIn(meanwhile.flat()).includes("asks after 10"),
     "Nothing new has come for three times retryMs, and a client has read from n2 all the time. n2 has not asked the leader again (invariant 14)",
   );
   assertEqual(
-    saidIn(n2.crash()),
+    saidIn(n2.crashAndRestart()),
     ["asks after 10"],
     "n2 has 10 entries, crashes, and starts again. What it tells n1 (invariant 6)",
   );
 }
 
 export function appliesInOrder(Follower: FollowerClass): void {
-  const n2 = new FollowerBench(Follower);
+  const n2 = new FollowerHarness(Follower);
   const moves: readonly (readonly [number, number, string])[] = [
     [0, 5, "Entries 1 to 5 came"],
     [5, 9, "Entries 6 to 9 came after 5 others"],
@@ -62,7 +62,7 @@ export function appliesInOrder(Follower: FollowerClass): void {
 }
 
 export function waitsForMissing(Follower: FollowerClass): void {
-  const n2 = new FollowerBench(Follower);
+  const n2 = new FollowerHarness(Follower);
   n2.append(0, 4);
   const text = "n2 has 4 entries. Entries 6 to 9 come, and 5 is missing";
   const said = saidIn(n2.append(5, 9)).filter((it) => it !== "asks after 4" && it !== "has 4");
@@ -74,7 +74,7 @@ export function waitsForMissing(Follower: FollowerClass): void {
 }
 
 export function confirmsWhatIsSafe(Follower: FollowerClass): void {
-  const first = new FollowerBench(Follower);
+  const first = new FollowerHarness(Follower);
   assertEqual(
     saidIn(first.append(0, 9)),
     ["has 9"],
@@ -91,13 +91,13 @@ export function confirmsWhatIsSafe(Follower: FollowerClass): void {
 /** Wherever it crashes as a message comes: it has what it confirmed, and its table is whole. */
 function crashes(Follower: FollowerClass, message: StreamMessage, text: string, to: number): void {
   const make = () => {
-    const n2 = new FollowerBench(Follower);
+    const n2 = new FollowerHarness(Follower);
     n2.append(0, 5);
     return n2;
   };
-  for (const crash of make().crashesAt(message)) {
+  for (const crash of make().listCrashPoints("n1", message)) {
     const n2 = make();
-    const { before, after } = n2.receiveAndCrash(message, crash);
+    const { before, after } = n2.receiveCrashAndRestart("n1", message, crash);
     const told = `${text}; ${crash.text}, and started again`;
     const at = n2.position(told);
     const said = saidIn(before);
@@ -121,7 +121,7 @@ function crashes(Follower: FollowerClass, message: StreamMessage, text: string, 
 }
 
 export function takesSnapshots(Follower: FollowerClass): void {
-  const n2 = new FollowerBench(Follower);
+  const n2 = new FollowerHarness(Follower);
   n2.append(0, 9);
   assertEqual(
     saidIn(n2.replace(20)),
@@ -145,7 +145,7 @@ export function takesSnapshots(Follower: FollowerClass): void {
 }
 
 export function saysHowFarItIs(Follower: FollowerClass): void {
-  const n2 = new FollowerBench(Follower);
+  const n2 = new FollowerHarness(Follower);
   const reply = (key: string, after: number, client?: string) => {
     const { behind, value, at, end } = n2.read(key, after, client);
     return { behind, value, at, end };
@@ -186,7 +186,7 @@ export function saysHowFarItIs(Follower: FollowerClass): void {
     40,
     `${text}. Then a snapshot of position 40 came. The end that n2 tells (invariant 9)`,
   );
-  n2.crash();
+  n2.crashAndRestart();
   assertEqual(
     reply("a", 0).end,
     40,

@@ -2,8 +2,8 @@ import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   followers,
   leader,
-  ReaderBench,
   type ReaderClass,
+  ReaderHarness,
   retryMs,
   type Sent,
   toldIn,
@@ -14,7 +14,7 @@ const [nearest = "", second = "", third = ""] = followers;
 const writesIn = (sent: Sent) => sent.filter(({ message }) => message.type === "Write");
 
 export function writesToLeader(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader);
+  const r = new ReaderHarness(Reader);
   const message = { type: "Write", id: 0, key: "x", value: "v0" };
   assertEqual(
     writesIn(r.write(0)),
@@ -23,7 +23,7 @@ export function writesToLeader(Reader: ReaderClass): void {
   );
   for (const round of [1, 2, 3]) {
     assertEqual(
-      writesIn(r.solo.advance(retryMs)),
+      writesIn(r.node.advance(retryMs)),
       [{ to: leader, message }],
       `The leader has been silent for ${round} times retryMs. What r sends in that time (invariant 14)`,
     );
@@ -34,12 +34,12 @@ export function writesToLeader(Reader: ReaderClass): void {
     "The leader has written entry 10. What the application is told",
   );
   assertEqual(toldIn(r.written(0, 10)), [], "The leader says it again. What the application is told");
-  assertEqual(r.solo.advance(10 * retryMs), [], "The write was answered. What r sends after that");
+  assertEqual(r.node.advance(10 * retryMs), [], "The write was answered. What r sends after that");
 }
 
 /** Behind or silent: the next server is asked, and after the last one the first again. */
 export function goesOn(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader);
+  const r = new ReaderHarness(Reader);
   r.write(1);
   r.written(1, 11);
   let { to } = r.asked(r.get(2), "The application reads x");
@@ -48,7 +48,7 @@ export function goesOn(Reader: ReaderClass): void {
   for (const [i, next] of order.entries()) {
     const isSilent = i % 2 === 1 || to === leader;
     const text = isSilent ? `${to} is silent for retryMs` : `${to} is behind`;
-    const sent = isSilent ? r.solo.advance(retryMs) : r.behind(to, 2, 9);
+    const sent = isSilent ? r.node.advance(retryMs) : r.behind(to, 2, 9);
     const asked = r.asked(sent, `${text}, and the application waits for its read`);
     assertEqual(
       asked.to,
@@ -77,7 +77,7 @@ export function goesOn(Reader: ReaderClass): void {
 }
 
 export function remembersWhatItSaw(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader);
+  const r = new ReaderHarness(Reader);
   const after = (id: number) => r.asked(r.get(id), "The application reads x").read.after;
   assertEqual(after(1), 0, "A new application reads, and anything will do. The position that r asks for");
   r.reply(nearest, 1, 9);
@@ -105,7 +105,7 @@ export function remembersWhatItSaw(Reader: ReaderClass): void {
 }
 
 export function boundsStaleness(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader);
+  const r = new ReaderHarness(Reader);
   const after = (id: number, mostBehind: number | null) =>
     r.asked(r.get(id, mostBehind), "The application reads x").read.after;
   assertEqual(after(1, 0), 0, "mostBehind is 0, and r has heard of no entries. The position that r asks for");
@@ -135,7 +135,7 @@ export function boundsStaleness(Reader: ReaderClass): void {
 }
 
 export function answersEach(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader);
+  const r = new ReaderHarness(Reader);
   const keys = ["x", "", "constructor"];
   const sent = keys.map(
     (key, i) => r.asked(r.get(i, null, key), `The application reads ${JSON.stringify(key)}`).read,
@@ -154,7 +154,7 @@ export function answersEach(Reader: ReaderClass): void {
     "Three reads and a write are open. Read 2, write 3 and read 0 are answered, in this order. What the application is told",
   );
   const { to, read } = r.asked(
-    r.solo.advance(retryMs),
+    r.node.advance(retryMs),
     "Only read 1 is open, and its server is silent for retryMs",
   );
   assertEqual(
@@ -167,11 +167,11 @@ export function answersEach(Reader: ReaderClass): void {
     ["read 1 found null at position 8"],
     "Read 1 is answered: there is no such key. What the application is told",
   );
-  assertThat(r.solo.advance(10 * retryMs).length === 0, "Everything is answered, and r still sends messages");
+  assertThat(r.node.advance(10 * retryMs).length === 0, "Everything is answered, and r still sends messages");
 }
 
 export function managesWithoutFollowers(Reader: ReaderClass): void {
-  const r = new ReaderBench(Reader, []);
+  const r = new ReaderHarness(Reader, []);
   const { to } = r.asked(r.get(1), "There are no followers, and the application reads x");
   assertEqual(to, leader, "There are no followers, and the application reads x. The server that r asks");
 }

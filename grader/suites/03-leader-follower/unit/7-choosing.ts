@@ -1,8 +1,8 @@
 import type { FailoverMessage } from "#protocol/03-leader-follower";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
-  FailoverBench,
   type FailoverClass,
+  FailoverHarness,
   repliesIn,
   servers,
   times,
@@ -20,7 +20,7 @@ export function waitsForEnough(Failover: FailoverClass): void {
     { count: 3, waitFor: 2, enough: 1 },
   ];
   for (const { count, waitFor, enough } of cases) {
-    const m = new FailoverBench(Failover, { servers: servers.slice(0, count), waitFor });
+    const m = new FailoverHarness(Failover, { servers: servers.slice(0, count), waitFor });
     m.begin(2);
     for (const [i, id] of m.servers.slice(0, enough).entries()) {
       const text = `There are ${count} servers, and a write is acknowledged when ${waitFor === 1 ? "one follower has" : `${waitFor} followers have`} it. ${i + 1} of them ${i === 0 ? "is" : "are"} fenced in epoch 2`;
@@ -44,7 +44,7 @@ export function waitsForEnough(Failover: FailoverClass): void {
 }
 
 export function choosesFurthest(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover, { servers, waitFor: 2 });
+  const m = new FailoverHarness(Failover, { servers, waitFor: 2 });
   m.begin(10);
   m.fenced("n5", 10, [{ epoch: 1, end: 50 }]);
   m.fenced(odd, 10, [
@@ -63,12 +63,12 @@ export function choosesFurthest(Failover: FailoverClass): void {
 }
 
 export function losesOnlyWithLeave(Failover: FailoverClass): void {
-  const strict = new FailoverBench(Failover);
+  const strict = new FailoverHarness(Failover);
   strict.begin(2);
   strict.fenced(n11, 2, upTo(9));
   const text = `allowLoss is false, and of three servers only ${n11} is fenced`;
   assertEqual(
-    whoGets(strict.solo.advance(20 * times.patienceMs), "Promote"),
+    whoGets(strict.node.advance(20 * times.patienceMs), "Promote"),
     [],
     `${text}. patienceMs are over, 20 times. Who gets Promote (invariant 11)`,
   );
@@ -78,15 +78,15 @@ export function losesOnlyWithLeave(Failover: FailoverClass): void {
     `${text}. Much later ${odd} is fenced, too. Who gets Promote (invariant 14)`,
   );
 
-  const free = new FailoverBench(Failover, { allowLoss: true });
+  const free = new FailoverHarness(Failover, { allowLoss: true });
   free.begin(2);
-  const early = [...free.fenced(n11, 2, upTo(9)), ...free.solo.advance(times.patienceMs / 2)];
+  const early = [...free.fenced(n11, 2, upTo(9)), ...free.node.advance(times.patienceMs / 2)];
   assertEqual(
     whoGets(early, "Promote"),
     [],
     `allowLoss is true, and of three servers only ${n11} is fenced. Half of patienceMs is over. Who gets Promote (invariant 11)`,
   );
-  const late = free.solo.advance(times.patienceMs);
+  const late = free.node.advance(times.patienceMs);
   assertEqual(
     whoGets(late, "Promote"),
     [n11],
@@ -106,10 +106,10 @@ export function losesOnlyWithLeave(Failover: FailoverClass): void {
 
 /** With patience over before the first answer, the first answer leads, or one that comes soon after it. */
 export function leadsWithLateComers(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover, { allowLoss: true });
+  const m = new FailoverHarness(Failover, { allowLoss: true });
   m.begin(2);
-  m.solo.advance(3 * times.patienceMs);
-  const sent = [...m.fenced(n11, 2, upTo(9)), ...m.solo.advance(2 * times.patienceMs)];
+  m.node.advance(3 * times.patienceMs);
+  const sent = [...m.fenced(n11, 2, upTo(9)), ...m.node.advance(2 * times.patienceMs)];
   assertEqual(
     whoGets(sent, "Promote"),
     [n11],
@@ -119,7 +119,7 @@ export function leadsWithLateComers(Failover: FailoverClass): void {
 
 export function warnsHonestly(Failover: FailoverClass): void {
   const reply = (waitFor: number, allowLoss: boolean) => {
-    const m = new FailoverBench(Failover, { waitFor, allowLoss });
+    const m = new FailoverHarness(Failover, { waitFor, allowLoss });
     return repliesIn(m.lead(n11, 2));
   };
   const all = "All three servers are fenced";
@@ -138,7 +138,7 @@ export function warnsHonestly(Failover: FailoverClass): void {
     [`${n11} leads epoch 2, and writes may be lost`],
     `${all}, and waitFor is 0: an earlier failover may have cut off a write that only one of them had. What the operator is told (invariant 11)`,
   );
-  const m = new FailoverBench(Failover, { waitFor: 0, allowLoss: true });
+  const m = new FailoverHarness(Failover, { waitFor: 0, allowLoss: true });
   m.begin(2);
   const two = [...m.fenced(n11, 2, upTo(9)), ...m.fenced(odd, 2, upTo(9))];
   assertEqual(
@@ -151,14 +151,14 @@ export function warnsHonestly(Failover: FailoverClass): void {
 /** A server leads with too few fenced, and m doesn't hear of it. The next epoch finds enough servers, and no trace of the loss. */
 export function warnsOfOlderLosses(Failover: FailoverClass): void {
   const promoteShortLog = () => {
-    const m = new FailoverBench(Failover, { allowLoss: true });
+    const m = new FailoverHarness(Failover, { allowLoss: true });
     m.begin(2);
     m.fenced(n11, 2, upTo(3));
-    m.solo.advance(times.patienceMs);
+    m.node.advance(times.patienceMs);
     return m;
   };
   /** The last epoch of n11's log is newer, though the log of the other server has more of epoch 1. */
-  const leadAgain = (m: FailoverBench, epoch: number) => {
+  const leadAgain = (m: FailoverHarness, epoch: number) => {
     m.replace();
     m.grant(epoch);
     m.fenced(n11, epoch, [...upTo(3), { epoch: 2, end: 4 }]);
@@ -170,7 +170,7 @@ export function warnsOfOlderLosses(Failover: FailoverClass): void {
   const warned = [`${n11} leads epoch 3, and writes may be lost`];
 
   const silent = promoteShortLog();
-  silent.solo.advance(times.patienceMs);
+  silent.node.advance(times.patienceMs);
   assertEqual(leadAgain(silent, 3), warned, `${text}, but its Promoted was lost. ${next}`);
   assertEqual(
     leadAgain(silent, 4),
@@ -179,13 +179,13 @@ export function warnsOfOlderLosses(Failover: FailoverClass): void {
   );
 
   const crashed = promoteShortLog();
-  crashed.crash();
+  crashed.crashAndRestart();
   assertEqual(leadAgain(crashed, 3), warned, `${text}. Then m crashed and started again. ${next}`);
 
   const promoted: FailoverMessage = { type: "Promoted", epoch: 2 };
-  for (const crash of promoteShortLog().crashesAt(n11, promoted)) {
+  for (const crash of promoteShortLog().listCrashPoints(n11, promoted)) {
     const m = promoteShortLog();
-    const { before } = m.receiveAndCrash(n11, promoted, crash);
+    const { before } = m.receiveCrashAndRestart(n11, promoted, crash);
     if (repliesIn(before).length > 0) continue;
     assertEqual(
       leadAgain(m, 3),

@@ -1,8 +1,8 @@
 import type { FailoverMessage } from "#protocol/03-leader-follower";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
-  FailoverBench,
   type FailoverClass,
+  FailoverHarness,
   repliesIn,
   servers,
   times,
@@ -14,15 +14,15 @@ const [n1 = "", n11 = "", odd = ""] = servers;
 const three = [n1, n11, odd].sort();
 
 export function fencesAll(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   assertEqual(
-    whoGets(m.solo.sent, "Claim"),
+    whoGets(m.node.sent, "Claim"),
     [],
     "m starts, and the operator has asked for nothing. Who gets a Claim",
   );
   m.replace();
   assertEqual(
-    whoGets(m.solo.advance(times.retryMs), "Claim"),
+    whoGets(m.node.advance(times.retryMs), "Claim"),
     ["a"],
     "m wants an epoch, and the arbiter is silent for retryMs. Who gets a Claim again (invariant 14)",
   );
@@ -32,7 +32,7 @@ export function fencesAll(Failover: FailoverClass): void {
     "The arbiter grants epoch 9. Who gets Fence of epoch 9",
   );
   m.fenced(n11, 9, upTo(4));
-  const again = whoGets(m.solo.advance(times.retryMs), "Fence", 9);
+  const again = whoGets(m.node.advance(times.retryMs), "Fence", 9);
   assertEqual(
     again,
     [n1, odd].sort(),
@@ -41,7 +41,7 @@ export function fencesAll(Failover: FailoverClass): void {
 }
 
 export function countsByEpoch(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.lead(n1, 2);
   m.begin(3);
   const late = [...m.fenced(n1, 2, upTo(9)), ...m.fenced(n11, 2, upTo(9)), ...m.fenced(n11, 3, upTo(9))];
@@ -69,7 +69,7 @@ export function countsByEpoch(Failover: FailoverClass): void {
 }
 
 export function tellsWhenItIsSo(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.begin(2);
   const sent = [...m.fenced(n11, 2, upTo(9)), ...m.fenced(odd, 2, upTo(5))];
   assertEqual(
@@ -78,7 +78,7 @@ export function tellsWhenItIsSo(Failover: FailoverClass): void {
     `${n11} is chosen, and has not answered. What the operator is told (invariant 10)`,
   );
   assertEqual(
-    whoGets(m.solo.advance(times.retryMs), "Promote", 2),
+    whoGets(m.node.advance(times.retryMs), "Promote", 2),
     [n11],
     `${n11} is silent for retryMs. Who gets Promote again`,
   );
@@ -92,12 +92,12 @@ export function tellsWhenItIsSo(Failover: FailoverClass): void {
 }
 
 export function givesEpochToOne(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.begin(2);
   m.fenced(n11, 2, upTo(9));
   m.fenced(odd, 2, upTo(5));
   m.fenced(n1, 2, upTo(9));
-  const sent = m.solo.advance(times.patienceMs + times.retryMs);
+  const sent = m.node.advance(times.patienceMs + times.retryMs);
   assertEqual(
     whoGets(sent, "Promote").filter((id) => id !== n11),
     [],
@@ -118,14 +118,14 @@ export function givesEpochToOne(Failover: FailoverClass): void {
 /** The network may repeat a Grant at any time, also when m has crashed and wants another one. */
 export function usesEpochOnce(Failover: FailoverClass): void {
   const make = () => {
-    const m = new FailoverBench(Failover);
+    const m = new FailoverHarness(Failover);
     m.replace();
     return m;
   };
   const grant: FailoverMessage = { type: "Grant", epoch: 9 };
-  for (const crash of make().crashesAt("a", grant)) {
+  for (const crash of make().listCrashPoints("a", grant)) {
     const m = make();
-    const { before } = m.receiveAndCrash("a", grant, crash);
+    const { before } = m.receiveCrashAndRestart("a", grant, crash);
     const fenced = whoGets(before, "Fence", 9);
     if (fenced.length === 0) continue;
     m.replace();
@@ -141,7 +141,7 @@ export function usesEpochOnce(Failover: FailoverClass): void {
       "Then the arbiter grants epoch 10. Who gets Fence of epoch 10",
     );
   }
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.lead(n1, 10);
   m.replace();
   assertEqual(
@@ -153,16 +153,16 @@ export function usesEpochOnce(Failover: FailoverClass): void {
 
 /** Servers that are fenced have no leader, and the operator may have had an answer before. */
 export function goesOnAfterCrash(Failover: FailoverClass): void {
-  const steps: readonly ((m: FailoverBench) => unknown)[] = [
+  const steps: readonly ((m: FailoverHarness) => unknown)[] = [
     () => {},
     (m) => m.fenced(n11, 2, upTo(9)),
     (m) => m.fenced(odd, 2, upTo(5)),
   ];
   for (const [i] of steps.entries()) {
-    const m = new FailoverBench(Failover);
+    const m = new FailoverHarness(Failover);
     m.begin(2);
     for (const step of steps.slice(0, i + 1)) step(m);
-    const sent = [...m.crash(), ...m.solo.advance(times.retryMs)];
+    const sent = [...m.crashAndRestart(), ...m.node.advance(times.retryMs)];
     const text = `m has sent Fence of epoch 2, and ${i === 0 ? "no server has" : i === 1 ? "one server has" : "two servers have"} answered. m crashes and starts again`;
     assertEqual(whoGets(sent, "Claim"), ["a"], `${text}. Who gets a Claim within retryMs (invariant 14)`);
     assertEqual(
@@ -174,22 +174,22 @@ export function goesOnAfterCrash(Failover: FailoverClass): void {
 }
 
 export function bringsOthersAlong(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   const others = [n1, odd].sort();
   assertEqual(whoGets(m.lead(n11, 2), "Follow", 2), others, `${n11} leads epoch 2. Who gets Follow`);
   m.says(odd, "Following", 2);
   assertEqual(
-    whoGets(m.solo.advance(times.retryMs), "Follow", 2),
+    whoGets(m.node.advance(times.retryMs), "Follow", 2),
     [n1],
     `${odd} follows, and ${n1} is silent. Who gets Follow again after retryMs (invariant 13)`,
   );
   assertEqual(
-    whoGets(m.solo.advance(20 * times.patienceMs), "Follow", 2),
+    whoGets(m.node.advance(20 * times.patienceMs), "Follow", 2),
     [n1],
     `${n1} is silent for a long time. Who gets Follow again (invariant 13)`,
   );
   const text = `${n11} leads epoch 2, and the operator knows. m crashes and starts again`;
-  const again = [...m.crash(), ...m.solo.advance(times.retryMs)];
+  const again = [...m.crashAndRestart(), ...m.node.advance(times.retryMs)];
   assertThat(
     whoGets(again, "Follow", 2).includes(n1),
     `${text}. ${n1} has not said that it follows, and gets no Follow within retryMs (invariant 13)`,
@@ -200,7 +200,7 @@ export function bringsOthersAlong(Failover: FailoverClass): void {
 
 /** Servers that followed the last leader must hear of the next one, too. */
 function bringsThemAlongAgain(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.lead(n11, 2);
   for (const id of [n1, odd]) m.says(id, "Following", 2);
   assertEqual(
@@ -213,18 +213,18 @@ function bringsThemAlongAgain(Failover: FailoverClass): void {
 /** Wherever it crashes as the new leader answers: if the operator was told, the others are. */
 function keepsTheAnswer(Failover: FailoverClass): void {
   const make = () => {
-    const m = new FailoverBench(Failover);
+    const m = new FailoverHarness(Failover);
     m.begin(2);
     m.fenced(n11, 2, upTo(9));
     m.fenced(odd, 2, upTo(5));
     return m;
   };
   const promoted: FailoverMessage = { type: "Promoted", epoch: 2 };
-  for (const crash of make().crashesAt(n11, promoted)) {
+  for (const crash of make().listCrashPoints(n11, promoted)) {
     const m = make();
-    const { before, after } = m.receiveAndCrash(n11, promoted, crash);
+    const { before, after } = m.receiveCrashAndRestart(n11, promoted, crash);
     if (repliesIn(before).length === 0) continue;
-    const later = whoGets([...after, ...m.solo.advance(times.retryMs)], "Follow", 2);
+    const later = whoGets([...after, ...m.node.advance(times.retryMs)], "Follow", 2);
     assertEqual(
       later,
       [n1, odd].sort(),
@@ -234,12 +234,12 @@ function keepsTheAnswer(Failover: FailoverClass): void {
 }
 
 export function givesWay(Failover: FailoverClass): void {
-  const m = new FailoverBench(Failover);
+  const m = new FailoverHarness(Failover);
   m.begin(2);
   m.fenced(n11, 2, upTo(9));
   m.says(odd, "Outdated", 3);
   const text = `m has epoch 2, and ${odd} has heard of epoch 3 from another failover`;
-  const sent = [...m.fenced(n1, 2, upTo(9)), ...m.solo.advance(3 * times.patienceMs)];
+  const sent = [...m.fenced(n1, 2, upTo(9)), ...m.node.advance(3 * times.patienceMs)];
   assertEqual(
     [...whoGets(sent, "Promote"), ...whoGets(sent, "Fence"), ...whoGets(sent, "Claim")],
     [],

@@ -1,6 +1,6 @@
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import type { Exercise, FailoverConfig, FailoverMessage, Log } from "#protocol/03-leader-follower";
-import { AssertionFailure, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { AssertionFailure, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type FailoverClass = Exercise["Failover"];
 export type Sent = readonly { readonly to: NodeId; readonly message: FailoverMessage }[];
@@ -13,39 +13,30 @@ export const servers = ["n1", "n11", "constructor", "n4", "n5"];
 export const upTo = (end: number, epoch = 1): Log => [{ epoch, end }];
 
 /** A failover alone; the test plays its operator, the arbiter and all servers. */
-export class FailoverBench {
-  readonly solo: NodeHarness<FailoverMessage, unknown>;
+export class FailoverHarness extends RestartableHarness<FailoverMessage> {
   readonly servers: readonly NodeId[];
-  readonly #make: () => InstanceType<FailoverClass>;
 
   constructor(Failover: FailoverClass, config: Partial<FailoverConfig> = {}) {
-    this.servers = config.servers ?? servers.slice(0, 3);
-    this.#make = () =>
-      new Failover({
-        arbiter: "a",
-        servers: this.servers,
-        waitFor: 1,
-        allowLoss: false,
-        ...times,
-        ...config,
-      });
-    this.solo = new NodeHarness(this.#make(), { self: "m", peers: ["a", ...servers] });
+    const members = config.servers ?? servers.slice(0, 3);
+    const fullConfig = { arbiter: "a", servers: members, waitFor: 1, allowLoss: false, ...times, ...config };
+    super(() => new Failover(fullConfig), { self: "m", peers: ["a", ...servers] });
+    this.servers = members;
   }
 
   replace(): Sent {
-    return this.solo.receive(app, { type: "Replace" });
+    return this.node.receive(app, { type: "Replace" });
   }
 
   grant(epoch: number): Sent {
-    return this.solo.receive("a", { type: "Grant", epoch });
+    return this.node.receive("a", { type: "Grant", epoch });
   }
 
   fenced(server: NodeId, epoch: number, log: Log): Sent {
-    return this.solo.receive(server, { type: "Fenced", epoch, log });
+    return this.node.receive(server, { type: "Fenced", epoch, log });
   }
 
   says(server: NodeId, type: "Promoted" | "Following" | "Outdated", epoch: number): Sent {
-    return this.solo.receive(server, { type, epoch });
+    return this.node.receive(server, { type, epoch });
   }
 
   /** The operator asks, and the arbiter grants. */
@@ -67,30 +58,6 @@ export class FailoverBench {
     throw new AssertionFailure(
       `All servers are fenced in epoch ${epoch}, and ${leader}, the furthest, has said Promoted. m does not tell its operator`,
     );
-  }
-
-  crash(): Sent {
-    this.solo.crash("none");
-    return this.restart();
-  }
-
-  restart(): Sent {
-    return this.solo.restart(this.#make());
-  }
-
-  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: FailoverMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("m", this.solo.effects);
-  }
-
-  receiveAndCrash(
-    from: NodeId,
-    message: FailoverMessage,
-    { count, kept }: CrashPoint,
-  ): { before: Sent; after: Sent } {
-    const before = this.solo.receiveAndCrash(from, message, count, kept);
-    return { before, after: this.restart() };
   }
 }
 

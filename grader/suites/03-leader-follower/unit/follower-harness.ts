@@ -1,6 +1,6 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type { Entry, Exercise, Position, ReadReply, StreamMessage } from "#protocol/03-leader-follower";
-import { AssertionFailure, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { AssertionFailure, RestartableHarness } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type FollowerClass = Exercise["Follower"];
@@ -16,26 +16,22 @@ export const log: readonly Entry[] = Array.from({ length: 40 }, (_, i) => {
 export const keys = [...new Set(log.map(({ key }) => key))];
 
 /** The follower n2 alone; the test plays the leader n1 and the clients. */
-export class FollowerBench {
-  readonly solo: NodeHarness<StreamMessage, unknown>;
-  readonly #make: () => InstanceType<FollowerClass>;
-
+export class FollowerHarness extends RestartableHarness<StreamMessage> {
   constructor(Follower: FollowerClass) {
-    this.#make = () => new Follower({ leader: "n1", retryMs });
-    this.solo = new NodeHarness(this.#make(), { self: "n2", peers: ["n1", "c1", "c11"] });
+    super(() => new Follower({ leader: "n1", retryMs }), { self: "n2", peers: ["n1", "c1", "c11"] });
   }
 
   /** The entries from one position to another. */
   append(after: Position, to: Position, end = to): Sent {
-    return this.solo.receive("n1", entries(after, to, end));
+    return this.node.receive("n1", entries(after, to, end));
   }
 
   replace(at: Position): Sent {
-    return this.solo.receive("n1", snapshot(at));
+    return this.node.receive("n1", snapshot(at));
   }
 
   read(key: string, after = 0, client = "c1"): ReadReply {
-    const sent = this.solo.receive(client, { type: "Read", id: 0, key, after });
+    const sent = this.node.receive(client, { type: "Read", id: 0, key, after });
     const reply = sent.find(({ to, message }) => to === client && message.type === "ReadReply");
     if (!reply)
       throw new AssertionFailure(
@@ -56,23 +52,6 @@ export class FollowerBench {
       );
     }
     return at;
-  }
-
-  crash(): Sent {
-    this.solo.crash("none");
-    return this.solo.restart(this.#make());
-  }
-
-  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(message: StreamMessage): CrashPoint[] {
-    this.solo.receive("n1", message);
-    return crashPoints("n2", this.solo.effects);
-  }
-
-  /** What it sent before the crash, and at its next start. */
-  receiveAndCrash(message: StreamMessage, { count, kept }: CrashPoint): { before: Sent; after: Sent } {
-    const before = this.solo.receiveAndCrash("n1", message, count, kept);
-    return { before, after: this.solo.restart(this.#make()) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type {
   Entry,
   Exercise,
@@ -7,7 +7,7 @@ import type {
   StreamMessage,
   Written,
 } from "#protocol/03-leader-follower";
-import { type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { RestartableHarness } from "../../../testkit/index.ts";
 import { tableOf } from "../cluster/reference-nodes.ts";
 
 export type LeaderClass = Exercise["Leader"];
@@ -21,18 +21,18 @@ export const shown = ({ key, value }: Entry): string =>
   value === null ? `delete ${JSON.stringify(key)}` : `${JSON.stringify(key)} = ${JSON.stringify(value)}`;
 
 /** A leader alone; the test plays its clients and its followers. */
-export class LeaderBench {
-  readonly solo: NodeHarness<StreamMessage, unknown>;
-  readonly #make: () => InstanceType<LeaderClass>;
+export class LeaderHarness extends RestartableHarness<StreamMessage> {
   #id = 0;
 
   constructor(Leader: LeaderClass, config: Partial<LeaderConfig> = {}) {
-    this.#make = () => new Leader({ waitFor: 1, keep: 100, entriesPerMessage: 4, ...config });
-    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: [...followers, ...clients] });
+    super(() => new Leader({ waitFor: 1, keep: 100, entriesPerMessage: 4, ...config }), {
+      self: "n1",
+      peers: [...followers, ...clients],
+    });
   }
 
   write(key: string, value: string | null = "v", client = "c1", id = ++this.#id): Sent {
-    return this.solo.receive(client, { type: "Write", id, key, value });
+    return this.node.receive(client, { type: "Write", id, key, value });
   }
 
   /** Writes the entries k1 = 1, k2 = 2, … */
@@ -41,27 +41,11 @@ export class LeaderBench {
   }
 
   start(follower: NodeId, after: Position): Sent {
-    return this.solo.receive(follower, { type: "StartReplication", after });
+    return this.node.receive(follower, { type: "StartReplication", after });
   }
 
   confirm(follower: NodeId, flushed: Position): Sent {
-    return this.solo.receive(follower, { type: "Status", flushed });
-  }
-
-  restart(): void {
-    this.solo.restart(this.#make());
-  }
-
-  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: StreamMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("n1", this.solo.effects);
-  }
-
-  receiveAndCrash(from: NodeId, message: StreamMessage, { count, kept }: CrashPoint): Sent {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    this.restart();
-    return sent;
+    return this.node.receive(follower, { type: "Status", flushed });
   }
 
   /** What an honest follower has when it has asked for everything after a position, and confirmed all that came. */

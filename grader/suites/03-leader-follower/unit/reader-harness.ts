@@ -1,6 +1,6 @@
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import type { Exercise, Position, Read, ReaderMessage } from "#protocol/03-leader-follower";
-import { AssertionFailure } from "../../../testkit/index.ts";
+import { AssertionFailure, RestartableHarness } from "../../../testkit/index.ts";
 
 export type ReaderClass = Exercise["Reader"];
 export type Sent = readonly { readonly to: NodeId; readonly message: ReaderMessage }[];
@@ -11,33 +11,33 @@ export const followers = ["n22", "n2", "constructor"];
 export const leader = "n1";
 
 /** A reader alone; the test plays its application and all servers. */
-export class ReaderBench {
-  readonly solo: NodeHarness<ReaderMessage, unknown>;
-
+export class ReaderHarness extends RestartableHarness<ReaderMessage> {
   constructor(Reader: ReaderClass, nearest: readonly NodeId[] = followers) {
-    const node = new Reader({ leader, followers: nearest, retryMs });
-    this.solo = new NodeHarness(node, { self: "r", peers: [leader, ...followers] });
+    super(() => new Reader({ leader, followers: nearest, retryMs }), {
+      self: "r",
+      peers: [leader, ...followers],
+    });
   }
 
   write(id: number, key = "x"): Sent {
-    return this.solo.receive(app, { type: "Write", id, key, value: `v${id}` });
+    return this.node.receive(app, { type: "Write", id, key, value: `v${id}` });
   }
 
   written(id: number, at: Position): Sent {
-    return this.solo.receive(leader, { type: "Written", id, at });
+    return this.node.receive(leader, { type: "Written", id, at });
   }
 
   get(id: number, mostBehind: number | null = null, key = "x"): Sent {
-    return this.solo.receive(app, { type: "Get", id, key, mostBehind });
+    return this.node.receive(app, { type: "Get", id, key, mostBehind });
   }
 
   reply(from: NodeId, id: number, at: Position, value: string | null = `at ${at}`, end = at): Sent {
-    return this.solo.receive(from, { type: "ReadReply", id, behind: false, value, at, end });
+    return this.node.receive(from, { type: "ReadReply", id, behind: false, value, at, end });
   }
 
   /** The server does not have as many entries as the read wants. */
   behind(from: NodeId, id: number, at: Position, end = at): Sent {
-    return this.solo.receive(from, { type: "ReadReply", id, behind: true, value: null, at, end });
+    return this.node.receive(from, { type: "ReadReply", id, behind: true, value: null, at, end });
   }
 
   /** The one Read in what was sent, and who gets it. */

@@ -1,7 +1,7 @@
 import type { Exercise } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
 import { isAnsweredOnce } from "./answered-once.ts";
-import { Bench, keys, plain, replyText, rowText, textOf, values } from "./replica-harness.ts";
+import { keys, plain, ReplicaHarness, replyText, rowText, textOf, values } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
@@ -10,7 +10,7 @@ const nameOf = (key: string) => (key === "" ? '""' : key);
 
 /** Puts of many keys are open at the same time, and then gets of them. */
 export function apart(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const wanted = keys.map((key, i) => ({ key, value: values[i] as string }));
   const puts = wanted.map(({ key, value }) => n1.ask("put", key, value));
   n1.run(["n2"], 3 * retryMs);
@@ -40,7 +40,7 @@ export function apart(Replica: Class): void {
 
 /** n1 is cut off, and its application goes on asking. */
 export function eachInTime(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const ids = Array.from({ length: 100 }, (_, i) => n1.ask(i % 2 === 0 ? "get" : "put", `user:${i}`, "a"));
   n1.run([], timeoutMs + 1);
   for (const [i, id] of ids.entries()) {
@@ -54,7 +54,7 @@ export function eachInTime(Replica: Class): void {
 
 /** Two puts of one key have their versions, and the network loses every Store for a while. */
 export function eachItsOwnRow(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const puts = ["a", "b"].map((value) => ({ value, id: n1.ask("put", "x", value) }));
   for (let ms = 0; ms < 2 * retryMs; ms += 10) {
     n1.answer([], 1, ["n2", "n3"]);
@@ -79,12 +79,12 @@ export function eachItsOwnRow(Replica: Class): void {
 
 /** An answer may come when its question is long forgotten, and the node has crashed many times. */
 export function freshNames(Replica: Class): void {
-  const n6 = new Bench(Replica, plain, "n6");
+  const n6 = new ReplicaHarness(Replica, plain, "n6");
   const lives = 60;
   for (let life = 1; life <= lives; life++) {
     // Each question is for a key of its own.
     for (let i = 1; i <= (life === 1 ? 300 : 12); i++) n6.ask("get", `${life}/${i}`);
-    n6.crash();
+    n6.crashAndRestart();
   }
   const named = new Map<string, string>();
   for (const { message } of n6.sent("Fetch")) {

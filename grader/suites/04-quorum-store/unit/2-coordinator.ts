@@ -2,11 +2,11 @@ import type { NodeId } from "#lib/sim";
 import type { Exercise, ReplicaConfig, Row } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
 import {
-  Bench,
   five,
   isBelow,
   isEqual,
   plain,
+  ReplicaHarness,
   replyText,
   row,
   rowText,
@@ -21,8 +21,8 @@ const soon = 3 * plain.retryMs;
 const sizes = ({ replicas, w, r }: ReplicaConfig) => `N = ${replicas.length}, W = ${w}, R = ${r}`;
 
 /** Who answers, in words. */
-function up(bench: Bench, nodes: readonly NodeId[]): string {
-  const names = bench.self === "n6" ? nodes : [`${bench.self} itself`, ...nodes];
+function up(harness: ReplicaHarness, nodes: readonly NodeId[]): string {
+  const names = harness.self === "n6" ? nodes : [`${harness.self} itself`, ...nodes];
   return names.length === 0
     ? "no replica answers"
     : `${names.join(", ")} ${names.length > 1 ? "answer" : "answers"}`;
@@ -38,7 +38,7 @@ export function enoughIsEnough(Replica: Class): void {
   for (const config of [plain, five]) {
     const others = config.replicas.slice(1);
     for (const nodes of some(others, config.w - 1)) {
-      const n1 = new Bench(Replica, config);
+      const n1 = new ReplicaHarness(Replica, config);
       const put = n1.ask("put", "x", "a");
       n1.run(nodes, soon);
       assertThat(
@@ -66,16 +66,16 @@ export function countsReplicas(Replica: Class): void {
     [five, "n6", ["n2", "n4"], 2],
     [plain, "n6", [], 1],
   ] as const) {
-    const it = new Bench(Replica, config, self);
+    const it = new ReplicaHarness(Replica, config, self);
     const get = it.ask("get", "x");
     // The question of the write is answered by all, so that it comes to its second half.
-    const write = new Bench(Replica, config, self);
+    const write = new ReplicaHarness(Replica, config, self);
     write.peers.get("n2")?.set("x", row("x", 4, "n2", "a"));
     const put = write.ask("put", "x", "a");
     for (let ms = 0; ms < 2 * config.timeoutMs; ms += 25) {
       it.answer(nodes, times);
       write.answer(nodes, times, config.replicas);
-      for (const bench of [it, write]) bench.advance(25);
+      for (const harness of [it, write]) harness.advance(25);
     }
     const copies = times > 1 ? `, and each answer comes ${times} times` : "";
     assertThat(
@@ -99,7 +99,7 @@ export function usesBothSizes(Replica: Class): void {
     [1, 3, "get", others, "ok"],
   ] as const) {
     const config = { ...plain, w, r };
-    const n1 = new Bench(Replica, config);
+    const n1 = new ReplicaHarness(Replica, config);
     const id = n1.ask(op, "x", "a");
     n1.run(nodes, 2 * plain.timeoutMs);
     const reply = op === "get" ? n1.read(id) : n1.written(id);
@@ -115,7 +115,7 @@ export function givesTheNewest(Replica: Class): void {
   const rows = [newer, older, older, null] as const;
   for (let shift = 0; shift < 4; shift++) {
     // Three of five answer; one of them, or more, has the newer row.
-    const n6 = new Bench(Replica, five, "n6");
+    const n6 = new ReplicaHarness(Replica, five, "n6");
     const nodes = ["n2", "n4", "n5"];
     const found = nodes.map((_, i) => rows[(i + shift) % 4] as Row | null);
     for (const [i, node] of nodes.entries()) if (found[i]) n6.peers.get(node)?.set("x", found[i]);
@@ -130,20 +130,20 @@ export function givesTheNewest(Replica: Class): void {
     [row("x", 9, "n1", "nine"), row("x", 10, "n1", ""), row("x", 8, "n1", "eight")],
     [null, null, null],
   ]) {
-    const n6 = new Bench(Replica, plain, "n6");
+    const n6 = new ReplicaHarness(Replica, plain, "n6");
     const two = found.slice(0, 2);
     for (const [i, it] of two.entries()) if (it) n6.peers.get(`n${i + 1}`)?.set("x", it);
     checkRead(n6, ["n1", "n2"], two);
-    const wide = new Bench(Replica, { ...plain, r: 3 }, "n6");
+    const wide = new ReplicaHarness(Replica, { ...plain, r: 3 }, "n6");
     for (const [i, it] of found.entries()) if (it) wide.peers.get(`n${i + 1}`)?.set("x", it);
     checkRead(wide, ["n1", "n2", "n3"], found);
   }
 }
 
-function checkRead(bench: Bench, nodes: readonly NodeId[], found: readonly (Row | null)[]): void {
-  const id = bench.ask("get", "x");
-  bench.run(nodes, soon);
-  const reply = bench.read(id);
+function checkRead(harness: ReplicaHarness, nodes: readonly NodeId[], found: readonly (Row | null)[]): void {
+  const id = harness.ask("get", "x");
+  harness.run(nodes, soon);
+  const reply = harness.read(id);
   const best = found.reduce((a, b) => (b && isBelow(a?.version, b.version) ? b : a), null);
   const answers = nodes.map((node, i) => `${node} answered ${rowText(found[i])}`).join(", ");
   assertThat(
@@ -155,7 +155,7 @@ function checkRead(bench: Bench, nodes: readonly NodeId[], found: readonly (Row 
 export function newVersions(Replica: Class): void {
   for (const counter of [0, 41, 1e15]) {
     for (const node of ["n1", "n3"]) {
-      const n1 = new Bench(Replica, plain);
+      const n1 = new ReplicaHarness(Replica, plain);
       const there = row("x", counter, node, "before");
       if (counter > 0) n1.peers.get("n2")?.set("x", there);
       const id = n1.ask("put", "x", "a");
@@ -181,7 +181,7 @@ export function newVersions(Replica: Class): void {
 }
 
 export function neverTwice(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const ids = ["a", "b"].map((value) => n1.ask("put", "x", value));
   n1.run(["n2"], soon);
   const [a, b] = ids.map((id) => n1.written(id)?.version);
@@ -195,20 +195,23 @@ export function neverTwice(Replica: Class): void {
     `${both}. They got the versions ${versionText(a)} and ${versionText(b)}, and a version is of one write (invariant 5)`,
   );
   // n6 keeps no rows, so what it knows after a crash is what it has written down.
-  const probe = new Bench(Replica, plain, "n6");
+  const probe = new ReplicaHarness(Replica, plain, "n6");
   probe.ask("put", "x", "a");
-  for (const crash of afterQuorum(probe, (n6, from, message) => n6.crashesAt(from, message))) {
-    const n6 = new Bench(Replica, plain, "n6");
+  for (const crash of afterQuorum(probe, (n6, from, message) => n6.listCrashPoints(from, message))) {
+    const n6 = new ReplicaHarness(Replica, plain, "n6");
     n6.ask("put", "x", "a");
-    const sent = afterQuorum(n6, (bench, from, message) => bench.receiveAndCrash(from, message, crash));
+    const sent = afterQuorum(
+      n6,
+      (harness, from, message) => harness.receiveCrashAndRestart(from, message, crash).before,
+    );
     const before = sent.flatMap(({ message }) => (message.type === "Store" ? [message.version] : []));
     checkFresh(n6, before, crash.text);
   }
-  const n6 = new Bench(Replica, plain, "n6");
+  const n6 = new ReplicaHarness(Replica, plain, "n6");
   n6.ask("put", "x", "a");
-  afterQuorum(n6, (bench, from, message) => bench.receive(from, message));
+  afterQuorum(n6, (harness, from, message) => harness.receive(from, message));
   n6.advance(soon);
-  n6.crash();
+  n6.crashAndRestart();
   checkFresh(
     n6,
     n6.sent("Store").map((it) => it.message.version),
@@ -218,8 +221,8 @@ export function neverTwice(Replica: Class): void {
 
 /** Two replicas answer the Fetch of the open put; the second answer goes through `last`. */
 function afterQuorum<T>(
-  n6: Bench,
-  last: (n6: Bench, from: NodeId, message: ReturnType<typeof fetchReply>) => T,
+  n6: ReplicaHarness,
+  last: (n6: ReplicaHarness, from: NodeId, message: ReturnType<typeof fetchReply>) => T,
 ): T {
   if (n6.sent("Fetch").length < 2) n6.advance(plain.retryMs);
   const [first, second] = n6.sent("Fetch");
@@ -235,7 +238,11 @@ function fetchReply({ op, key }: { readonly op: string; readonly key: string }) 
   return { type: "FetchReply", op, key, row: null } as const;
 }
 
-function checkFresh(n6: Bench, before: readonly { counter: number; node: NodeId }[], what: string): void {
+function checkFresh(
+  n6: ReplicaHarness,
+  before: readonly { counter: number; node: NodeId }[],
+  what: string,
+): void {
   const id = n6.ask("put", "x", "b");
   n6.run(["n2", "n3"], soon);
   const version = n6.written(id)?.version;

@@ -1,12 +1,21 @@
 import type { Exercise, Message } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
 import { isAnsweredOnce } from "./answered-once.ts";
-import { Bench, five, isEqual, plain, replyText, row, rowText, versionText } from "./replica-harness.ts";
+import {
+  five,
+  isEqual,
+  plain,
+  ReplicaHarness,
+  replyText,
+  row,
+  rowText,
+  versionText,
+} from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
 export function asksAgain(Replica: Class): void {
-  const n1 = new Bench(Replica, five);
+  const n1 = new ReplicaHarness(Replica, five);
   const id = n1.ask("put", "x", "a");
   // The network loses everything for a while; then two answer the Fetch, and none the Store; then all answer.
   n1.run([], 2 * plain.retryMs + 20);
@@ -17,7 +26,7 @@ export function asksAgain(Replica: Class): void {
   n1.run(["n2", "n3", "n4", "n5"], 2 * plain.retryMs);
   assertThat(
     n1.written(id)?.outcome === "ok",
-    `The first messages of put x = a were lost, and after ${n1.solo.nowMs} ms of ${plain.timeoutMs} all replicas could be reached for ${2 * plain.retryMs} ms: it should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
+    `The first messages of put x = a were lost, and after ${n1.node.nowMs} ms of ${plain.timeoutMs} all replicas could be reached for ${2 * plain.retryMs} ms: it should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
   );
   const versions = n1.sent("Store").map(({ message }) => message.version);
   const other = versions.find((version) => !isEqual(version, versions[0]));
@@ -31,7 +40,7 @@ export function asksAgain(Replica: Class): void {
 
 /** n2 answers the question at once, and the others later; then none confirms the Store. */
 function asksOnlyWhoIsSilent(Replica: Class): void {
-  const n1 = new Bench(Replica, five);
+  const n1 = new ReplicaHarness(Replica, five);
   n1.ask("put", "x", "a");
   for (let ms = 0; ms < 6 * plain.retryMs; ms += 10) {
     n1.answer([], 1, ms < 3 * plain.retryMs ? ["n2"] : five.replicas);
@@ -45,7 +54,7 @@ function asksOnlyWhoIsSilent(Replica: Class): void {
 }
 
 /** First no replica can be reached, then n4 alone, and then n5 alone. Meanwhile the application asks for other keys. */
-function asksAgainWhileOthersCome(n1: Bench): void {
+function asksAgainWhileOthersCome(n1: ReplicaHarness): void {
   const get = n1.ask("get", "x");
   for (const [i, nodes] of [[], [], [], [], ["n4"], ["n4"], ["n4"], ["n5"], ["n5"], ["n5"]].entries()) {
     n1.ask("get", `y${i}`);
@@ -58,8 +67,8 @@ function asksAgainWhileOthersCome(n1: Bench): void {
 }
 
 /** A put of x = b that reached only n1 and n2 of the five. */
-function missedW(Replica: Class): { n1: Bench; id: number } {
-  const n1 = new Bench(Replica, five);
+function missedW(Replica: Class): { n1: ReplicaHarness; id: number } {
+  const n1 = new ReplicaHarness(Replica, five);
   const first = n1.ask("put", "x", "a");
   n1.run(["n2", "n3", "n4", "n5"], 3 * plain.retryMs);
   assertThat(
@@ -121,10 +130,10 @@ export function patience(Replica: Class): void {
   ] as const) {
     /** A node whose clock is set while the operation is open. */
     const asked = (key: string) => {
-      const n1 = new Bench(Replica, five);
-      n1.solo.nowMs = 2 * hourMs;
+      const n1 = new ReplicaHarness(Replica, five);
+      n1.node.nowMs = 2 * hourMs;
       const id = n1.ask(op, key, "a");
-      n1.solo.clockErrorMs = jumpMs;
+      n1.node.clockErrorMs = jumpMs;
       return { n1, id };
     };
     const clock =
@@ -153,7 +162,7 @@ export function patience(Replica: Class): void {
 }
 
 export function failedIsFailed(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const id = n1.ask("put", "x", "a");
   n1.run([], plain.timeoutMs + 1);
   const reply = n1.written(id);
@@ -178,13 +187,13 @@ export function oldAnswers(Replica: Class): void {
     "; n1 crashed and started again",
     "; n1's clock was set back; n1 crashed and started again",
   ]) {
-    const n1 = new Bench(Replica, plain);
+    const n1 = new ReplicaHarness(Replica, plain);
     n1.ask("get", "x");
     const isOpen = crashes.includes("waiting");
     n1.run([], isOpen ? 1 : plain.timeoutMs + 1);
     const older = n1.sent("Fetch").filter(({ to }) => to === "n2");
-    if (crashes.includes("clock")) n1.solo.clockErrorMs = -n1.solo.nowMs;
-    if (crashes.includes("crashed")) n1.crash();
+    if (crashes.includes("clock")) n1.node.clockErrorMs = -n1.node.nowMs;
+    if (crashes.includes("crashed")) n1.crashAndRestart();
     // Meanwhile another coordinator has written x to n2 and n3, and it was acknowledged.
     const id = n1.ask("get", "x");
     for (const { message } of older)
@@ -205,7 +214,7 @@ export function oldAnswers(Replica: Class): void {
 }
 
 export function otherConfirmations(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   const id = n1.ask("put", "x", "a");
   for (let i = 0; i < 3; i++) {
     n1.answer([], 1, ["n2", "n3"]);

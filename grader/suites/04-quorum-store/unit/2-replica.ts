@@ -2,11 +2,11 @@ import { formatValue } from "#lib/trace";
 import type { Exercise } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
 import {
-  Bench,
   isBelow,
   isEqual,
   keys,
   plain,
+  ReplicaHarness,
   replyText,
   row,
   rowText,
@@ -18,7 +18,7 @@ type Class = Exercise["Replica"];
 const [old, late] = [row("x", 3, "n2", "old"), row("x", 4, "n1", "new")];
 
 export function answersFetch(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   assertThat(
     n1.fetch("x") === null,
     `n1 has nothing of x, and it answered Fetch with ${rowText(n1.fetch("x"))}`,
@@ -34,7 +34,7 @@ export function answersFetch(Replica: Class): void {
     strange === undefined,
     `n1 was sent Store x = old, and the row in its FetchReply has a "${strange}": a row is key, version and value`,
   );
-  const other = new Bench(Replica, plain);
+  const other = new ReplicaHarness(Replica, plain);
   for (const [i, key] of keys.entries()) {
     const before = other.fetch(key);
     assertThat(
@@ -64,7 +64,7 @@ export function keepsTheNewer(Replica: Class): void {
     [row("x", 5, "n1", null), late],
     [late, late],
   ]) {
-    const n1 = new Bench(Replica, plain);
+    const n1 = new ReplicaHarness(Replica, plain);
     for (const it of rows) n1.store(it);
     const best = rows.reduce((a, b) => (isBelow(a.version, b.version) ? b : a));
     const got = n1.fetch("x");
@@ -91,12 +91,12 @@ export function keepsTheNewer(Replica: Class): void {
 
 export function confirmsWhatIsSafe(Replica: Class): void {
   const message = { type: "Store", ...late } as const;
-  const probe = new Bench(Replica, plain);
+  const probe = new ReplicaHarness(Replica, plain);
   probe.store(old);
-  for (const crash of probe.crashesAt("n2", message)) {
-    const n1 = new Bench(Replica, plain);
+  for (const crash of probe.listCrashPoints("n2", message)) {
+    const n1 = new ReplicaHarness(Replica, plain);
     n1.store(old);
-    const sent = n1.receiveAndCrash("n2", message, crash);
+    const sent = n1.receiveCrashAndRestart("n2", message, crash).before;
     const heard = sent.some((it) => it.message.type === "StoreReply");
     const got = n1.fetch("x");
     const what = `n1 had ${rowText(old)}. Store came with ${rowText(late)}; ${crash.text}; after its restart it has ${rowText(got)}`;
@@ -113,10 +113,10 @@ export function confirmsWhatIsSafe(Replica: Class): void {
       `${what}: a value and a version that do not belong together (invariant 5)`,
     );
   }
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   n1.store(late);
   n1.fetch("x");
-  n1.crash();
+  n1.crashAndRestart();
   const got = n1.fetch("x");
   assertThat(
     isEqual(got?.version, late.version) && got?.value === "new",
@@ -127,14 +127,14 @@ export function confirmsWhatIsSafe(Replica: Class): void {
 export function ownCopyIsSafe(Replica: Class): void {
   for (let crashes = 1, i = 0; i < crashes; i++) {
     const probe = atLastReply(Replica);
-    const all = probe.bench.crashesAt("n2", probe.reply);
+    const all = probe.harness.listCrashPoints("n2", probe.reply);
     crashes = all.length;
-    const { bench, reply, id } = atLastReply(Replica);
+    const { harness, reply, id } = atLastReply(Replica);
     const crash = all[i];
     if (!crash) return;
-    bench.receiveAndCrash("n2", reply, crash);
-    if (bench.written(id)?.outcome !== "ok") continue;
-    const got = bench.fetch("x");
+    harness.receiveCrashAndRestart("n2", reply, crash);
+    if (harness.written(id)?.outcome !== "ok") continue;
+    const got = harness.fetch("x");
     assertThat(
       got?.value === "a",
       `W = 2, and only n2 had sent StoreReply, so n1 counted its own copy and told its application that put x = a is ok; ${crash.text}; after its restart n1 has ${rowText(got)} (invariants 2 and 3)`,
@@ -144,21 +144,21 @@ export function ownCopyIsSafe(Replica: Class): void {
 
 /** A put that waits for one StoreReply, which is that of n2. */
 function atLastReply(Replica: Class) {
-  const bench = new Bench(Replica, plain);
-  const id = bench.ask("put", "x", "a");
-  for (let i = 0; i < 10 && bench.sent("Store", "n2").length === 0; i++) {
-    for (const { to, message } of bench.sent("Fetch", "n2"))
-      bench.receive(to, { type: "FetchReply", op: message.op, key: "x", row: null });
-    bench.advance(plain.retryMs / 2);
+  const harness = new ReplicaHarness(Replica, plain);
+  const id = harness.ask("put", "x", "a");
+  for (let i = 0; i < 10 && harness.sent("Store", "n2").length === 0; i++) {
+    for (const { to, message } of harness.sent("Fetch", "n2"))
+      harness.receive(to, { type: "FetchReply", op: message.op, key: "x", row: null });
+    harness.advance(plain.retryMs / 2);
   }
-  const store = bench.sent("Store", "n2")[0]?.message;
+  const store = harness.sent("Store", "n2")[0]?.message;
   assertThat(
     store !== undefined,
     "n2 answered the Fetch of put x = a, so R = 2 is reached, and no Store came to n2",
   );
   assertThat(
-    bench.written(id) === undefined,
-    `Only n1 has x = a, but n1 gave ${replyText(bench.written(id))} (invariant 3)`,
+    harness.written(id) === undefined,
+    `Only n1 has x = a, but n1 gave ${replyText(harness.written(id))} (invariant 3)`,
   );
-  return { bench, id, reply: { type: "StoreReply", key: "x", version: store.version } as const };
+  return { harness, id, reply: { type: "StoreReply", key: "x", version: store.version } as const };
 }

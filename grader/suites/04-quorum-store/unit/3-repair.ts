@@ -1,6 +1,6 @@
 import type { Exercise, Message, Row } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
-import { Bench, five, isEqual, plain, row, rowText } from "./replica-harness.ts";
+import { five, isEqual, plain, ReplicaHarness, row, rowText } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
@@ -8,7 +8,7 @@ const { retryMs, timeoutMs } = plain;
 const [a1, b2, c3] = [row("x", 1, "n1", "a"), row("x", 2, "n1", "b"), row("x", 2, "n2", "c")];
 
 /** What a peer says to the Fetch that it was sent, however late; false if it was sent none. */
-function answerLate(n1: Bench, node: string): boolean {
+function answerLate(n1: ReplicaHarness, node: string): boolean {
   const question = n1.sent("Fetch", node)[0]?.message;
   if (question) n1.receive(node, n1.replyOf(node, question) as Message);
   return question !== undefined;
@@ -21,7 +21,7 @@ export function lateAnswers(Replica: Class): void {
     [c3, b2],
     [a1, c3],
   ] as const) {
-    const n1 = new Bench(Replica, { ...five, readRepair: true });
+    const n1 = new ReplicaHarness(Replica, { ...five, readRepair: true });
     n1.store(a1);
     const rows: Record<string, Row> = { n2: a1, n3: a1, n4: fourth, n5: fifth };
     for (const [node, it] of Object.entries(rows)) n1.peers.get(node)?.set("x", it);
@@ -42,7 +42,7 @@ export function lateAnswers(Replica: Class): void {
 
 /** The first read's repair is lost: the next read finds the same replica behind. */
 export function repairsInEachRead(Replica: Class): void {
-  const n1 = new Bench(Replica, { ...plain, readRepair: true });
+  const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
   n1.store(b2);
   n1.peers.get("n2")?.set("x", a1);
   for (const times of [1, 2]) {
@@ -62,7 +62,7 @@ export function repairsInEachRead(Replica: Class): void {
 /** The read is over, well or badly, and its time too; then n3 answers. */
 export function repairsInTime(Replica: Class): void {
   for (const nodes of [["n2"], []]) {
-    const n1 = new Bench(Replica, { ...plain, readRepair: true });
+    const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
     n1.store(b2);
     n1.peers.get("n2")?.set("x", b2);
     n1.peers.get("n3")?.set("x", a1);
@@ -79,7 +79,7 @@ export function repairsInTime(Replica: Class): void {
 
 /** A write has asked the replicas what they have, too. Its own row is newer than all of that. */
 export function onlyReadsRepair(Replica: Class): void {
-  const n1 = new Bench(Replica, { ...plain, readRepair: true });
+  const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
   n1.store(a1);
   n1.peers.get("n2")?.set("x", a1);
   n1.ask("put", "x", "b");
@@ -93,7 +93,7 @@ export function onlyReadsRepair(Replica: Class): void {
 }
 
 export function repairsWhereTold(Replica: Class): void {
-  const n1 = new Bench(Replica, plain);
+  const n1 = new ReplicaHarness(Replica, plain);
   n1.store(b2);
   n1.peers.get("n2")?.set("x", a1);
   n1.ask("get", "x");

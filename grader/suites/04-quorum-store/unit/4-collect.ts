@@ -1,11 +1,11 @@
 import type { Exercise, ReplicaConfig, Row, Version } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
 import {
-  Bench,
   isBelow,
   isEqual,
   keys,
   plain,
+  ReplicaHarness,
   replyText,
   row,
   rowText,
@@ -18,7 +18,7 @@ const { retryMs, timeoutMs } = plain;
 
 /** n3 has confirmed an older tombstone of x, and missed the newer one, which came later or is open at the same time. */
 export function eachTombstoneAlone(Replica: Class, config: ReplicaConfig): void {
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   n1.ask("delete", "x");
   n1.run(["n2", "n3"], 2 * timeoutMs);
   n1.ask("put", "x", "b");
@@ -32,7 +32,7 @@ export function eachTombstoneAlone(Replica: Class, config: ReplicaConfig): void 
   );
   isCollectedLast(n1, version, "x was deleted, put and deleted again", []);
 
-  const both = new Bench(Replica, config);
+  const both = new ReplicaHarness(Replica, config);
   for (let i = 0; i < 2; i++) both.ask("delete", "x");
   for (let ms = 0; ms < 3 * retryMs; ms += 10) {
     both.answer([], 1, ["n2", "n3"]);
@@ -55,7 +55,7 @@ export function eachTombstoneAlone(Replica: Class, config: ReplicaConfig): void 
 
 /** These confirmations come, and none is n3's of this version. Then that comes. */
 function isCollectedLast(
-  n1: Bench,
+  n1: ReplicaHarness,
   version: Version,
   what: string,
   confirmed: readonly (readonly [string, Version])[],
@@ -75,7 +75,7 @@ function isCollectedLast(
 
 /** Many deletes are open at n1, and n3 comes back before their time is over. */
 export function eachDeleteGoesOn(Replica: Class, config: ReplicaConfig): void {
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   for (const key of keys) {
     n1.ask("delete", key);
     n1.run(["n2"], 10);
@@ -93,7 +93,7 @@ export function eachDeleteGoesOn(Replica: Class, config: ReplicaConfig): void {
 
 /** n11 confirms, and n1 does not. */
 export function countsNodesByName(Replica: Class, config: ReplicaConfig): void {
-  const n2 = new Bench(Replica, { ...config, replicas: ["n1", "n11", "n2"] }, "n2");
+  const n2 = new ReplicaHarness(Replica, { ...config, replicas: ["n1", "n11", "n2"] }, "n2");
   n2.ask("delete", "x");
   n2.run(["n11"], timeoutMs);
   assertThat(
@@ -105,7 +105,7 @@ export function countsNodesByName(Replica: Class, config: ReplicaConfig): void {
 /** The second tombstone of a key is collected within the grace of the first. */
 export function eachGraceItsOwn(Replica: Class, config: ReplicaConfig): void {
   const graceMs = config.graceMs ?? 0;
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   const [first, second] = [row("x", 5, "n2", null), row("x", 7, "n2", null)] as const;
   const collect = (it: Row) => {
     n1.store(it);
@@ -130,7 +130,7 @@ export function eachGraceItsOwn(Replica: Class, config: ReplicaConfig): void {
 
 /** No time is a time, too. */
 export function noGraceIsShort(Replica: Class, config: ReplicaConfig): void {
-  const n1 = new Bench(Replica, { ...config, graceMs: 0 });
+  const n1 = new ReplicaHarness(Replica, { ...config, graceMs: 0 });
   n1.ask("delete", "x");
   n1.run(["n2", "n3"], timeoutMs);
   assertThat(

@@ -1,6 +1,6 @@
 import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
 import { assertThat, crashPoints } from "../../../testkit/index.ts";
-import { Bench, isBelow, plain, row, rowText, versionText } from "./replica-harness.ts";
+import { isBelow, plain, ReplicaHarness, row, rowText, versionText } from "./replica-harness.ts";
 
 const [value, tombstone] = [row("x", 4, "n2", "a"), row("x", 5, "n2", null)];
 const store = { type: "Store", ...tombstone } as const;
@@ -10,13 +10,13 @@ const collect = { type: "Collect", key: "x", version: tombstone.version } as con
 export function counterOutlivesCrashes(Replica: Exercise["Replica"], config: ReplicaConfig): void {
   const graceMs = config.graceMs ?? 0;
   const keeping = () => {
-    const n1 = new Bench(Replica, config);
+    const n1 = new ReplicaHarness(Replica, config);
     n1.store(value);
     return n1;
   };
-  for (const crash of keeping().crashesAt("n2", store)) {
+  for (const crash of keeping().listCrashPoints("n2", store)) {
     const n1 = keeping();
-    n1.receiveAndCrash("n2", store, crash);
+    n1.receiveCrashAndRestart("n2", store, crash);
     n1.store(tombstone);
     n1.receive("n2", collect);
     n1.advance(graceMs + 1);
@@ -33,7 +33,7 @@ export function counterOutlivesCrashes(Replica: Exercise["Replica"], config: Rep
   };
   const probe = dropping();
   probe.advance(graceMs);
-  for (const crash of crashPoints("n1", probe.solo.effects)) {
+  for (const crash of crashPoints("n1", probe.node.effects)) {
     const n1 = dropping();
     n1.advanceAndCrash(crash);
     n1.receive("n2", collect);
@@ -46,7 +46,7 @@ export function counterOutlivesCrashes(Replica: Exercise["Replica"], config: Rep
 }
 
 /** The next put at n1 must have a counter above the tombstone's: n3 may still have that. */
-function staysNewer(n1: Bench, what: string): void {
+function staysNewer(n1: ReplicaHarness, what: string): void {
   const id = n1.ask("put", "x", "b");
   n1.run(["n2"], 3 * plain.retryMs);
   const got = n1.written(id)?.version;

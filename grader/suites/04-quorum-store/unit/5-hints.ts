@@ -1,6 +1,15 @@
 import type { Exercise, Message, ReplicaConfig, Row } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
-import { Bench, isEqual, keys, plain, replyText, row, rowText, versionText } from "./replica-harness.ts";
+import {
+  isEqual,
+  keys,
+  plain,
+  ReplicaHarness,
+  replyText,
+  row,
+  rowText,
+  versionText,
+} from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
@@ -15,7 +24,7 @@ export function everyHintIsConfirmed(Replica: Class, config: ReplicaConfig): voi
     [first, first],
     [second, first],
   ] as const) {
-    const n4 = new Bench(Replica, config, "n4");
+    const n4 = new ReplicaHarness(Replica, config, "n4");
     n4.receive("n1", hintOf(had, "n3"));
     n4.receive("n2", hintOf(it, "n3"));
     const reply = n4.sent("HintReply", "n2")[0]?.message;
@@ -28,7 +37,7 @@ export function everyHintIsConfirmed(Replica: Class, config: ReplicaConfig): voi
 
 /** Hints come oftener than handOffMs, of other keys. */
 export function handsOver(Replica: Class, config: ReplicaConfig): void {
-  const n4 = new Bench(Replica, config, "n4");
+  const n4 = new ReplicaHarness(Replica, config, "n4");
   n4.receive("n1", hintOf(first, "n3"));
   for (let i = 0; i < 12; i++) {
     n4.advance(handOffMs / 4);
@@ -43,7 +52,7 @@ export function handsOver(Replica: Class, config: ReplicaConfig): void {
 
 /** n2 is down for good, and many hints wait for it. n3 comes and goes. */
 export function handsOverAgain(Replica: Class, config: ReplicaConfig): void {
-  const n4 = new Bench(Replica, config, "n4");
+  const n4 = new ReplicaHarness(Replica, config, "n4");
   for (let i = 0; i < 150; i++) n4.receive("n1", hintOf({ ...first, key: `y${i}` }, "n2"));
   for (const it of [first, second]) {
     n4.receive("n1", hintOf(it, "n3"));
@@ -55,7 +64,7 @@ export function handsOverAgain(Replica: Class, config: ReplicaConfig): void {
     );
     n4.receive("n3", { type: "StoreReply", key: "x", version: it.version });
   }
-  const alone = new Bench(Replica, config, "n4");
+  const alone = new ReplicaHarness(Replica, config, "n4");
   for (const it of [first, second]) {
     const before = alone.sent("Store", "n3").length;
     alone.receive("n1", hintOf(it, "n3"));
@@ -71,7 +80,7 @@ export function handsOverAgain(Replica: Class, config: ReplicaConfig): void {
 
 /** Two puts of one key are open where n2 and n3 are silent: each needs a hint of its own row. */
 export function eachItsOwnHint(Replica: Class, sloppy: ReplicaConfig): void {
-  const n1 = new Bench(Replica, sloppy);
+  const n1 = new ReplicaHarness(Replica, sloppy);
   const puts = ["a", "b"].map((value) => ({ value, id: n1.ask("put", "x", value) }));
   n1.run(["n4"], timeoutMs - 1);
   for (const { value, id } of puts) {
@@ -85,7 +94,7 @@ export function eachItsOwnHint(Replica: Class, sloppy: ReplicaConfig): void {
 
 /** n3 is silent, also when the put is acknowledged, and the first hints of it are lost. */
 export function goesOnTrying(Replica: Class, config: ReplicaConfig): void {
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   const id = n1.ask("put", "x", "a");
   n1.run(["n2"], 3 * retryMs);
   assertThat(
@@ -104,7 +113,7 @@ export function goesOnTrying(Replica: Class, config: ReplicaConfig): void {
 
 /** n6 coordinates, n4 is the only spare, and W is 3. First n4 stands in for n1, and when n1 is back for another one. */
 export function standsForOne(Replica: Class, sloppy: ReplicaConfig): void {
-  const n6 = new Bench(Replica, { ...sloppy, w: 3, r: 1, spares: ["n4"] }, "n6");
+  const n6 = new ReplicaHarness(Replica, { ...sloppy, w: 3, r: 1, spares: ["n4"] }, "n6");
   const id = n6.ask("put", "x", "a");
   for (let ms = 0; ms <= timeoutMs; ms += 25) {
     n6.answer(ms < 4 * retryMs ? ["n4"] : ["n1", "n4"], 1, sloppy.replicas);
@@ -122,7 +131,7 @@ export function standsForOne(Replica: Class, sloppy: ReplicaConfig): void {
 }
 
 export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
-  const n1 = new Bench(Replica, sloppy);
+  const n1 = new ReplicaHarness(Replica, sloppy);
   n1.ask("get", "x");
   n1.run(["n2", "n3"], retryMs - 1);
   const early = n1.sent("Fetch").find(({ to }) => sloppy.spares.includes(to));
@@ -130,7 +139,7 @@ export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
     early === undefined,
     `sloppy is true, and every replica answers at once. get x asked ${early?.to}, a spare, too: two spares could answer it, and no replica (invariant 1)`,
   );
-  const busy = new Bench(Replica, sloppy);
+  const busy = new ReplicaHarness(Replica, sloppy);
   for (const key of ["y", "x"]) {
     busy.ask("get", key);
     busy.run([], retryMs - 10);
@@ -142,7 +151,7 @@ export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
     hasty === undefined,
     `sloppy is true, and n2 and n3 are silent. get x began ${retryMs - 10} ms after get y. When it was ${retryMs - 10} ms old, it had asked ${hasty?.to}, a spare: a replica has retryMs, ${retryMs}, to answer each of them`,
   );
-  const silent = new Bench(Replica, sloppy);
+  const silent = new ReplicaHarness(Replica, sloppy);
   const id = silent.ask("get", "x");
   silent.run(["n4", "n5"], 4 * retryMs);
   assertThat(
@@ -154,7 +163,7 @@ export function asksSparesLate(Replica: Class, sloppy: ReplicaConfig): void {
 /** In strict quorums a spare has nothing to say. In sloppy ones it may answer a read, and a repair is still for replicas. */
 export function sparesKeepHintsOnly(Replica: Class, strict: ReplicaConfig): void {
   for (const sloppy of [false, true]) {
-    const n1 = new Bench(Replica, { ...strict, sloppy, readRepair: true });
+    const n1 = new ReplicaHarness(Replica, { ...strict, sloppy, readRepair: true });
     n1.store(first);
     n1.ask("get", "x");
     n1.run(["n4"], timeoutMs);
@@ -179,7 +188,7 @@ export function answersWithTheNewest(Replica: Class, sloppy: ReplicaConfig): voi
     [row("x", 8, "n3", "row"), second, first],
     [null, ...others],
   ] as readonly [Row | null, ...Row[]][]) {
-    const n1 = new Bench(Replica, { ...sloppy, spares: ["n1", "n4"] });
+    const n1 = new ReplicaHarness(Replica, { ...sloppy, spares: ["n1", "n4"] });
     if (mine) n1.store(mine);
     for (const [i, it] of hints.entries()) n1.receive("n2", hintOf(it, i === 0 ? "n2" : "n3"));
     const rows = [mine, ...hints.filter(({ key }) => key === "x")].filter((it) => it !== null);

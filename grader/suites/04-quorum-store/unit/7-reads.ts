@@ -1,6 +1,6 @@
 import type { Exercise, ReplicaConfig } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
-import { Bench, plain, replyText, row, rowText } from "./replica-harness.ts";
+import { plain, ReplicaHarness, replyText, row, rowText } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
@@ -11,7 +11,7 @@ const [old, late, later] = [row("x", 4, "n1", "old"), row("x", 5, "n2", "new"), 
 /** Two gets are open at n1, and each has found the newer row at n2 alone. */
 export function eachWritesBack(Replica: Class, config: ReplicaConfig): void {
   for (const readRepair of [false, true]) {
-    const n1 = new Bench(Replica, { ...config, readRepair });
+    const n1 = new ReplicaHarness(Replica, { ...config, readRepair });
     n1.store(old);
     for (const node of peers) n1.peers.get(node)?.set("x", node === "n2" ? late : old);
     const ids = [n1.ask("get", "x"), n1.ask("get", "x")];
@@ -38,7 +38,7 @@ export function eachWritesBack(Replica: Class, config: ReplicaConfig): void {
 
 /** n1 has read a row that all replicas have. Then n2 alone has one with the same counter, and a larger node. */
 export function eachVersionOnItsOwn(Replica: Class, config: ReplicaConfig): void {
-  const n1 = new Bench(Replica, config);
+  const n1 = new ReplicaHarness(Replica, config);
   n1.store(late);
   for (const node of peers) n1.peers.get(node)?.set("x", late);
   const first = n1.ask("get", "x");

@@ -1,6 +1,6 @@
 import type { Exercise, Message } from "#protocol/04-quorum-store";
 import { assertThat } from "../../../testkit/index.ts";
-import { Bench, five, plain, replyText, row } from "./replica-harness.ts";
+import { five, plain, ReplicaHarness, replyText, row } from "./replica-harness.ts";
 
 type Class = Exercise["Replica"];
 
@@ -8,7 +8,7 @@ const { retryMs, timeoutMs } = plain;
 const others = ["n2", "n3", "n4", "n5"];
 
 /** A request has one answer, whatever comes after it. */
-export function isAnsweredOnce(n1: Bench, id: number, what: string): void {
+export function isAnsweredOnce(n1: ReplicaHarness, id: number, what: string): void {
   const answers = n1.answersTo(id);
   assertThat(
     answers.length === 1,
@@ -17,7 +17,7 @@ export function isAnsweredOnce(n1: Bench, id: number, what: string): void {
 }
 
 /** timeoutMs is over: nothing more is sent for what was asked before. */
-export function isOver(n1: Bench, what: string): void {
+export function isOver(n1: ReplicaHarness, what: string): void {
   const before = n1.everSent.length;
   n1.advance(3 * timeoutMs);
   const late = n1.everSent
@@ -30,8 +30,8 @@ export function isOver(n1: Bench, what: string): void {
 }
 
 /** A put to five replicas. All answer its Fetch, and `confirming` answer its Store. */
-function put(Replica: Class, confirming: readonly string[]): { n1: Bench; id: number } {
-  const n1 = new Bench(Replica, five);
+function put(Replica: Class, confirming: readonly string[]): { n1: ReplicaHarness; id: number } {
+  const n1 = new ReplicaHarness(Replica, five);
   const id = n1.ask("put", "x", "a");
   for (let ms = 0; ms <= timeoutMs; ms += retryMs / 2) {
     n1.answer(confirming, 1, five.replicas);
@@ -55,7 +55,7 @@ export function answeredOnce(Replica: Class): void {
   );
 
   for (const nodes of [["n2", "n3"], ["n2"]]) {
-    const n1 = new Bench(Replica, five);
+    const n1 = new ReplicaHarness(Replica, five);
     n1.peers.get("n5")?.set("x", row("x", 7, "n5", "new"));
     const id = n1.ask("get", "x");
     if (nodes.length === 1) n1.run(nodes, timeoutMs + 1);
@@ -70,7 +70,7 @@ export function answeredOnce(Replica: Class): void {
 
 /** The time counts from the request, and not from the second round; and when it is over, it is over. */
 export function timeIsOver(Replica: Class): void {
-  const n1 = new Bench(Replica, five);
+  const n1 = new ReplicaHarness(Replica, five);
   const id = n1.ask("put", "x", "a");
   n1.run([], timeoutMs - 2 * retryMs);
   for (let ms = 0; ms <= 2 * retryMs; ms += 10) {
@@ -83,7 +83,7 @@ export function timeIsOver(Replica: Class): void {
     `All replicas answered the Fetch of put x = a ${2 * retryMs} ms before its timeoutMs was over, but none answered its Store. The time is over`,
   );
   isOver(put(Replica, ["n2"]).n1, "Of five replicas, n1 and n2 confirmed put x = a");
-  const get = new Bench(Replica, five);
+  const get = new ReplicaHarness(Replica, five);
   get.ask("get", "x");
   get.run(["n2"], timeoutMs + 1);
   isOver(get, "Of five replicas, n1 and n2 answered get x");

@@ -1,4 +1,4 @@
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeId, type SurvivingWrites } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Row,
   WriteReply,
 } from "#protocol/04-quorum-store";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, RestartableHarness } from "../../../testkit/index.ts";
 import { isBelow, versionText } from "../cluster/rows.ts";
 
 export {
@@ -32,18 +32,15 @@ type Sent = { readonly to: NodeId; readonly message: Message };
  * One node of the work, and the test is everyone else. Its peers are honest replicas, each with rows of its own; a test says who answers,
  * and when. What the node sends to itself arrives at once.
  */
-export class Bench {
-  readonly solo: NodeHarness<Message, unknown>;
+export class ReplicaHarness extends RestartableHarness<Message> {
   readonly peers = new Map<NodeId, Map<string, Row>>();
   /** Everything that was sent to others, in all lives. */
   readonly everSent: Sent[] = [];
   /** The messages that no test has taken yet. */
   #waiting: Sent[] = [];
-  readonly #make: () => InstanceType<Exercise["Replica"]>;
   #id = 0;
 
   constructor(Replica: Exercise["Replica"], config: ReplicaConfig, self = "n1") {
-    this.#make = () => new Replica(config);
     const all = new Set([
       "n1",
       "n2",
@@ -57,13 +54,29 @@ export class Bench {
       ...config.spares,
     ]);
     const nodes = [...all].filter((node) => node !== self);
+    super(() => new Replica(config), { self, peers: nodes });
     for (const node of nodes) this.peers.set(node, new Map());
-    this.solo = new NodeHarness(this.#make(), { self, peers: nodes });
-    this.#take(this.solo.sent);
+    this.#take(this.node.sent);
+  }
+
+  /** Also restarts the application, which forgets its responses and numbers its requests from 1 again. */
+  override crashAndRestart(survivingWrites?: SurvivingWrites): Sent[] {
+    this.#id = 0;
+    this.#answers = [];
+    return super.crashAndRestart(survivingWrites);
+  }
+
+  protected override onInterrupted(sent: readonly Sent[]): void {
+    for (const it of sent) if (it.to !== this.self && it.to !== app) this.everSent.push(it);
+    for (const it of sent) if (it.to === app) this.#answers.push(it.message as ReadReply | WriteReply);
+  }
+
+  protected override onRestart(sent: readonly Sent[]): void {
+    this.#take(sent);
   }
 
   get self(): NodeId {
-    return this.solo.self;
+    return this.node.self;
   }
 
   /** Asks as the application; gives the id. */
@@ -79,32 +92,20 @@ export class Bench {
   }
 
   receive(from: NodeId, message: Message): void {
-    this.#take(this.solo.receive(from, message));
+    this.#take(this.node.receive(from, message));
   }
 
   advance(ms: number): void {
-    this.#take(this.solo.advance(ms));
+    this.#take(this.node.advance(ms));
   }
 
   /** Time passes, and the node crashes at the next timer that runs out when the first effects of that have happened. */
   advanceAndCrash({ count, kept }: CrashPoint): void {
-    const [next] = this.solo.timers;
+    const [next] = this.node.timers;
     if (!next) return;
-    this.solo.nowMs = Math.max(this.solo.nowMs, next.atMs);
-    this.solo.fireAndCrash(next.timer, count, kept);
+    this.node.nowMs = Math.max(this.node.nowMs, next.atMs);
+    this.node.fireAndCrash(next.timer, count, kept);
     this.restart();
-  }
-
-  /** The node crashes and starts again, and so does its application, which counts from 1 again. */
-  crash(): void {
-    this.solo.crash("none");
-    this.#id = 0;
-    this.#answers = [];
-    this.restart();
-  }
-
-  restart(): void {
-    this.#take(this.solo.restart(this.#make()));
   }
 
   /**
@@ -125,11 +126,11 @@ export class Bench {
 
   /** The peers answer until nothing more is sent or the time is over. */
   run(nodes: readonly NodeId[], ms = 1): void {
-    const until = this.solo.nowMs + ms;
+    const until = this.node.nowMs + ms;
     for (let rounds = 0; rounds < 1000; rounds++) {
       for (let calm = 0; this.#waiting.length > 0 && calm < 100; calm++) this.answer(nodes);
-      if (this.solo.nowMs >= until) return;
-      this.advance(Math.min(10, until - this.solo.nowMs));
+      if (this.node.nowMs >= until) return;
+      this.advance(Math.min(10, until - this.node.nowMs));
     }
   }
 
@@ -150,9 +151,9 @@ export class Bench {
 
   /** The row that the node answers with. */
   fetch(key: string): Row | null {
-    this.solo.clearSent();
+    this.node.clearSent();
     this.receive("p", { type: "Fetch", op: "probe", key });
-    const replies = this.solo.sent.filter(({ to }) => to === "p").map((it) => it.message);
+    const replies = this.node.sent.filter(({ to }) => to === "p").map((it) => it.message);
     const reply = replies.find((it) => it.type === "FetchReply");
     assertThat(
       reply?.type === "FetchReply",
@@ -189,21 +190,6 @@ export class Bench {
     );
   }
 
-  /** Every way in which the node can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: Message): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints(this.self, this.solo.effects);
-  }
-
-  /** A message comes, the node crashes in its handler, and starts again. Gives what it had sent before. */
-  receiveAndCrash(from: NodeId, message: Message, { count, kept }: CrashPoint): readonly Sent[] {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    for (const it of sent) if (it.to !== this.self && it.to !== app) this.everSent.push(it);
-    for (const it of sent) if (it.to === app) this.#answers.push(it.message as ReadReply | WriteReply);
-    this.restart();
-    return sent;
-  }
-
   #answers: (ReadReply | WriteReply)[] = [];
 
   #take(sent: readonly Sent[]): void {
@@ -214,7 +200,7 @@ export class Bench {
         this.everSent.push(it);
       }
     }
-    for (const it of sent) if (it.to === this.self) this.#take(this.solo.receive(this.self, it.message));
+    for (const it of sent) if (it.to === this.self) this.#take(this.node.receive(this.self, it.message));
   }
 }
 

@@ -1,6 +1,6 @@
-import { app, NodeHarness } from "#lib/sim";
+import { app } from "#lib/sim";
 import type { Exercise, MoverMessage, ShardMap } from "#protocol/05-partitioning";
-import { assertEqual, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { firstMap, moveConfig } from "../cluster/move.ts";
 
 type Class = Exercise["Mover"];
@@ -12,44 +12,28 @@ const map8: ShardMap = { ...firstMap, version: 8 };
 const map9: ShardMap = { version: 9, owners: { ...map8.owners, s1: "n2" } };
 const move = { type: "Move", shard: "s1", to: "n2" } as const;
 
-class MoverBench {
-  readonly solo: NodeHarness<MoverMessage, unknown>;
-  readonly #make: () => InstanceType<Class>;
-
+class MoverHarness extends RestartableHarness<MoverMessage> {
   constructor(Mover: Class) {
-    this.#make = () => new Mover({ map: map8, retryMs: moveConfig.retryMs });
-    this.solo = new NodeHarness(this.#make(), { self: "d", peers: ["n1", "n2", "n3", "c1"] });
-  }
-
-  restart(): Sent {
-    return this.solo.restart(this.#make());
-  }
-
-  /** Every way in which the mover can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: string, message: MoverMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("d", this.solo.effects);
-  }
-
-  /** A message comes, the mover crashes in its handler, and starts again. Gives what it sent before the crash and at its start. */
-  receiveAndCrash(from: string, message: MoverMessage, { count, kept }: CrashPoint): Sent {
-    return [...this.solo.receiveAndCrash(from, message, count, kept), ...this.restart()];
+    super(() => new Mover({ map: map8, retryMs: moveConfig.retryMs }), {
+      self: "d",
+      peers: ["n1", "n2", "n3", "c1"],
+    });
   }
 
   /** What it has sent to a peer since the last look. */
   look(peer: string): MoverMessage[] {
-    const found = this.solo.sent.filter((it) => it.to === peer).map((it) => it.message);
-    this.solo.clearSent();
+    const found = this.node.sent.filter((it) => it.to === peer).map((it) => it.message);
+    this.node.clearSent();
     return found;
   }
 
   /** What it sends to a peer, while time passes. */
   later(peer: string, ms = 3 * moveConfig.retryMs): string[] {
-    return typesIn(this.solo.advance(ms), peer);
+    return typesIn(this.node.advance(ms), peer);
   }
 
   map(): ShardMap {
-    const reply = this.solo.receive("c1", { type: "GetMap" }).find((it) => it.to === "c1")?.message;
+    const reply = this.node.receive("c1", { type: "GetMap" }).find((it) => it.to === "c1")?.message;
     assertThat(
       reply?.type === "MapReply",
       `d answered GetMap with ${reply ? reply.type : "nothing"}, and not with MapReply`,
@@ -61,9 +45,9 @@ class MoverBench {
 const copied = { type: "Copied", ...step } as const;
 
 /** The mover when it has sent BeginMove. */
-function beginning(Mover: Class): MoverBench {
-  const d = new MoverBench(Mover);
-  d.solo.receive(app, move);
+function beginning(Mover: Class): MoverHarness {
+  const d = new MoverHarness(Mover);
+  d.node.receive(app, move);
   return d;
 }
 
@@ -72,41 +56,40 @@ function typesIn(sent: Sent, peer: string): string[] {
 }
 
 export function begins(Mover: Class): void {
-  const d = new MoverBench(Mover);
+  const d = new MoverHarness(Mover);
   assertEqual(d.map(), map8, "The map before any move");
-  d.solo.receive(app, { type: "Move", shard: "s2", to: "n2" });
+  d.node.receive(app, { type: "Move", shard: "s2", to: "n2" });
   assertEqual(
     d.look(app),
     [{ type: "Moved", shard: "s2", to: "n2" }],
     "What the operator gets who wants s2 on n2, where it is",
   );
-  const sent = d.solo.receive(app, move).filter(({ message }) => message.type === "BeginMove");
+  const sent = d.node.receive(app, move).filter(({ message }) => message.type === "BeginMove");
   assertEqual(
     sent.map((it) => it.message),
     [{ type: "BeginMove", ...step, to: "n2" }],
     "The BeginMoves that the mover sends when s1 is to go to n2",
   );
   assertEqual(sent[0]?.to, "n1", "To whom BeginMove goes when n1 owns s1");
-  d.solo.receive(app, { type: "Move", shard: "s3", to: "n1" });
-  d.solo.receive(app, { type: "Move", shard: "s2", to: "n2" });
-  d.solo.advance(3 * moveConfig.retryMs);
-  const begun = d.solo.sent.filter(({ message }) => message.type === "BeginMove" && message.shard === "s3");
+  d.node.receive(app, { type: "Move", shard: "s3", to: "n1" });
+  d.node.receive(app, { type: "Move", shard: "s2", to: "n2" });
+  d.node.advance(3 * moveConfig.retryMs);
+  const begun = d.node.sent.filter(({ message }) => message.type === "BeginMove" && message.shard === "s3");
   assertEqual(begun.length, 0, "The number of BeginMoves for s3 while s1 is moving: one move at a time");
 }
 
 export function goesOn(Mover: Class): void {
   for (const crashes of [false, true]) {
-    const d = new MoverBench(Mover);
+    const d = new MoverHarness(Mover);
     const when = crashes ? "d crashed, and n1 had not answered" : "n1 had not answered";
-    d.solo.receive(app, move);
+    d.node.receive(app, move);
     if (crashes) {
-      d.solo.crash("none");
-      d.restart();
+      d.crashAndRestart();
     }
     for (const clockErrorMs of [0, -3_600_000]) {
-      d.solo.clockErrorMs = clockErrorMs; // A timer runs all the same.
-      d.solo.advance(60_000);
-      d.solo.clearSent();
+      d.node.clockErrorMs = clockErrorMs; // A timer runs all the same.
+      d.node.advance(60_000);
+      d.node.clearSent();
       const clock = clockErrorMs === 0 ? "" : ", and the clock of d was set back by an hour";
       assertThat(
         d.later("n1").includes("BeginMove"),
@@ -114,11 +97,11 @@ export function goesOn(Mover: Class): void {
       );
     }
   }
-  for (const crash of new MoverBench(Mover).crashesAt(app, move)) {
-    const d = new MoverBench(Mover);
-    d.receiveAndCrash(app, move, crash);
-    d.solo.receive(app, move);
-    const sent = d.solo.advance(3 * moveConfig.retryMs).filter(({ message }) => message.type === "BeginMove");
+  for (const crash of new MoverHarness(Mover).listCrashPoints(app, move)) {
+    const d = new MoverHarness(Mover);
+    d.receiveCrashAndRestart(app, move, crash);
+    d.node.receive(app, move);
+    const sent = d.node.advance(3 * moveConfig.retryMs).filter(({ message }) => message.type === "BeginMove");
     assertThat(
       sent.length > 0,
       `Move came; ${crash.text}; the operator asked again, and no BeginMove went out (invariant 11)`,
@@ -128,47 +111,47 @@ export function goesOn(Mover: Class): void {
 
 export function sendsAgain(Mover: Class): void {
   for (const crashes of [false, true]) {
-    const d = new MoverBench(Mover);
-    d.solo.receive(app, move);
-    d.solo.receive("n1", { type: "Copied", ...step });
+    const d = new MoverHarness(Mover);
+    d.node.receive(app, move);
+    d.node.receive("n1", { type: "Copied", ...step });
     if (crashes) {
-      d.solo.crash("none");
-      d.restart();
+      d.crashAndRestart();
     }
     // Drop may go at once, or when the target serves.
     for (const [peer, type] of [
       ["n2", "Take"],
       ["n1", "Drop"],
     ] as const) {
-      d.solo.clearSent();
+      d.node.clearSent();
       assertThat(
         d.later(peer).includes(type),
         `${crashes ? "d crashed after Copied" : "Copied came"}, and ${peer} had not answered; no ${type} went to ${peer} within ${3 * moveConfig.retryMs} ms (invariant 11)`,
       );
-      if (type === "Take") d.solo.receive("n2", { type: "TakeOk", ...step });
+      if (type === "Take") d.node.receive("n2", { type: "TakeOk", ...step });
     }
   }
 }
 
 export function waitsForCopied(Mover: Class): void {
-  const d = new MoverBench(Mover);
-  d.solo.receive(app, move);
-  d.solo.advance(3 * moveConfig.retryMs);
+  const d = new MoverHarness(Mover);
+  d.node.receive(app, move);
+  d.node.advance(3 * moveConfig.retryMs);
   const { version, owners } = d.map();
   assertThat(
     version === 8 && owners.s1 === "n1",
     `n1 was told to send s1 to n2, and no Copied has come; the map has version ${version} already, with s1 on ${owners.s1}: it must name a server that has the shard safe (invariant 10)`,
   );
-  const early = d.solo.sent.find(({ message }) => message.type === "Take" || message.type === "Drop");
+  const early = d.node.sent.find(({ message }) => message.type === "Take" || message.type === "Drop");
   assertThat(!early, `No Copied has come, and d sent ${early?.message.type} to ${early?.to} (invariant 10)`);
-  d.solo.receive("n1", { type: "Copied", ...step });
+  d.node.receive("n1", { type: "Copied", ...step });
   assertEqual(d.map(), map9, "The map after Copied");
 }
 
 export function flipsForGood(Mover: Class): void {
-  for (const crash of beginning(Mover).crashesAt("n1", copied)) {
+  for (const crash of beginning(Mover).listCrashPoints("n1", copied)) {
     const d = beginning(Mover);
-    const sent = d.receiveAndCrash("n1", copied, crash);
+    const { before, after } = d.receiveCrashAndRestart("n1", copied, crash);
+    const sent = [...before, ...after];
     const told = sent.find(({ message }) => message.type === "Take" || message.type === "Drop");
     const when = `Copied came; ${crash.text}`;
     const map = d.map();
@@ -178,9 +161,9 @@ export function flipsForGood(Mover: Class): void {
       `${when}; after its restart its map has version ${version}, and not 9, and d has sent ${told?.message.type} to ${told?.to} (invariant 6)`,
     );
     assertEqual(map, version === 9 ? map9 : map8, `${when}. After its restart, the map (invariant 6)`);
-    d.solo.receive("n1", copied);
+    d.node.receive("n1", copied);
     assertEqual(d.map(), map9, `${when}. Copied came again, and then the map (invariant 6)`);
-    d.solo.clearSent();
+    d.node.clearSent();
     assertThat(
       d.later("n2").includes("Take"),
       `${when}. Copied came again, and no Take went to n2 (invariant 11)`,
@@ -193,26 +176,26 @@ export function ends(Mover: Class): void {
     ["TakeOk", "DropOk"],
     ["DropOk", "TakeOk"],
   ] as const) {
-    const d = new MoverBench(Mover);
-    d.solo.receive(app, move);
-    const asked = d.solo.receive("n1", { type: "Copied", ...step }).map(({ message }) => message.type);
+    const d = new MoverHarness(Mover);
+    d.node.receive(app, move);
+    const asked = d.node.receive("n1", { type: "Copied", ...step }).map(({ message }) => message.type);
     if (order[0] === "DropOk" && !asked.includes("Drop")) continue; // It waits for TakeOk first.
-    d.solo.clearSent();
-    d.solo.receive(app, move);
+    d.node.clearSent();
+    d.node.receive(app, move);
     assertEqual(
       d.look(app),
       [],
       "What the operator gets who asks again when the map has changed, and neither TakeOk nor DropOk has come",
     );
     for (const [i, type] of order.entries()) {
-      d.solo.receive(type === "TakeOk" ? "n2" : "n1", { type, ...step });
+      d.node.receive(type === "TakeOk" ? "n2" : "n1", { type, ...step });
       const told = d.look(app);
       const expected = i === 0 ? [] : [{ type: "Moved", shard: "s1", to: "n2" }];
       assertEqual(told, expected, `What the operator gets after ${order.slice(0, i + 1).join(" and ")}`);
     }
-    const rest = d.solo.advance(5 * moveConfig.retryMs).map(({ message }) => message.type);
+    const rest = d.node.advance(5 * moveConfig.retryMs).map(({ message }) => message.type);
     assertEqual(rest, [], "What the mover sends after the move is over");
-    const next = d.solo.receive(app, { type: "Move", shard: "s1", to: "n1" });
+    const next = d.node.receive(app, { type: "Move", shard: "s1", to: "n1" });
     assertEqual(
       next,
       [{ to: "n2", message: { type: "BeginMove", shard: "s1", version: 10, to: "n1" } }],
@@ -225,20 +208,20 @@ export function ends(Mover: Class): void {
 /** A crash at the last answer may make the mover ask again, and the operator too: but once the answers come, the move is over. */
 function endsAfterCrash(Mover: Class): void {
   const dropOk = { type: "DropOk", ...step } as const;
-  const beforeEnd = (): MoverBench => {
+  const beforeEnd = (): MoverHarness => {
     const d = beginning(Mover);
-    d.solo.receive("n1", copied);
-    d.solo.receive("n2", { type: "TakeOk", ...step });
+    d.node.receive("n1", copied);
+    d.node.receive("n2", { type: "TakeOk", ...step });
     return d;
   };
-  for (const crash of beforeEnd().crashesAt("n1", dropOk)) {
+  for (const crash of beforeEnd().listCrashPoints("n1", dropOk)) {
     const d = beforeEnd();
-    d.receiveAndCrash("n1", dropOk, crash);
+    d.receiveCrashAndRestart("n1", dropOk, crash);
     for (const type of ["Take", "Drop"] as const) {
       const peer = type === "Take" ? "n2" : "n1";
-      if (d.later(peer).includes(type)) d.solo.receive(peer, { type: `${type}Ok`, ...step });
+      if (d.later(peer).includes(type)) d.node.receive(peer, { type: `${type}Ok`, ...step });
     }
-    d.solo.receive(app, move);
+    d.node.receive(app, move);
     assertThat(
       d.look(app).some(({ type }) => type === "Moved"),
       `DropOk came, the last answer of the move; ${crash.text}. Whatever d sent after its restart was answered, the operator asked again, and was not told Moved (invariant 11)`,
@@ -247,10 +230,10 @@ function endsAfterCrash(Mover: Class): void {
 }
 
 export function ignoresOtherMoves(Mover: Class): void {
-  const d = new MoverBench(Mover);
-  d.solo.receive(app, move);
+  const d = new MoverHarness(Mover);
+  d.node.receive(app, move);
   for (const type of ["Copied", "TakeOk", "DropOk"] as const) {
-    d.solo.receive(type === "TakeOk" ? "n2" : "n1", { type, shard: "s1", version: 8 });
+    d.node.receive(type === "TakeOk" ? "n2" : "n1", { type, shard: "s1", version: 8 });
   }
   assertEqual(
     d.map(),
@@ -264,23 +247,23 @@ export function ignoresOtherMoves(Mover: Class): void {
 function ignoresLateAnswers(Mover: Class, only: "TakeOk" | "DropOk"): void {
   const d = beginning(Mover);
   const answerAll = () => {
-    d.solo.receive("n1", copied);
-    d.solo.receive("n2", { type: "TakeOk", ...step });
-    d.solo.receive("n1", { type: "DropOk", ...step });
+    d.node.receive("n1", copied);
+    d.node.receive("n2", { type: "TakeOk", ...step });
+    d.node.receive("n1", { type: "DropOk", ...step });
   };
   answerAll();
-  d.solo.receive(app, { type: "Move", shard: "s1", to: "n3" });
-  d.solo.clearSent();
-  d.solo.receive("n1", copied);
+  d.node.receive(app, { type: "Move", shard: "s1", to: "n3" });
+  d.node.clearSent();
+  d.node.receive("n1", copied);
   assertEqual(
     d.map(),
     map9,
     "The map after a late Copied of move 9, while move 10 is going on (invariant 10)",
   );
-  d.solo.receive("n2", { type: "Copied", shard: "s1", version: 10 });
+  d.node.receive("n2", { type: "Copied", shard: "s1", version: 10 });
   assertEqual(d.map().version, 10, "The version of the map after Copied of move 10");
   answerAll();
-  d.solo.receive(only === "TakeOk" ? "n3" : "n2", { type: only, shard: "s1", version: 10 });
+  d.node.receive(only === "TakeOk" ? "n3" : "n2", { type: only, shard: "s1", version: 10 });
   assertEqual(
     d.look(app),
     [],

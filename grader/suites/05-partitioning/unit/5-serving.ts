@@ -2,12 +2,12 @@ import type { Exercise } from "#protocol/05-partitioning";
 import { assertThat, crashPoints } from "../../../testkit/index.ts";
 import { keysIn } from "../cluster/move.ts";
 import { shown } from "./keys.ts";
-import { answered, clients, elsewhere, k, keys, ServerBench, typesIn } from "./server-harness.ts";
+import { answered, clients, elsewhere, k, keys, ServerHarness, typesIn } from "./server-harness.ts";
 
 type Class = Exercise["Server"];
 
 /** n1 at its first start: it serves s0 and s1. */
-const source = (Server: Class): ServerBench => new ServerBench(Server, "n1", ["s0", "s1"]);
+const source = (Server: Class): ServerHarness => new ServerHarness(Server, "n1", ["s0", "s1"]);
 
 export function serves(Server: Class): void {
   const n1 = source(Server);
@@ -32,7 +32,7 @@ export function makesOnce(Server: Class): void {
     "a",
     "The answer when seq 2 comes again: it is made once, so it still replaced a (invariant 8)",
   );
-  n1.crash();
+  n1.crashAndRestart();
   answered(
     n1.ask("put", k, "b", 2),
     "a",
@@ -97,14 +97,14 @@ export function ignoresLateCopies(Server: Class): void {
 
 export function keepsAcknowledged(Server: Class): void {
   const put = { type: "Request", client: "c1", seq: 2, op: "put", key: k, value: "b", version: 1 } as const;
-  const before = (): ServerBench => {
+  const before = (): ServerHarness => {
     const n1 = source(Server);
     n1.ask("put", k, "a", 1);
     return n1;
   };
-  for (const crash of before().crashesAt("c1", put)) {
+  for (const crash of before().listCrashPoints("c1", put)) {
     const n1 = before();
-    const isDone = typesIn(n1.receiveAndCrash("c1", put, crash), "c1").includes("Done");
+    const isDone = typesIn(n1.receiveCrashAndRestart("c1", put, crash).before, "c1").includes("Done");
     const when = `${k} held a, and put ${k} = b came; ${crash.text}`;
     const now = n1.ask("get", k, null, 3);
     assertThat(
@@ -120,8 +120,8 @@ export function keepsAcknowledged(Server: Class): void {
 
 export function survivesFirstStart(Server: Class): void {
   const inS0 = keysIn("s0", 1)[0] as string;
-  for (const crash of crashPoints("n1", source(Server).solo.effects)) {
-    const n1 = new ServerBench(Server, "n1", ["s0", "s1"], crash);
+  for (const crash of crashPoints("n1", source(Server).node.effects)) {
+    const n1 = new ServerHarness(Server, "n1", ["s0", "s1"], crash);
     n1.restart();
     for (const [key, shard] of [
       [inS0, "s0"],

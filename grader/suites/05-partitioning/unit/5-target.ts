@@ -1,14 +1,14 @@
 import type { Exercise, Row } from "#protocol/05-partitioning";
 import { assertEqual } from "../../../testkit/index.ts";
-import { answered, k, noDone, other, ServerBench, step, typesIn } from "./server-harness.ts";
+import { answered, k, noDone, other, ServerHarness, step, typesIn } from "./server-harness.ts";
 
 type Class = Exercise["Server"];
 
 /** n1 at its first start: it serves s0 and s1. */
-export const source = (Server: Class): ServerBench => new ServerBench(Server, "n1", ["s0", "s1"]);
+export const source = (Server: Class): ServerHarness => new ServerHarness(Server, "n1", ["s0", "s1"]);
 
 /** n2 at its first start: it serves s2, and s1 may come to it. */
-export const target = (Server: Class): ServerBench => new ServerBench(Server, "n2", ["s2"]);
+export const target = (Server: Class): ServerHarness => new ServerHarness(Server, "n2", ["s2"]);
 
 export const row = (key: string, version: number, value: string | null): Row => ({ key, version, value });
 
@@ -24,34 +24,36 @@ const handoverOfMove = {
 const takeOfMove = { type: "Take", ...step } as const;
 
 export function confirmsWhatIsSafe(Server: Class): void {
-  for (const crash of target(Server).crashesAt("n1", rowsOfMove)) {
+  for (const crash of target(Server).listCrashPoints("n1", rowsOfMove)) {
     const n2 = target(Server);
-    const isConfirmed = typesIn(n2.receiveAndCrash("n1", rowsOfMove, crash), "n1").includes("RowsOk");
-    if (!isConfirmed) n2.solo.receive("n1", rowsOfMove);
-    n2.solo.receive("n1", handoverOfMove);
+    const isConfirmed = typesIn(n2.receiveCrashAndRestart("n1", rowsOfMove, crash).before, "n1").includes(
+      "RowsOk",
+    );
+    if (!isConfirmed) n2.node.receive("n1", rowsOfMove);
+    n2.node.receive("n1", handoverOfMove);
     hasEverything(n2, `Rows came; ${crash.text}; ${isConfirmed ? "it had sent RowsOk" : "Rows came again"}`);
   }
-  for (const crash of afterRows(Server).crashesAt("n1", handoverOfMove)) {
+  for (const crash of afterRows(Server).listCrashPoints("n1", handoverOfMove)) {
     const n2 = afterRows(Server);
-    const sent = n2.receiveAndCrash("n1", handoverOfMove, crash);
+    const sent = n2.receiveCrashAndRestart("n1", handoverOfMove, crash).before;
     const isConfirmed = typesIn(sent, "n1").includes("HandoverOk");
     // The source sends again what was not confirmed, and whatever is in its memory only: the rows.
-    if (!isConfirmed) for (const again of [rowsOfMove, handoverOfMove]) n2.solo.receive("n1", again);
+    if (!isConfirmed) for (const again of [rowsOfMove, handoverOfMove]) n2.node.receive("n1", again);
     const after = isConfirmed ? "it had sent HandoverOk" : "the Handover came again";
     hasEverything(n2, `Handover came; ${crash.text}; ${after}`);
   }
 }
 
 /** n2 when it has confirmed the rows of s1. */
-function afterRows(Server: Class): ServerBench {
+function afterRows(Server: Class): ServerHarness {
   const n2 = target(Server);
-  n2.solo.receive("n1", rowsOfMove);
+  n2.node.receive("n1", rowsOfMove);
   return n2;
 }
 
 /** n2 takes the shard, and must have rows and sessions of it. */
-function hasEverything(n2: ServerBench, before: string): void {
-  n2.solo.receive("d", takeOfMove);
+function hasEverything(n2: ServerHarness, before: string): void {
+  n2.node.receive("d", takeOfMove);
   const then = `${before}. n2 was told to take s1, and then`;
   for (const [key, value] of [
     [k, "a"],
@@ -72,7 +74,7 @@ function hasEverything(n2: ServerBench, before: string): void {
 
 export function keepsNewerRows(Server: Class): void {
   const n2 = target(Server);
-  const give = (rows: Row[]) => n2.solo.receive("n1", { type: "Rows", ...step, rows });
+  const give = (rows: Row[]) => n2.node.receive("n1", { type: "Rows", ...step, rows });
   give([row(k, 10, "new"), row(other, 10, null), row("k5", 9, "old")]);
   const late = give([row(k, 9, "old"), row(other, 9, "old"), row("k5", 10, "new")]);
   assertEqual(typesIn(late, "n1"), ["RowsOk"], "The answer to rows that come late");
@@ -96,41 +98,41 @@ export function keepsNewerRows(Server: Class): void {
 
 export function servesWhenTold(Server: Class): void {
   const n2 = target(Server);
-  n2.solo.receive("n1", { type: "Rows", ...step, rows: [row(k, 1, "a")] });
+  n2.node.receive("n1", { type: "Rows", ...step, rows: [row(k, 1, "a")] });
   answered(
     n2.ask("get", k),
     noDone,
     `The answer to a request for ${k} of a target that has some rows of s1 (invariant 9)`,
   );
-  n2.solo.receive("n1", { type: "Handover", ...step, sessions: [] });
+  n2.node.receive("n1", { type: "Handover", ...step, sessions: [] });
   answered(
     n2.ask("get", k),
     noDone,
     `The answer to a request for ${k} of a target that was handed s1, and was not told to take it (invariant 9)`,
   );
   for (let round = 1; round <= 2; round++) {
-    const sent = n2.solo.receive("d", { type: "Take", ...step });
+    const sent = n2.node.receive("d", { type: "Take", ...step });
     assertEqual(typesIn(sent, "d"), ["TakeOk"], `What the mover gets for Take number ${round}`);
-    n2.crash();
+    n2.crashAndRestart();
     answered(
       n2.ask("get", k),
       "a",
       `The answer to get ${k} of a server that sent TakeOk and crashed: it owns s1 now (invariant 9)`,
     );
   }
-  for (const crash of beforeTake(Server).crashesAt("d", takeOfMove)) {
+  for (const crash of beforeTake(Server).listCrashPoints("d", takeOfMove)) {
     const n2 = beforeTake(Server);
-    const isTaken = typesIn(n2.receiveAndCrash("d", takeOfMove, crash), "d").includes("TakeOk");
-    if (!isTaken) n2.solo.receive("d", takeOfMove);
+    const isTaken = typesIn(n2.receiveCrashAndRestart("d", takeOfMove, crash).before, "d").includes("TakeOk");
+    if (!isTaken) n2.node.receive("d", takeOfMove);
     const when = `Take came; ${crash.text}; ${isTaken ? "it had sent TakeOk" : "Take came again"}`;
     answered(n2.ask("get", k), "a", `${when}. Then the answer to get ${k}: it owns s1 now (invariant 9)`);
   }
 }
 
 /** n2 when it has confirmed the handover of s1. */
-function beforeTake(Server: Class): ServerBench {
+function beforeTake(Server: Class): ServerHarness {
   const n2 = afterRows(Server);
-  n2.solo.receive("n1", handoverOfMove);
+  n2.node.receive("n1", handoverOfMove);
   return n2;
 }
 
@@ -140,11 +142,11 @@ export function takesEmptyShard(Server: Class): void {
   const { sessions } = n1.handover(new Map());
   const n2 = target(Server);
   assertEqual(
-    typesIn(n2.solo.receive("n1", { type: "Handover", ...step, sessions }), "n1"),
+    typesIn(n2.node.receive("n1", { type: "Handover", ...step, sessions }), "n1"),
     ["HandoverOk"],
     "The answer to the Handover of an empty shard",
   );
-  n2.solo.receive("d", { type: "Take", ...step });
+  n2.node.receive("d", { type: "Take", ...step });
   answered(n2.ask("put", k, "v"), null, `The answer to a put of ${k} in the shard that came empty`);
 }
 
@@ -160,7 +162,7 @@ export function ignoresLateRows(Server: Class): void {
     ...step,
     rows: [row(k, 3, "a"), row(other, 2, "b"), row("k5", 1, "c")],
   } as const;
-  const answer = n2.solo.receive("n1", lateRows);
+  const answer = n2.node.receive("n1", lateRows);
   assertEqual(
     typesIn(answer, "n1"),
     ["RowsOk"],
@@ -168,7 +170,7 @@ export function ignoresLateRows(Server: Class): void {
   );
   isUnchanged(n2, `${after} Then the first Rows came again, late`);
   const lateHandover = { type: "Handover", ...step, sessions: [session] } as const;
-  const second = n2.solo.receive("n1", lateHandover);
+  const second = n2.node.receive("n1", lateHandover);
   assertEqual(
     typesIn(second, "n1"),
     ["HandoverOk"],
@@ -177,7 +179,7 @@ export function ignoresLateRows(Server: Class): void {
   isUnchanged(n2, `${after} Then a second Handover came, a late copy that knows c1 up to seq 3`);
 }
 
-function isUnchanged(n2: ServerBench, what: string): void {
+function isUnchanged(n2: ServerHarness, what: string): void {
   answered(n2.ask("get", k, null, 20), "newer", `${what}, and the answer to get ${k} (invariant 7)`);
   answered(n2.ask("get", other, null, 21), null, `${what}, and the answer to get ${other} (invariant 7)`);
   const third = n2.ask("get", "k5", null, 22);

@@ -1,4 +1,4 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -14,7 +14,7 @@ import {
   assertEqual,
   assertThat,
   type CrashPoint,
-  crashPoints,
+  RestartableHarness,
 } from "../../../testkit/index.ts";
 import { keysIn, moveConfig } from "../cluster/move.ts";
 
@@ -40,17 +40,18 @@ export function isDone(answer: string | null): boolean {
 }
 
 /** One server alone; the test is everyone else: the clients, the mover d, the other servers. */
-export class ServerBench {
-  readonly solo: NodeHarness<ServerMessage, unknown>;
-  readonly #make: () => InstanceType<Exercise["Server"]>;
+export class ServerHarness extends RestartableHarness<ServerMessage> {
   #seq = 0;
-  #before: ServerBench["solo"]["sent"] = [];
+  #before: ServerHarness["node"]["sent"] = [];
 
   constructor(Server: Exercise["Server"], self: NodeId, shards: readonly string[], firstCrash?: CrashPoint) {
-    this.#make = () => new Server({ mover: "d", shards, ...moveConfig });
     const peers = ["d", "n1", "n2", "n3", ...clients];
-    this.solo = new NodeHarness(this.#make(), { self, peers, startsDown: firstCrash !== undefined });
-    if (firstCrash) this.solo.restartAndCrash(this.#make(), firstCrash.count, firstCrash.kept);
+    super(() => new Server({ mover: "d", shards, ...moveConfig }), {
+      self,
+      peers,
+      startsDown: firstCrash !== undefined,
+    });
+    if (firstCrash) this.crashDuringStart(firstCrash.count, firstCrash.kept);
   }
 
   /** A request of c1, with the next seq unless told. Gives the value of its Done. */
@@ -62,7 +63,7 @@ export class ServerBench {
     client = "c1",
   ): string | null {
     const request: Request = { type: "Request", client, seq, op, key, value, version: requestVersion };
-    return doneIn(this.solo.receive(client, request), client, seq);
+    return doneIn(this.node.receive(client, request), client, seq);
   }
 
   /** Whether a change was acknowledged, at once or later. */
@@ -74,44 +75,22 @@ export class ServerBench {
   refuses(key: string, sentence: string): void {
     this.ask("get", key, null, 50);
     const wrongShard = { type: "WrongShard", seq: 50, version: requestVersion };
-    assertEqual(this.solo.sent.at(-1)?.message, wrongShard, sentence);
+    assertEqual(this.node.sent.at(-1)?.message, wrongShard, sentence);
   }
 
   /** Everything it has sent, in all its lives. */
-  get everSent(): ServerBench["solo"]["sent"] {
-    return [...this.#before, ...this.solo.sent];
-  }
-
-  crash(): void {
-    this.solo.crash("none");
-    this.restart();
-  }
-
-  restart(): Sent {
-    return this.solo.restart(this.#make());
-  }
-
-  /** Every way in which the server can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: ServerMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints(this.solo.self, this.solo.effects);
-  }
-
-  /** A message comes, the server crashes in its handler, and starts again. Gives what was sent before the crash. */
-  receiveAndCrash(from: NodeId, message: ServerMessage, { count, kept }: CrashPoint): Sent {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    this.restart();
-    return sent;
+  get everSent(): ServerHarness["node"]["sent"] {
+    return [...this.#before, ...this.node.sent];
   }
 
   begin(version: number = step.version, to = "n2", shard = "s1"): Sent {
-    return this.solo.receive("d", { type: "BeginMove", shard, version, to });
+    return this.node.receive("d", { type: "BeginMove", shard, version, to });
   }
 
   /** The first rows that a move sends: at once, or after a while. */
   firstRows(to = "n2"): Rows {
-    if (rowsIn(this.solo.sent, to).length === 0) this.solo.advance(6 * moveConfig.retryMs);
-    const [first] = rowsIn(this.solo.sent, to);
+    if (rowsIn(this.node.sent, to).length === 0) this.node.advance(6 * moveConfig.retryMs);
+    const [first] = rowsIn(this.node.sent, to);
     assertThat(
       first !== undefined,
       `The mover has sent BeginMove, and no Rows went to ${to} within ${6 * moveConfig.retryMs} ms`,
@@ -122,13 +101,13 @@ export class ServerBench {
   /** Confirms every row that the server sends to the target, until the Handover comes. */
   handover(rows: Map<string, Row>, to = "n2"): Handover {
     for (let round = 0; round < 60; round++) {
-      const sent = this.solo.sent.filter((it) => it.to === to);
+      const sent = this.node.sent.filter((it) => it.to === to);
       this.clearSent();
       for (const { message } of sent) {
         if (message.type === "Handover") return message;
         if (message.type === "Rows") this.confirm(message, rows, to);
       }
-      if (this.solo.sent.length === 0) this.solo.advance(moveConfig.retryMs + 1);
+      if (this.node.sent.length === 0) this.node.advance(moveConfig.retryMs + 1);
     }
     throw new AssertionFailure(
       `The target, ${to}, has confirmed every row that it was sent, and for six seconds no Handover came: when it has all, the source hands over (invariant 11)`,
@@ -137,7 +116,7 @@ export class ServerBench {
 
   clearSent(): void {
     this.#before = this.everSent;
-    this.solo.clearSent();
+    this.node.clearSent();
   }
 
   /** The sessions of the Handover as text, in the order of the clients. */
@@ -152,19 +131,19 @@ export class ServerBench {
       if (!before || before.version < sent.version) rows.set(sent.key, sent);
     }
     const safe = message.rows.map(({ key, version }) => ({ key, version }));
-    this.solo.receive(to, { type: "RowsOk", shard: message.shard, version: message.version, rows: safe });
+    this.node.receive(to, { type: "RowsOk", shard: message.shard, version: message.version, rows: safe });
   }
 
   /** The server becomes the owner of s1, as the target of a move from n1. */
   receiveShard(rows: readonly Row[], sessions: readonly Session[], version: number = step.version): void {
-    if (rows.length > 0) this.solo.receive("n1", { type: "Rows", shard: "s1", version, rows });
-    this.solo.receive("n1", { type: "Handover", shard: "s1", version, sessions });
-    this.solo.receive("d", { type: "Take", shard: "s1", version });
+    if (rows.length > 0) this.node.receive("n1", { type: "Rows", shard: "s1", version, rows });
+    this.node.receive("n1", { type: "Handover", shard: "s1", version, sessions });
+    this.node.receive("d", { type: "Take", shard: "s1", version });
   }
 
   /** Whether a text stands anywhere on the disk, in the name of a cell or in its value. */
   hasOnDisk(text: string): boolean {
-    const { records: cells, entries } = this.solo.disk;
+    const { records: cells, entries } = this.node.disk;
     return JSON.stringify([[...cells], entries]).includes(text);
   }
 }

@@ -1,7 +1,7 @@
 import { type Query, type Row, select } from "#lib/query";
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeHarness, type NodeId } from "#lib/sim";
 import type { Exercise, RouterMessage } from "#protocol/06-cross-shard-queries";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { orders, shards, spread } from "../cluster/orders.ts";
 
 type Sent = NodeHarness<RouterMessage, unknown>["sent"][number];
@@ -12,30 +12,28 @@ const retryMs = 50;
 const deadlineMs = 220;
 
 /** One router of the work. The test plays the application and the shards. */
-class Bench {
-  readonly #solo: NodeHarness<RouterMessage, unknown>;
+class RouterHarness extends RestartableHarness<RouterMessage> {
   readonly #parts = spread(rows);
   readonly #seen = new Set<Sent>();
 
   constructor({ Router }: Exercise) {
-    const router = new Router({ table: orders, retryMs, deadlineMs });
-    this.#solo = new NodeHarness(router, { self: "r1", peers: shards });
+    super(() => new Router({ table: orders, retryMs, deadlineMs }), { self: "r1", peers: shards });
   }
 
   ask(seq: number, asked = shards, query = all): void {
-    this.#solo.receive(app, { type: "Ask", seq, query, shards: asked });
+    this.node.receive(app, { type: "Ask", seq, query, shards: asked });
   }
 
   /** The shard answers the Select that it has got last with this number. */
   reply(shard: NodeId, seq: number): void {
-    const select = this.#solo.sent.findLast(
+    const select = this.node.sent.findLast(
       ({ to, message }) => to === shard && message.type === "Select" && message.seq === seq,
     )?.message;
     assertThat(
       select?.type === "Select",
       `The application sent Ask ${seq}, which names ${shard}. r1 has sent no Select with seq ${seq} to ${shard} (invariant 4)`,
     );
-    this.#solo.receive(shard, { type: "Rows", seq, rows: this.#answer(shard, select.query) });
+    this.node.receive(shard, { type: "Rows", seq, rows: this.#answer(shard, select.query) });
   }
 
   /** What this shard's rows give. */
@@ -44,7 +42,7 @@ class Bench {
   }
 
   wait(ms: number): void {
-    this.#solo.advance(ms);
+    this.node.advance(ms);
   }
 
   /** What the application has been told since the last call. */
@@ -60,7 +58,7 @@ class Bench {
   }
 
   #news(isWanted: (sent: Sent) => boolean): Sent[] {
-    const found = this.#solo.sent.filter((sent) => isWanted(sent) && !this.#seen.has(sent));
+    const found = this.node.sent.filter((sent) => isWanted(sent) && !this.#seen.has(sent));
     for (const sent of found) this.#seen.add(sent);
     return found;
   }
@@ -73,7 +71,7 @@ const answer = (seq: number, ids: readonly number[]): RouterMessage => ({
 });
 
 export function waitsForEachShard(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new RouterHarness(work);
   r1.ask(1);
   for (const shard of ["s0", "s1", "s0", "s0"]) r1.reply(shard, 1);
   assertEqual(
@@ -99,7 +97,7 @@ export function waitsForEachShard(work: Exercise): void {
 }
 
 export function tellsQueriesApart(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new RouterHarness(work);
   const kim: Query = { ...all, where: [{ column: "customer", is: "=", to: "kim" }] };
   r1.ask(9);
   r1.ask(10, ["s3", "s2"], kim);
@@ -129,7 +127,7 @@ export function tellsQueriesApart(work: Exercise): void {
 }
 
 export function asksAgain(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new RouterHarness(work);
   r1.ask(1);
   assertEqual(r1.asked(), shards, "An Ask named four shards. The shards that got a Select");
   r1.reply("s1", 1);
@@ -169,7 +167,7 @@ export function asksAgain(work: Exercise): void {
 }
 
 function asksAgainAfterALateReply(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new RouterHarness(work);
   r1.ask(1, ["s0", "s1"]);
   r1.asked();
   r1.wait(retryMs - 10);
@@ -183,7 +181,7 @@ function asksAgainAfterALateReply(work: Exercise): void {
 }
 
 export function failsAsAWhole(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new RouterHarness(work);
   r1.ask(1);
   r1.wait(100);
   r1.ask(2, ["s1"]);

@@ -1,7 +1,7 @@
-import { app, NodeHarness } from "#lib/sim";
+import { app, type NodeHarness } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { shards } from "../cluster/orders.ts";
 import { placeOf, Store } from "../cluster/store.ts";
 
@@ -11,16 +11,14 @@ type Kind = IndexMessage["type"];
 export const retryMs = 50;
 
 /** One indexer of the work, and shards that answer when the test wants it. */
-export class Bench {
+export class IndexerHarness extends RestartableHarness<IndexMessage> {
   readonly store = new Store();
-  readonly #solo: NodeHarness<IndexMessage, unknown>;
   /** What it has sent to shards, and hasn't reached them yet. */
   #onTheWay: Sent[] = [];
   readonly #toldBefore: IndexMessage[] = [];
 
   constructor({ Indexer }: Exercise) {
-    const indexer = new Indexer({ shards, retryMs });
-    this.#solo = new NodeHarness(indexer, { self: "n1", peers: shards });
+    super(() => new Indexer({ shards, retryMs }), { self: "n1", peers: shards });
     this.store.begin("ann", "a@x");
   }
 
@@ -33,11 +31,11 @@ export class Bench {
   }
 
   hear(from: string, message: IndexMessage): void {
-    this.#collect(this.#solo.receive(from, message));
+    this.#collect(this.node.receive(from, message));
   }
 
   wait(ms: number): void {
-    this.#collect(this.#solo.advance(ms));
+    this.#collect(this.node.advance(ms));
   }
 
   /** Lets shards answer, until nothing is on the way, or until a message of this type is. Returns the answered questions. */
@@ -95,7 +93,7 @@ export class Bench {
 
   /** What the application was told since the last call. */
   told(): IndexMessage[] {
-    const all = this.#solo.sent.filter(({ to }) => to === app).map(({ message }) => message);
+    const all = this.node.sent.filter(({ to }) => to === app).map(({ message }) => message);
     const news = all.slice(this.#toldBefore.length);
     this.#toldBefore.push(...news);
     return news;

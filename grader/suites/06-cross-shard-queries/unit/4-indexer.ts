@@ -1,12 +1,12 @@
 import type { Exercise, IndexMessage } from "#protocol/06-cross-shard-queries";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { Bench, retryMs } from "./4-harness.ts";
+import { IndexerHarness, retryMs } from "./4-harness.ts";
 
 const saved = (seq = 1): IndexMessage => ({ type: "Saved", seq });
 const found = (seq: number, users: readonly string[]): IndexMessage => ({ type: "Found", seq, users });
 
 export function savesAndFinds(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.save("b@x");
   const messages = n1.run();
   assertEqual(
@@ -61,7 +61,7 @@ export function savesAndFinds(work: Exercise): void {
 
 /** At every moment, the rest of the messages may be lost: n1 has crashed. */
 export function entersBeforeItWrites(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.save("b@x");
   n1.run("Enter");
   n1.reachOnly("Write");
@@ -78,7 +78,7 @@ export function entersBeforeItWrites(work: Exercise): void {
 }
 
 export function beginsAgain(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.save("b@x");
   n1.run("Write");
   const { store } = n1;
@@ -102,7 +102,7 @@ export function beginsAgain(work: Exercise): void {
 
 /** ann changes her email and changes it back. The Remove of the first change comes last. */
 export function keepsWhatComesBack(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.save("b@x");
   n1.run("Remove");
   const late = n1.hold();
@@ -120,7 +120,7 @@ export function keepsWhatComesBack(work: Exercise): void {
 
 /** Replies to the first try come again when n1 waits for those to the second. */
 export function ignoresEarlierTries(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.save("b@x");
   n1.run("Enter");
   const entered = n1.next();
@@ -146,7 +146,7 @@ export function ignoresEarlierTries(work: Exercise): void {
 }
 
 export function believesTheRows(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   // bob has a@x as well. anna has another email, and her entry for a@x is an old one.
   n1.store.begin("bob", "a@x");
   n1.store.begin("anna", "b@x");
@@ -168,7 +168,7 @@ export function believesTheRows(work: Exercise): void {
 }
 
 export function asksAgain(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.store.begin("bob", "a@x");
   n1.store.index.set("a@x", new Map(["ann", "bob"].map((user) => [user, 1])));
   n1.find("a@x", 1);
@@ -199,7 +199,7 @@ export function asksAgain(work: Exercise): void {
 
 /** An indexer may read one row at a time, so only the Reads that it has sent must come again. */
 function repeatsEachRead(work: Exercise): void {
-  const n1 = new Bench(work);
+  const n1 = new IndexerHarness(work);
   n1.store.begin("bob", "a@x");
   n1.store.index.set("a@x", new Map(["ann", "bob"].map((user) => [user, 1])));
   const loseReads = () => n1.lose().flatMap((it) => (it.type === "Read" ? [it.user] : []));

@@ -1,8 +1,8 @@
 import type { Query, Row } from "#lib/query";
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeHarness, type NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { Exercise, HedgerMessage } from "#protocol/06-cross-shard-queries";
-import { assertEqual } from "../../../testkit/index.ts";
+import { assertEqual, RestartableHarness } from "../../../testkit/index.ts";
 
 type Sent = NodeHarness<HedgerMessage, unknown>["sent"][number];
 
@@ -14,14 +14,13 @@ const queryFor = (seq: number): Query => ({ from: "orders", columns: ["id"], off
 const rowsFor = (seq: number): Row[] => (seq === 2 ? [] : [{ id: seq }]);
 
 /** One hedger of the work. The test plays the router and the copies. */
-class Bench {
-  readonly #solo: NodeHarness<HedgerMessage, unknown>;
+class HedgerHarness extends RestartableHarness<HedgerMessage> {
   #seen: readonly Sent[] = [];
 
   /** `quickCount` Fetches have come and gone already, with the numbers from 1,000 on. */
   constructor({ Hedger }: Exercise, quickCount = 0) {
     const peers = [...copies, ...others];
-    this.#solo = new NodeHarness(new Hedger({ lateMs }), { self: "r1", peers, nowMs: 3_600_000 });
+    super(() => new Hedger({ lateMs }), { self: "r1", peers, nowMs: 3_600_000 });
     for (let seq = 1_000; seq < 1_000 + quickCount; seq++) {
       this.fetch(seq);
       this.reply("s1a", seq);
@@ -30,15 +29,15 @@ class Bench {
   }
 
   fetch(seq: number, from = copies): void {
-    this.#solo.receive(app, { type: "Fetch", seq, query: queryFor(seq), copies: from });
+    this.node.receive(app, { type: "Fetch", seq, query: queryFor(seq), copies: from });
   }
 
   reply(copy: NodeId, seq: number): void {
-    this.#solo.receive(copy, { type: "Rows", seq, rows: rowsFor(seq) });
+    this.node.receive(copy, { type: "Rows", seq, rows: rowsFor(seq) });
   }
 
   wait(ms: number): void {
-    this.#solo.advance(ms);
+    this.node.advance(ms);
   }
 
   /** Fails unless exactly this was sent since the last call. Says who got what: "s1a: Select 7" or "router: Rows 7". */
@@ -52,9 +51,9 @@ class Bench {
   }
 
   #news(): string[] {
-    const news = this.#solo.sent.filter((it) => !this.#seen.includes(it));
+    const news = this.node.sent.filter((it) => !this.#seen.includes(it));
     this.#seen = news;
-    this.#solo.sent = [...news];
+    this.node.sent = [...news];
     return news.map(told).sort();
   }
 }
@@ -79,7 +78,7 @@ function told({ to, message }: Sent): string {
 }
 
 export function takesTheFirstAnswer(work: Exercise): void {
-  const r1 = new Bench(work, 30);
+  const r1 = new HedgerHarness(work, 30);
   r1.fetch(0);
   r1.expect(
     ["s1a: Select 0"],
@@ -113,7 +112,7 @@ export function takesTheFirstAnswer(work: Exercise): void {
 }
 
 export function waitsUntilACopyIsLate(work: Exercise): void {
-  const r1 = new Bench(work, 50);
+  const r1 = new HedgerHarness(work, 50);
   r1.fetch(0);
   r1.wait(lateMs / 2);
   r1.fetch(1, others);
@@ -146,7 +145,7 @@ export function keepsTheLimit(work: Exercise): void {
     [36, 5, 4],
     [995, 5, 5],
   ] as const) {
-    const r1 = new Bench(work, quickCount);
+    const r1 = new HedgerHarness(work, quickCount);
     for (let seq = 0; seq < lateCount; seq++) r1.fetch(seq);
     r1.wait(10 * lateMs);
     assertEqual(
@@ -158,7 +157,7 @@ export function keepsTheLimit(work: Exercise): void {
 }
 
 export function paysForEachSelect(work: Exercise): void {
-  const r1 = new Bench(work, 10);
+  const r1 = new HedgerHarness(work, 10);
   for (const [seq, expected] of [1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0].entries()) {
     r1.fetch(seq);
     r1.wait(lateMs + 1);
@@ -173,7 +172,7 @@ export function paysForEachSelect(work: Exercise): void {
 }
 
 export function tellsFetchesApart(work: Exercise): void {
-  const r1 = new Bench(work, 20);
+  const r1 = new HedgerHarness(work, 20);
   for (const seq of [1, 11]) r1.fetch(seq);
   r1.wait(lateMs + 1);
   r1.expect(
@@ -192,7 +191,7 @@ export function tellsFetchesApart(work: Exercise): void {
 }
 
 export function beginsAgain(work: Exercise): void {
-  const r1 = new Bench(work, 40);
+  const r1 = new HedgerHarness(work, 40);
   r1.fetch(0);
   r1.wait(10 * lateMs);
   r1.expect(
@@ -223,7 +222,7 @@ export function beginsAgain(work: Exercise): void {
 }
 
 function countsAgain(work: Exercise): void {
-  const r1 = new Bench(work, 8);
+  const r1 = new HedgerHarness(work, 8);
   r1.fetch(0);
   r1.wait(10 * lateMs);
   r1.selectCount();

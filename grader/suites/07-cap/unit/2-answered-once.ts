@@ -1,16 +1,16 @@
 import { formatValue } from "#lib/trace";
 import { assertThat } from "../../../testkit/index.ts";
-import { copyOf, five, hourMs, type RefusingClass, RegisterBench, three } from "./register-harness.ts";
+import { copyOf, five, hourMs, type RefusingClass, RegisterHarness, three } from "./register-harness.ts";
 
 const { retryMs, deadlineMs } = five;
 
 export function oldAnswersDoNotCount(Register: RefusingClass): void {
   for (const crashes of [false, true]) {
-    const n1 = new RegisterBench(Register, three);
+    const n1 = new RegisterHarness(Register, three);
     n1.read();
     n1.run([], deadlineMs + 1);
     const old = n1.sent("Fetch", "n2");
-    if (crashes) n1.crash();
+    if (crashes) n1.crashAndRestart();
     const id = n1.read();
     for (const { message } of old) n1.receive("n2", { type: "FetchReply", op: message.op, copy: null });
     n1.run([], retryMs / 2);
@@ -29,7 +29,7 @@ export function oldAnswersDoNotCount(Register: RefusingClass): void {
 }
 
 export function asksAgain(Register: RefusingClass): void {
-  const n1 = new RegisterBench(Register, five);
+  const n1 = new RegisterHarness(Register, five);
   const id = n1.write("a");
   n1.run([], 3 * retryMs);
   n1.run([], 2 * retryMs, ["n2", "n3"]);
@@ -43,7 +43,7 @@ export function asksAgain(Register: RefusingClass): void {
 /** Each node answers a Fetch once and a Store once, one node after another, with more than `retryMs` between them. */
 export function countsEarlyAnswers(Register: RefusingClass): void {
   for (const op of ["write", "read"] as const) {
-    const n1 = new RegisterBench(Register, five);
+    const n1 = new RegisterHarness(Register, five);
     n1.copies.set("n2", copyOf(3, "n2", "b"));
     const id = op === "write" ? n1.write("a") : n1.read();
     const stepMs = 1.5 * retryMs;
@@ -60,7 +60,7 @@ export function countsEarlyAnswers(Register: RefusingClass): void {
 
 /** New requests keep coming, so a timer that each of them sets again would never run out. */
 export function asksAgainWhenBusy(Register: RefusingClass): void {
-  const n1 = new RegisterBench(Register, five);
+  const n1 = new RegisterHarness(Register, five);
   const id = n1.write("a");
   n1.run([], 1);
   for (let passedMs = 0; passedMs < deadlineMs - retryMs; passedMs += retryMs / 2) {
@@ -75,7 +75,7 @@ export function asksAgainWhenBusy(Register: RefusingClass): void {
 
 /** Twelve writes are open, and then twelve reads: none waits for another, and none is taken for another. */
 export function keepsRequestsApart(Register: RefusingClass): void {
-  const n1 = new RegisterBench(Register, three);
+  const n1 = new RegisterHarness(Register, three);
   for (const op of ["write", "read"] as const) {
     const ids = Array.from({ length: 12 }, (_, i) => (op === "write" ? n1.write(`v${i + 1}`) : n1.read()));
     n1.run(["n2"], 2 * retryMs);
@@ -89,7 +89,7 @@ export function keepsRequestsApart(Register: RefusingClass): void {
 
 /** With the answers to its Fetch, a write can begin. Without a majority, it can't be finished. */
 export function refusesOnlyWhatNeverHappens(Register: RefusingClass): void {
-  const never = new RegisterBench(Register, five);
+  const never = new RegisterHarness(Register, five);
   const refused = never.write("a");
   never.run(["n2"], deadlineMs + 1);
   assertThat(
@@ -105,7 +105,7 @@ export function refusesOnlyWhatNeverHappens(Register: RefusingClass): void {
     "n1 told its client that the write of a failed. Then late answers to its Fetch came, and n1 stored a after all (invariant 3)",
   );
 
-  const perhaps = new RegisterBench(Register, five);
+  const perhaps = new RegisterHarness(Register, five);
   const id = perhaps.write("a");
   perhaps.run([], deadlineMs / 2);
   perhaps.run(["n2"], deadlineMs / 2 + 1, ["n2", "n3", "n4"]);
@@ -118,7 +118,7 @@ export function refusesOnlyWhatNeverHappens(Register: RefusingClass): void {
     `${deadlineMs / 2} ms after a write of a, n1 reached other nodes. n1 sent a Store, and only n2 had answered this Store when the write's ${deadlineMs} ms were over. The next read may find a or not, so the write should get info, and it has ${perhaps.told(id)} (invariants 2 and 3)`,
   );
 
-  const reading = new RegisterBench(Register, five);
+  const reading = new RegisterHarness(Register, five);
   reading.copies.set("n2", copyOf(3, "n2", "half"));
   const read = reading.read();
   reading.run([], deadlineMs + 1, ["n2", "n3"]);
@@ -134,11 +134,11 @@ export function answersInTime(Register: RefusingClass): void {
     [hourMs, " Meanwhile, n1's clock was set forward by an hour."],
     [-hourMs, " Meanwhile, n1's clock was set back by an hour."],
   ] as const) {
-    const n1 = new RegisterBench(Register, five);
+    const n1 = new RegisterHarness(Register, five);
     const first = n1.write("a");
     n1.run([], deadlineMs / 2);
     const second = n1.read();
-    n1.solo.clockErrorMs = jumpMs;
+    n1.node.clockErrorMs = jumpMs;
     n1.run([], deadlineMs / 2 - 20);
     assertThat(
       n1.repliesTo(first).length === 0,
@@ -161,7 +161,7 @@ export function answersOnce(Register: RefusingClass): void {
   const all = five.nodes.filter((node) => node !== "n1");
   for (const nodes of [all, ["n2"]]) {
     for (const op of ["write", "read"] as const) {
-      const n1 = new RegisterBench(Register, five);
+      const n1 = new RegisterHarness(Register, five);
       n1.copies.set("n2", copyOf(3, "n2", "b"));
       const id = op === "write" ? n1.write("a") : n1.read();
       n1.run(nodes, deadlineMs + 1, all);

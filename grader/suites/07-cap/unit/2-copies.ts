@@ -5,7 +5,7 @@ import {
   copyText,
   isSame,
   type RefusingClass,
-  RegisterBench,
+  RegisterHarness,
   three,
   versionText,
 } from "./register-harness.ts";
@@ -13,7 +13,7 @@ import {
 const [older, newer] = [copyOf(9, "n3", "old"), copyOf(10, "n2", "new")];
 
 export function keepsTheNewer(Register: RefusingClass): void {
-  const none = new RegisterBench(Register, three).fetch();
+  const none = new RegisterHarness(Register, three).fetch();
   assertThat(
     none === null,
     `Nothing was written, and n1 answers Fetch with ${copyText(none)} instead of null`,
@@ -26,7 +26,7 @@ export function keepsTheNewer(Register: RefusingClass): void {
     [tie, newer],
     [newer, newer],
   ]) {
-    const n1 = new RegisterBench(Register, three);
+    const n1 = new RegisterHarness(Register, three);
     for (const copy of copies) n1.receive("n2", { type: "Store", ...copy });
     const best = copies.reduce((a, b) => (isNewer(b.version, a.version) ? b : a));
     const text = `n2 sent n1 a Store with ${copies.map(copyText).join(", and then one with ")}`;
@@ -50,14 +50,14 @@ export function keepsTheNewer(Register: RefusingClass): void {
 
 export function confirmsWhatIsSafe(Register: RefusingClass): void {
   const store = { type: "Store", ...newer } as const;
-  const bench = () => {
-    const n1 = new RegisterBench(Register, three);
+  const harness = () => {
+    const n1 = new RegisterHarness(Register, three);
     n1.receive("n2", { type: "Store", ...older });
     return n1;
   };
-  for (const crash of bench().crashesAt("n2", store)) {
-    const n1 = bench();
-    const sent = n1.receiveAndCrash("n2", store, crash);
+  for (const crash of harness().listCrashPoints("n2", store)) {
+    const n1 = harness();
+    const sent = n1.receiveCrashAndRestart("n2", store, crash).before;
     const got = n1.fetch();
     const text = `n1 had confirmed ${copyText(older)}. Then Store came with ${copyText(newer)}; ${crash.text}. After its restart n1 has ${copyText(got)}`;
     const hasSaid = sent.some(({ message }) => message.type === "StoreReply");
@@ -71,9 +71,9 @@ export function confirmsWhatIsSafe(Register: RefusingClass): void {
       `${text}: this value and this version don't belong together (invariant 1)`,
     );
   }
-  const n1 = bench();
+  const n1 = harness();
   n1.receive("n2", store);
-  n1.crash();
+  n1.crashAndRestart();
   const got = n1.fetch();
   assertThat(
     isSame(got?.version, newer.version) && got?.value === "new",

@@ -9,7 +9,7 @@ import {
   four,
   isSame,
   type RefusingClass,
-  RegisterBench,
+  RegisterHarness,
   three,
   versionText,
 } from "./register-harness.ts";
@@ -25,7 +25,7 @@ export function servesWithAMajority(Register: RefusingClass): void {
   for (const [config, others] of enough) {
     for (const op of ["write", "read"] as const) {
       const text = `Of ${config.nodes.length} nodes, n1 reaches ${others.join(" and ")}. ${op === "write" ? "n1's write of a" : "n1's read"}`;
-      const n1 = new RegisterBench(Register, config);
+      const n1 = new RegisterHarness(Register, config);
       const id = op === "write" ? n1.write("a") : n1.read();
       n1.run(others, 3 * config.retryMs);
       assertThat(
@@ -50,7 +50,7 @@ export function servesWithAMajority(Register: RefusingClass): void {
 
 /** Another write may have the same counter, and one of n1's own may be older. */
 export function countsItsOwnVersion(Register: RefusingClass): void {
-  const n1 = new RegisterBench(Register, five);
+  const n1 = new RegisterHarness(Register, five);
   n1.copies.set("n2", copyOf(6, "n4", "b"));
   const id = n1.write("a");
   n1.run([], 2 * five.retryMs, ["n2", "n3"]);
@@ -73,7 +73,7 @@ export function fewerAreNotEnough(Register: RefusingClass): void {
     const few = others.slice(1);
     const reached = few.length > 0 ? `n1 reaches only ${few.join(" and ")}` : "n1 reaches no other node";
     for (const op of ["write", "read"] as const) {
-      const n1 = new RegisterBench(Register, config);
+      const n1 = new RegisterHarness(Register, config);
       const id = op === "write" ? n1.write("a") : n1.read();
       for (let round = 0; round < 6; round++) {
         // The network repeats each answer: a node still counts once.
@@ -96,7 +96,7 @@ export function readsTheNewest(Register: RefusingClass): void {
     ["n2", "n3"],
     ["n3", "n2"],
   ]) {
-    const n1 = new RegisterBench(Register, five);
+    const n1 = new RegisterHarness(Register, five);
     n1.receive("n4", { type: "Store", ...copyOf(2, "n4", "own") });
     n1.copies.set("n2", copyOf(9, "n5", "nine"));
     n1.copies.set("n3", copyOf(10, "n4", "ten"));
@@ -107,7 +107,7 @@ export function readsTheNewest(Register: RefusingClass): void {
       n1.repliesTo(id)[0]?.value === "ten",
       `n1 has own (2, n4), n2 has nine (9, n5), n3 has ten (10, n4), and they answered in the order ${order.join(", ")}. n1's read should give ten, and it got ${n1.told(id)} (invariant 1)`,
     );
-    const equal = new RegisterBench(Register, five);
+    const equal = new RegisterHarness(Register, five);
     equal.copies.set("n2", copyOf(9, "n4", "four"));
     equal.copies.set("n3", copyOf(9, "n5", "five"));
     const read = equal.read();
@@ -129,7 +129,7 @@ export function finishesWhatItSaw(Register: RefusingClass): void {
   for (const holder of ["n1", "n2"]) {
     for (const older of [undefined, copyOf(5, "n3", "half")]) {
       const start = () => {
-        const n1 = new RegisterBench(Register, five);
+        const n1 = new RegisterHarness(Register, five);
         for (const node of ["n1", "n2", "n3"]) {
           const copy = node === holder ? half : older;
           if (copy && node === "n1") n1.receive("n4", { type: "Store", ...copy });
@@ -160,7 +160,7 @@ export function finishesWhatItSaw(Register: RefusingClass): void {
 /** n1's read has found a copy, and some nodes have stored it. Only now n1 hears of a newer copy, which n4 has. */
 export function answersWhatWasStored(Register: RefusingClass): void {
   const [found, late] = [copyOf(7, "n2", "found"), copyOf(9, "n4", "late")];
-  const told = new RegisterBench(Register, five);
+  const told = new RegisterHarness(Register, five);
   told.copies.set("n2", found);
   const reading = told.read();
   told.run([], 10, ["n2", "n3"]);
@@ -170,7 +170,7 @@ export function answersWhatWasStored(Register: RefusingClass): void {
     told.repliesTo(reading)[0]?.value !== "late" || holdersOf(told, late) >= 3,
     `n1 read. n2 and n3 answered, and the newest copy was ${copyText(found)}. While n1 stored this copy at n2 and n3, a Store came to n1 from n4, with ${copyText(late)}. n1's read got ${told.told(reading)}, but that copy is on ${holdersOf(told, late)} of five nodes. The next read may find an older copy (invariant 1)`,
   );
-  const n1 = new RegisterBench(Register, five);
+  const n1 = new RegisterHarness(Register, five);
   n1.copies.set("n2", found);
   n1.copies.set("n4", late);
   const id = n1.read();
@@ -187,12 +187,12 @@ export function answersWhatWasStored(Register: RefusingClass): void {
   );
 }
 
-function holdersOf(n1: RegisterBench, { version }: Copy): number {
+function holdersOf(n1: RegisterHarness, { version }: Copy): number {
   return [n1.fetch(), ...n1.copies.values()].filter((copy) => isSame(copy?.version, version)).length;
 }
 
 export function newVersions(Register: RefusingClass): void {
-  const n1 = new RegisterBench(Register, five);
+  const n1 = new RegisterHarness(Register, five);
   n1.copies.set("n3", copyOf(41, "n5", "theirs"));
   const ids = [n1.write("a"), n1.write("b")];
   n1.run(["n2", "n3"], 3 * five.retryMs);
@@ -221,16 +221,16 @@ export function newVersions(Register: RefusingClass): void {
 /** A write's Store reaches n2 alone, and n1 crashes at any point after that. */
 export function usesAVersionOnce(Register: RefusingClass): void {
   const beforeStores = () => {
-    const n1 = new RegisterBench(Register, three);
+    const n1 = new RegisterHarness(Register, three);
     n1.write("a");
     const fetch = n1.sent("Fetch", "n2")[0];
     assertThat(fetch !== undefined, "n1's application wrote a, and n1 sent no Fetch to n2");
     return { n1, reply: { type: "FetchReply", op: fetch.message.op, copy: null } as const };
   };
   const probe = beforeStores();
-  for (const crash of probe.n1.crashesAt("n2", probe.reply)) {
+  for (const crash of probe.n1.listCrashPoints("n2", probe.reply)) {
     const { n1, reply } = beforeStores();
-    const sent = n1.receiveAndCrash("n2", reply, crash);
+    const sent = n1.receiveCrashAndRestart("n2", reply, crash).before;
     const first = sent.flatMap(({ message }) => (message.type === "Store" ? [message.version] : []))[0];
     if (first === undefined) continue;
     // n3 has heard nothing of it, and n2 is down.

@@ -77,7 +77,7 @@ export function namesEachValue(Register: AnsweringClass): void {
       `n2:${count}`,
       `n2 took value number ${count}${count > 5 ? ", and n2 had crashed after number 5" : ""}. The name of this value`,
     );
-    if (count === 5) group.crash("n2");
+    if (count === 5) group.crashAndRestart("n2");
   }
   // A client at n3 replaces all that is there, so nothing of n2 is left to count.
   group.run(soonMs);
@@ -133,9 +133,9 @@ export function answersWhatIsSafe(Register: AnsweringClass): void {
     group.write("n1", "old");
     return group;
   };
-  for (const crash of before().crashesAt("n1", "app", update)) {
+  for (const crash of before().listCrashPoints("n1", "app", update)) {
     const group = before();
-    const told = group.receiveAndCrash("n1", "app", update, crash);
+    const told = group.receiveCrashAndRestart("n1", "app", update, crash);
     const values = valuesOf(group.read("n1"));
     const text = `n1 had old. A client replaced old by new; ${crash.text}. After its restart n1 has ${formatValue(values)}`;
     assertThat(
@@ -193,7 +193,7 @@ export function keepsWhatItHeard(Register: AnsweringClass): void {
   group.write("n1", "b", [a?.name ?? ""]);
   group.run(soonMs, ["n2"]);
   assertEqual(valuesOf(group.read("n2")), ["b"], "n1 replaced a by b and told n2 so. The values of n2");
-  group.crash("n2");
+  group.crashAndRestart("n2");
   assertEqual(
     valuesOf(group.read("n2")),
     ["b"],
@@ -208,10 +208,10 @@ export function keepsWhatItHeard(Register: AnsweringClass): void {
     return { group, share: share.message };
   };
   const probe = told();
-  for (const crash of probe.group.crashesAt("n2", "n1", probe.share)) {
+  for (const crash of probe.group.listCrashPoints("n2", "n1", probe.share)) {
     const { group, share } = told();
     group.sent = [];
-    group.receiveAndCrash("n2", "n1", share, crash);
+    group.receiveCrashAndRestart("n2", "n1", share, crash);
     group.run(soonMs);
     for (const node of ["n1", "n2"]) {
       assertEqual(
@@ -249,7 +249,7 @@ export function sharesForever(Register: AnsweringClass): void {
   const restarted = new Registers(Register);
   restarted.write("n1", "a");
   restarted.sent = [];
-  restarted.crash("n1");
+  restarted.crashAndRestart("n1");
   restarted.run(soonMs);
   assertEqual(
     valuesOf(restarted.read("n3")),

@@ -206,9 +206,9 @@ export function sellsEachOnce(Office: OfficeClass): void {
 export function survivesCrashes(Office: OfficeClass): void {
   const sell = { type: "Sell", id: 98 } as const;
   const one = { n1: 1 };
-  for (const crash of new Offices(Office, one).crashesAt("n1", "app", sell)) {
+  for (const crash of new Offices(Office, one).listCrashPoints("n1", "app", sell)) {
     const offices = new Offices(Office, one);
-    offices.receiveAndCrash("n1", "app", sell, crash);
+    offices.receiveCrashAndRestart("n1", "app", sell, crash);
     offices.sell("n1", deadlineMs + 10, config.nodes);
     assertThat(
       offices.soldCount() <= 1,
@@ -223,10 +223,10 @@ export function survivesCrashes(Office: OfficeClass): void {
     return { offices, want: want.message };
   };
   const probe = wanted();
-  for (const crash of probe.offices.crashesAt("n1", "n2", probe.want)) {
+  for (const crash of probe.offices.listCrashPoints("n1", "n2", probe.want)) {
     const { offices, want } = wanted();
     offices.sent = [];
-    offices.receiveAndCrash("n1", "n2", want, crash);
+    offices.receiveCrashAndRestart("n1", "n2", want, crash);
     offices.deliver(["n2"]);
     offices.sell("n1");
     offices.run(deadlineMs, config.nodes);

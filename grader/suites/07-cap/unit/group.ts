@@ -14,17 +14,17 @@ export class Group<Message extends { readonly type: string }> {
   sent: OnItsWay<Message>[] = [];
   /** What each node has told its application, the oldest first. */
   readonly told = new Map<NodeId, Message[]>();
-  readonly #solos = new Map<NodeId, NodeHarness<Message, unknown>>();
+  readonly #harnesses = new Map<NodeId, NodeHarness<Message, unknown>>();
   readonly #make: () => Node<Message, unknown>;
 
   constructor(nodes: readonly NodeId[], make: () => Node<Message, unknown>) {
     this.nodes = nodes;
     this.#make = make;
     for (const self of nodes) {
-      const solo = new NodeHarness(make(), { self, peers: nodes.filter((id) => id !== self) });
-      this.#solos.set(self, solo);
+      const harness = new NodeHarness(make(), { self, peers: nodes.filter((id) => id !== self) });
+      this.#harnesses.set(self, harness);
       this.told.set(self, []);
-      this.#take(self, solo.sent);
+      this.#take(self, harness.sent);
     }
   }
 
@@ -55,37 +55,42 @@ export class Group<Message extends { readonly type: string }> {
 
   /** 10 ms pass, and no message arrives. */
   tick(): void {
-    for (const [id, solo] of this.#solos) this.#take(id, solo.advance(10));
+    for (const [id, harness] of this.#harnesses) this.#take(id, harness.advance(10));
   }
 
-  crash(node: NodeId): void {
-    const solo = this.#solos.get(node)!;
-    solo.crash();
-    this.#take(node, solo.restart(this.#make()));
+  crashAndRestart(node: NodeId): void {
+    const harness = this.#harnesses.get(node)!;
+    harness.crash();
+    this.#take(node, harness.restart(this.#make()));
   }
 
   /** Every way in which a node can crash when this message comes. The node takes it, so this group is of no use after that. */
-  crashesAt(node: NodeId, from: NodeId, message: Message): CrashPoint[] {
-    const solo = this.#solos.get(node)!;
-    solo.receive(from, message);
-    return crashPoints(node, solo.effects);
+  listCrashPoints(node: NodeId, from: NodeId, message: Message): CrashPoint[] {
+    const harness = this.#harnesses.get(node)!;
+    harness.receive(from, message);
+    return crashPoints(node, harness.effects);
   }
 
   /** A message comes, and the node crashes in its handler and starts again. Gives what it had told its application before. */
-  receiveAndCrash(node: NodeId, from: NodeId, message: Message, { count, kept }: CrashPoint): Message[] {
-    const solo = this.#solos.get(node)!;
-    const before = solo.receiveAndCrash(from, message, count, kept);
+  receiveCrashAndRestart(
+    node: NodeId,
+    from: NodeId,
+    message: Message,
+    { count, kept }: CrashPoint,
+  ): Message[] {
+    const harness = this.#harnesses.get(node)!;
+    const before = harness.receiveAndCrash(from, message, count, kept);
     // What it had sent to itself died with it.
     const told = this.#take(
       node,
       before.filter(({ to }) => to !== node),
     );
-    this.#take(node, solo.restart(this.#make()));
+    this.#take(node, harness.restart(this.#make()));
     return told;
   }
 
   #receive(node: NodeId, from: NodeId, message: Message): Message[] {
-    return this.#take(node, this.#solos.get(node)!.receive(from, message));
+    return this.#take(node, this.#harnesses.get(node)!.receive(from, message));
   }
 
   #take(from: NodeId, sent: readonly { readonly to: NodeId; readonly message: Message }[]): Message[] {

@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import {
   type Copy,
@@ -9,7 +9,7 @@ import {
   type Reply,
   type Version,
 } from "#protocol/07-cap";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type RefusingClass = Exercise["RefusingRegister"];
 export type Sent = { readonly to: NodeId; readonly message: RefusingMessage };
@@ -27,8 +27,7 @@ export const three: RegisterConfig = { ...five, nodes: ["n1", "n2", "n3"] };
  * n1 is of the work, and the test plays all others: honest nodes, each with a copy of its own. A test says which of them answer, and
  * when. What n1 sends to itself arrives at once.
  */
-export class RegisterBench {
-  readonly solo: NodeHarness<RefusingMessage, unknown>;
+export class RegisterHarness extends RestartableHarness<RefusingMessage> {
   readonly copies = new Map<NodeId, Copy>();
   /** Everything that n1 has sent to others, in all its lives. */
   readonly everSent: Sent[] = [];
@@ -36,13 +35,21 @@ export class RegisterBench {
   #waiting: Sent[] = [];
   #replies: Reply[] = [];
   #id = 0;
-  readonly #make: () => InstanceType<RefusingClass>;
 
   constructor(Register: RefusingClass, config: RegisterConfig) {
-    this.#make = () => new Register(config);
     const peers = config.nodes.filter((node) => node !== "n1");
-    this.solo = new NodeHarness(this.#make(), { self: "n1", peers, nowMs: 2 * hourMs });
-    this.#take(this.solo.sent);
+    super(() => new Register(config), { self: "n1", peers, nowMs: 2 * hourMs });
+    this.#take(this.node.sent);
+  }
+
+  protected override onInterrupted(sent: readonly Sent[]): void {
+    this.everSent.push(...sent.filter(({ to }) => to !== "n1" && to !== app));
+  }
+
+  protected override onRestart(sent: readonly Sent[]): void {
+    this.#replies = [];
+    this.#waiting = [];
+    this.#take(sent);
   }
 
   /** The application writes. Gives the request's id. */
@@ -57,22 +64,11 @@ export class RegisterBench {
   }
 
   receive(from: NodeId, message: RefusingMessage): void {
-    this.#take(this.solo.receive(from, message));
+    this.#take(this.node.receive(from, message));
   }
 
   advance(ms: number): void {
-    this.#take(this.solo.advance(ms));
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.restart();
-  }
-
-  restart(): void {
-    this.#replies = [];
-    this.#waiting = [];
-    this.#take(this.solo.restart(this.#make()));
+    this.#take(this.node.advance(ms));
   }
 
   /** These nodes get what was sent to them, and answer. Only those in `asked` answer a Fetch. What goes to others is lost. */
@@ -87,11 +83,11 @@ export class RegisterBench {
 
   /** For so long, these nodes answer at once. */
   run(nodes: readonly NodeId[], ms = 1, asked = nodes): void {
-    const untilMs = this.solo.nowMs + ms;
+    const untilMs = this.node.nowMs + ms;
     for (;;) {
       for (let calm = 0; this.#waiting.length > 0 && calm < 100; calm++) this.answer(nodes, asked);
-      if (this.solo.nowMs >= untilMs) return;
-      this.advance(Math.min(10, untilMs - this.solo.nowMs));
+      if (this.node.nowMs >= untilMs) return;
+      this.advance(Math.min(10, untilMs - this.node.nowMs));
     }
   }
 
@@ -128,20 +124,6 @@ export class RegisterBench {
     );
   }
 
-  /** Every way in which n1 can crash when this message comes. n1 takes the message, so this bench is of no use after that. */
-  crashesAt(from: NodeId, message: RefusingMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("n1", this.solo.effects);
-  }
-
-  /** A message comes, n1 crashes in its handler, and starts again. Gives what it had sent before. */
-  receiveAndCrash(from: NodeId, message: RefusingMessage, { count, kept }: CrashPoint): readonly Sent[] {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    this.everSent.push(...sent.filter(({ to }) => to !== "n1" && to !== app));
-    this.restart();
-    return sent;
-  }
-
   #take(sent: readonly Sent[]): void {
     for (const it of sent) {
       if (it.to === app) this.#replies.push(it.message as Reply);
@@ -150,7 +132,7 @@ export class RegisterBench {
         this.everSent.push(it);
       }
     }
-    for (const it of sent) if (it.to === "n1") this.#take(this.solo.receive("n1", it.message));
+    for (const it of sent) if (it.to === "n1") this.#take(this.node.receive("n1", it.message));
   }
 }
 

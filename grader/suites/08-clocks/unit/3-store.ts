@@ -4,16 +4,16 @@ import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { relation } from "../cluster/timestamp-checks.ts";
 import { valuesOf } from "./3-sibling-model.ts";
 import { state, version } from "./3-siblings.ts";
-import { peers, StoreBench, shareMs } from "./store-harness.ts";
+import { peers, StoreHarness, shareMs } from "./store-harness.ts";
 
-/* One server of 08.3 on its bench, one function a test. */
+/* One server of 08.3 on its harness, one function a test. */
 
 type Class = Exercise["Store"];
 
 const list = (values: readonly string[]) => values.join(" and ") || "nothing";
 
 export function answers(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   const empty = n1.get("k");
   assertEqual(empty.values, [], "The values of a key that no client has written");
   assertThat(
@@ -43,7 +43,7 @@ export function answers(Store: Class): void {
 }
 
 export function makesSiblings(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   n1.put("k", "b");
   assertThat(
@@ -58,7 +58,7 @@ export function makesSiblings(Store: Class): void {
 }
 
 export function replacesLess(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   const { context } = n1.get("k");
   n1.put("k", "b", context);
@@ -70,7 +70,7 @@ export function replacesLess(Store: Class): void {
 }
 
 export function takesEqualValues(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   n1.put("k", "b");
   n1.put("k", "a", n1.get("k").context);
@@ -78,7 +78,7 @@ export function takesEqualValues(Store: Class): void {
     list(n1.values("k")) === "a",
     `n1 had a and b; a client that had read both chose a, and put a again with that context, and n1 answers with ${list(n1.values("k"))}: this Put replaces both (invariant 5)`,
   );
-  const other = new StoreBench(Store);
+  const other = new StoreHarness(Store);
   other.put("k", "a");
   const { context } = other.get("k");
   other.put("k", "a");
@@ -90,7 +90,7 @@ export function takesEqualValues(Store: Class): void {
 }
 
 export function givesWhatItHasSeen(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   const seen = { n2: 5, n3: 2 };
   n1.share("n3", "k", state(seen, version("n3", 2, "y")));
   const { context } = n1.get("k");
@@ -101,9 +101,9 @@ export function givesWhatItHasSeen(Store: Class): void {
 }
 
 export function keepsAcknowledged(Store: Class): void {
-  const untouched = new StoreBench(Store);
-  for (const crash of untouched.crashesAt("k", "a", {})) {
-    const n1 = new StoreBench(Store);
+  const untouched = new StoreHarness(Store);
+  for (const crash of untouched.listPutCrashPoints("k", "a", {})) {
+    const n1 = new StoreHarness(Store);
     const { isAnswered } = n1.putAndCrash("k", "a", {}, crash);
     const values = list(n1.values("k"));
     assertThat(
@@ -111,9 +111,9 @@ export function keepsAcknowledged(Store: Class): void {
       `n1 answered a Put of k = a with PutReply; ${crash.text}; after its restart it has ${values} (invariant 4)`,
     );
   }
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
-  n1.crash();
+  n1.crashAndRestart();
   assertThat(
     list(n1.values("k")) === "a",
     `n1 answered a Put of k = a, crashed, and has ${list(n1.values("k"))} (invariant 4)`,
@@ -121,7 +121,7 @@ export function keepsAcknowledged(Store: Class): void {
 }
 
 export function tellsEverything(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   n1.put("a/b", "c");
   n1.put("", "e");
@@ -148,7 +148,7 @@ export function tellsEverything(Store: Class): void {
         );
       }
     }
-    if (round === 2) n1.crash();
+    if (round === 2) n1.crashAndRestart();
     if (round === 2) n1.share("n3", "j", state({ n3: 2 }, version("n3", 2, "x")));
   }
   const told = new Set<string>();
@@ -164,7 +164,7 @@ export function tellsEverything(Store: Class): void {
 }
 
 export function takesIn(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   n1.share("n2", "k", state({ n2: 1 }, version("n2", 1, "x")));
   assertEqual(
@@ -183,10 +183,10 @@ export function takesIn(Store: Class): void {
 }
 
 export function reusesNoDot(Store: Class): void {
-  const before = new StoreBench(Store);
+  const before = new StoreHarness(Store);
   before.put("k", "a");
-  for (const crash of before.crashesAt("k", "b", {})) {
-    const n1 = new StoreBench(Store);
+  for (const crash of before.listPutCrashPoints("k", "b", {})) {
+    const n1 = new StoreHarness(Store);
     n1.put("k", "a");
     const { shares } = n1.putAndCrash("k", "b", {}, crash);
     const heard = shares.flatMap(({ message }) => message.siblings.versions);
@@ -213,10 +213,10 @@ export function reusesNoDot(Store: Class): void {
 }
 
 export function staysReplaced(Store: Class): void {
-  const n1 = new StoreBench(Store);
+  const n1 = new StoreHarness(Store);
   n1.put("k", "a");
   n1.put("k", "b", n1.get("k").context);
-  n1.crash();
+  n1.crashAndRestart();
   assertEqual(
     n1.values("k"),
     ["b"],
@@ -232,9 +232,9 @@ export function staysReplaced(Store: Class): void {
 }
 
 export function agrees(Store: Class): void {
-  const [n1, other] = [new StoreBench(Store), new StoreBench(Store)];
+  const [n1, other] = [new StoreHarness(Store), new StoreHarness(Store)];
   n1.put("k", "a");
-  // The second bench plays n1 as well, so its own writes come from outside, as those of n2.
+  // The second harness plays n1 as well, so its own writes come from outside, as those of n2.
   const fromOther = state({ n1: 1, n2: 2 }, version("n2", 1, "x"), version("n2", 2, "y"));
   other.share("n2", "k", fromOther);
   const mine = n1.told("k");

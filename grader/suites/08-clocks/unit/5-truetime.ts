@@ -1,10 +1,10 @@
 import { formatValue } from "#lib/trace";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import type { Answered, TransactionBench } from "./truetime-harness.ts";
+import type { Answered, TransactionHarness } from "./truetime-harness.ts";
 
-/* One server of 08.5 on its bench: the longer tests, one function each. */
+/* One server of 08.5 on its harness: the longer tests, one function each. */
 
-type Make = (uncertaintyMs?: number) => TransactionBench;
+type Make = (uncertaintyMs?: number) => TransactionHarness;
 
 const at = ({ committed }: Answered) => committed.timestamp;
 
@@ -17,9 +17,9 @@ function demandClose(first: Answered, second: Answered, latest: number, what: st
   );
 }
 
-export function isNotMuchLarger(bench: Make): void {
+export function isNotMuchLarger(harness: Make): void {
   for (const uncertaintyMs of [0, 4, 20, 150]) {
-    const n1 = bench(uncertaintyMs);
+    const n1 = harness(uncertaintyMs);
     const { earliest, latest } = n1.interval;
     const timestamp = at(n1.done("T1", ["x"]));
     assertThat(
@@ -27,19 +27,19 @@ export function isNotMuchLarger(bench: Make): void {
       `When T1 came, the first of all, the clock of n1 said [${earliest}, ${latest}], and T1 got the timestamp ${timestamp}: at most 10 ms more than that latest, so ${latest + 10}, are allowed`,
     );
   }
-  const sure = bench(0);
+  const sure = harness(0);
   const old = sure.done("T1", ["x"]);
   const { latest } = sure.interval;
   demandClose(old, sure.done("T2", ["x"]), latest, "");
-  const restarted = bench(0);
+  const restarted = harness(0);
   const before = restarted.done("T1", ["x"]);
-  for (let i = 0; i < 12; i++) restarted.crash();
+  for (let i = 0; i < 12; i++) restarted.crashAndRestart();
   const start = restarted.interval.latest;
   demandClose(before, restarted.done("T2", ["x"]), start, "n1 crashed 12 times after T1. ");
   // The clock becomes surer while T1 waits: now it is T1 that asks for more than the clock does.
-  const n1 = bench(40);
+  const n1 = harness(40);
   n1.ask("T1", ["x"]);
-  n1.solo.uncertaintyMs = 0;
+  n1.node.uncertaintyMs = 0;
   n1.ask("T2", ["x"]);
   const first = n1.answered("T1");
   const second = n1.answered("T2");
@@ -47,8 +47,8 @@ export function isNotMuchLarger(bench: Make): void {
 }
 
 /** What the answer to each of these finds is what the one before it wrote, whatever its keys and its name are. */
-export function answersWithWhatWasThere(bench: Make): void {
-  const n1 = bench();
+export function answersWithWhatWasThere(harness: Make): void {
+  const n1 = harness();
   const first = n1.done("T11", ["x1", "last", "constructor"]);
   assertEqual(
     first.committed.before,
@@ -69,7 +69,7 @@ export function answersWithWhatWasThere(bench: Make): void {
     { x1: "T11/x1", x11: "T1/x11", constructor: "T11/constructor" },
     "What x1, x11 and constructor held before T2",
   );
-  n1.solo.receive("c1", { type: "Transact", txn: "T3", writes: { x1: "" } });
+  n1.node.receive("c1", { type: "Transact", txn: "T3", writes: { x1: "" } });
   n1.answered("T3");
   assertEqual(
     n1.done("T4", ["x1"]).committed.before,
@@ -79,11 +79,11 @@ export function answersWithWhatWasThere(bench: Make): void {
 }
 
 /** Twenty transactions, each with keys of its own, and each begins while others wait. */
-export function waitsForNoOther(bench: Make): void {
-  const n1 = bench(50);
+export function waitsForNoOther(harness: Make): void {
+  const n1 = harness(50);
   const begun = new Map<string, number>();
   for (let i = 1; i <= 20; i++) {
-    begun.set(`T${i}`, n1.solo.nowMs);
+    begun.set(`T${i}`, n1.node.nowMs);
     n1.ask(`T${i}`, [`x${i}`, `y${21 - i}`]);
     n1.advance(5);
   }
@@ -97,8 +97,8 @@ export function waitsForNoOther(bench: Make): void {
 }
 
 /** However many others came in between, and whatever a transaction is called, it is known again. */
-export function knowsAllAgain(bench: Make): void {
-  const n1 = bench(0);
+export function knowsAllAgain(harness: Make): void {
+  const n1 = harness(0);
   const names = ["T1", "T11", "constructor", ""];
   const first = names.map((txn) => n1.done(txn, ["x"]).committed);
   for (let i = 0; i < 300; i++) n1.done(`U${i}`, ["x"]);
@@ -112,14 +112,14 @@ export function knowsAllAgain(bench: Make): void {
   }
 }
 
-export function makesNothingInPart(bench: Make): void {
+export function makesNothingInPart(harness: Make): void {
   const keys = ["x", "y"];
   const old = () => {
-    const n1 = bench(20);
+    const n1 = harness(20);
     n1.done("T1", keys);
     return n1;
   };
-  for (const crash of old().crashesAt("T2", keys)) {
+  for (const crash of old().listTransactCrashPoints("T2", keys)) {
     const n1 = old();
     n1.askAndCrash("T2", keys, crash);
     const reader = n1.done("T3", keys);

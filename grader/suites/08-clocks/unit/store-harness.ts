@@ -1,7 +1,7 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GetReply, Share, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, RestartableHarness } from "../../../testkit/index.ts";
 
 export const shareMs = 100;
 /** The other servers. */
@@ -10,21 +10,18 @@ export const peers = ["n2", "n3", "n11"];
 type Sent = readonly { readonly to: NodeId; readonly message: StoreMessage }[];
 
 /** One server alone, n1; the test is its clients, and the other servers. */
-export class StoreBench {
-  readonly solo: NodeHarness<StoreMessage, unknown>;
-  readonly #make: () => InstanceType<Exercise["Store"]>;
+export class StoreHarness extends RestartableHarness<StoreMessage> {
   /** The last request of each client: they count by themselves, so two clients have the same numbers. */
   readonly #requests = new Map<NodeId, number>();
   #putCount = 0;
 
   constructor(Store: Exercise["Store"]) {
-    this.#make = () => new Store({ peers, shareMs });
-    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: [...peers, "c1", "c2", "c3"] });
+    super(() => new Store({ peers, shareMs }), { self: "n1", peers: [...peers, "c1", "c2", "c3"] });
   }
 
   get(key: string): GetReply {
     const request = this.#nextRequest("c3");
-    const sent = this.solo.receive("c3", { type: "Get", request, key });
+    const sent = this.node.receive("c3", { type: "Get", request, key });
     const replies = sent.flatMap(({ to, message }) =>
       to === "c3" && message.type === "GetReply" && message.request === request ? [message] : [],
     );
@@ -43,7 +40,7 @@ export class StoreBench {
   put(key: string, value: string, context: Vector = {}): void {
     const client = this.#putCount++ % 2 === 0 ? "c1" : "c2";
     const request = this.#nextRequest(client);
-    const sent = this.solo.receive(client, { type: "Put", request, key, value, context });
+    const sent = this.node.receive(client, { type: "Put", request, key, value, context });
     assertThat(
       isAnswered(sent, client, request),
       `A Put of ${formatValue(key)} = ${formatValue(value)} by ${client} with request ${request} got no PutReply with that number`,
@@ -51,37 +48,30 @@ export class StoreBench {
   }
 
   share(from: NodeId, key: string, siblings: Siblings): void {
-    this.solo.receive(from, { type: "Share", key, siblings });
+    this.node.receive(from, { type: "Share", key, siblings });
   }
 
   /** Every way in which the server can crash in a Put of this. It takes the Put, so it is of no use after that. */
-  crashesAt(key: string, value: string, context: Vector): CrashPoint[] {
-    this.solo.receive("c1", { type: "Put", request: this.#nextRequest("c1"), key, value, context });
-    return crashPoints("n1", this.solo.effects);
+  listPutCrashPoints(key: string, value: string, context: Vector): CrashPoint[] {
+    return this.listCrashPoints("c1", { type: "Put", request: this.#nextRequest("c1"), key, value, context });
   }
 
   /** A Put comes, the server crashes in its handler, and starts again. */
-  putAndCrash(key: string, value: string, context: Vector, { count, kept }: CrashPoint) {
+  putAndCrash(key: string, value: string, context: Vector, crash: CrashPoint) {
     const request = this.#nextRequest("c1");
-    const sent = this.solo.receiveAndCrash("c1", { type: "Put", request, key, value, context }, count, kept);
-    this.restart();
-    return { isAnswered: isAnswered(sent, "c1", request), shares: sharesIn(sent) };
-  }
-
-  crash(): void {
-    this.solo.crash("none");
-    this.restart();
-  }
-
-  restart(): void {
-    this.solo.restart(this.#make());
+    const { before } = this.receiveCrashAndRestart(
+      "c1",
+      { type: "Put", request, key, value, context },
+      crash,
+    );
+    return { isAnswered: isAnswered(before, "c1", request), shares: sharesIn(before) };
   }
 
   /** What it sends its peers in this time, without being asked. */
   sharesWithin(ms: number): { readonly to: NodeId; readonly message: Share }[] {
-    this.solo.clearSent();
-    this.solo.advance(ms);
-    return sharesIn(this.solo.sent);
+    this.node.clearSent();
+    this.node.advance(ms);
+    return sharesIn(this.node.sent);
   }
 
   /** What it knows of a key, as it tells n2. */

@@ -1,39 +1,40 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type { Committed, Exercise, TransactionMessage } from "#protocol/08-clocks";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, RestartableHarness } from "../../../testkit/index.ts";
 import { transactOf } from "../cluster/truetime.ts";
 
 /** An answer, when it was sent, and what the server's clock said then. */
 export type Answered = Readonly<{ to: NodeId; committed: Committed; trueMs: number; earliestMs: number }>;
 
 /** One server alone, n1; the test is its clients, and time. */
-export class TransactionBench {
-  readonly solo: NodeHarness<TransactionMessage, unknown>;
+export class TransactionHarness extends RestartableHarness<TransactionMessage> {
   readonly answers: Answered[] = [];
-  readonly #make: () => InstanceType<Exercise["TransactionServer"]>;
 
   constructor(Server: Exercise["TransactionServer"], uncertaintyMs = 20) {
-    this.#make = () => new Server();
-    this.solo = new NodeHarness(this.#make(), { self: "n1", peers: ["c1", "c2", "c3"], nowMs: 1_000 });
-    this.solo.uncertaintyMs = uncertaintyMs;
+    super(() => new Server(), { self: "n1", peers: ["c1", "c2", "c3"], nowMs: 1_000 });
+    this.node.uncertaintyMs = uncertaintyMs;
+  }
+
+  protected override onRestart(): void {
+    this.#collect();
   }
 
   /** What the clock shows at the least and at the most. */
   get interval(): { readonly earliest: number; readonly latest: number } {
-    const { nowMs, clockErrorMs, uncertaintyMs } = this.solo;
+    const { nowMs, clockErrorMs, uncertaintyMs } = this.node;
     const width = Math.max(uncertaintyMs, Math.abs(clockErrorMs));
     return { earliest: nowMs + clockErrorMs - width, latest: nowMs + clockErrorMs + width };
   }
 
   ask(txn: string, keys: readonly string[], client = "c1"): void {
-    this.solo.receive(client, transactOf(txn, keys));
+    this.node.receive(client, transactOf(txn, keys));
     this.#collect();
   }
 
   /** Time passes, ms by ms. */
   advance(ms: number): void {
     for (let i = 0; i < ms; i++) {
-      this.solo.advance(1);
+      this.node.advance(1);
       this.#collect();
     }
   }
@@ -63,34 +64,24 @@ export class TransactionBench {
   }
 
   /** Every way in which the server can crash when this comes. It takes it, so it is of no use after that. */
-  crashesAt(txn: string, keys: readonly string[]): CrashPoint[] {
-    this.solo.receive("c1", transactOf(txn, keys));
-    return crashPoints("n1", this.solo.effects);
+  listTransactCrashPoints(txn: string, keys: readonly string[]): CrashPoint[] {
+    return this.listCrashPoints("c1", transactOf(txn, keys));
   }
 
-  askAndCrash(txn: string, keys: readonly string[], { count, kept }: CrashPoint): void {
-    this.solo.receiveAndCrash("c1", transactOf(txn, keys), count, kept);
-    this.#collect();
-    this.solo.restart(this.#make());
-    this.#collect();
-  }
-
-  crash(): void {
-    this.solo.crash("none");
-    this.solo.restart(this.#make());
-    this.#collect();
+  askAndCrash(txn: string, keys: readonly string[], crash: CrashPoint): void {
+    this.receiveCrashAndRestart("c1", transactOf(txn, keys), crash);
   }
 
   #collect(): void {
-    for (const { to, message } of this.solo.sent) {
+    for (const { to, message } of this.node.sent) {
       if (message.type !== "Committed") continue;
       this.answers.push({
         to,
         committed: message,
-        trueMs: this.solo.nowMs,
+        trueMs: this.node.nowMs,
         earliestMs: this.interval.earliest,
       });
     }
-    this.solo.clearSent();
+    this.node.clearSent();
   }
 }

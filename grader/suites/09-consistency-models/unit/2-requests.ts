@@ -2,13 +2,13 @@ import type { Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { guarantees } from "../cluster/users.ts";
-import { config, GatewayBench, type GatewayClass, hourMs, tokenAfter } from "./gateway-harness.ts";
+import { config, type GatewayClass, GatewayHarness, hourMs, tokenAfter } from "./gateway-harness.ts";
 
 const { retryMs, deadlineMs } = config;
 
 export function passesOnValues(Gateway: GatewayClass): void {
   for (const [i, value] of ["a", 0, "", false, null].entries()) {
-    const gateway = new GatewayBench(Gateway, guarantees);
+    const gateway = new GatewayHarness(Gateway, guarantees);
     const key = ["x", "", "constructor", "x y", "__proto__"][i] as string;
     const id = gateway.ask(key, null);
     const [question] = gateway.take();
@@ -28,9 +28,9 @@ export function passesOnValues(Gateway: GatewayClass): void {
 
 /** The replica may have written already, and only its reply was lost. */
 export function writesOnce(Gateway: GatewayClass): void {
-  const gateway = new GatewayBench(Gateway, guarantees);
+  const gateway = new GatewayHarness(Gateway, guarantees);
   const id = gateway.ask("x", null, "a");
-  gateway.solo.advance(5 * retryMs + 10);
+  gateway.node.advance(5 * retryMs + 10);
   const puts = gateway.take();
   assertThat(
     puts.length > 2,
@@ -51,9 +51,9 @@ export function writesOnce(Gateway: GatewayClass): void {
 }
 
 export function readsElsewhere(Gateway: GatewayClass): void {
-  const gateway = new GatewayBench(Gateway, guarantees);
+  const gateway = new GatewayHarness(Gateway, guarantees);
   const id = gateway.ask("x", null);
-  gateway.solo.advance(3 * retryMs);
+  gateway.node.advance(3 * retryMs);
   const gets = gateway.take();
   assertThat(
     gets.length > 1,
@@ -68,13 +68,13 @@ export function readsElsewhere(Gateway: GatewayClass): void {
 
 /** Three browsers ask one gateway, one soon after another, and no replica replies for a while. */
 export function keepsRequestsApart(Gateway: GatewayClass): void {
-  const gateway = new GatewayBench(Gateway, guarantees);
+  const gateway = new GatewayHarness(Gateway, guarantees);
   const asked = (["x", "y", "z"] as const).map((key) => {
     const id = gateway.ask(key, null, key === "y" ? "b" : undefined);
-    gateway.solo.advance(10);
+    gateway.node.advance(10);
     return { id, key, what: `the ${key === "y" ? "Write" : "Read"} of ${key}` };
   });
-  gateway.solo.advance(3 * retryMs);
+  gateway.node.advance(3 * retryMs);
   const questions = gateway.take();
   const text = "A Read of x, a Write of y and a Read of z are open at g1 at the same time";
   for (const { key, what } of asked) {
@@ -95,7 +95,7 @@ export function keepsRequestsApart(Gateway: GatewayClass): void {
       `${text}. A replica replied to ${what}. The outcome and the value that its browser got (invariant 7)`,
     );
   }
-  gateway.solo.advance(deadlineMs);
+  gateway.node.advance(deadlineMs);
   for (const [i, { id, what }] of asked.entries()) {
     const outcomes = gateway.answersTo(id).map(({ outcome }) => outcome);
     const expected = i === 0 ? "fail" : "ok";
@@ -110,7 +110,7 @@ export function keepsRequestsApart(Gateway: GatewayClass): void {
 export function namesRequestsOnce(Gateway: GatewayClass): void {
   const seen = new Map<string, string>();
   for (const self of ["g1", "g11", "g2"]) {
-    const gateway = new GatewayBench(Gateway, guarantees, self);
+    const gateway = new GatewayHarness(Gateway, guarantees, self);
     for (let life = 1; life <= 12; life++) {
       for (let i = 1; i <= 12; i++) {
         gateway.ask("x", null, `${self}.${life}.${i}`);
@@ -122,7 +122,7 @@ export function namesRequestsOnce(Gateway: GatewayClass): void {
         );
         seen.set(op, now);
       }
-      gateway.crash();
+      gateway.crashAndRestart();
     }
   }
 }
@@ -138,17 +138,17 @@ export function endsInTime(Gateway: GatewayClass): void {
       ["Read", "fail"],
       ["Write", "info"],
     ] as const) {
-      const gateway = new GatewayBench(Gateway, guarantees);
+      const gateway = new GatewayHarness(Gateway, guarantees);
       const id = gateway.ask("x", token, type === "Write" ? "a" : undefined);
-      gateway.solo.clockErrorMs = jumpMs;
-      gateway.solo.advance(deadlineMs - 10);
+      gateway.node.clockErrorMs = jumpMs;
+      gateway.node.advance(deadlineMs - 10);
       const text = `No replica replies to a ${type}.${clock}`;
       const early = gateway.answersTo(id)[0];
       assertThat(
         early === undefined,
         `${text} After ${deadlineMs - 10} ms g1 has already given up, and answered ${early?.outcome}: a request has ${deadlineMs} ms, measured with a timer (invariant 7)`,
       );
-      gateway.solo.advance(20);
+      gateway.node.advance(20);
       const [answer] = gateway.answersTo(id);
       assertThat(
         answer?.outcome === outcome,
@@ -156,12 +156,12 @@ export function endsInTime(Gateway: GatewayClass): void {
       );
       const questions = gateway.take();
       gateway.reply(questions[0]!, { node: "n1", count: 5 }, "late");
-      gateway.solo.advance(5 * retryMs);
+      gateway.node.advance(5 * retryMs);
       assertThat(
         gateway.answersTo(id).length === 1 && gateway.take().length === 0,
         `${text} It was answered with ${outcome}. Then a late reply came, and g1 sent another message for this request (invariant 7)`,
       );
-      const next = new GatewayBench(Gateway, guarantees, "g2");
+      const next = new GatewayHarness(Gateway, guarantees, "g2");
       next.ask("x", answer.token);
       const after = next.take()[0]?.message.after ?? {};
       assertThat(

@@ -1,9 +1,9 @@
 import type { Json } from "#lib/sim";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { post, ReplicaBench, type ReplicaClass } from "./replica-harness.ts";
+import { post, type ReplicaClass, ReplicaHarness } from "./replica-harness.ts";
 
 export function answersAtOnce(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   assertEqual(n1.look("x"), null, "Nothing was posted. What a user of n1 sees for x");
   for (const [key, value] of [
     ["x", "lunch?"],
@@ -31,7 +31,7 @@ export function laterWins(Replica: ReplicaClass): void {
     [[tie, late], "late"],
     [[late, tie], "late"],
   ] as const) {
-    const n1 = new ReplicaBench(Replica);
+    const n1 = new ReplicaHarness(Replica);
     for (const it of posts) n1.hear([it]);
     const text = posts.map((it) => `${it.value} (time ${it.time}, ${it.name.node})`).join(" and then ");
     assertEqual(n1.look("x"), winner, `For one key, n1 was sent ${text}. What its user sees (invariant 9)`);
@@ -40,7 +40,7 @@ export function laterWins(Replica: ReplicaClass): void {
 
 /** A correction wins over what it corrects, whatever the clock says. */
 export function newerThanSeen(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   n1.hear([post("n2", 1, "x", "theirs", { time: 700 })]);
   n1.say("x", "mine");
   assertEqual(
@@ -54,7 +54,7 @@ export function newerThanSeen(Replica: ReplicaClass): void {
     `n1 showed a post with time 700. Then its user posted mine, with time ${mine.time}, so all other replicas will show the old post (invariant 8)`,
   );
   assertEqual(mine.name, { node: "n1", count: 1 }, "The name of the first post of n1");
-  n1.crash();
+  n1.crashAndRestart();
   n1.say("x", "corrected");
   assertEqual(
     n1.look("x"),
@@ -69,7 +69,7 @@ const answer = post("n2", 1, "answer", "yes", { after: { n3: 1 }, time: 2 });
 const thanks = post("n2", 2, "thanks", "great", { time: 3 });
 
 export function holdsAnswersBack(Replica: ReplicaClass): void {
-  const calm = new ReplicaBench(Replica);
+  const calm = new ReplicaHarness(Replica);
   calm.hear([question, answer, thanks]);
   const missing = [question, answer, thanks].filter(({ key }) => calm.look(key) === null);
   assertThat(
@@ -83,7 +83,7 @@ export function holdsAnswersBack(Replica: ReplicaClass): void {
     [thanks, question, answer],
   ]) {
     for (const isTogether of [false, true]) {
-      const n1 = new ReplicaBench(Replica);
+      const n1 = new ReplicaHarness(Replica);
       const seen = () => ["question", "answer", "thanks"].map((key) => n1.look(key) !== null);
       const text = `n3 asked "lunch?", n2 answered "yes", and then n2 posted "great". They came to n1 as ${order.map(({ value }) => value).join(", ")}, ${isTogether ? "in one message" : "one after another"}`;
       for (const posts of isTogether ? [order] : order.map((it) => [it])) {
@@ -107,23 +107,23 @@ export function holdsAnswersBack(Replica: ReplicaClass): void {
 
 /** The new post goes to a replica that has not seen what its author saw. */
 export function namesWhatItAnswers(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   n1.hear([question]);
   n1.hear([answer, thanks]);
   n1.say("reply", "me too");
   const reply = n1.lastPost();
   const missing = [question, answer, thanks];
-  const other = new ReplicaBench(Replica, "n2");
-  const fresh = new ReplicaBench(Replica, "n3");
-  for (const [bench, known] of [
+  const other = new ReplicaHarness(Replica, "n2");
+  const fresh = new ReplicaHarness(Replica, "n3");
+  for (const [harness, known] of [
     [other, missing.slice(1)],
     [fresh, missing.slice(0, 2)],
   ] as const) {
-    bench.hear([...known, reply], {}, "n1");
+    harness.hear([...known, reply], {}, "n1");
     assertEqual(
-      bench.look("reply"),
+      harness.look("reply"),
       null,
-      `A user of n1 saw lunch?, yes and great, and posted "me too" with after = ${JSON.stringify(reply.after)}. ${bench.solo.self} has only ${known.map(({ value }) => value).join(" and ")}. What its user sees of the reply (invariant 8)`,
+      `A user of n1 saw lunch?, yes and great, and posted "me too" with after = ${JSON.stringify(reply.after)}. ${harness.node.self} has only ${known.map(({ value }) => value).join(" and ")}. What its user sees of the reply (invariant 8)`,
     );
   }
   namesUnrelatedPosts(Replica);
@@ -133,24 +133,24 @@ export function namesWhatItAnswers(Replica: ReplicaClass): void {
 function namesUnrelatedPosts(Replica: ReplicaClass): void {
   const two = [question, post("n2", 1, "weather", "sunny")] as const;
   for (const order of [two, two.toReversed()]) {
-    const n1 = new ReplicaBench(Replica);
+    const n1 = new ReplicaHarness(Replica);
     for (const it of order) n1.hear([it]);
     n1.say("reply", "me too");
     const reply = n1.lastPost();
     for (const known of two) {
-      const other = new ReplicaBench(Replica, known.name.node);
+      const other = new ReplicaHarness(Replica, known.name.node);
       other.hear([known, reply], {}, "n1");
       assertEqual(
         other.look("reply"),
         null,
-        `n1 showed ${order.map(({ value }) => value).join(" and then ")}, which don't answer to each other. Then its user posted "me too" with after = ${JSON.stringify(reply.after)}. ${other.solo.self} has only ${known.value}. What its user sees of the reply (invariant 8)`,
+        `n1 showed ${order.map(({ value }) => value).join(" and then ")}, which don't answer to each other. Then its user posted "me too" with after = ${JSON.stringify(reply.after)}. ${other.node.self} has only ${known.value}. What its user sees of the reply (invariant 8)`,
       );
     }
   }
 }
 
 export function tellsOnlyWhatIsShown(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   n1.hear([answer, thanks]);
   const { shown } = n1.share("n2");
   assertThat(
@@ -170,22 +170,22 @@ export function tellsOnlyWhatIsShown(Replica: ReplicaClass): void {
 export function keepsWhatWasShown(Replica: ReplicaClass): void {
   const message = { type: "Posts", shown: {}, posts: [question, answer] } as const;
   const say = { type: "Say", id: 99, key: "reply", value: "me too" } as const;
-  for (const crash of new ReplicaBench(Replica).crashesAt("n2", message)) {
-    const n1 = new ReplicaBench(Replica);
-    n1.receiveAndCrash("n2", message, crash);
+  for (const crash of new ReplicaHarness(Replica).listCrashPoints("n2", message)) {
+    const n1 = new ReplicaHarness(Replica);
+    n1.receiveCrashAndRestart("n2", message, crash);
     assertThat(
       n1.look("question") !== null || n1.look("answer") === null,
       `Lunch? and its answer came to n1 in one message; ${crash.text}. After its restart n1 shows the answer without the question (invariant 8)`,
     );
   }
   const before = () => {
-    const n1 = new ReplicaBench(Replica);
+    const n1 = new ReplicaHarness(Replica);
     n1.hear([question, answer]);
     return n1;
   };
-  for (const crash of before().crashesAt("app", say)) {
+  for (const crash of before().listCrashPoints("app", say)) {
     const n1 = before();
-    const isTold = n1.receiveAndCrash("app", say, crash);
+    const isTold = n1.receiveCrashAndRestart("app", say, crash).before.some(({ to }) => to === "app");
     const seen: Json[] = ["question", "answer", "reply"].map((key) => n1.look(key));
     assertThat(
       seen[0] !== null && seen[1] !== null,
@@ -207,7 +207,7 @@ export function keepsWhatWasShown(Replica: ReplicaClass): void {
 const mostCharacters = 300;
 
 export function sendsWhatIsMissing(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   for (let i = 1; i <= 200; i++) n1.say(`k${i}`, i);
   n1.hear([], { n1: 200 });
   const [quiet, last] = [n1.share("n2", { n1: 200 }), n1.share("n3")];
@@ -236,10 +236,10 @@ export function sendsWhatIsMissing(Replica: ReplicaClass): void {
 
 /** A replica that was away for long needs more than one message can hold. */
 export function catchesUp(Replica: ReplicaClass): void {
-  const [n1, n3] = [new ReplicaBench(Replica), new ReplicaBench(Replica, "n3")];
+  const [n1, n3] = [new ReplicaHarness(Replica), new ReplicaHarness(Replica, "n3")];
   const postCount = 100;
   for (let i = 1; i <= postCount; i++) n1.say(`k${i}`, i);
-  n1.solo.clearSent();
+  n1.node.clearSent();
   const isShown = (i: number) => n3.look(`k${i}`) === i;
   let exchanges = 0;
   while (!isShown(postCount) && exchanges < 2 * postCount) {

@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type {
   Answer,
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Name,
   Put,
 } from "#protocol/09-consistency-models";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type GatewayClass = Exercise["Gateway"];
 type Sent = { readonly to: NodeId; readonly message: Get | Put };
@@ -22,14 +22,11 @@ export const config: Omit<GatewayConfig, "guarantees"> = {
 export const hourMs = 3_600_000;
 
 /** A gateway of the work. The test is the browsers and all replicas. */
-export class GatewayBench {
-  readonly solo: NodeHarness<GatewayMessage, unknown>;
-  readonly #make: () => InstanceType<GatewayClass>;
+export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   #id = 0;
 
   constructor(Gateway: GatewayClass, guarantees: readonly Guarantee[], self = "g1") {
-    this.#make = () => new Gateway({ ...config, guarantees });
-    this.solo = new NodeHarness(this.#make(), { self, peers: config.replicas, nowMs: 2 * hourMs });
+    super(() => new Gateway({ ...config, guarantees }), { self, peers: config.replicas, nowMs: 2 * hourMs });
   }
 
   /** A browser asks. With a value it is a Write. Gives the request's id. */
@@ -37,19 +34,19 @@ export class GatewayBench {
     const id = ++this.#id;
     const request =
       value === undefined ? { type: "Read", id, key, token } : { type: "Write", id, key, value, token };
-    this.solo.receive(app, request as GatewayMessage);
+    this.node.receive(app, request as GatewayMessage);
     return id;
   }
 
   /** What was sent to replicas since the last call. */
   take(): Sent[] {
-    const sent = this.solo.sent.filter((it): it is Sent => it.to !== app);
-    this.solo.sent = this.solo.sent.filter(({ to }) => to === app);
+    const sent = this.node.sent.filter((it): it is Sent => it.to !== app);
+    this.node.sent = this.node.sent.filter(({ to }) => to === app);
     return sent;
   }
 
   answersTo(id: number): Answer[] {
-    return this.solo.sent.flatMap(({ message }) =>
+    return this.node.sent.flatMap(({ message }) =>
       message.type === "Answer" && message.id === id ? [message] : [],
     );
   }
@@ -61,12 +58,7 @@ export class GatewayBench {
       message.type === "Get"
         ? ({ type: "Found", op, value, write } as const)
         : ({ type: "Stored", op, write: write! } as const);
-    this.solo.receive(to, reply);
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.solo.restart(this.#make());
+    this.node.receive(to, reply);
   }
 }
 
@@ -84,7 +76,7 @@ export function nameText({ node, count }: Name): string {
 }
 
 /** Another browser reads by way of this gateway, and finds a new write of each replica. */
-function serveAnother(gateway: GatewayBench): void {
+function serveAnother(gateway: GatewayHarness): void {
   for (const node of config.replicas) {
     gateway.ask("y", null);
     const [question] = gateway.take();
@@ -103,7 +95,7 @@ export function tokenAfter(
 ): Json {
   let token: Json = null;
   for (const [did, node, count] of deeds) {
-    const gateway = new GatewayBench(Gateway, guarantees);
+    const gateway = new GatewayHarness(Gateway, guarantees);
     serveAnother(gateway);
     const id = gateway.ask("x", token, did === "wrote" ? "v" : undefined);
     const [question] = gateway.take();
@@ -130,7 +122,7 @@ export function nextAfter(
   type: "Read" | "Write",
 ): Get["after"] {
   const token = tokenAfter(Gateway, guarantees, deeds);
-  const gateway = new GatewayBench(Gateway, guarantees, "g2");
+  const gateway = new GatewayHarness(Gateway, guarantees, "g2");
   serveAnother(gateway);
   gateway.ask("x", token, type === "Write" ? "w" : undefined);
   const [question] = gateway.take();

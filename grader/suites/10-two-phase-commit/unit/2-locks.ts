@@ -2,8 +2,8 @@ import { assertThat } from "../../../testkit/index.ts";
 import { inDoubt, look1, work1 } from "./2-participant.ts";
 import {
   add,
-  ParticipantBench,
   type ParticipantClass,
+  ParticipantHarness,
   prepare,
   read,
   refusal,
@@ -20,7 +20,7 @@ export function locks(Participant: ParticipantClass): void {
   ];
   for (const { held, wanted } of cases) {
     for (const outcome of ["commit", "abort"] as const) {
-      const p1 = new ParticipantBench(Participant);
+      const p1 = new ParticipantHarness(Participant);
       p1.prepared("c-1", [held]);
       const vote = p1.prepare("d-1", [wanted], "d");
       const what = `p1 voted yes for c-1, which is to ${workText([held])}, and has heard no outcome. d asked for d-1, which is to ${workText([wanted])}`;
@@ -43,22 +43,26 @@ export function locks(Participant: ParticipantClass): void {
 }
 
 export function locksAgain(Participant: ParticipantClass): void {
-  for (const crash of new ParticipantBench(Participant).crashesAt("c", work1)) {
-    const p1 = new ParticipantBench(Participant);
-    const votedYes = votesIn(p1.receiveAndCrash("c", work1, crash), "c", "c-1").some(({ yes }) => yes);
+  for (const crash of new ParticipantHarness(Participant).listCrashPoints("c", work1)) {
+    const p1 = new ParticipantHarness(Participant);
+    const votedYes = votesIn(p1.receiveCrashAndRestart("c", work1, crash).before, "c", "c-1").some(
+      ({ yes }) => yes,
+    );
     const text = `p1 voted yes for c-1, which adds −100 to ann; ${crash.text}, and started again`;
     if (votedYes) p1.isLocked("ann", `${text} (invariant 6)`);
   }
-  for (const crash of new ParticipantBench(Participant).crashesAt("c", look1)) {
-    const p1 = new ParticipantBench(Participant);
-    const votedYes = votesIn(p1.receiveAndCrash("c", look1, crash), "c", "c-1").some(({ yes }) => yes);
+  for (const crash of new ParticipantHarness(Participant).listCrashPoints("c", look1)) {
+    const p1 = new ParticipantHarness(Participant);
+    const votedYes = votesIn(p1.receiveCrashAndRestart("c", look1, crash).before, "c", "c-1").some(
+      ({ yes }) => yes,
+    );
     const text = `p1 voted yes for c-1, which only reads ann; ${crash.text}, and started again`;
     if (votedYes) p1.isLocked("ann", `${text} (invariant 6)`);
   }
   const p1 = inDoubt(Participant);
   p1.prepare("d-1", [add("constructor", 5, "t2")], "d");
   for (const times of ["once", "twice"]) {
-    p1.crash();
+    p1.crashAndRestart();
     const text = `p1 is in doubt about c-1 (add −100 to ann, read anna) and about d-1 (add 5 to constructor), and has crashed ${times}`;
     for (const account of ["ann", "anna", "constructor"]) p1.isLocked(account, `${text} (invariant 6)`);
   }
@@ -74,20 +78,20 @@ export function locksAgain(Participant: ParticipantClass): void {
 /** An abort need not be safe. When it is lost, and what came after it is not, two are in doubt about one account. */
 export function locksForEach(Participant: ParticipantClass): void {
   const next = prepare("c-10", [add("ann", -50, "t2")]);
-  const aborted = (): ParticipantBench => {
+  const aborted = (): ParticipantHarness => {
     const p1 = inDoubt(Participant);
     p1.tell("c-1", "abort");
     return p1;
   };
   const counts = new Set(
     aborted()
-      .crashesAt("c", next)
+      .listCrashPoints("c", next)
       .map(({ count }) => count),
   );
   // The second bit: of two writes without a sync, that of the abort is lost, and that of c-10 is kept.
   for (const [count, kept] of [...counts].flatMap((it) => [0, 1, 2, 3].map((mask) => [it, mask] as const))) {
     const p1 = aborted();
-    p1.receiveAndCrash("c", next, { count, kept, text: "" });
+    p1.receiveCrashAndRestart("c", next, { count, kept });
     const story = `c-1 (ann, anna) was aborted, and that was not synced. Prepare of c-10 (ann) came, and p1 crashed after ${count} of its effects, before all of this was safe. It started again`;
     const isInDoubt = p1.look("anna") === refusal;
     p1.tell("c-1", "abort");
@@ -100,7 +104,7 @@ export function locksForEach(Participant: ParticipantClass): void {
     p1.isLocked("ann", `${text}, and p1 voted yes for c-10 (invariant 6)`);
     if (!isInDoubt) continue;
     const other = aborted();
-    other.receiveAndCrash("c", next, { count, kept, text: "" });
+    other.receiveCrashAndRestart("c", next, { count, kept });
     other.tell("c-10", "abort");
     other.isLocked("ann", `${story}, in doubt about c-1, and c said Abort of c-10 (invariant 6)`);
   }
@@ -109,7 +113,7 @@ export function locksForEach(Participant: ParticipantClass): void {
 /** Two that only read may share an account. Then it is free when both are over, and not before. */
 export function sharesLocks(Participant: ParticipantClass): void {
   for (const outcome of ["commit", "abort"] as const) {
-    const p1 = new ParticipantBench(Participant);
+    const p1 = new ParticipantHarness(Participant);
     const yes = ["c-10", "c-1", "c-11"].filter((id) => p1.prepare(id, [read("ann")])?.yes);
     const text = `c-10, c-1 and c-11 read ann, and p1 voted yes for ${yes.join(", ")}`;
     for (const [i, id] of yes.entries()) {
@@ -126,7 +130,7 @@ export function sharesLocks(Participant: ParticipantClass): void {
 /** Thirty at once, each with an account of its own: a third commits, a third aborts, and a third stays in doubt. */
 export function endsEach(Participant: ParticipantClass): void {
   const numbers = Array.from({ length: 30 }, (_, i) => 30 - i);
-  const p1 = new ParticipantBench(Participant, {
+  const p1 = new ParticipantHarness(Participant, {
     kept: Object.fromEntries(numbers.map((n) => [`a${n}`, 100])),
   });
   const all = "c-1 to c-30 came to p1, each with an account of its own: c-1 adds −100 to a1 = 100, and so on";
@@ -137,7 +141,7 @@ export function endsEach(Participant: ParticipantClass): void {
   const ended = (rest: number) => numbers.filter((n) => n % 3 === rest);
   for (const n of ended(1)) p1.tell(`c-${n}`, "commit");
   for (const when of ["", "; then p1 crashed"]) {
-    if (when) p1.crash();
+    if (when) p1.crashAndRestart();
     for (const n of ended(2)) p1.tell(`c-${n}`, "abort");
     const text = `${all}. Every third is a commit (c-1, c-4 …), every third an abort (c-2, c-5 …), and the others are in doubt${when}`;
     for (const n of ended(1)) p1.holds(`a${n}`, 0, `t${n}`, text);

@@ -3,8 +3,8 @@ import {
   accounts,
   add,
   decidedIn,
-  ParticipantBench,
   type ParticipantClass,
+  ParticipantHarness,
   prepare,
   read,
   saidTo,
@@ -23,14 +23,14 @@ const seen1 = [
 ];
 
 /** p1 when it has voted yes for c-1: all that ann has goes elsewhere, and it read anna. */
-export function inDoubt(Participant: ParticipantClass, asksOthers = false): ParticipantBench {
-  const p1 = new ParticipantBench(Participant, { asksOthers });
+export function inDoubt(Participant: ParticipantClass, asksOthers = false): ParticipantHarness {
+  const p1 = new ParticipantHarness(Participant, { asksOthers });
   p1.prepared("c-1", work);
   return p1;
 }
 
 export function votes(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant);
+  const p1 = new ParticipantHarness(Participant);
   assertEqual(
     p1.prepared("c-1", work).result,
     seen1,
@@ -69,13 +69,13 @@ export function votes(Participant: ParticipantClass): void {
 
 /** What a first start writes, and what the first Prepare does: a crash may fall anywhere, and keep any of it. */
 export function opensOnce(Participant: ParticipantClass): void {
-  const first = new ParticipantBench(Participant);
-  const started = first.solo.effects;
-  first.solo.receive("c", work1);
-  for (const crash of crashPoints("p1", [...started, ...first.solo.effects])) {
+  const first = new ParticipantHarness(Participant);
+  const started = first.node.effects;
+  first.node.receive("c", work1);
+  for (const crash of crashPoints("p1", [...started, ...first.node.effects])) {
     const isEarly = crash.count < started.length;
-    const p1 = new ParticipantBench(Participant, isEarly ? { firstStart: crash } : {});
-    if (!isEarly) p1.receiveAndCrash("c", work1, { ...crash, count: crash.count - started.length });
+    const p1 = new ParticipantHarness(Participant, isEarly ? { firstStart: crash } : {});
+    if (!isEarly) p1.receiveCrashAndRestart("c", work1, { ...crash, count: crash.count - started.length });
     p1.tell("c-1", "abort");
     const text = `p1 started for the first time${isEarly ? "" : ", and Prepare of c-1 came"}; ${crash.text}, and started again${isEarly ? "" : ". c-1 was aborted"}`;
     for (const [account, balance] of Object.entries(accounts)) p1.holds(account, balance, null, text);
@@ -90,7 +90,7 @@ export function refuses(Participant: ParticipantClass): void {
     [add("anna", 1, "t1"), read("__proto__")],
     [add("anna", 1, "t1"), add("toString", 1, "t1")],
   ]) {
-    const p1 = new ParticipantBench(Participant);
+    const p1 = new ParticipantHarness(Participant);
     const vote = p1.prepare("c-1", cannot);
     const text = `p1 keeps ann = 100, anna = 50, constructor = 0 and "" = 7. c asked it to ${workText(cannot)}`;
     const inherited = cannot.map(({ account }) => account).find((account) => account in {});
@@ -103,9 +103,11 @@ export function refuses(Participant: ParticipantClass): void {
 
 /** One crash in each place of the handler that answers Prepare. */
 export function keepsItsYes(Participant: ParticipantClass): void {
-  for (const crash of new ParticipantBench(Participant).crashesAt("c", work1)) {
-    const p1 = new ParticipantBench(Participant);
-    const votedYes = votesIn(p1.receiveAndCrash("c", work1, crash), "c", "c-1").some(({ yes }) => yes);
+  for (const crash of new ParticipantHarness(Participant).listCrashPoints("c", work1)) {
+    const p1 = new ParticipantHarness(Participant);
+    const votedYes = votesIn(p1.receiveCrashAndRestart("c", work1, crash).before, "c", "c-1").some(
+      ({ yes }) => yes,
+    );
     if (!votedYes) continue;
     const text = `p1 voted yes for c-1, which adds −100 to ann; ${crash.text}, and started again`;
     const sent = p1.tell("c-1", "commit");
@@ -115,19 +117,19 @@ export function keepsItsYes(Participant: ParticipantClass): void {
 }
 
 export function remembersForGood(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant);
+  const p1 = new ParticipantHarness(Participant);
   const count = 1_100;
   const one = (n: number) => [add("anna", 1, `t${n}`)];
   for (let n = 1; n <= count; n++) {
-    p1.solo.receive("c", prepare(`c-${n}`, one(n)));
+    p1.node.receive("c", prepare(`c-${n}`, one(n)));
     p1.tell(`c-${n}`, "commit");
   }
   const text = `c-1 to c-${count} each added 1 to anna = 50, and are committed`;
   p1.holds("anna", 50 + count, `t${count}`, text);
   for (const when of ["", "; p1 crashed"]) {
-    if (when) p1.crash();
+    if (when) p1.crashAndRestart();
     for (const n of [1, 2, 10, 100]) {
-      p1.solo.receive("c", prepare(`c-${n}`, one(n)));
+      p1.node.receive("c", prepare(`c-${n}`, one(n)));
       p1.tell(`c-${n}`, "commit");
       const late = `${text}${when}. Late copies of Prepare and Commit of c-${n} came (invariant 8)`;
       p1.holds("anna", 50 + count, `t${count}`, late);
@@ -159,15 +161,15 @@ export function commitsOnce(Participant: ParticipantClass): void {
   p1.tell("c-10", "commit");
   p1.tell("c-1", "commit");
   p1.holds("ann", 10, "t2", `${text}; c-10 added 10; and Commit of c-1 came again (invariant 8)`);
-  p1.crash();
+  p1.crashAndRestart();
   p1.tell("c-1", "commit");
   p1.holds("ann", 10, "t2", `${text}; c-10 added 10; p1 crashed; and Commit of c-1 came again (invariant 8)`);
 }
 
 export function acknowledgesWhatIsSafe(Participant: ParticipantClass): void {
-  for (const crash of inDoubt(Participant).crashesAt("c", commit1)) {
+  for (const crash of inDoubt(Participant).listCrashPoints("c", commit1)) {
     const p1 = inDoubt(Participant);
-    const sent = p1.receiveAndCrash("c", commit1, crash);
+    const sent = p1.receiveCrashAndRestart("c", commit1, crash).before;
     const text = `p1 was in doubt about c-1, which adds −100 to ann = 100. Commit came; ${crash.text}, and started again`;
     if (saidTo(sent, "c").includes("Ack of c-1")) {
       p1.holds("ann", 0, "t1", `${text}. It had sent Ack, and c has forgotten c-1 (invariant 7)`);
@@ -180,14 +182,16 @@ export function acknowledgesWhatIsSafe(Participant: ParticipantClass): void {
     );
     p1.holds("ann", 0, "t1", `${text}. c sent Commit again (invariant 8)`);
   }
-  const looked = (): ParticipantBench => {
-    const p1 = new ParticipantBench(Participant);
+  const looked = (): ParticipantHarness => {
+    const p1 = new ParticipantHarness(Participant);
     p1.prepared("c-1", [read("ann")]);
     return p1;
   };
-  for (const crash of looked().crashesAt("c", commit1)) {
+  for (const crash of looked().listCrashPoints("c", commit1)) {
     const p1 = looked();
-    const isAcknowledged = saidTo(p1.receiveAndCrash("c", commit1, crash), "c").includes("Ack of c-1");
+    const isAcknowledged = saidTo(p1.receiveCrashAndRestart("c", commit1, crash).before, "c").includes(
+      "Ack of c-1",
+    );
     if (!isAcknowledged) continue;
     const text = `p1 was in doubt about c-1, which only reads ann. Commit came, and p1 sent Ack; ${crash.text}, and started again. c has forgotten c-1`;
     const sent = p1.tell("c-1", "abort");
@@ -212,9 +216,9 @@ export function aborts(Participant: ParticipantClass): void {
     [],
     `${text}, again, and of a transaction that p1 never heard of. What its application hears`,
   );
-  for (const crash of inDoubt(Participant).crashesAt("c", { type: "Abort", id: "c-1" })) {
+  for (const crash of inDoubt(Participant).listCrashPoints("c", { type: "Abort", id: "c-1" })) {
     const p2 = inDoubt(Participant);
-    p2.receiveAndCrash("c", { type: "Abort", id: "c-1" }, crash);
+    p2.receiveCrashAndRestart("c", { type: "Abort", id: "c-1" }, crash);
     p2.tell("c-1", "abort");
     p2.holds("ann", 100, null, `${text}; ${crash.text}, started again, and was told Abort again`);
   }
@@ -224,7 +228,7 @@ export function keepsCommitAgainstAbort(Participant: ParticipantClass): void {
   for (const crashes of [false, true]) {
     const p1 = inDoubt(Participant);
     p1.tell("c-1", "commit");
-    if (crashes) p1.crash();
+    if (crashes) p1.crashAndRestart();
     const sent = p1.tell("c-1", "abort");
     const text = `p1 committed c-1, which adds −100 to ann = 100${crashes ? ", and crashed" : ""}. Then an Abort came, an answer to an old question`;
     assertEqual(decidedIn(sent), [], `${text}. What its application hears (invariant 2)`);
@@ -237,7 +241,7 @@ export function keepsCommitAgainstAbort(Participant: ParticipantClass): void {
 export function votesAgain(Participant: ParticipantClass): void {
   for (const crashes of [false, true]) {
     const p1 = inDoubt(Participant);
-    if (crashes) p1.crash();
+    if (crashes) p1.crashAndRestart();
     const vote = p1.prepare("c-1", work);
     const text = `p1 voted yes for c-1${crashes ? ", and crashed" : ""}, and the same Prepare came again`;
     assertThat(
@@ -249,11 +253,14 @@ export function votesAgain(Participant: ParticipantClass): void {
 }
 
 export function ignoresLatePrepare(Participant: ParticipantClass): void {
-  const crashes: (CrashPoint | undefined)[] = [undefined, ...afterCommit(Participant).crashesAt("c", work1)];
+  const crashes: (CrashPoint | undefined)[] = [
+    undefined,
+    ...afterCommit(Participant).listCrashPoints("c", work1),
+  ];
   for (const crash of crashes) {
     const p1 = afterCommit(Participant);
-    if (crash) p1.receiveAndCrash("c", work1, crash);
-    else p1.solo.receive("c", work1);
+    if (crash) p1.receiveCrashAndRestart("c", work1, crash);
+    else p1.node.receive("c", work1);
     const text = `p1 committed c-1, which adds −100 to ann = 100. Then a late copy of its Prepare came${crash ? `; ${crash.text}, and started again` : ""}`;
     p1.holds("ann", 0, "t1", `${text} (invariant 8)`);
     p1.tell("c-1", "commit");
@@ -263,17 +270,17 @@ export function ignoresLatePrepare(Participant: ParticipantClass): void {
 
 /** Nothing was changed, so what is forgotten of it shows in the lock only. */
 export function ignoresLateRead(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant);
+  const p1 = new ParticipantHarness(Participant);
   p1.prepared("c-1", [read("ann")]);
   p1.tell("c-1", "commit");
   for (const when of ["", ", and p1 crashed"]) {
-    if (when) p1.crash();
-    p1.solo.receive("c", look1);
+    if (when) p1.crashAndRestart();
+    p1.node.receive("c", look1);
     p1.isFree("ann", `p1 committed c-1, which only reads ann${when}. Then a late copy of its Prepare came`);
   }
 }
 
-function afterCommit(Participant: ParticipantClass): ParticipantBench {
+function afterCommit(Participant: ParticipantClass): ParticipantHarness {
   const p1 = inDoubt(Participant);
   p1.tell("c-1", "commit");
   return p1;

@@ -1,8 +1,8 @@
 import { app } from "#lib/sim";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
-  CoordinatorBench,
   type CoordinatorClass,
+  CoordinatorHarness,
   hourMs,
   peers,
   resultOf,
@@ -16,8 +16,8 @@ import {
 } from "./coordinator-harness.ts";
 
 export function prepares(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
-  const sent = c.solo.receive(app, submit("r1"));
+  const c = new CoordinatorHarness(Coordinator);
+  const sent = c.node.receive(app, submit("r1"));
   const ids = new Set<string>();
   for (const peer of peers) {
     const found = sent.flatMap(({ to, message }) =>
@@ -40,7 +40,7 @@ export function prepares(Coordinator: CoordinatorClass): void {
 }
 
 export function waitsForAll(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.submit("r1");
   const early = [
     ...c.yes(id, "p1"),
@@ -70,7 +70,7 @@ export function waitsForAll(Coordinator: CoordinatorClass): void {
 /** The same with other names, an empty request, and results that are nothing much. */
 export function waitsForStrangers(Coordinator: CoordinatorClass): void {
   for (const last of strangers) {
-    const c = new CoordinatorBench(Coordinator);
+    const c = new CoordinatorHarness(Coordinator);
     const id = c.submit("", strangers);
     const others = strangers.filter((peer) => peer !== last);
     const early = others.flatMap((peer) => [...c.yes(id, peer), ...c.yes(id, peer)]);
@@ -86,7 +86,7 @@ export function waitsForStrangers(Coordinator: CoordinatorClass): void {
 }
 
 export function abortsOnNo(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.submit("r1");
   const told = [{ type: "Told", request: "r1", id, outcome: "abort", results: null }];
   c.yes(id, "p1");
@@ -94,7 +94,7 @@ export function abortsOnNo(Coordinator: CoordinatorClass): void {
   const text = `p1 has voted yes for ${id}, and p2 no`;
   assertEqual(toldIn(sent), told, `${text}. What the application is told`);
   assertEqual(whoGets(sent, "Abort", id), ["p1", "p3"], `${text}. Who gets Abort: p2 knows already`);
-  const late = [...c.yes(id, "p3"), ...c.yes(id, "p2"), ...c.solo.advance(3 * times.voteMs)];
+  const late = [...c.yes(id, "p3"), ...c.yes(id, "p2"), ...c.node.advance(3 * times.voteMs)];
   assertEqual(
     toldIn(late),
     [],
@@ -109,23 +109,23 @@ export function abortsOnNo(Coordinator: CoordinatorClass): void {
 
 export function abortsOnSilence(Coordinator: CoordinatorClass): void {
   for (const clockErrorMs of [0, -hourMs, hourMs]) {
-    const c = new CoordinatorBench(Coordinator);
+    const c = new CoordinatorHarness(Coordinator);
     const id = c.submit("r1");
-    c.solo.clockErrorMs = clockErrorMs;
+    c.node.clockErrorMs = clockErrorMs;
     const jump = clockErrorMs < 0 ? "back" : "forward";
     abortsInTime(c, id, clockErrorMs === 0 ? "" : `; the clock of c was set ${jump} by an hour`);
   }
 }
 
-function abortsInTime(c: CoordinatorBench, id: string, clock: string): void {
-  const early = [...c.yes(id, "p1"), ...c.solo.advance(times.voteMs - 10)];
+function abortsInTime(c: CoordinatorHarness, id: string, clock: string): void {
+  const early = [...c.yes(id, "p1"), ...c.node.advance(times.voteMs - 10)];
   assertEqual(
     toldIn(early),
     [],
     `p1 has voted yes for ${id}, and p2 and p3 have ${times.voteMs} ms to vote${clock}. What the application is told after ${times.voteMs - 10} ms`,
   );
   // A timer for everything may be a little late; a wait that begins again with each vote is not over yet.
-  const sent = [...c.yes(id, "p3"), ...c.solo.advance(times.retryMs)];
+  const sent = [...c.yes(id, "p3"), ...c.node.advance(times.retryMs)];
   const text = `p1 and p3 have voted yes for ${id}, and p2 has not voted for ${times.voteMs} ms${clock}`;
   assertEqual(whoGets(sent, "Commit", id), [], `${text}. Who gets Commit (invariant 3)`);
   assertEqual(
@@ -138,7 +138,7 @@ function abortsInTime(c: CoordinatorBench, id: string, clock: string): void {
     aborted.includes("p1") && aborted.includes("p3"),
     `${text}. p1 and p3 should get Abort, and those who get it are: ${aborted.join(", ") || "none"}`,
   );
-  const late = [...c.yes(id, "p2"), ...c.solo.advance(times.voteMs)];
+  const late = [...c.yes(id, "p2"), ...c.node.advance(times.voteMs)];
   assertEqual(
     [...toldIn(late).map(({ outcome }) => outcome), ...whoGets(late, "Commit", id)],
     [],
@@ -148,14 +148,14 @@ function abortsInTime(c: CoordinatorBench, id: string, clock: string): void {
 
 /** Two are open, and each has its own time. */
 export function waitsForEach(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const first = c.submit("r1");
   const between = times.voteMs - 200;
-  const before = c.solo.advance(between);
+  const before = c.node.advance(between);
   const second = c.submit("r1");
   const sent = [
     ...before,
-    ...c.solo.advance(2 * times.retryMs),
+    ...c.node.advance(2 * times.retryMs),
     ...peers.flatMap((peer) => c.yes(second, peer)),
   ];
   assertEqual(
@@ -166,8 +166,8 @@ export function waitsForEach(Coordinator: CoordinatorClass): void {
 }
 
 /** c has one vote left to count: that of p3. */
-function almostCommitted(Coordinator: CoordinatorClass): { c: CoordinatorBench; id: string } {
-  const c = new CoordinatorBench(Coordinator);
+function almostCommitted(Coordinator: CoordinatorClass): { c: CoordinatorHarness; id: string } {
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.submit("r1");
   c.yes(id, "p1");
   c.yes(id, "p2");
@@ -176,15 +176,15 @@ function almostCommitted(Coordinator: CoordinatorClass): { c: CoordinatorBench; 
 
 export function savesBeforeSaying(Coordinator: CoordinatorClass): void {
   const first = almostCommitted(Coordinator);
-  for (const crash of first.c.crashesAt("p3", yes(first.id, "p3"))) {
+  for (const crash of first.c.listCrashPoints("p3", yes(first.id, "p3"))) {
     const { c, id } = almostCommitted(Coordinator);
-    const { before, after } = c.receiveAndCrash("p3", yes(id, "p3"), crash);
+    const { before, after } = c.receiveCrashAndRestart("p3", yes(id, "p3"), crash);
     const toWhom = whoGets(before, "Commit", id);
     const heard = [
       ...toldIn(before).map(({ outcome }) => `told its application ${outcome}`),
       ...toWhom.map((peer) => `sent Commit to ${peer}`),
     ];
-    const later = [...after, ...c.solo.advance(times.retryMs + 1)];
+    const later = [...after, ...c.node.advance(times.retryMs + 1)];
     const again = whoGets(later, "Commit", id);
     if (heard.length === 0) {
       assertThat(
@@ -201,7 +201,7 @@ export function savesBeforeSaying(Coordinator: CoordinatorClass): void {
 }
 
 export function countsByTransaction(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const first = c.submit("r1");
   const second = c.submit("r2", ["p1", "p2"]);
   const mixed = [...c.yes(first, "p1"), ...c.yes(second, "p2")];
@@ -229,10 +229,10 @@ export function countsByTransaction(Coordinator: CoordinatorClass): void {
 /** A vote that was under way when the coordinator crashed, or when the transaction was aborted. */
 export function ignoresLateVotes(Coordinator: CoordinatorClass): void {
   for (const crashes of [false, true]) {
-    const c = new CoordinatorBench(Coordinator);
+    const c = new CoordinatorHarness(Coordinator);
     const old = c.submit("r1");
     for (const peer of ["p1", "p2"]) c.yes(old, peer);
-    if (crashes) c.crash();
+    if (crashes) c.crashAndRestart();
     else c.no(old, "p3");
     const id = c.submit("r1");
     const sent = [...c.yes(old, "p3"), ...c.yes(old, "p1"), ...c.yes(old, "p2")];
@@ -253,17 +253,17 @@ export function ignoresLateVotes(Coordinator: CoordinatorClass): void {
 }
 
 /**
- * Chance is no help: after a crash it may give the same numbers once more, and on the bench it does. Many transactions, many lives
+ * Chance is no help: after a crash it may give the same numbers once more, and on the harness it does. Many transactions, many lives
  * and names that end in a digit show ids that are put together without saying where one number ends.
  */
 export function namesOnce(Coordinator: CoordinatorClass): void {
   const givenBy = new Map<string, string>();
   for (const self of ["c", "c1", "d"]) {
-    const c = new CoordinatorBench(Coordinator, self);
+    const c = new CoordinatorHarness(Coordinator, self);
     for (let life = 1; life <= 12; life++) {
       const count = self === "c" && life === 1 ? 1_001 : 12;
       for (let i = 1; i <= count; i++) c.submit("r1", ["p1"]);
-      c.crash();
+      c.crashAndRestart();
     }
     for (const id of c.ids.keys()) {
       const other = givenBy.get(id);
@@ -274,9 +274,9 @@ export function namesOnce(Coordinator: CoordinatorClass): void {
       givenBy.set(id, self);
     }
   }
-  for (const crash of new CoordinatorBench(Coordinator).crashesAt(app, submit("r1"))) {
-    const other = new CoordinatorBench(Coordinator);
-    const { before } = other.receiveAndCrash(app, submit("r1"), crash);
+  for (const crash of new CoordinatorHarness(Coordinator).listCrashPoints(app, submit("r1"))) {
+    const other = new CoordinatorHarness(Coordinator);
+    const { before } = other.receiveCrashAndRestart(app, submit("r1"), crash);
     const used = before.flatMap(({ message }) => (message.type === "Prepare" ? [message.id] : []));
     const next = other.submit("r2");
     assertThat(

@@ -1,8 +1,8 @@
 import type { TransactionId } from "#protocol/10-two-phase-commit";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
-  CoordinatorBench,
   type CoordinatorClass,
+  CoordinatorHarness,
   hourMs,
   peers,
   times,
@@ -12,9 +12,9 @@ import {
 
 export function sendsAgain(Coordinator: CoordinatorClass): void {
   for (const crashes of [false, true]) {
-    const c = new CoordinatorBench(Coordinator);
+    const c = new CoordinatorHarness(Coordinator);
     const id = c.committed("r1");
-    const atStart = crashes ? c.crash() : [];
+    const atStart = crashes ? c.crashAndRestart() : [];
     c.ack(id, "p2");
     c.ack(id, "p2");
     const text = `${id} is committed${crashes ? "; c crashed and started again" : ""}; p2 has acknowledged, twice`;
@@ -24,29 +24,29 @@ export function sendsAgain(Coordinator: CoordinatorClass): void {
       `${id} is committed, and c crashed and started again. What its new application is told`,
     );
     for (let round = 1; round <= 3; round++) {
-      const sent = c.solo.advance(times.retryMs + 1);
+      const sent = c.node.advance(times.retryMs + 1);
       assertEqual(
         whoGets(sent, "Commit", id),
         ["p1", "p3"],
         `${text}. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
       );
     }
-    c.solo.advance(300 * times.retryMs);
+    c.node.advance(300 * times.retryMs);
     assertEqual(
-      whoGets(c.solo.advance(times.retryMs + 1), "Commit", id),
+      whoGets(c.node.advance(times.retryMs + 1), "Commit", id),
       ["p1", "p3"],
       `${text}, and a minute has passed. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
     );
-    c.solo.nowMs += hourMs;
-    c.solo.advance(1);
+    c.node.nowMs += hourMs;
+    c.node.advance(1);
     assertEqual(
-      whoGets(c.solo.advance(times.retryMs + 1), "Commit", id),
+      whoGets(c.node.advance(times.retryMs + 1), "Commit", id),
       ["p1", "p3"],
       `${text}, and then an hour in which c did not get to anything. Who gets Commit in the next ${times.retryMs} ms (invariant 7)`,
     );
     c.ack(id, "p1");
     c.ack(id, "p3");
-    const quiet = c.solo.advance(5 * times.retryMs);
+    const quiet = c.node.advance(5 * times.retryMs);
     assertEqual(
       whoGets(quiet, "Commit", id),
       [],
@@ -56,7 +56,7 @@ export function sendsAgain(Coordinator: CoordinatorClass): void {
 }
 
 export interface ManyEnded {
-  readonly c: CoordinatorBench;
+  readonly c: CoordinatorHarness;
   readonly aborted: readonly TransactionId[];
   /** Committed; p1 has acknowledged it, and p2 has not. */
   readonly unacknowledged: readonly TransactionId[];
@@ -65,7 +65,7 @@ export interface ManyEnded {
 
 /** Many transactions are open at once. Then a third aborts, a third is all done, and of the others an Ack is missing. */
 export function manyEnded(Coordinator: CoordinatorClass): ManyEnded {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const ids = Array.from({ length: 180 }, () => c.submit("r1", ["p1", "p2"]));
   const third = (rest: number) => ids.filter((_, i) => i % 3 === rest);
   for (const id of ids) c.yes(id, "p1");
@@ -81,7 +81,7 @@ export function manyEnded(Coordinator: CoordinatorClass): ManyEnded {
 export function sendsEachAgain(Coordinator: CoordinatorClass): void {
   const { c, aborted, unacknowledged, text } = manyEnded(Coordinator);
   for (const when of ["", "; then c crashed and started again"]) {
-    const sent = [...(when ? c.crash() : []), ...c.solo.advance(times.retryMs + 1)];
+    const sent = [...(when ? c.crashAndRestart() : []), ...c.node.advance(times.retryMs + 1)];
     const again = new Set(
       sent.flatMap(({ to, message }) => (to === "p2" && message.type === "Commit" ? [message.id] : [])),
     );
@@ -99,9 +99,9 @@ export function sendsEachAgain(Coordinator: CoordinatorClass): void {
 }
 
 export function staysDecided(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.committed("r1");
-  const sent = [...c.no(id, "p1"), ...c.yes(id, "p2"), ...c.solo.advance(4 * times.voteMs)];
+  const sent = [...c.no(id, "p1"), ...c.yes(id, "p2"), ...c.node.advance(4 * times.voteMs)];
   const text = `${id} is committed. Then a late no of p1 and a second yes of p2 came, and two seconds passed`;
   assertEqual(
     toldIn(sent).filter(({ outcome }) => outcome === "abort"),
@@ -112,10 +112,10 @@ export function staysDecided(Coordinator: CoordinatorClass): void {
 }
 
 export function forgets(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const commit = (request: string, crashes = false): string => {
     const id = c.committed(request);
-    if (crashes) c.crash();
+    if (crashes) c.crashAndRestart();
     for (const peer of peers) c.ack(id, peer);
     return id;
   };
@@ -125,7 +125,7 @@ export function forgets(Coordinator: CoordinatorClass): void {
     c.no(id, "p3");
   };
   commit("r0");
-  const size = (): number => JSON.stringify([[...c.solo.disk.records], c.solo.disk.entries]).length;
+  const size = (): number => JSON.stringify([[...c.node.disk.records], c.node.disk.entries]).length;
   const before = size();
   for (let i = 1; i <= 40; i++) commit(`r${i}`, i % 2 === 0);
   assertThat(
@@ -139,7 +139,7 @@ export function forgets(Coordinator: CoordinatorClass): void {
     size() <= beforeAborts + 400,
     `After 40 aborts and one commit more, c's disk has grown from ${beforeAborts} to ${size()} characters: an abort is not written down (invariant 7)`,
   );
-  const sent = [...c.crash(), ...c.solo.advance(times.retryMs + 1)];
+  const sent = [...c.crashAndRestart(), ...c.node.advance(times.retryMs + 1)];
   const again = new Set(sent.flatMap(({ message }) => (message.type === "Commit" ? [message.id] : [])));
   assertThat(
     again.size <= 2,
@@ -148,7 +148,7 @@ export function forgets(Coordinator: CoordinatorClass): void {
 }
 
 export function countsSyncs(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   let aborts = 0;
   for (let i = 1; i <= 20; i++) {
     let id = "";

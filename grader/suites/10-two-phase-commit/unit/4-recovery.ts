@@ -5,8 +5,8 @@ import { assertEqual, assertThat, modelCheck } from "../../../testkit/index.ts";
 import { inDoubt } from "./2-participant.ts";
 import { manyEnded } from "./3-memory.ts";
 import {
-  CoordinatorBench,
   type CoordinatorClass,
+  CoordinatorHarness,
   peers,
   times,
   toldIn,
@@ -15,8 +15,8 @@ import {
 } from "./coordinator-harness.ts";
 import {
   decidedIn,
-  ParticipantBench,
   type ParticipantClass,
+  ParticipantHarness,
   retryMs,
   type Sent,
   saidTo,
@@ -27,10 +27,10 @@ const inquiries = (sent: Sent): string[] => saidTo(sent, "c").filter((text) => t
 export function asksUntilTold(Participant: ParticipantClass): void {
   for (const crashes of [false, true]) {
     const p1 = inDoubt(Participant);
-    if (crashes) p1.crash();
+    if (crashes) p1.crashAndRestart();
     const text = `p1 voted yes for c-1${crashes ? ", crashed and started again" : ""}, and heard no outcome`;
     for (let round = 1; round <= 3; round++) {
-      const sent = p1.solo.advance(retryMs + 1);
+      const sent = p1.node.advance(retryMs + 1);
       const asked = inquiries(sent);
       assertEqual(decidedIn(sent), [], `${text}. What its application hears (invariant 4)`);
       assertEqual(
@@ -44,19 +44,19 @@ export function asksUntilTold(Participant: ParticipantClass): void {
         `${text}. What p2 and p3 get, where participants do not ask each other`,
       );
     }
-    p1.solo.advance(300 * retryMs);
+    p1.node.advance(300 * retryMs);
     for (const clock of ["", "; then its clock was set back by an hour"]) {
-      if (clock) p1.solo.clockErrorMs = -3_600_000;
-      p1.solo.advance(retryMs);
+      if (clock) p1.node.clockErrorMs = -3_600_000;
+      p1.node.advance(retryMs);
       assertEqual(
-        inquiries(p1.solo.advance(retryMs)),
+        inquiries(p1.node.advance(retryMs)),
         ["Inquire of c-1"],
         `${text} for a minute${clock}. What c gets in the next ${retryMs} ms (invariant 10)`,
       );
     }
     p1.tell("c-1", "commit");
     assertEqual(
-      inquiries(p1.solo.advance(5 * retryMs)),
+      inquiries(p1.node.advance(5 * retryMs)),
       [],
       `${text} for a while; then Commit came. What c is asked after that`,
     );
@@ -65,29 +65,29 @@ export function asksUntilTold(Participant: ParticipantClass): void {
 }
 
 export function asksOnlyInDoubt(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant);
+  const p1 = new ParticipantHarness(Participant);
   p1.prepare("c-1", [{ op: "add", account: "ann", amount: -101, ref: "t1" }]);
   assertEqual(
-    inquiries(p1.solo.advance(5 * retryMs)),
+    inquiries(p1.node.advance(5 * retryMs)),
     [],
     "p1 voted no for c-1. What c is asked within a second",
   );
   const p2 = inDoubt(Participant);
   p2.tell("c-1", "abort");
   assertEqual(
-    inquiries(p2.solo.advance(5 * retryMs)),
+    inquiries(p2.node.advance(5 * retryMs)),
     [],
     "p1 was told that c-1 is an abort. What c is asked within a second",
   );
 }
 
 export function asksTheRightOne(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant);
+  const p1 = new ParticipantHarness(Participant);
   p1.prepared("d-1", [{ op: "add", account: "ann", amount: -1, ref: "t1" }]);
   p1.prepare("c-1/7", [{ op: "add", account: "anna", amount: -1, ref: "t2" }], "d");
   for (const when of ["", ", and has crashed"]) {
-    if (when) p1.crash();
-    const sent = p1.solo.advance(retryMs + 1);
+    if (when) p1.crashAndRestart();
+    const sent = p1.node.advance(retryMs + 1);
     assertEqual(
       [...saidTo(sent, "c"), ...saidTo(sent, "d")],
       ["Inquire of d-1", "Inquire of c-1/7"],
@@ -97,7 +97,7 @@ export function asksTheRightOne(Participant: ParticipantClass): void {
 }
 
 export function answersCommit(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.committed("r1");
   const text = `${id} is committed`;
   assertEqual(c.inquire(id, "p2"), ["Commit"], `${text}. What p2 gets when it asks`);
@@ -113,14 +113,14 @@ export function answersCommit(Coordinator: CoordinatorClass): void {
     `${text}, p1 has acknowledged it and p2 has not. What p1 gets when an old Inquire of it comes (invariant 2)`,
   );
   c.committed("r2"); // Whatever is written without a sync is now safe as well.
-  c.crash();
+  c.crashAndRestart();
   assertEqual(
     c.inquire(id, "p2"),
     ["Commit"],
     `${text}, p1 and p3 have acknowledged, another commit followed, and c crashed. What p2 gets when it asks (invariant 7)`,
   );
   for (const peer of ["p1", "p3"]) c.ack(id, peer);
-  c.crash();
+  c.crashAndRestart();
   assertEqual(
     c.inquire(id, "p2"),
     ["Commit"],
@@ -131,7 +131,7 @@ export function answersCommit(Coordinator: CoordinatorClass): void {
 export function answersEach(Coordinator: CoordinatorClass): void {
   const { c, aborted, unacknowledged, text } = manyEnded(Coordinator);
   for (const when of ["", "; then c crashed and started again"]) {
-    if (when) c.crash();
+    if (when) c.crashAndRestart();
     for (const id of unacknowledged)
       assertEqual(c.inquire(id, "p2"), ["Commit"], `${text}${when}. What p2 gets when it asks about ${id}`);
     for (const id of aborted)
@@ -144,11 +144,11 @@ export function answersEach(Coordinator: CoordinatorClass): void {
 }
 
 export function presumesAbort(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   assertEqual(c.inquire("c-never", "p1"), ["Abort"], "c knows nothing of c-never. What p1 gets when it asks");
   const id = c.submit("r1");
   c.yes(id, "p1");
-  c.crash();
+  c.crashAndRestart();
   assertEqual(c.inquire(id, "p1"), ["Abort"], `c crashed while ${id} was open. What p1 gets when it asks`);
   const other = c.submit("r2");
   c.yes(other, "p1");
@@ -162,22 +162,22 @@ export function presumesAbort(Coordinator: CoordinatorClass): void {
 
 /** In every place where the coordinator can crash as it decides, what it says afterwards is one thing, and stays it. */
 export function saysOneThing(Coordinator: CoordinatorClass): void {
-  const open = (): { c: CoordinatorBench; id: string } => {
-    const c = new CoordinatorBench(Coordinator);
+  const open = (): { c: CoordinatorHarness; id: string } => {
+    const c = new CoordinatorHarness(Coordinator);
     const id = c.submit("r1");
     c.yes(id, "p1");
     c.yes(id, "p2");
     return { c, id };
   };
   const first = open();
-  for (const crash of first.c.crashesAt("p3", yes(first.id, "p3"))) {
+  for (const crash of first.c.listCrashPoints("p3", yes(first.id, "p3"))) {
     const { c, id } = open();
-    const { before } = c.receiveAndCrash("p3", yes(id, "p3"), crash);
+    const { before } = c.receiveCrashAndRestart("p3", yes(id, "p3"), crash);
     const heard =
       toldIn(before).some(({ outcome }) => outcome === "commit") || whoGets(before, "Commit", id).length > 0;
     const answers: string[] = [];
     for (const peer of peers) answers.push(...c.inquire(id, peer));
-    c.crash();
+    c.crashAndRestart();
     for (const peer of peers) answers.push(...c.inquire(id, peer));
     const said = [...new Set(answers)].join(" and ");
     const right = heard ? said === "Commit" : said === "Commit" || said === "Abort";
@@ -190,7 +190,7 @@ export function saysOneThing(Coordinator: CoordinatorClass): void {
 }
 
 export function waitsWithAnswer(Coordinator: CoordinatorClass): void {
-  const c = new CoordinatorBench(Coordinator);
+  const c = new CoordinatorHarness(Coordinator);
   const id = c.submit("r1");
   c.yes(id, "p1");
   const answer = c.inquire(id, "p1");
@@ -205,9 +205,9 @@ export function waitsWithAnswer(Coordinator: CoordinatorClass): void {
     !answer.includes("Commit"),
     `p1 alone has voted yes for ${id} and asked what became of it, and c answered Commit (invariant 3)`,
   );
-  const end = [...rest, ...c.solo.advance(times.voteMs + 1)];
+  const end = [...rest, ...c.node.advance(times.voteMs + 1)];
   assertThat(
-    toldIn([...c.solo.sent, ...end]).length > 0,
+    toldIn([...c.node.sent, ...end]).length > 0,
     `p1 asked about ${id} while it was open, and then all voted yes: the application was told nothing (invariant 10)`,
   );
 }

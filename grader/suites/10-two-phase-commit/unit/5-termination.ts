@@ -4,8 +4,8 @@ import {
   add,
   decidedIn,
   everybody,
-  ParticipantBench,
   type ParticipantClass,
+  ParticipantHarness,
   prepare,
   retryMs,
   saidTo,
@@ -15,17 +15,17 @@ import {
 const inquire = { type: "Inquire", id: "c-1" } as const;
 const work = [add("ann", -100, "t1")];
 
-const answerOf = (p1: ParticipantBench): string[] => saidTo(p1.solo.receive("p2", inquire), "p2");
+const answerOf = (p1: ParticipantHarness): string[] => saidTo(p1.node.receive("p2", inquire), "p2");
 
 export function asksOthers(Participant: ParticipantClass): void {
   for (const crashes of [false, true]) {
     const p1 = inDoubt(Participant, true);
-    if (crashes) p1.crash();
+    if (crashes) p1.crashAndRestart();
     const text = `p1 voted yes for c-1 of p1, p2 and p3${crashes ? ", crashed and started again" : ""}, and heard no outcome`;
     // How soon the others are asked is left open; that they are asked again and again is not.
-    p1.solo.advance(3 * retryMs);
+    p1.node.advance(3 * retryMs);
     for (const times of ["", " again"]) {
-      const sent = p1.solo.advance(3 * retryMs);
+      const sent = p1.node.advance(3 * retryMs);
       assertEqual(saidTo(sent, "p1"), [], `${text}. What it asks itself`);
       for (const peer of ["p2", "p3", "c"]) {
         const asked = saidTo(sent, peer).includes("Inquire of c-1");
@@ -36,7 +36,7 @@ export function asksOthers(Participant: ParticipantClass): void {
       }
     }
     p1.tell("c-1", "abort", "p3");
-    const after = p1.solo.advance(5 * retryMs);
+    const after = p1.node.advance(5 * retryMs);
     assertEqual(
       [...saidTo(after, "p2"), ...saidTo(after, "p3"), ...saidTo(after, "c")],
       [],
@@ -50,7 +50,7 @@ export function tellsOutcome(Participant: ParticipantClass): void {
     for (const outcome of ["commit", "abort"] as const) {
       const p1 = inDoubt(Participant, true);
       p1.tell("c-1", outcome);
-      if (crashes && outcome === "commit") p1.crash();
+      if (crashes && outcome === "commit") p1.crashAndRestart();
       const right = outcome === "commit" ? "Commit of c-1" : "Abort of c-1";
       const text = `p1 was told that c-1 is a ${outcome}${crashes && outcome === "commit" ? ", and crashed" : ""}. p2 asked it what became of c-1. What p2 gets`;
       assertEqual(answerOf(p1), [right], text);
@@ -75,21 +75,23 @@ export function keepsSilent(Participant: ParticipantClass): void {
       `p1 is in doubt about c-1, and p2 asked it what became of it${when}. What p2 gets (invariant 4)`,
     );
     p1.isLocked("ann", `p1 is in doubt about c-1, and p2 asked it what became of it${when}`);
-    p1.crash();
+    p1.crashAndRestart();
   }
   p1.tell("c-1", "commit");
   p1.holds("ann", 0, "t1", "p1 was in doubt about c-1, p2 asked it, and then Commit came");
 }
 
 export function refusesForGood(Participant: ParticipantClass): void {
-  const unvoted = () => new ParticipantBench(Participant, { asksOthers: true });
-  const answer = unvoted().solo.receive("p2", inquire);
+  const unvoted = () => new ParticipantHarness(Participant, { asksOthers: true });
+  const answer = unvoted().node.receive("p2", inquire);
   const asked = "p1 has never heard of c-1. p2, which is in doubt, asked it";
   assertEqual(saidTo(answer, "p2"), ["Abort of c-1"], `${asked}. What p2 gets (invariant 10)`);
   assertEqual(decidedIn(answer), [], `${asked}. What the application of p1, which never voted, hears`);
-  for (const crash of unvoted().crashesAt("p2", inquire)) {
+  for (const crash of unvoted().listCrashPoints("p2", inquire)) {
     const p1 = unvoted();
-    const isAnswered = saidTo(p1.receiveAndCrash("p2", inquire, crash), "p2").includes("Abort of c-1");
+    const isAnswered = saidTo(p1.receiveCrashAndRestart("p2", inquire, crash).before, "p2").includes(
+      "Abort of c-1",
+    );
     if (isAnswered)
       refusesLate(
         p1,
@@ -98,7 +100,7 @@ export function refusesForGood(Participant: ParticipantClass): void {
   }
   const p1 = unvoted();
   answerOf(p1);
-  for (let n = 2; n <= 200; n++) p1.solo.receive("p2", { type: "Inquire", id: `c-${n}` });
+  for (let n = 2; n <= 200; n++) p1.node.receive("p2", { type: "Inquire", id: `c-${n}` });
   const refused = "p1 had not voted for c-1, and answered p2 with Abort, and then for c-2 to c-200 as well";
   refusesLate(p1, refused);
   assertEqual(
@@ -108,7 +110,7 @@ export function refusesForGood(Participant: ParticipantClass): void {
   );
 }
 
-function refusesLate(p1: ParticipantBench, text: string): void {
+function refusesLate(p1: ParticipantHarness, text: string): void {
   for (const again of ["", " again"]) {
     const vote = p1.prepare("c-1", work);
     assertThat(
@@ -121,8 +123,8 @@ function refusesLate(p1: ParticipantBench, text: string): void {
 }
 
 export function refusesAfterNo(Participant: ParticipantClass): void {
-  const voted = (): ParticipantBench => {
-    const p1 = new ParticipantBench(Participant, { asksOthers: true });
+  const voted = (): ParticipantHarness => {
+    const p1 = new ParticipantHarness(Participant, { asksOthers: true });
     p1.prepare("d-1", [add("ann", 1, "t9")], "d");
     const vote = p1.prepare("c-1", work);
     assertThat(
@@ -131,9 +133,9 @@ export function refusesAfterNo(Participant: ParticipantClass): void {
     );
     return p1;
   };
-  for (const crash of voted().crashesAt("p2", inquire)) {
+  for (const crash of voted().listCrashPoints("p2", inquire)) {
     const p1 = voted();
-    const sent = p1.receiveAndCrash("p2", inquire, crash);
+    const sent = p1.receiveCrashAndRestart("p2", inquire, crash).before;
     p1.tell("d-1", "abort", "d");
     if (!saidTo(sent, "p2").includes("Abort of c-1")) continue;
     const vote = p1.prepare("c-1", work);
@@ -169,12 +171,12 @@ export function believesOthers(Participant: ParticipantClass): void {
 
 /** An hour alone with its doubt: nothing may happen by itself. */
 export function waitsAlone(Participant: ParticipantClass): void {
-  const p1 = new ParticipantBench(Participant, { asksOthers: true });
-  p1.solo.receive("c", prepare("c-1", work, everybody));
+  const p1 = new ParticipantHarness(Participant, { asksOthers: true });
+  p1.node.receive("c", prepare("c-1", work, everybody));
   for (let minute = 1; minute <= 60; minute++) {
     const text = `p1 voted yes for c-1, and for ${minute === 1 ? "a minute" : `${minute} minutes`} no node answered its Inquire`;
-    assertEqual(decidedIn(p1.solo.advance(60_000)), [], `${text}. What its application hears (invariant 4)`);
-    p1.solo.clearSent();
+    assertEqual(decidedIn(p1.node.advance(60_000)), [], `${text}. What its application hears (invariant 4)`);
+    p1.node.clearSent();
   }
   const text = "p1 voted yes for c-1, and for an hour no node answered its Inquire";
   p1.isLocked("ann", `${text} (invariant 6)`);

@@ -1,5 +1,5 @@
 import { Stream } from "#lib/random";
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type {
   CoordinatorMessage,
   Exercise,
@@ -7,7 +7,7 @@ import type {
   Told,
   TransactionId,
 } from "#protocol/10-two-phase-commit";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type CoordinatorClass = Exercise["Coordinator"];
 export type Sent = readonly { readonly to: NodeId; readonly message: CoordinatorMessage }[];
@@ -52,21 +52,22 @@ export function no(id: TransactionId): CoordinatorMessage {
 }
 
 /** The coordinator c alone; the test is its application and the participants p1, p2 and p3. */
-export class CoordinatorBench {
-  readonly solo: NodeHarness<CoordinatorMessage, unknown>;
-  readonly #make: () => InstanceType<CoordinatorClass>;
+export class CoordinatorHarness extends RestartableHarness<CoordinatorMessage> {
   /** The ids that it has given, and in which of its lives. */
   readonly ids = new Map<TransactionId, number>();
   #life = 1;
 
   constructor(Coordinator: CoordinatorClass, self = "c") {
-    this.#make = () => withChanceAgain(new Coordinator(times));
-    this.solo = new NodeHarness(this.#make(), { self, peers: [...peers, ...strangers, "p4"] });
+    super(() => withChanceAgain(new Coordinator(times)), { self, peers: [...peers, ...strangers, "p4"] });
+  }
+
+  protected override onRestart(): void {
+    this.#life++;
   }
 
   /** The application submits a transaction. Gives its id, which the Prepares tell. */
   submit(request: string, participants = peers): TransactionId {
-    const sent = this.solo.receive(app, submit(request, participants));
+    const sent = this.node.receive(app, submit(request, participants));
     const found = sent.flatMap(({ message }) => (message.type === "Prepare" ? [message.id] : []));
     assertThat(
       found.length > 0,
@@ -76,27 +77,27 @@ export class CoordinatorBench {
     const earlier = this.ids.get(id);
     assertThat(
       earlier === undefined,
-      `In life ${this.#life} of ${this.solo.self} a transaction got the id ${id}, which another one had ${earlier === this.#life ? "before" : `in life ${earlier}`} (invariant 9)`,
+      `In life ${this.#life} of ${this.node.self} a transaction got the id ${id}, which another one had ${earlier === this.#life ? "before" : `in life ${earlier}`} (invariant 9)`,
     );
     this.ids.set(id, this.#life);
     return id;
   }
 
   yes(id: TransactionId, from: NodeId): Sent {
-    return this.solo.receive(from, yes(id, from));
+    return this.node.receive(from, yes(id, from));
   }
 
   no(id: TransactionId, from: NodeId): Sent {
-    return this.solo.receive(from, no(id));
+    return this.node.receive(from, no(id));
   }
 
   ack(id: TransactionId, from: NodeId): Sent {
-    return this.solo.receive(from, { type: "Ack", id });
+    return this.node.receive(from, { type: "Ack", id });
   }
 
   /** What a participant in doubt is answered. */
   inquire(id: TransactionId, from: NodeId): string[] {
-    return saidTo(this.solo.receive(from, { type: "Inquire", id }), from, id);
+    return saidTo(this.node.receive(from, { type: "Inquire", id }), from, id);
   }
 
   /** A transaction for which all have voted yes. */
@@ -111,33 +112,10 @@ export class CoordinatorBench {
     return id;
   }
 
-  crash(): Sent {
-    this.solo.crash("none");
-    this.#life++;
-    return this.solo.restart(this.#make());
-  }
-
-  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: CoordinatorMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("c", this.solo.effects);
-  }
-
-  /** A message comes, c crashes in its handler, and starts again: what it sent before, and what after. */
-  receiveAndCrash(
-    from: NodeId,
-    message: CoordinatorMessage,
-    { count, kept }: CrashPoint,
-  ): { before: Sent; after: Sent } {
-    this.#life++;
-    const before = this.solo.receiveAndCrash(from, message, count, kept);
-    return { before, after: this.solo.restart(this.#make()) };
-  }
-
   /** How many syncs a call takes. */
   syncs(call: () => unknown): number {
     call();
-    return this.solo.effects.filter(({ effect }) => effect === "sync").length;
+    return this.node.effects.filter(({ effect }) => effect === "sync").length;
   }
 }
 

@@ -1,4 +1,4 @@
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Exercise,
@@ -9,7 +9,7 @@ import type {
   Vote,
   Work,
 } from "#protocol/10-two-phase-commit";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, RestartableHarness } from "../../../testkit/index.ts";
 
 export type ParticipantClass = Exercise["Participant"];
 export type Sent = readonly { readonly to: NodeId; readonly message: ParticipantMessage }[];
@@ -30,7 +30,7 @@ export function prepare(id: TransactionId, work: Work, participants = everybody)
 /** What d finds if it may not read an account. */
 export const refusal = "nothing: p1 votes no";
 
-export interface BenchOptions {
+export interface HarnessOptions {
   readonly asksOthers?: boolean;
   readonly kept?: { readonly [account: string]: number };
   /** Its first start ends in this crash, and then it starts again. */
@@ -38,28 +38,30 @@ export interface BenchOptions {
 }
 
 /** The participant p1 alone; the test is everyone else: the coordinators c and d, the participants p2 and p3. */
-export class ParticipantBench {
-  readonly solo: NodeHarness<ParticipantMessage, unknown>;
-  readonly #make: () => InstanceType<ParticipantClass>;
+export class ParticipantHarness extends RestartableHarness<ParticipantMessage> {
   #looks = 0;
 
-  constructor(Participant: ParticipantClass, options: BenchOptions = {}) {
+  constructor(Participant: ParticipantClass, options: HarnessOptions = {}) {
     const { asksOthers = false, kept = accounts, firstStart } = options;
-    this.#make = () => new Participant({ accounts: kept, retryMs, asksOthers });
     const isDown = firstStart !== undefined;
-    this.solo = new NodeHarness(this.#make(), {
+    super(() => new Participant({ accounts: kept, retryMs, asksOthers }), {
       self: "p1",
       peers: ["c", "d", "p2", "p3"],
       startsDown: isDown,
     });
     if (!firstStart) return;
-    this.solo.restartAndCrash(this.#make(), firstStart.count, firstStart.kept);
-    this.#restart();
+    this.crashDuringStart(firstStart.count, firstStart.kept);
+    this.restart();
+  }
+
+  /** Aborts d's probe transactions again: an abort need not be durable, so p1 may be in doubt about them. */
+  protected override onRestart(): void {
+    for (let i = 1; i <= this.#looks; i++) this.node.receive("d", { type: "Abort", id: `d-look-${i}` });
   }
 
   /** c asks for a vote. */
   prepare(id: TransactionId, work: Work, from = "c"): Vote<readonly Seen[]> | undefined {
-    return votesIn(this.solo.receive(from, prepare(id, work)), from, id).at(-1);
+    return votesIn(this.node.receive(from, prepare(id, work)), from, id).at(-1);
   }
 
   /** The same, and the vote is a yes. */
@@ -71,38 +73,14 @@ export class ParticipantBench {
   }
 
   tell(id: TransactionId, outcome: Outcome, from = "c"): Sent {
-    return this.solo.receive(from, { type: outcome === "commit" ? "Commit" : "Abort", id });
-  }
-
-  crash(): void {
-    this.solo.crash("none");
-    this.#restart();
-  }
-
-  /** What d only looked at it has aborted; but an abort need not be safe, so p1 may be in doubt about it again. */
-  #restart(): void {
-    this.solo.restart(this.#make());
-    for (let i = 1; i <= this.#looks; i++) this.solo.receive("d", { type: "Abort", id: `d-look-${i}` });
-  }
-
-  /** Every way in which it can crash when this message comes. It takes the message, so it is of no use after that. */
-  crashesAt(from: NodeId, message: ParticipantMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("p1", this.solo.effects);
-  }
-
-  /** A message comes, p1 crashes in its handler and starts again. Gives what it sent before the crash. */
-  receiveAndCrash(from: NodeId, message: ParticipantMessage, { count, kept }: CrashPoint): Sent {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    this.#restart();
-    return sent;
+    return this.node.receive(from, { type: outcome === "commit" ? "Commit" : "Abort", id });
   }
 
   /** What d can read of an account, in a transaction that it ends at once: "ann = 90 by t1", or that p1 refuses. */
   look(account: string): string {
     const id = `d-look-${++this.#looks}`;
-    const vote = votesIn(this.solo.receive("d", prepare(id, [read(account)], ["p1"])), "d", id).at(-1);
-    this.solo.receive("d", { type: "Abort", id });
+    const vote = votesIn(this.node.receive("d", prepare(id, [read(account)], ["p1"])), "d", id).at(-1);
+    this.node.receive("d", { type: "Abort", id });
     if (!vote) return "no vote";
     const seen = vote.result?.[0];
     if (!vote.yes) return refusal;
@@ -139,8 +117,8 @@ export class ParticipantBench {
 
   #addOne(account: string): Vote<readonly Seen[]> | undefined {
     const id = `d-look-${++this.#looks}`;
-    const vote = votesIn(this.solo.receive("d", prepare(id, [add(account, 1, id)], ["p1"])), "d", id).at(-1);
-    this.solo.receive("d", { type: "Abort", id });
+    const vote = votesIn(this.node.receive("d", prepare(id, [add(account, 1, id)], ["p1"])), "d", id).at(-1);
+    this.node.receive("d", { type: "Abort", id });
     return vote;
   }
 }

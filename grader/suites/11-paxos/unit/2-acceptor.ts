@@ -1,25 +1,21 @@
-import { type Json, NodeHarness, type NodeId } from "#lib/sim";
+import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { assertEqual, assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
 
 type AcceptorClass = Exercise["Acceptor"];
 
 /** One acceptor of the work, and scripted proposers. */
-class AcceptorBench {
-  readonly #solo: NodeHarness<AcceptorMessage, unknown>;
-  readonly #Acceptor: AcceptorClass;
-
+class AcceptorHarness extends RestartableHarness<AcceptorMessage> {
   constructor(Acceptor: AcceptorClass) {
-    this.#Acceptor = Acceptor;
-    this.#solo = new NodeHarness(new Acceptor(), { self: "a1", peers: ["p1", "p2", "p3", "p10"] });
+    super(() => new Acceptor(), { self: "a1", peers: ["p1", "p2", "p3", "p10"] });
   }
 
   /** Its answer to the proposer. There is exactly one. */
   ask(from: NodeId, message: AcceptorMessage): AcceptorMessage {
-    const sent = this.#solo.receive(from, message);
+    const sent = this.node.receive(from, message);
     const [answer] = sent;
     assertThat(
       answer !== undefined && sent.length === 1 && answer.to === from,
@@ -45,18 +41,6 @@ class AcceptorBench {
     );
     return [...answer.accepted].sort((a, b) => a.slot - b.slot);
   }
-
-  crashesAt(from: NodeId, message: AcceptorMessage): CrashPoint[] {
-    this.#solo.receive(from, message);
-    return crashPoints("a1", this.#solo.effects);
-  }
-
-  /** Gives whether it had answered before the crash. */
-  receiveAndCrash(from: NodeId, message: AcceptorMessage, { count, kept }: CrashPoint): boolean {
-    const sent = this.#solo.receiveAndCrash(from, message, count, kept);
-    this.#solo.restart(new this.#Acceptor());
-    return sent.length > 0;
-  }
 }
 
 function answerText(answer: AcceptorMessage): string {
@@ -69,7 +53,7 @@ function answerText(answer: AcceptorMessage): string {
 }
 
 export function promisesTheNewer(Acceptor: AcceptorClass): void {
-  const a1 = new AcceptorBench(Acceptor);
+  const a1 = new AcceptorHarness(Acceptor);
   const steps: readonly (readonly [Ballot, boolean])[] = [
     [ballot(9, "p1"), true],
     [ballot(10, "p2"), true],
@@ -98,7 +82,7 @@ export function promisesTheNewer(Acceptor: AcceptorClass): void {
 }
 
 export function refusesOlderProposals(Acceptor: AcceptorClass): void {
-  const a1 = new AcceptorBench(Acceptor);
+  const a1 = new AcceptorHarness(Acceptor);
   a1.prepare(ballot(4, "p1"));
   a1.prepare(ballot(5, "p2"));
   const old = a1.accept(ballot(4, "p1"), "x");
@@ -120,7 +104,7 @@ export function refusesOlderProposals(Acceptor: AcceptorClass): void {
 
 /** An Accept may reach an acceptor that never saw its Prepare. */
 export function acceptingIsAPromise(Acceptor: AcceptorClass): void {
-  const a1 = new AcceptorBench(Acceptor);
+  const a1 = new AcceptorHarness(Acceptor);
   a1.prepare(ballot(3));
   a1.accept(ballot(5), "five");
   for (const answer of [
@@ -141,7 +125,7 @@ export function acceptingIsAPromise(Acceptor: AcceptorClass): void {
 }
 
 export function tellsTheNewest(Acceptor: AcceptorClass): void {
-  const a1 = new AcceptorBench(Acceptor);
+  const a1 = new AcceptorHarness(Acceptor);
   const proposals: readonly (readonly [number, Ballot, Json])[] = [
     [1, ballot(2), "old"],
     [10, ballot(2), 0],
@@ -171,14 +155,14 @@ export function tellsTheNewest(Acceptor: AcceptorClass): void {
     [1, 9, 10],
     "a1 has accepted something for the slots 1, 9 and 10. One proposer asked from slot 10 on, and then another one, which knows less, from slot 1 on. The slots that a1 tells the second one (invariant 1)",
   );
-  const again = new AcceptorBench(Acceptor);
+  const again = new AcceptorHarness(Acceptor);
   for (const by of [ballot(1), ballot(3, "p2")]) again.accept(by, "x");
   assertEqual(
     again.accepted().map((it) => ballotText(it.ballot)),
     ["3.p2"],
     "a1 accepted x as ballot 1.p1, and the same value again as ballot 3.p2. With the older ballot, x would lose against a value of ballot 2. The ballot that a1 names for x in its next promise (invariant 1)",
   );
-  const filled = new AcceptorBench(Acceptor);
+  const filled = new AcceptorHarness(Acceptor);
   filled.accept(ballot(2), null, 1);
   assertEqual(
     filled.accepted(),
@@ -191,15 +175,15 @@ export function tellsTheNewest(Acceptor: AcceptorClass): void {
 export function remembersWhatItSaid(Acceptor: AcceptorClass): void {
   const [older, newer] = [ballot(4, "p1"), ballot(5, "p2")];
   const before = () => {
-    const a1 = new AcceptorBench(Acceptor);
+    const a1 = new AcceptorHarness(Acceptor);
     a1.prepare(older);
     a1.accept(older, "old");
     return a1;
   };
   const prepare = { type: "Prepare", ballot: newer, from: 1 } as const;
-  for (const crash of before().crashesAt("p2", prepare)) {
+  for (const crash of before().listCrashPoints("p2", prepare)) {
     const a1 = before();
-    const hasSaid = a1.receiveAndCrash("p2", prepare, crash);
+    const hasSaid = a1.receiveCrashAndRestart("p2", prepare, crash).before.length > 0;
     const answer = a1.accept(older, "old");
     assertThat(
       !hasSaid || answer.type === "Refused",
@@ -212,9 +196,9 @@ export function remembersWhatItSaid(Acceptor: AcceptorClass): void {
     a1.prepare(newer);
     return a1;
   };
-  for (const crash of prepared().crashesAt("p2", accept)) {
+  for (const crash of prepared().listCrashPoints("p2", accept)) {
     const a1 = prepared();
-    const hasSaid = a1.receiveAndCrash("p2", accept, crash);
+    const hasSaid = a1.receiveCrashAndRestart("p2", accept, crash).before.length > 0;
     const [kept] = a1.accepted();
     const text = `a1 had accepted old as ballot 4.p1. Then it got new as ballot 5.p2; ${crash.text}. After its restart it tells a new ballot that it has accepted ${kept ? `${formatValue(kept.value)} as ballot ${ballotText(kept.ballot)}` : "nothing"}`;
     assertThat(!hasSaid || kept?.value === "new", `${text}, although it had answered Accepted (invariant 5)`);

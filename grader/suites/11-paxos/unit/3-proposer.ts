@@ -4,7 +4,7 @@ import type { Exercise, ProposerConfig } from "#protocol/11-paxos";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
-import { ProposerBench } from "./acceptors.ts";
+import { ProposerHarness } from "./acceptors.ts";
 
 type ProposerClass = Exercise["Proposer"];
 
@@ -16,16 +16,16 @@ function configOf(count: number): ProposerConfig {
   return { acceptors, phase1Count: majority, phase2Count: majority, retryMs };
 }
 
-function benchOf(Proposer: ProposerClass, count = 3): ProposerBench {
+function harnessOf(Proposer: ProposerClass, count = 3): ProposerHarness {
   const config = configOf(count);
-  return new ProposerBench(() => new Proposer(config) as never, { acceptors: config.acceptors });
+  return new ProposerHarness(() => new Proposer(config) as never, { acceptors: config.acceptors });
 }
 
-function propose(bench: ProposerBench, value: Json): void {
-  bench.ask({ type: "Propose", value });
+function propose(harness: ProposerHarness, value: Json): void {
+  harness.ask({ type: "Propose", value });
 }
 
-function toldBy({ told }: ProposerBench): Json[] {
+function toldBy({ told }: ProposerHarness): Json[] {
   return told.flatMap((it) => (it.type === "Chosen" ? [it.value] : []));
 }
 
@@ -36,7 +36,7 @@ export function decides(Proposer: ProposerClass): void {
     [5, ["a2", "a3", "a5"]],
   ] as const) {
     for (const value of ["x", 0, false]) {
-      const p1 = benchOf(Proposer, count);
+      const p1 = harnessOf(Proposer, count);
       propose(p1, value);
       p1.run(nodes, 6 * retryMs);
       assertEqual(
@@ -54,7 +54,7 @@ export function fewerAreNotEnough(Proposer: ProposerClass): void {
     [4, ["a1", "a4"]],
     [5, ["a1", "a2"]],
   ] as const) {
-    const p1 = benchOf(Proposer, count);
+    const p1 = harnessOf(Proposer, count);
     propose(p1, "x");
     for (let round = 0; round < 5; round++) {
       p1.answer(nodes, 3);
@@ -64,7 +64,7 @@ export function fewerAreNotEnough(Proposer: ProposerClass): void {
       p1.sent("Accept").length === 0,
       `Of ${count} acceptors only ${nodes.join(" and ")} have promised, each three times, and p1 sent Accept (invariant 1)`,
     );
-    const ready = benchOf(Proposer, count);
+    const ready = harnessOf(Proposer, count);
     propose(ready, "x");
     ready.answer(ready.sent("Prepare").map(({ to }) => to));
     for (let round = 0; round < 5; round++) ready.answer(nodes, 3);
@@ -76,7 +76,7 @@ export function fewerAreNotEnough(Proposer: ProposerClass): void {
 }
 
 export function finishesWhatOthersBegan(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   p1.acceptors.get("a2")?.answer({ type: "Accept", slot: 1, ballot: ballot(1, "p0"), value: "theirs" });
   propose(p1, "mine");
   p1.run(["a1", "a2"], 6 * retryMs);
@@ -100,7 +100,7 @@ export function finishesWhatOthersBegan(Proposer: ProposerClass): void {
 
 /** Once the first Accept has left, the ballot's value is fixed, whatever else is heard. */
 export function staysWithItsValue(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer, 5);
+  const p1 = harnessOf(Proposer, 5);
   p1.acceptors.get("a5")?.answer({ type: "Accept", slot: 1, ballot: ballot(1, "p0"), value: "theirs" });
   propose(p1, "mine");
   const prepares = p1.sent("Prepare");
@@ -125,7 +125,7 @@ export function staysWithItsValue(Proposer: ProposerClass): void {
 
 /** Nothing that the application or a timer does may change what a ballot proposes. */
 export function ignoresOtherWishes(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   propose(p1, "first");
   p1.answer(["a1", "a2"]);
   for (const value of ["second", "third"]) {
@@ -144,7 +144,7 @@ export function ignoresOtherWishes(Proposer: ProposerClass): void {
       `p1's application wanted first. While answers were missing, it sent Propose again, with second and then third. Ballot ${by} proposed ${[...values].join(" and ")} (invariant 3)`,
     );
   }
-  const zero = benchOf(Proposer);
+  const zero = harnessOf(Proposer);
   for (const value of [0, "second"]) propose(zero, value);
   zero.run(["a1", "a2"], 6 * retryMs);
   assertEqual(
@@ -156,7 +156,7 @@ export function ignoresOtherWishes(Proposer: ProposerClass): void {
 
 /** p1 asks again as a new ballot, while answers to the old one are still on their way. */
 export function countsOneBallot(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   propose(p1, "x");
   const [first] = p1.ballots();
   assertThat(first !== undefined, "p1's application wants x, and p1 sent no Prepare");
@@ -183,7 +183,7 @@ export function countsOneBallot(Proposer: ProposerClass): void {
 
 /** In each ballot only one acceptor answers, and each time another one. */
 export function countsPromisesOfOneBallot(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer, 5);
+  const p1 = harnessOf(Proposer, 5);
   propose(p1, "x");
   const promises: string[] = [];
   for (const id of ["a1", "a2", "a3"]) {
@@ -200,7 +200,7 @@ export function countsPromisesOfOneBallot(Proposer: ProposerClass): void {
 
 /** Twelve lives, since as text the tenth may look older than the ninth. */
 export function usesABallotOnce(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   const seen: string[] = [];
   // From the crash on, because a proposer may go on by itself with what an earlier life wanted.
   let before = 0;
@@ -214,12 +214,14 @@ export function usesABallotOnce(Proposer: ProposerClass): void {
     );
     seen.push(ballotText(by));
     before = p1.sent("Prepare").length;
-    p1.crash();
+    p1.crashAndRestart();
   }
   const message = { type: "Propose", value: "x" } as const;
-  for (const crash of benchOf(Proposer).crashesAt("app", message)) {
-    const other = benchOf(Proposer);
-    const [first] = other.receiveAndCrash("app", message, crash);
+  for (const crash of harnessOf(Proposer).listCrashPoints("app", message)) {
+    const other = harnessOf(Proposer);
+    const [first] = other
+      .receiveCrashAndRestart("app", message, crash)
+      .before.filter(({ to }) => to !== "app");
     const used = first?.message.type === "Prepare" ? first.message.ballot : undefined;
     propose(other, "y");
     const next = other.sent("Prepare").at(-1)?.message.ballot;
@@ -231,7 +233,7 @@ export function usesABallotOnce(Proposer: ProposerClass): void {
 }
 
 export function goesPastWhatStandsInTheWay(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   for (const acceptor of p1.acceptors.values())
     acceptor.answer({ type: "Prepare", ballot: ballot(41, "p2"), from: 1 });
   propose(p1, "x");
@@ -249,12 +251,12 @@ export function goesPastWhatStandsInTheWay(Proposer: ProposerClass): void {
 
 /** Each time all acceptors have promised a newer ballot. */
 export function waitsAnewEachTime(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   propose(p1, "x");
   const waits: number[] = [];
   for (let i = 1; i <= 20; i++) {
     const by = p1.ballots().at(-1)!;
-    const [count, fromMs] = [p1.ballots().length, p1.solo.nowMs];
+    const [count, fromMs] = [p1.ballots().length, p1.node.nowMs];
     for (const from of ["a1", "a2"])
       p1.receive(from, { type: "Refused", ballot: by, promised: ballot(by.round + 1, "p2") });
     propose(p1, "x");
@@ -262,12 +264,12 @@ export function waitsAnewEachTime(Proposer: ProposerClass): void {
       p1.ballots().length === count,
       `Ballot ${ballotText(by)} was refused. Then p1's application sent Propose again, and p1 began another ballot at once, without a wait (invariant 8)`,
     );
-    while (p1.ballots().length === count && p1.solo.nowMs < fromMs + 3 * retryMs) p1.advance(1);
+    while (p1.ballots().length === count && p1.node.nowMs < fromMs + 3 * retryMs) p1.advance(1);
     assertThat(
       p1.ballots().length > count,
       `Ballot ${ballotText(by)} was refused, and ${3 * retryMs} ms later p1 has begun no other ballot. retryMs is ${retryMs}, so every wait is over after ${2 * retryMs} ms, also after refusal ${i} (invariant 8)`,
     );
-    waits.push(p1.solo.nowMs - fromMs);
+    waits.push(p1.node.nowMs - fromMs);
   }
   assertThat(
     Math.max(...waits) - Math.min(...waits) > retryMs / 2,
@@ -276,7 +278,7 @@ export function waitsAnewEachTime(Proposer: ProposerClass): void {
 }
 
 export function neverGivesUp(Proposer: ProposerClass): void {
-  const p1 = benchOf(Proposer);
+  const p1 = harnessOf(Proposer);
   propose(p1, "x");
   p1.run([], 50 * retryMs);
   p1.run(["a1"], 10 * retryMs);

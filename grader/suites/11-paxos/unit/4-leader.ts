@@ -4,7 +4,7 @@ import type { Exercise, LeaderConfig } from "#protocol/11-paxos";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballotText } from "../cluster/invariants.ts";
 import { ballot } from "./1-ballots.ts";
-import { ProposerBench } from "./acceptors.ts";
+import { ProposerHarness } from "./acceptors.ts";
 
 type LeaderClass = Exercise["Leader"];
 
@@ -15,24 +15,24 @@ const three = ["a1", "a2", "a3"];
 export function leaderOf(
   Leader: LeaderClass,
   { acceptors = three, leaders = ["l1"], ...sizes }: Partial<LeaderConfig> = {},
-): ProposerBench {
+): ProposerHarness {
   const majority = Math.floor(acceptors.length / 2) + 1;
   const config = { acceptors, leaders, phase1Count: majority, phase2Count: majority, retryMs, ...sizes };
   const peers = leaders.filter((id) => id !== "l1");
-  return new ProposerBench(() => new Leader(config) as never, { self: "l1", acceptors, peers });
+  return new ProposerHarness(() => new Leader(config) as never, { self: "l1", acceptors, peers });
 }
 
-export function lead(l1: ProposerBench, nodes: readonly NodeId[] = three): void {
+export function lead(l1: ProposerHarness, nodes: readonly NodeId[] = three): void {
   l1.ask({ type: "Lead" });
   l1.run(nodes);
 }
 
-export function propose(l1: ProposerBench, ...values: readonly Json[]): void {
+export function propose(l1: ProposerHarness, ...values: readonly Json[]): void {
   for (const value of values) l1.ask({ type: "Propose", value });
 }
 
 /** What the acceptors hold, by slot. */
-function heldBy(l1: ProposerBench, acceptor: NodeId): { readonly [slot: number]: Json } {
+function heldBy(l1: ProposerHarness, acceptor: NodeId): { readonly [slot: number]: Json } {
   const accepted = l1.acceptors.get(acceptor)?.accepted ?? new Map();
   return Object.fromEntries([...accepted].map(([slot, { value }]) => [slot, value]));
 }
@@ -81,7 +81,7 @@ export function refusesWhenNotLeading(Leader: LeaderClass): void {
 }
 
 /** Slot 1 is chosen, slot 2 reached only a2, slot 3 no acceptor, and slot 4 reached a1 in ballot 1 and a2 in ballot 2. The leader is gone. */
-function leftBehind(l1: ProposerBench): void {
+function leftBehind(l1: ProposerHarness): void {
   const accept = (to: NodeId, slot: number, round: number, value: Json) =>
     l1.acceptors.get(to)?.answer({ type: "Accept", slot, ballot: ballot(round, "l0"), value });
   for (const to of three) accept(to, 1, 1, "one");
@@ -126,7 +126,7 @@ export function findsTheLastSlot(Leader: LeaderClass): void {
 }
 
 /** Fails if l1 has proposed as a ballot that fewer than two of the three acceptors have promised. */
-function proposesOnlyAsPromised(l1: ProposerBench, story: string): void {
+function proposesOnlyAsPromised(l1: ProposerHarness, story: string): void {
   for (const { message } of l1.sent("Accept")) {
     const by = ballotText(message.ballot);
     const count = l1.promisedBy(message.ballot).length;

@@ -3,13 +3,13 @@ import type { Exercise } from "#protocol/11-paxos";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { ballot } from "./1-ballots.ts";
 import { lead, leaderOf, propose, retryMs } from "./4-leader.ts";
-import type { ProposerBench } from "./acceptors.ts";
+import type { ProposerHarness } from "./acceptors.ts";
 
 type LeaderClass = Exercise["Leader"];
 
 const leaders = ["l1", "l2", "l3"];
 
-function applied({ told }: ProposerBench): (readonly [number, Json])[] {
+function applied({ told }: ProposerHarness): (readonly [number, Json])[] {
   return told.flatMap((it) => (it.type === "Apply" ? [[it.slot, it.value] as const] : []));
 }
 
@@ -156,7 +156,7 @@ export function answersWhatItKnows(Leader: LeaderClass): void {
 export function beginsAgainAfterACrash(Leader: LeaderClass): void {
   const l1 = leaderOf(Leader, { leaders });
   for (const slot of [1, 2]) l1.receive("l2", { type: "Chosen", slot, value: `c${slot}` });
-  l1.crash();
+  l1.crashAndRestart();
   for (const slot of [1, 2, 3]) l1.receive("l2", { type: "Chosen", slot, value: `c${slot}` });
   assertEqual(
     applied(l1).map(([slot]) => slot),

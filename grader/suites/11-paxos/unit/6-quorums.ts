@@ -1,7 +1,7 @@
 import type { Exercise } from "#protocol/11-paxos";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { lead, leaderOf, propose, retryMs } from "./4-leader.ts";
-import { ProposerBench } from "./acceptors.ts";
+import { ProposerHarness } from "./acceptors.ts";
 
 const five = ["a1", "a2", "a3", "a4", "a5"];
 
@@ -54,7 +54,7 @@ export function usesBothSizes({ Leader, Proposer }: Exercise): void {
     ["a"],
     "phase1Count is 2 and phase2Count is 4. Two acceptors have promised, and l1's application proposes a. What l1 proposes for slot 1 (invariant 8)",
   );
-  const p1 = new ProposerBench(() => new Proposer({ ...sizes, retryMs }) as never, sizes);
+  const p1 = new ProposerHarness(() => new Proposer({ ...sizes, retryMs }) as never, sizes);
   propose(p1, "early");
   p1.run(five.slice(0, 3));
   assertThat(

@@ -1,6 +1,6 @@
-import { app, type Json, type Node, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type Node, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, LeaderMessage, Proposal } from "#protocol/11-paxos";
-import { type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { RestartableHarness } from "../../../testkit/index.ts";
 
 type Sent = { readonly to: NodeId; readonly message: LeaderMessage };
 type Of<T extends LeaderMessage["type"]> = Sent & { message: Extract<LeaderMessage, { type: T }> };
@@ -30,8 +30,7 @@ export class HonestAcceptor {
 }
 
 /** One proposer or leader of the work, and honest acceptors. A test says which of them can be reached. */
-export class ProposerBench {
-  readonly solo: NodeHarness<LeaderMessage, unknown>;
+export class ProposerHarness extends RestartableHarness<LeaderMessage> {
   readonly acceptors = new Map<NodeId, HonestAcceptor>();
   /** Everything that was sent to other nodes, in all lives. */
   readonly everSent: Sent[] = [];
@@ -39,7 +38,6 @@ export class ProposerBench {
   told: LeaderMessage[] = [];
   #waiting: Sent[] = [];
   readonly #promises = new Map<string, Set<NodeId>>();
-  readonly #make: () => Node<LeaderMessage, unknown>;
 
   constructor(
     make: () => Node<never, unknown>,
@@ -49,14 +47,20 @@ export class ProposerBench {
       readonly peers?: readonly NodeId[];
     },
   ) {
-    this.#make = make as never;
+    const peers = [...options.acceptors, ...(options.peers ?? [])];
+    super(make as never, { self: options.self ?? "p1", peers });
     for (const id of options.acceptors) this.acceptors.set(id, new HonestAcceptor());
-    const self = options.self ?? "p1";
-    this.solo = new NodeHarness(this.#make(), {
-      self,
-      peers: [...options.acceptors, ...(options.peers ?? [])],
-    });
-    this.#take(this.solo.sent);
+    this.#take(this.node.sent);
+  }
+
+  protected override onInterrupted(sent: readonly Sent[]): void {
+    this.everSent.push(...sent.filter(({ to }) => to !== app));
+  }
+
+  protected override onRestart(sent: readonly Sent[]): void {
+    this.told = [];
+    this.#waiting = [];
+    this.#take(sent);
   }
 
   /** The application asks for something. */
@@ -69,11 +73,11 @@ export class ProposerBench {
       const by = `${message.ballot.round} ${message.ballot.proposer}`;
       this.#promises.set(by, (this.#promises.get(by) ?? new Set()).add(from));
     }
-    this.#take(this.solo.receive(from, message));
+    this.#take(this.node.receive(from, message));
   }
 
   advance(ms: number): void {
-    this.#take(this.solo.advance(ms));
+    this.#take(this.node.advance(ms));
   }
 
   /** These acceptors get what was sent to them, and answer. What goes to others is lost. */
@@ -88,11 +92,11 @@ export class ProposerBench {
 
   /** For so long, these acceptors answer at once. */
   run(nodes: readonly NodeId[], ms = 1): void {
-    const untilMs = this.solo.nowMs + ms;
+    const untilMs = this.node.nowMs + ms;
     for (;;) {
       for (let calm = 0; this.#waiting.length > 0 && calm < 100; calm++) this.answer(nodes);
-      if (this.solo.nowMs >= untilMs) return;
-      this.advance(Math.min(10, untilMs - this.solo.nowMs));
+      if (this.node.nowMs >= untilMs) return;
+      this.advance(Math.min(10, untilMs - this.node.nowMs));
     }
   }
 
@@ -117,30 +121,6 @@ export class ProposerBench {
   proposed(slot: number): Json[] {
     const all = this.sent("Accept").filter(({ message }) => message.slot === slot);
     return [...new Map(all.map(({ message: { value } }) => [JSON.stringify(value), value])).values()];
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.#restart();
-  }
-
-  crashesAt(from: NodeId, message: LeaderMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints(this.solo.self, this.solo.effects);
-  }
-
-  /** Gives what it sent to other nodes before the crash. */
-  receiveAndCrash(from: NodeId, message: LeaderMessage, { count, kept }: CrashPoint): Sent[] {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept).filter(({ to }) => to !== app);
-    this.everSent.push(...sent);
-    this.#restart();
-    return sent;
-  }
-
-  #restart(): void {
-    this.told = [];
-    this.#waiting = [];
-    this.#take(this.solo.restart(this.#make()));
   }
 
   #take(sent: readonly Sent[]): void {

@@ -19,7 +19,7 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
   servers,
   three,
 } from "./server-harness.ts";
@@ -91,16 +91,16 @@ export function knowsUpToDate(isUpToDate: Exercise["isUpToDate"]): void {
 
 export function startsAsFollower(Raft: RaftClass): void {
   for (const seed of [1, 2, 3, 4]) {
-    const n1 = new ServerBench(Raft, {}, seed);
-    n1.solo.advance(n1.config.electionMinMs - 1);
-    const sent = n1.solo.sent.map(({ to, message }) => `${message.type} to ${to}`);
+    const n1 = new ServerHarness(Raft, {}, seed);
+    n1.node.advance(n1.config.electionMinMs - 1);
+    const sent = n1.node.sent.map(({ to, message }) => `${message.type} to ${to}`);
     same(
       sent,
       [],
       "n1 started 149 ms ago, and the shortest election timeout is 150 ms. The messages that n1 has sent",
     );
   }
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   const [reply] = messagesIn(n1.append({ term: 1 }), "AppendEntriesReply", "n10");
   same(
     reply && { term: reply.message.term, success: reply.message.success },
@@ -111,7 +111,7 @@ export function startsAsFollower(Raft: RaftClass): void {
 
 export function standsAlone(Raft: RaftClass): void {
   for (const members of [three, five, ["n10", "n1"], ["n20", "n1", "n10", "n2"]]) {
-    const n1 = new ServerBench(Raft, { members });
+    const n1 = new ServerHarness(Raft, { members });
     const when = `The members are ${members.join(", ")}. n1 has started and heard no leader`;
     const standing = standsInTime(n1, 1, when);
     same(
@@ -123,7 +123,7 @@ export function standsAlone(Raft: RaftClass): void {
       const { lastLogIndex, lastLogTerm } = message;
       same([lastLogIndex, lastLogTerm], [0, 0], `${when}. lastLogIndex and lastLogTerm in its RequestVote`);
     }
-    doesNotLead(n1.solo.sent, `${when}. It has become a candidate, and no server has answered yet`);
+    doesNotLead(n1.node.sent, `${when}. It has become a candidate, and no server has answered yet`);
     answers(
       n1,
       "n10",
@@ -132,21 +132,21 @@ export function standsAlone(Raft: RaftClass): void {
       `${when}. It has become a candidate in term 1, and so it has voted for itself`,
     );
   }
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   n1.append({ term: 7 });
   standsIn(n1, 8, "n1 has heard a heartbeat of term 7, and then nothing");
 }
 
 export function waitsForALeader(Raft: RaftClass): void {
   for (const seed of [1, 2, 3]) {
-    const n1 = new ServerBench(Raft, {}, seed);
+    const n1 = new ServerHarness(Raft, {}, seed);
     let since = 0;
     for (let i = 0; i < 20; i++) {
-      since = n1.solo.nowMs;
+      since = n1.node.nowMs;
       n1.append({ term: 1 });
-      n1.solo.advance(n1.config.electionMinMs - gatherMs - 1);
+      n1.node.advance(n1.config.electionMinMs - gatherMs - 1);
     }
-    const [request] = messagesIn(n1.solo.sent, "RequestVote");
+    const [request] = messagesIn(n1.node.sent, "RequestVote");
     const when =
       "n10, the leader of term 1, sends n1 a heartbeat every 149 ms. The shortest election timeout is 150 ms";
     assertThat(request === undefined, `${when}: n1 should not start an election, but it sends RequestVote`);
@@ -155,7 +155,7 @@ export function waitsForALeader(Raft: RaftClass): void {
 }
 
 export function standsAgain(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   let when = "n1 has started and heard no leader";
   let since = 0;
   for (let term = 1; term <= 6; term++) {
@@ -173,7 +173,7 @@ export function standsAgain(Raft: RaftClass): void {
 
 export function winsWithAMajority(Raft: RaftClass): void {
   for (const members of [2, 3, 4, 5, 7].flatMap((size) => [servers(size), servers(size).reverse()])) {
-    const n1 = new ServerBench(Raft, { members });
+    const n1 = new ServerHarness(Raft, { members });
     const { term } = standsIn(n1, 1, `The members are ${members.join(", ")}. n1 has heard no leader`);
     const needed = Math.floor(members.length / 2);
     const voters = members.filter((id) => id !== "n1");
@@ -193,22 +193,22 @@ export function winsWithAMajority(Raft: RaftClass): void {
 }
 
 export function leadsItself(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft, { members: ["n1"] });
-  n1.solo.advance(149);
+  const n1 = new ServerHarness(Raft, { members: ["n1"] });
+  n1.node.advance(149);
   same(
-    reportsIn(n1.solo.sent, "BecameLeader"),
+    reportsIn(n1.node.sent, "BecameLeader"),
     [],
     "n1 is the only member, and started 149 ms ago. electionMinMs = 150. BecameLeader messages to its application",
   );
-  n1.solo.advance(2_000);
-  leads(n1.solo.sent, 1, "n1 is the only member, and started 2,149 ms ago");
-  const toOthers = n1.solo.sent.filter(({ to }) => /^n\d/.test(to)).map(({ to }) => to);
+  n1.node.advance(2_000);
+  leads(n1.node.sent, 1, "n1 is the only member, and started 2,149 ms ago");
+  const toOthers = n1.node.sent.filter(({ to }) => /^n\d/.test(to)).map(({ to }) => to);
   same(toOthers, [], "n1 is the only member. The servers to which it has sent messages");
 }
 
 export function tellsItsApplicationFirst(Raft: RaftClass): void {
   for (const members of [three, five]) {
-    const n1 = new ServerBench(Raft, { members });
+    const n1 = new ServerHarness(Raft, { members });
     const { sent, term } = n1.lead();
     const when = `n1, one of ${members.length} members, has won the election of term ${term}`;
     const types = sent.map(({ message }) => message.type);
@@ -228,16 +228,16 @@ export function tellsItsApplicationFirst(Raft: RaftClass): void {
 }
 
 /** Fails if n1 starts an election, or sends a member no AppendEntries for longer than heartbeatMs. */
-function isHeard(n1: ServerBench, ms: number, step: () => Sent, when: string): void {
-  const last = new Map(others(n1.config.members).map((id) => [id, n1.solo.nowMs]));
+function isHeard(n1: ServerHarness, ms: number, step: () => Sent, when: string): void {
+  const last = new Map(others(n1.config.members).map((id) => [id, n1.node.nowMs]));
   const { heartbeatMs } = n1.config;
   for (let passed = 0; passed < ms; passed++) {
     const sent = step();
-    for (const { to } of messagesIn(sent, "AppendEntries")) last.set(to, n1.solo.nowMs);
+    for (const { to } of messagesIn(sent, "AppendEntries")) last.set(to, n1.node.nowMs);
     const [request] = messagesIn(sent, "RequestVote");
     assertThat(request === undefined, `${when}: a leader starts no election, but n1 sends RequestVote`);
     for (const [id, atMs] of last) {
-      const silent = n1.solo.nowMs - atMs;
+      const silent = n1.node.nowMs - atMs;
       assertThat(
         silent <= heartbeatMs + gatherMs,
         `${when}. heartbeatMs = ${heartbeatMs}, so n1 should send ${id} an AppendEntries at least every ${heartbeatMs} ms, but it has sent none for ${silent} ms`,
@@ -248,13 +248,13 @@ function isHeard(n1: ServerBench, ms: number, step: () => Sent, when: string): v
 
 export function keepsSpeaking(Raft: RaftClass): void {
   for (const settings of [{}, { members: five, heartbeatMs: 20 }]) {
-    const n1 = new ServerBench(Raft, settings);
+    const n1 = new ServerHarness(Raft, settings);
     const { sent, term } = n1.lead();
-    isHeard(n1, 1_000, () => n1.solo.advance(1), "n1 leads, and no server answers");
+    isHeard(n1, 1_000, () => n1.node.advance(1), "n1 leads, and no server answers");
     const followers = others(n1.config.members).map((id) => new HonestFollower(id, [], term));
     n1.answers(followers, sent);
     const step = () => {
-      const now = n1.solo.advance(1);
+      const now = n1.node.advance(1);
       return [...now, ...n1.answers(followers, now)];
     };
     isHeard(n1, 1_000, step, "n1 leads, and all other servers answer");
@@ -262,10 +262,10 @@ export function keepsSpeaking(Raft: RaftClass): void {
 }
 
 export function staysOutside(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft, { members: [] });
+  const n1 = new ServerHarness(Raft, { members: [] });
   const when = "n1 was started with an empty list of members, so it waits to be added";
   const standing = awaitStanding(n1, 0) ?? awaitStanding(n1, 0);
   assertThat(standing === undefined, `${when}. n1 should not start an election, but it sends RequestVote`);
-  doesNotLead(n1.solo.sent, when);
+  doesNotLead(n1.node.sent, when);
   answers(n1, "n10", 1, "yes in term 1", `${when}, and has voted for no server yet`);
 }

@@ -13,12 +13,12 @@ import {
   standsIn,
   standsInTime,
 } from "./election-harness.ts";
-import { five, messagesIn, type RaftClass, type Sent, ServerBench } from "./server-harness.ts";
+import { five, messagesIn, type RaftClass, type Sent, ServerHarness } from "./server-harness.ts";
 
 const silent = "n1 has heard no leader";
 
 export function votesOnce(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   answers(n1, "n10", 1, "yes in term 1", "n1 has not voted yet");
   answers(n1, "n2", 1, "no in term 1", "n1 has voted for n10 in term 1 (invariant 6)");
   answers(n1, "n2", 2, "yes in term 2", "n1 has voted for n10 in term 1, and has not voted in term 2");
@@ -27,7 +27,7 @@ export function votesOnce(Raft: RaftClass): void {
   answers(n1, "n2", 10, "yes in term 10", "n1 has voted for n10 in term 9, and has not voted in term 10");
   for (const { name, text } of roles) {
     if (name === "follower") continue;
-    const server = become(new ServerBench(Raft), name, 4);
+    const server = become(new ServerHarness(Raft), name, 4);
     answers(
       server,
       "n2",
@@ -39,7 +39,7 @@ export function votesOnce(Raft: RaftClass): void {
 }
 
 export function saysYesAgain(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   answers(n1, "n10", 3, "yes in term 3", "n1 has not voted yet");
   answers(n1, "n10", 3, "yes in term 3", "n1 has voted for n10 in term 3, and gets the same request again");
   answers(n1, "n2", 3, "no in term 3", "n1 has answered yes to n10 in term 3, twice (invariant 6)");
@@ -47,7 +47,7 @@ export function saysYesAgain(Raft: RaftClass): void {
 
 export function refusesOldTerms(Raft: RaftClass): void {
   for (const { name, text } of roles) {
-    const n1 = become(new ServerBench(Raft), name, 5);
+    const n1 = become(new ServerHarness(Raft), name, 5);
     for (const term of [4, 1]) answers(n1, "n2", term, "no in term 5", text(5));
     if (name === "candidate") {
       leads(
@@ -58,7 +58,7 @@ export function refusesOldTerms(Raft: RaftClass): void {
     }
     if (name === "leader") stillLeads(n1, 5, `${text(5)}, and was asked for its vote in the terms 4 and 1`);
   }
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   answers(n1, "n10", 5, "yes in term 5", "n1 has not voted yet");
   answers(n1, "n2", 4, "no in term 5", "n1 has voted for n10 in term 5");
   answers(n1, "n10", 4, "no in term 5", "n1 has voted for n10 in term 5, which says nothing about term 4");
@@ -72,8 +72,8 @@ export function refusesOldTerms(Raft: RaftClass): void {
 }
 
 /** Fails unless n1 sends heartbeats of this term. */
-function stillLeads(n1: ServerBench, term: number, when: string): void {
-  const appends = messagesIn(n1.solo.advance(2 * n1.config.heartbeatMs), "AppendEntries");
+function stillLeads(n1: ServerHarness, term: number, when: string): void {
+  const appends = messagesIn(n1.node.advance(2 * n1.config.heartbeatMs), "AppendEntries");
   assertThat(
     appends.some(({ message }) => message.term === term),
     `${when}: n1 should still lead, but for ${2 * n1.config.heartbeatMs} ms it has sent no AppendEntries of term ${term}`,
@@ -81,7 +81,7 @@ function stillLeads(n1: ServerBench, term: number, when: string): void {
 }
 
 export function knowsNoStrangers(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   answers(n1, "n30", 2, "yes in term 2", "n1 knows of the members n1, n10 and n2, and has not voted yet");
   answers(n1, "n10", 2, "no in term 2", "n1 has voted for n30 in term 2 (invariant 6)");
 }
@@ -89,9 +89,9 @@ export function knowsNoStrangers(Raft: RaftClass): void {
 export function followsLaterTerms(Raft: RaftClass): void {
   for (const { name, text } of roles) {
     for (const { what, message } of laterWords(10)) {
-      const n1 = become(new ServerBench(Raft), name, 9);
+      const n1 = become(new ServerHarness(Raft), name, 9);
       const when = `${text(9)}. n10 sends ${what} of term 10`;
-      const since = n1.solo.nowMs;
+      const since = n1.node.nowMs;
       const sent = [...n1.hear("n10", message)];
       const yes = messagesIn(sent, "RequestVoteReply", "n10").map((it) =>
         it.message.voteGranted ? "yes" : "no",
@@ -127,8 +127,8 @@ export function followsLaterTerms(Raft: RaftClass): void {
 }
 
 export function keepsItsVote(Raft: RaftClass): void {
-  const voted = (): ServerBench => {
-    const n1 = new ServerBench(Raft);
+  const voted = (): ServerHarness => {
+    const n1 = new ServerHarness(Raft);
     answers(n1, "n10", 4, "yes in term 4", "n1 has not voted yet");
     return n1;
   };
@@ -151,26 +151,26 @@ export function keepsItsVote(Raft: RaftClass): void {
     "n1 has voted for n10 in term 4, and then got a heartbeat from n2, which won (invariant 6)",
   );
   for (const from of ["n10", "n2"]) {
-    const candidate = become(new ServerBench(Raft), "candidate", 4);
+    const candidate = become(new ServerHarness(Raft), "candidate", 4);
     candidate.append({ term: 4 });
     const when =
       "n1 was a candidate in term 4 and voted for itself, and then got a heartbeat from n10, which won (invariant 6)";
     answers(candidate, from, 4, "no in term 4", when);
-    const refused = become(new ServerBench(Raft), "candidate", 4);
+    const refused = become(new ServerHarness(Raft), "candidate", 4);
     giveVote(refused, from, 4, false);
     const then = `n1 is a candidate in term 4 and has voted for itself, and ${from} has said no to n1 (invariant 6)`;
     answers(refused, from, 4, "no in term 4", then);
   }
-  const leader = become(new ServerBench(Raft), "leader", 4);
+  const leader = become(new ServerHarness(Raft), "leader", 4);
   leader.hear("n10", { type: "AppendEntriesReply", term: 4, success: true, matchIndex: 0, hintIndex: 0 });
   answers(leader, "n2", 4, "no in term 4", "n1 leads term 4, and has voted for itself (invariant 6)");
   stillLeads(leader, 4, "n1 leads term 4, and n2 has asked for its vote in that term");
 }
 
 export function candidateFollows(Raft: RaftClass): void {
-  const n1 = become(new ServerBench(Raft), "candidate", 4);
+  const n1 = become(new ServerHarness(Raft), "candidate", 4);
   const when = "n1 is a candidate in term 4, and gets a heartbeat from n10, which has won this election";
-  const since = n1.solo.nowMs;
+  const since = n1.node.nowMs;
   const [reply] = messagesIn(n1.append({ term: 4 }), "AppendEntriesReply", "n10");
   same(
     reply && { term: reply.message.term, success: reply.message.success },
@@ -179,7 +179,7 @@ export function candidateFollows(Raft: RaftClass): void {
   );
   doesNotLead(giveVote(n1, "n2", 4), `${when}. After that, n2's vote for n1 arrives`);
   standsInTime(n1, 5, `${when}, and then hears nothing`, since);
-  const other = become(new ServerBench(Raft), "candidate", 4);
+  const other = become(new ServerHarness(Raft), "candidate", 4);
   other.append({ term: 3 });
   leads(
     giveVote(other, "n2", 4),
@@ -190,13 +190,13 @@ export function candidateFollows(Raft: RaftClass): void {
 
 export function refusesOldLeaders(Raft: RaftClass): void {
   for (const { name, text } of roles) {
-    const n1 = become(new ServerBench(Raft), name, 5);
-    const since = n1.solo.nowMs;
+    const n1 = become(new ServerHarness(Raft), name, 5);
+    const since = n1.node.nowMs;
     const when = `${text(5)}. n2, which led term 4, still sends heartbeats`;
     const replies: Sent[number][] = [];
     for (let i = 0; i < 5; i++) {
       replies.push(...messagesIn(n1.append({ term: 4 }, "n2"), "AppendEntriesReply", "n2"));
-      n1.solo.advance(10);
+      n1.node.advance(10);
     }
     const said = replies.flatMap(({ message }) =>
       message.type === "AppendEntriesReply"
@@ -211,18 +211,18 @@ export function refusesOldLeaders(Raft: RaftClass): void {
 
 export function putsOffForItsVote(Raft: RaftClass): void {
   for (const seed of [1, 2, 3, 4]) {
-    const n1 = new ServerBench(Raft, {}, seed);
+    const n1 = new ServerHarness(Raft, {}, seed);
     n1.append({ term: 1 });
-    n1.solo.advance(n1.config.electionMinMs - 20);
-    const since = n1.solo.nowMs;
+    n1.node.advance(n1.config.electionMinMs - 20);
+    const since = n1.node.nowMs;
     const when = "n1 has heard no leader for 140 ms, and now votes for n2 in term 2";
     answers(n1, "n2", 2, "yes in term 2", "n1 has not voted yet");
     standsInTime(n1, 3, when, since);
   }
   for (const seed of [1, 2, 3, 4]) {
     for (const term of [4, 3]) {
-      const n1 = new ServerBench(Raft, {}, seed);
-      const since = n1.solo.nowMs;
+      const n1 = new ServerHarness(Raft, {}, seed);
+      const since = n1.node.nowMs;
       answers(n1, "n10", 4, "yes in term 4", "n1 has not voted yet");
       const when = `n1 has voted for n10 in term 4. n2 asks for n1's vote in term ${term} again and again`;
       standsDespite(n1, 5, when, since, () => answers(n1, "n2", term, "no in term 4", when));
@@ -231,7 +231,7 @@ export function putsOffForItsVote(Raft: RaftClass): void {
 }
 
 export function countsEachOnce(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft, { members: five });
+  const n1 = new ServerHarness(Raft, { members: five });
   const { term } = standsIn(n1, 1, silent);
   for (const times of ["once", "twice", "three times"]) {
     doesNotLead(
@@ -253,7 +253,7 @@ export function countsEachOnce(Raft: RaftClass): void {
 }
 
 export function countsThisElection(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft, { members: five });
+  const n1 = new ServerHarness(Raft, { members: five });
   standsIn(n1, 1, silent);
   doesNotLead(giveVote(n1, "n10", 1), "There are five members, and n10 has voted for n1 in term 1");
   standsIn(n1, 2, "n1 has two of five votes in term 1, and no other server answers");
@@ -264,7 +264,7 @@ export function countsThisElection(Raft: RaftClass): void {
     `${when} only n2 has voted for n1. Now n20's yes of term 1 arrives late`,
   );
   leads(giveVote(n1, "n20", 2), 2, `${when} n2 and n20 have voted for n1`);
-  const follower = become(new ServerBench(Raft), "candidate", 4);
+  const follower = become(new ServerHarness(Raft), "candidate", 4);
   answers(follower, "n10", 6, "yes in term 6", "n1 was a candidate in term 4");
   const late = [...giveVote(follower, "n2", 4), ...giveVote(follower, "n10", 4)];
   doesNotLead(

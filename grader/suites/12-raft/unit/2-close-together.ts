@@ -5,12 +5,12 @@ import { app } from "#lib/sim";
 import { assertThat } from "../../../testkit/index.ts";
 import { HonestFollower } from "./honest-follower.ts";
 import { brings, Leader, slow } from "./replication-harness.ts";
-import { command, logOf, messagesIn, type RaftClass, ServerBench } from "./server-harness.ts";
+import { command, logOf, messagesIn, type RaftClass, ServerHarness } from "./server-harness.ts";
 
 export function confirmsToTheSender(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft).withLog(logOf(1, 1));
+  const n1 = new ServerHarness(Raft).withLog(logOf(1, 1));
   const after2 = { prevLogIndex: 2, prevLogTerm: 1, leaderCommit: 0 };
-  n1.solo.receive("n10", { type: "AppendEntries", term: 2, ...after2, entries: [command(2, "x")] });
+  n1.node.receive("n10", { type: "AppendEntries", term: 2, ...after2, entries: [command(2, "x")] });
   for (const { message } of messagesIn(n1.append({ term: 3, ...after2 }, "n2"), "AppendEntriesReply", "n2"))
     assertThat(
       !message.success || message.matchIndex <= 2,
@@ -20,7 +20,7 @@ export function confirmsToTheSender(Raft: RaftClass): void {
 
 export function sendsAtOnceInALaterTerm(Raft: RaftClass): void {
   const { n1, term } = Leader.of(Raft, [], slow);
-  n1.solo.receive(app, { type: "Propose", command: "x" });
+  n1.node.receive(app, { type: "Propose", command: "x" });
   n1.append({ term: term + 1 });
   const leader = new Leader(n1);
   const followers = leader.others.map((id) => new HonestFollower(id, leader.before));

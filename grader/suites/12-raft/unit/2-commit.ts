@@ -14,7 +14,7 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
   servers,
   wordOf,
 } from "./server-harness.ts";
@@ -87,10 +87,10 @@ export function commitsByMajority(Raft: RaftClass): void {
 }
 
 export function isAMajorityAlone(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft, { members: ["n1"] });
-  n1.solo.advance(2 * n1.config.electionMaxMs);
+  const n1 = new ServerHarness(Raft, { members: ["n1"] });
+  n1.node.advance(2 * n1.config.electionMaxMs);
   // Whether it leads is told in 12.1.
-  if (reportsIn(n1.solo.sent, "BecameLeader").length === 0) return;
+  if (reportsIn(n1.node.sent, "BecameLeader").length === 0) return;
   const before = n1.log().length;
   const commands = ["x", "x", ...hollow, "y"];
   const applied = commands.flatMap((value) => [...n1.ask({ type: "Propose", command: value })]);

@@ -10,13 +10,13 @@ import {
   logOf,
   messagesIn,
   type RaftClass,
-  ServerBench,
+  ServerHarness,
   termsOf,
   wordOf,
 } from "./server-harness.ts";
 
-const follower = (Raft: RaftClass, ...terms: readonly number[]): ServerBench =>
-  new ServerBench(Raft).withLog(logOf(...terms));
+const follower = (Raft: RaftClass, ...terms: readonly number[]): ServerHarness =>
+  new ServerHarness(Raft).withLog(logOf(...terms));
 
 export function refusesWithoutPrevious(Raft: RaftClass): void {
   const cases = [
@@ -51,14 +51,14 @@ export function refusesWithoutPrevious(Raft: RaftClass): void {
   n1.append({ term: 4, prevLogIndex: 3, prevLogTerm: 3, leaderCommit: 3 });
   const text =
     "The terms of n1's log are 1 1 2. n1 refuses an AppendEntries with leaderCommit = 3, prevLogIndex = 3 and prevLogTerm = 3";
-  applies(n1.solo.sent, "", text, "invariant 5");
+  applies(n1.node.sent, "", text, "invariant 5");
 }
 
 /** The test leads term 8 with the log of Figure 7, and follows n1's hints. */
 export function leadsTheLeaderBack(Raft: RaftClass): void {
   const log = [...logOf(...figure7.leader), command(8, "e11")];
   for (const [name, terms] of Object.entries({ ...figure7.followers, empty: [] })) {
-    const n1 = new ServerBench(Raft);
+    const n1 = new ServerHarness(Raft);
     if (terms.length > 0) n1.withLog(logOf(...terms));
     const log7 =
       name === "empty" ? "an empty log" : `the log of follower ${name} in Figure 7 (${terms.join(" ")})`;
@@ -95,7 +95,7 @@ export function leadsTheLeaderBack(Raft: RaftClass): void {
 }
 
 export function takesWhatFollows(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   const log = logOf(1, 1, 2, 2, 2);
   for (const [from, to] of [
     [0, 1],
@@ -111,7 +111,7 @@ export function takesWhatFollows(Raft: RaftClass): void {
     same({ success, matchIndex, hintIndex, term }, expected, `${text}. n1's answer`);
     sameLog(n1.log(), log.slice(0, to), `${text}. n1's log`);
   }
-  same(n1.solo.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
+  same(n1.node.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
 }
 
 /** n1's answer must be true for the leader's log too. */
@@ -197,7 +197,7 @@ export function commitsWhatIsTheLeaders(Raft: RaftClass): void {
     "The terms of n1's log are 1 1 1. n2, the leader of term 2, sends a heartbeat with prevLogIndex = 0 and leaderCommit = 3, which doesn't show that n2 has any of these entries",
     "invariant 5",
   );
-  const n10 = new ServerBench(Raft);
+  const n10 = new ServerHarness(Raft);
   const some = n10.append({ term: 1, entries: logOf(1, 1, 1), leaderCommit: 2 });
   applies(some, "1: e1, 2: e2", "n1 gets its first three entries, with leaderCommit = 2", "invariant 5");
 }
@@ -234,7 +234,7 @@ export function neverTakesBack(Raft: RaftClass): void {
 
 export function appliesInOrder(Raft: RaftClass): void {
   const entries: Entry[] = [...logOf(1, 1), { type: "NoOp", term: 2 }, command(2, "e4"), command(2, "e5")];
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   const all = n1.append({ term: 2, entries, leaderCommit: 0 });
   applies(all, "", "n1 gets five entries, with leaderCommit = 0");
   const at5 = { term: 2, prevLogIndex: 5, prevLogTerm: 2 };
@@ -250,7 +250,7 @@ export function appliesInOrder(Raft: RaftClass): void {
     applies(n1.append({ ...at5, leaderCommit }), expected, text, "invariant 5");
   }
   const some = ["x", "x", ...hollow, "y"];
-  const jump = new ServerBench(Raft).append({
+  const jump = new ServerHarness(Raft).append({
     term: 2,
     entries: [{ type: "NoOp", term: 2 }, ...some.map((value) => command(2, value))],
     leaderCommit: 8,
@@ -271,18 +271,18 @@ export function refusesAnOldLeader(Raft: RaftClass): void {
   const said = `${reply.success ? "success" : "a refusal"} in term ${reply.term}`;
   same(said, "a refusal in term 3", `${text}. n1's answer`);
   sameLog(n1.log(), logOf(1, 1, 3), `${text}. n1's log`);
-  applies(n1.solo.sent, "", `${text}, with leaderCommit = 2`);
+  applies(n1.node.sent, "", `${text}, with leaderCommit = 2`);
 }
 
 /** A leader is still the leader when n1 lacks the entry before the new ones. */
 export function heedsWhomItRefuses(Raft: RaftClass): void {
   for (const seed of [1, 2, 3]) {
-    const n1 = new ServerBench(Raft, {}, seed).withLog(logOf(1, 1));
+    const n1 = new ServerHarness(Raft, {}, seed).withLog(logOf(1, 1));
     for (let ms = 0; ms < 3 * n1.config.electionMaxMs; ms += n1.config.heartbeatMs) {
       n1.append({ term: 1, prevLogIndex: 9, prevLogTerm: 1 });
-      n1.solo.advance(n1.config.heartbeatMs - gatherMs);
+      n1.node.advance(n1.config.heartbeatMs - gatherMs);
     }
-    const [request] = messagesIn(n1.solo.sent, "RequestVote");
+    const [request] = messagesIn(n1.node.sent, "RequestVote");
     assertThat(
       request === undefined,
       `n1 has two entries. For ${3 * n1.config.electionMaxMs} ms, n10, the leader of its term, sends an AppendEntries with prevLogIndex = 9 every ${n1.config.heartbeatMs} ms: n1 should refuse these and follow n10, but it becomes a candidate in term ${request?.message.term}`,

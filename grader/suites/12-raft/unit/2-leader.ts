@@ -21,7 +21,7 @@ import {
   messagesIn,
   type RaftClass,
   type Sent,
-  ServerBench,
+  ServerHarness,
   servers,
   three,
   wordOf,
@@ -51,7 +51,7 @@ export function sendsAtOnce(Raft: RaftClass): void {
         index,
         `${leader.text}. Its application proposed ${text}. The index of the last entry in n1's log`,
       );
-      same(n1.solo.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
+      same(n1.node.bufferedDisk.first, 1, "The index of the first entry on n1's disk");
       for (const to of leader.others) {
         assertThat(
           brings(now, to, index),
@@ -146,7 +146,7 @@ export function bringsWhatWasLost(Raft: RaftClass): void {
 export function mendsLogs(Raft: RaftClass): void {
   const names = Object.keys(figure7.followers) as (keyof typeof figure7.followers)[];
   const members = servers(1 + names.length);
-  const n1 = new ServerBench(Raft, { ...slow, members }).withLog(logOf(...figure7.leader));
+  const n1 = new ServerHarness(Raft, { ...slow, members }).withLog(logOf(...figure7.leader));
   // n1 refuses this candidate of term 7, so the next term is 8.
   n1.hear("n21", { type: "RequestVote", term: 7, lastLogIndex: 0, lastLogTerm: 0 });
   const leader = new Leader(n1);
@@ -171,7 +171,7 @@ export function mendsLogs(Raft: RaftClass): void {
 }
 
 export function refuses(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   refusesToAppend(n1, "n1 has just started, and there is no leader yet");
   n1.withLog(logOf(1, 1));
   refusesToAppend(n1, "n1 follows n10");
@@ -189,7 +189,7 @@ export function refuses(Raft: RaftClass): void {
 }
 
 export function followsTheWinner(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft).withLog(logOf(1, 1));
+  const n1 = new ServerHarness(Raft).withLog(logOf(1, 1));
   const { term } = n1.stand();
   const message = { term, prevLogIndex: 1, prevLogTerm: 1, entries: [command(term, "x")], leaderCommit: 1 };
   const reply = answer(n1, message, "n2");
@@ -213,7 +213,7 @@ export function votesByLog(Raft: RaftClass): void {
     { terms: [], last: [0, 0], isGranted: true, why: "equal to n1's" },
   ] as const;
   for (const { terms, last, isGranted, why } of cases) {
-    const n1 = new ServerBench(Raft);
+    const n1 = new ServerHarness(Raft);
     if (terms.length > 0) n1.withLog(logOf(...terms));
     const [lastLogIndex, lastLogTerm] = last;
     // n1 is in term 4, so that its own term and that of its last entry differ.
@@ -234,7 +234,7 @@ export function votesByLog(Raft: RaftClass): void {
 }
 
 export function standsWithItsLog(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft).withLog(logOf(1, 1, 1));
+  const n1 = new ServerHarness(Raft).withLog(logOf(1, 1, 1));
   const lastOf = () => {
     const { lastLogIndex, lastLogTerm } = n1.stand();
     return { lastLogIndex, lastLogTerm };
@@ -260,7 +260,7 @@ export function goesBackOnce(Raft: RaftClass): void {
   const hintIndex = prevLogIndex - 1;
   const refusal = { type: "AppendEntriesReply", term, success: false, matchIndex: 0, hintIndex } as const;
   const sent = [...n1.hear("n10", refusal), ...n1.hear("n10", refusal)];
-  sent.push(...n1.solo.advance(n1.config.heartbeatMs));
+  sent.push(...n1.node.advance(n1.config.heartbeatMs));
   const tried = messagesIn(sent, "AppendEntries", "n10").map(({ message }) => message.prevLogIndex);
   assertThat(
     tried.every((index) => index >= hintIndex),

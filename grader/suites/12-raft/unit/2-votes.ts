@@ -1,14 +1,14 @@
 import { answers, become, giveVote, leads, standsDespite, standsInTime } from "./election-harness.ts";
-import { logOf, type RaftClass, ServerBench } from "./server-harness.ts";
+import { logOf, type RaftClass, ServerHarness } from "./server-harness.ts";
 
 const terms = [1, 1, 2, 2] as const;
 const hasLog = "n1's last entry is entry 4, of term 2";
-const withLog = (Raft: RaftClass): ServerBench => new ServerBench(Raft).withLog(logOf(...terms));
+const withLog = (Raft: RaftClass): ServerHarness => new ServerHarness(Raft).withLog(logOf(...terms));
 
 export function standsAgainstShorterLogs(Raft: RaftClass): void {
   for (const seed of [1, 2, 3]) {
-    const n1 = new ServerBench(Raft, {}, seed);
-    const since = n1.solo.nowMs;
+    const n1 = new ServerHarness(Raft, {}, seed);
+    const since = n1.node.nowMs;
     n1.withLog(logOf(...terms));
     let term = 2;
     const when = `${hasLog}. n2, whose log is empty, asks for n1's vote in one new term after another`;
@@ -18,7 +18,7 @@ export function standsAgainstShorterLogs(Raft: RaftClass): void {
     });
   }
   const n1 = become(withLog(Raft), "leader", 4);
-  const since = n1.solo.nowMs;
+  const since = n1.node.nowMs;
   const when = "n1 leads term 4 and has entries. n2, whose log is empty, becomes a candidate in term 9";
   answers(n1, "n2", 9, "no in term 9", when);
   standsInTime(n1, 10, `${when}. So n1 is a follower in term 9, and then hears nothing`, since);

@@ -20,12 +20,12 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
   termsOf,
 } from "./server-harness.ts";
 
 /** Fails unless n1 refuses this vote, whatever its term is now. */
-function refuses(n1: ServerBench, from: string, term: number, when: string): void {
+function refuses(n1: ServerHarness, from: string, term: number, when: string): void {
   const reply = askVote(n1, from, term);
   assertThat(
     !reply.voteGranted,
@@ -34,8 +34,8 @@ function refuses(n1: ServerBench, from: string, term: number, when: string): voi
 }
 
 /** n1 has voted for n10 in term 2, and this vote is safe. */
-const voted = (Raft: RaftClass): ServerBench => {
-  const n1 = new ServerBench(Raft);
+const voted = (Raft: RaftClass): ServerHarness => {
+  const n1 = new ServerHarness(Raft);
   answers(n1, "n10", 2, "yes in term 2", "n1 has not voted yet");
   return n1;
 };
@@ -58,12 +58,12 @@ export function keepsVotes(Raft: RaftClass): void {
     },
   );
   const follower = voted(Raft).withLog(logOf(2), 2);
-  follower.crash();
+  follower.crashAndRestart();
   const led = "n1 voted for n10 in term 2, and n10 won and sent it an entry. n1 crashed and restarted";
   answers(follower, "n2", 2, "no in term 2", `${led} (invariant 6)`, { lastLogIndex: 1, lastLogTerm: 2 });
   const n1 = voted(Raft);
-  n1.crash();
-  const starts = n1.solo.effects.length;
+  n1.crashAndRestart();
+  const starts = n1.node.effects.length;
   for (let count = 0; count <= starts; count++) {
     n1.crashTwice(count);
     const when = `n1 voted for n10 in term 2 and crashed. It crashed again after ${count} effects of its restart, and restarted once more`;
@@ -73,12 +73,12 @@ export function keepsVotes(Raft: RaftClass): void {
 }
 
 /** The highest term that n1 has ever named to another server. */
-function highestSaid(n1: ServerBench): number {
-  const terms = n1.solo.sent.map(({ message }) => ("term" in message ? message.term : 0));
+function highestSaid(n1: ServerHarness): number {
+  const terms = n1.node.sent.map(({ message }) => ("term" in message ? message.term : 0));
   return Math.max(0, ...terms);
 }
 
-function takesNothingBack(n1: ServerBench, when: string): void {
+function takesNothingBack(n1: ServerHarness, when: string): void {
   const said = highestSaid(n1);
   const { term } = askVote(n1, "n2", 1);
   assertThat(
@@ -89,10 +89,13 @@ function takesNothingBack(n1: ServerBench, when: string): void {
 
 export function keepsTerms(Raft: RaftClass): void {
   const states = [
-    ...roles.map(({ name, text }) => ({ text: text(3), make: () => become(new ServerBench(Raft), name, 3) })),
+    ...roles.map(({ name, text }) => ({
+      text: text(3),
+      make: () => become(new ServerHarness(Raft), name, 3),
+    })),
     {
       text: "n1 follows the leader of term 3, and has two entries",
-      make: () => new ServerBench(Raft).withLog(logOf(1, 1), 3),
+      make: () => new ServerHarness(Raft).withLog(logOf(1, 1), 3),
     },
   ];
   const unknown = { prevLogIndex: 9, prevLogTerm: 6, entries: [], leaderCommit: 0 };
@@ -112,7 +115,7 @@ export function keepsTerms(Raft: RaftClass): void {
     for (const { what, message } of words) {
       const when = `${text}. n10, in term 7, sent it ${what}`;
       eachCrash(make, "n10", message, (n1, _, crash) => takesNothingBack(n1, `${when}. ${crash}`));
-      const later = (): ServerBench => {
+      const later = (): ServerHarness => {
         const n1 = make();
         n1.hear("n10", message);
         return n1;
@@ -149,8 +152,8 @@ export function keepsItsOwnVote(Raft: RaftClass): void {
 }
 
 /** The log as it would be after a crash, from entry 1 on. */
-function safeLog({ solo }: ServerBench): Entry[] {
-  return solo.disk.entries.slice(Math.max(0, 1 - solo.disk.first)) as unknown as Entry[];
+function safeLog({ node }: ServerHarness): Entry[] {
+  return node.disk.entries.slice(Math.max(0, 1 - node.disk.first)) as unknown as Entry[];
 }
 
 function keepsWhatItAcknowledged(
@@ -191,7 +194,7 @@ function keepsWhatItAcknowledged(
       [after.length],
       `${when}. Then the same entries arrived again. The matchIndex of n1's answer`,
     );
-    n1.crash();
+    n1.crashAndRestart();
     same(
       termsOf(safeLog(n1)),
       termsOf(after),
@@ -203,7 +206,7 @@ function keepsWhatItAcknowledged(
 export function keepsEntries(Raft: RaftClass): void {
   keepsWhatItAcknowledged(Raft, [], 0, [3]);
   // This is the first message that n1 ever gets.
-  keepsWhatItAcknowledged(Raft, [], 0, [3, 3], () => new ServerBench(Raft));
+  keepsWhatItAcknowledged(Raft, [], 0, [3, 3], () => new ServerHarness(Raft));
   keepsWhatItAcknowledged(Raft, [1, 1, 2], 3, [3, 3, 3]);
   keepsWhatItAcknowledged(Raft, [1, 1, 2], 2, [2, 3]);
 }
@@ -215,8 +218,8 @@ export function keepsReplacements(Raft: RaftClass): void {
 }
 
 /** Fails unless n1's log on the disk has all entries that n1 called committed. */
-function hasWhatItApplied(n1: ServerBench, when: string): void {
-  const applied = reportsIn(n1.solo.sent, "Apply");
+function hasWhatItApplied(n1: ServerHarness, when: string): void {
+  const applied = reportsIn(n1.node.sent, "Apply");
   const log = safeLog(n1);
   for (const { index, command } of applied) {
     const entry = log[index - 1];
@@ -230,14 +233,14 @@ function hasWhatItApplied(n1: ServerBench, when: string): void {
 
 export function countsItselfWhenSafe(Raft: RaftClass): void {
   const propose = { type: "Propose", command: "x" } as const;
-  const alone = (): ServerBench => {
-    const n1 = new ServerBench(Raft, { members: ["n1"] });
+  const alone = (): ServerHarness => {
+    const n1 = new ServerHarness(Raft, { members: ["n1"] });
     n1.waitFor("BecameLeader");
     return n1;
   };
   // Everything before n10's last answer, with which x is committed.
-  const led = (): { n1: ServerBench; answer: RaftMessage } => {
-    const n1 = new ServerBench(Raft);
+  const led = (): { n1: ServerHarness; answer: RaftMessage } => {
+    const n1 = new ServerHarness(Raft);
     const { sent, term } = n1.lead();
     const n10 = new HonestFollower("n10", [], term);
     n1.serve([n10], 20, sent);
@@ -259,18 +262,18 @@ export function countsItselfWhenSafe(Raft: RaftClass): void {
   );
   const { n1, answer } = led();
   n1.hear("n10", answer);
-  n1.crash();
+  n1.crashAndRestart();
   const when =
     "n1, the leader of three servers, appended x, and n10 confirmed it. 10 ms later, n1 crashed and restarted";
   same(
-    reportsIn(n1.solo.sent, "Apply").length,
+    reportsIn(n1.node.sent, "Apply").length,
     1,
     `${when}. The number of times that n1 applied x before the crash`,
   );
   hasWhatItApplied(n1, when);
   // Whether it leads is told in 12.1.
-  if (reportsIn(alone().solo.sent, "BecameLeader").length === 0) return;
-  const isSafe = (server: ServerBench, _: Sent, text: string) =>
+  if (reportsIn(alone().node.sent, "BecameLeader").length === 0) return;
+  const isSafe = (server: ServerHarness, _: Sent, text: string) =>
     hasWhatItApplied(server, `n1 is the only member, and its application proposed x. ${text}`);
   eachCrash(alone, "app", propose, isSafe);
   eachCrashSoonAfter(alone, "app", propose, isSafe);

@@ -22,17 +22,17 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
 } from "./server-harness.ts";
 
 export function startsAgainAsFollower(Raft: RaftClass): void {
   for (const { name, text } of roles) {
-    const n1 = become(new ServerBench(Raft), name, 3);
-    const since = n1.solo.nowMs;
+    const n1 = become(new ServerHarness(Raft), name, 3);
+    const since = n1.node.nowMs;
     const when = `${text(3)}. It crashes and restarts`;
-    const sent = [...n1.crash()];
+    const sent = [...n1.crashAndRestart()];
     for (const from of ["n10", "n2"]) sent.push(...giveVote(n1, from, 3));
-    sent.push(...n1.solo.advance(n1.config.electionMinMs - 21));
+    sent.push(...n1.node.advance(n1.config.electionMinMs - 21));
     doesNotLead(sent, when);
     same(
       messagesIn(sent, "RequestVote").length,
@@ -45,8 +45,11 @@ export function startsAgainAsFollower(Raft: RaftClass): void {
 }
 
 /** n1 has entries 1 to 4, and was told that the first `committed` of them are committed. Then it crashed and restarted. */
-function restarted(Raft: RaftClass, committed: number): { readonly n1: ServerBench; readonly when: string } {
-  const n1 = new ServerBench(Raft).withLog(logOf(1, 1, 2, 2));
+function restarted(
+  Raft: RaftClass,
+  committed: number,
+): { readonly n1: ServerHarness; readonly when: string } {
+  const n1 = new ServerHarness(Raft).withLog(logOf(1, 1, 2, 2));
   const sent = n1.append({ term: 2, prevLogIndex: 4, prevLogTerm: 2, leaderCommit: committed });
   const when = `n1 has entries 1 to 4, and heard from n10 that ${known(committed)}. Then n1 crashed and restarted`;
   same(
@@ -54,8 +57,8 @@ function restarted(Raft: RaftClass, committed: number): { readonly n1: ServerBen
     committed,
     `n1 hears that ${committed} entries are committed. The number of entries that it applies`,
   );
-  const first = n1.crash();
-  applies([...first, ...n1.solo.advance(100)], "", when);
+  const first = n1.crashAndRestart();
+  applies([...first, ...n1.node.advance(100)], "", when);
   return { n1, when };
 }
 
@@ -70,7 +73,7 @@ export function waitsForTheCommitIndex(Raft: RaftClass): void {
     applies(beat(0), "", `${when}. n10, the leader of term 3, sends leaderCommit = 0`);
     applies(beat(1), "1: e1", `${when}. n10, the leader of term 3, sends leaderCommit = 1`);
     applies(beat(3), "2: e2, 3: e3", `${when}. n10 sent leaderCommit = 1, and now leaderCommit = 3`);
-    n1.crash();
+    n1.crashAndRestart();
     applies(
       beat(4),
       "1: e1, 2: e2, 3: e3, 4: e4",
@@ -80,12 +83,12 @@ export function waitsForTheCommitIndex(Raft: RaftClass): void {
 }
 
 export function appliesAgain(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   const n10 = new HonestFollower("n10");
   let life = 0;
   const commands: string[] = [];
   for (const names of [["a", "b"], ["c"], ["d", "e"]]) {
-    const sent: Sent[number][] = [...(life++ === 0 ? [] : n1.crash())];
+    const sent: Sent[number][] = [...(life++ === 0 ? [] : n1.crashAndRestart())];
     const { sent: first, term } = n1.lead();
     sent.push(...first, ...n1.serve([n10], 0, first));
     for (const command of names) {
@@ -111,8 +114,8 @@ export function appliesAgain(Raft: RaftClass): void {
 }
 
 export function writesOnlyChanges(Raft: RaftClass): void {
-  const follower = (): ServerBench => {
-    const n1 = new ServerBench(Raft).withLog(logOf(1, 1, 2), 4);
+  const follower = (): ServerHarness => {
+    const n1 = new ServerHarness(Raft).withLog(logOf(1, 1, 2), 4);
     answers(n1, "n10", 5, "yes in term 5", "n1 has not voted yet", { lastLogIndex: 3, lastLogTerm: 2 });
     return n1;
   };
@@ -140,26 +143,26 @@ export function writesOnlyChanges(Raft: RaftClass): void {
   ];
   for (const [what, from, message] of cases) {
     const n1 = follower();
-    n1.solo.receive(from, message);
+    n1.node.receive(from, message);
     doesNotWrite(n1, `n1 is in term 5, and gets ${what}`);
   }
-  const leader = become(new ServerBench(Raft), "leader", 3);
+  const leader = become(new ServerHarness(Raft), "leader", 3);
   giveVote(leader, "n2", 3);
   doesNotWrite(leader, "n1 leads, and gets one more vote");
   let beats = 0;
   for (let ms = 0; ms < 120; ms++) {
-    const before = leader.solo.effects;
-    beats += messagesIn(leader.solo.advance(1), "AppendEntries", "n10").length;
-    if (leader.solo.effects !== before) doesNotWrite(leader, "n1 leads, and its heartbeat timer runs out");
+    const before = leader.node.effects;
+    beats += messagesIn(leader.node.advance(1), "AppendEntries", "n10").length;
+    if (leader.node.effects !== before) doesNotWrite(leader, "n1 leads, and its heartbeat timer runs out");
   }
   assertThat(beats > 0, "n1 leads: it should send n10 heartbeats, but it sends none in 120 ms");
-  standsIn(new ServerBench(Raft), 1, "n1 has started");
+  standsIn(new ServerHarness(Raft), 1, "n1 has started");
   answersLeaveTheDisk(Raft);
 }
 
 /** Fails if n1's last handler has written to its disk, or synced it. */
-export function doesNotWrite(n1: ServerBench, when: string): void {
-  const writes = n1.solo.effects.map(({ effect }) => effect).filter((it) => it === "write" || it === "sync");
+export function doesNotWrite(n1: ServerHarness, when: string): void {
+  const writes = n1.node.effects.map(({ effect }) => effect).filter((it) => it === "write" || it === "sync");
   const times = (what: string) => {
     const count = writes.filter((it) => it === what).length;
     return count === 1 ? `one ${what}` : `${count} ${what}s`;
@@ -180,10 +183,10 @@ export function hasAVoteToGive(Raft: RaftClass): void {
   const words = [...laterWords(3).filter(({ message }) => message.type !== "RequestVote"), refused];
   for (const hasVoted of [true, false]) {
     for (const { what, message } of words) {
-      const n1 = new ServerBench(Raft).withLog(logOf(1, 1), 1);
+      const n1 = new ServerHarness(Raft).withLog(logOf(1, 1), 1);
       if (hasVoted) answers(n1, "n10", 2, "yes in term 2", "n1 has not voted yet", log);
       n1.hear("n2", message);
-      n1.crash();
+      n1.crashAndRestart();
       const when = `n1 ${hasVoted ? "voted for n10 in term 2" : "was in term 1"}. Then n2, in term 3, sent ${what}. n1 has not voted in term 3. It crashed and restarted`;
       answers(n1, "n20", 3, "yes in term 3", when, log);
     }
@@ -192,12 +195,12 @@ export function hasAVoteToGive(Raft: RaftClass): void {
 
 /** A repeated answer changes no log. */
 function answersLeaveTheDisk(Raft: RaftClass): void {
-  const n1 = new ServerBench(Raft);
+  const n1 = new ServerHarness(Raft);
   const { term, sent } = n1.lead();
   const followers = [new HonestFollower("n10"), new HonestFollower("n2")] as const;
   const asked = [...sent, ...n1.ask({ type: "Propose", command: "x" })];
   n1.serve(followers, 4 * n1.config.heartbeatMs, asked);
   const matchIndex = followers[0].log.length;
-  n1.solo.receive("n10", { type: "AppendEntriesReply", term, success: true, matchIndex, hintIndex: 0 });
+  n1.node.receive("n10", { type: "AppendEntriesReply", term, success: true, matchIndex, hintIndex: 0 });
   doesNotWrite(n1, "n1 leads, and the other logs are equal to its own. Now n10 answers a heartbeat");
 }

@@ -11,15 +11,15 @@ import {
   type Sent,
   wordOf,
 } from "./server-harness.ts";
-import { lastOf, SnapshotBench, snapshotOf, stateOf } from "./snapshot-harness.ts";
+import { lastOf, SnapshotHarness, snapshotOf, stateOf } from "./snapshot-harness.ts";
 
 const log = logOf(1, 1, 2, 2, 2);
 const e6 = command(2, "e6");
 const had = "n1 follows n10 and has entries 1 to 5, and the first four are committed";
 
 /** n1 has entries 1 to 5, and has taken a snapshot up to one of them. */
-function compacted(Raft: RaftClass, index: number, commitIndex = 4): SnapshotBench {
-  const n1 = new SnapshotBench(Raft).follows(log, commitIndex);
+function compacted(Raft: RaftClass, index: number, commitIndex = 4): SnapshotHarness {
+  const n1 = new SnapshotHarness(Raft).follows(log, commitIndex);
   n1.compact(log, index);
   return n1;
 }
@@ -51,8 +51,8 @@ export function dropsTheHead(Raft: RaftClass): void {
 
 export function keepsWhatIsNotApplied(Raft: RaftClass): void {
   for (const commitIndex of [0, 2]) {
-    const asked = (): SnapshotBench => {
-      const n1 = new SnapshotBench(Raft).follows(log, commitIndex);
+    const asked = (): SnapshotHarness => {
+      const n1 = new SnapshotHarness(Raft).follows(log, commitIndex);
       n1.compact(log, 3);
       return n1;
     };
@@ -70,7 +70,7 @@ export function keepsTheLatest(Raft: RaftClass): void {
     const n1 = compacted(Raft, 3);
     n1.ask({ type: "Compact", lastIncludedIndex: older, data: "an old state" });
     const text = `${had}. It has a snapshot up to entry 3, and gets a Compact up to entry ${older}`;
-    n1.crash();
+    n1.crashAndRestart();
     same(
       n1.writtenLog(),
       "4: e4, 5: e5; the next index is 6",
@@ -94,7 +94,7 @@ export function followsOnSnapshot(Raft: RaftClass): void {
   for (const index of [2, 4, 5]) {
     for (const crashes of [false, true]) {
       const n1 = compacted(Raft, index, 5);
-      if (crashes) n1.crash();
+      if (crashes) n1.crashAndRestart();
       const text = `n1 had entries 1 to 5, and took a snapshot up to entry ${index}${crashes ? ". It crashed and restarted" : ""}. n10, the leader of term 2, sends`;
       const prev = lastOf(log.slice(0, index));
       const entries = [...log.slice(index), e6];
@@ -143,7 +143,7 @@ export function comparesWithSnapshot(Raft: RaftClass): void {
     const text = `n1 has a snapshot up to entry 5, of term 2, and no entries after it${crashes ? ". It crashed and restarted" : ""}`;
     for (const { granted, ...last } of candidates) {
       const n1 = compacted(Raft, 5, 5);
-      if (crashes) n1.crash();
+      if (crashes) n1.crashAndRestart();
       const [reply] = messagesIn(
         n1.hear("n2", { type: "RequestVote", term: 7, ...last }),
         "RequestVoteReply",
@@ -152,7 +152,7 @@ export function comparesWithSnapshot(Raft: RaftClass): void {
       same(reply?.message.voteGranted, granted, `${what}. The voteGranted in n1's answer (invariant 4)`);
     }
     const n1 = compacted(Raft, 5, 5);
-    if (crashes) n1.crash();
+    if (crashes) n1.crashAndRestart();
     const { lastLogIndex, lastLogTerm } = n1.stand(`${text}. Then it hears nothing`);
     same(
       { lastLogIndex, lastLogTerm },
@@ -165,7 +165,7 @@ export function comparesWithSnapshot(Raft: RaftClass): void {
 export function restoresFirst(Raft: RaftClass): void {
   const n1 = compacted(Raft, 3);
   for (const times of ["once", "twice"]) {
-    n1.solo.crash("none");
+    n1.node.crash("none");
     const text = `${had}. It has a snapshot up to entry 3. It crashed ${times} and restarted`;
     const restores = reportsIn(n1.startAgain(), "Restore");
     const { lastIncludedIndex, data } = snapshotOf(log, 3);
@@ -184,9 +184,9 @@ export function restoresFirst(Raft: RaftClass): void {
     );
   }
   for (const state of hollow) {
-    const counter = new SnapshotBench(Raft).follows(log, 4);
+    const counter = new SnapshotHarness(Raft).follows(log, 4);
     counter.ask({ type: "Compact", lastIncludedIndex: 3, data: state });
-    counter.solo.crash("none");
+    counter.node.crash("none");
     same(
       reportsIn(counter.startAgain(), "Restore").map(({ data }) => data),
       [state],

@@ -7,42 +7,41 @@ import {
   bringUpToDate,
   compactOf,
   lastOf,
-  SnapshotBench,
+  SnapshotHarness,
   snapshotOf,
   stateAfter,
   stateOf,
 } from "./snapshot-harness.ts";
 
 interface Fall {
-  readonly Raft: RaftClass;
-  readonly make: () => SnapshotBench;
+  readonly make: () => SnapshotHarness;
   readonly from: string;
   readonly message: RaftMessage;
 }
 
 /** n1 after a crash in the handler of a message, and perhaps a second crash during its restart. It is down. */
 interface Fallen {
-  readonly n1: SnapshotBench;
+  readonly n1: SnapshotHarness;
   /** The messages that it sent before the first crash. */
   readonly before: Sent;
   readonly text: string;
 }
 
 /** Every way in which n1 can crash in the handler, alone and together with every way in which it can crash again during its restart. */
-function* falls({ Raft, make, from, message }: Fall): Generator<() => Fallen> {
+function* falls({ make, from, message }: Fall): Generator<() => Fallen> {
   const once = (crash: CrashPoint): Fallen => {
     const n1 = make();
-    const before = n1.solo.receiveAndCrash(from, message, crash.count, crash.kept);
+    const before = n1.node.receiveAndCrash(from, message, crash.count, crash.kept);
     return { n1, before, text: crash.text };
   };
-  for (const crash of make().crashesAt(from, message)) {
+  for (const crash of make().listCrashPoints(from, message)) {
     yield () => once(crash);
     const { n1 } = once(crash);
     n1.restart();
-    for (const second of crashPoints("n1", n1.solo.effects)) {
+    for (const second of crashPoints("n1", n1.node.effects)) {
       yield () => {
         const fallen = once(crash);
-        fallen.n1.solo.restartAndCrash(new Raft(fallen.n1.config), second.count, second.kept);
+        fallen.n1.crashDuringStart(second.count, second.kept);
         return {
           ...fallen,
           text: `${crash.text}. It restarted, and then ${second.text}`,
@@ -53,7 +52,7 @@ function* falls({ Raft, make, from, message }: Fall): Generator<() => Fallen> {
 }
 
 /** What n1 still has after its restart: the state for its application, and the entries after it. n1 is down after that. */
-function held(n1: SnapshotBench, text: string): string {
+function held(n1: SnapshotHarness, text: string): string {
   const sent = n1.startAgain();
   const told = reportsIn(sent, "Restore").at(-1)?.lastIncludedIndex ?? 0;
   const { first, entries } = n1.written();
@@ -76,11 +75,11 @@ function held(n1: SnapshotBench, text: string): string {
 export function crashesInCompact(Raft: RaftClass): void {
   const log = logOf(1, 1, 2, 2, 2);
   const cases = [
-    { make: () => new SnapshotBench(Raft).follows(log, 4), what: "", index: 3 },
-    { make: () => new SnapshotBench(Raft).follows(log, 5), what: "", index: 5 },
+    { make: () => new SnapshotHarness(Raft).follows(log, 4), what: "", index: 3 },
+    { make: () => new SnapshotHarness(Raft).follows(log, 5), what: "", index: 5 },
     {
       make: () => {
-        const n1 = new SnapshotBench(Raft).follows(log, 4);
+        const n1 = new SnapshotHarness(Raft).follows(log, 4);
         n1.compact(log, 2);
         return n1;
       },
@@ -90,7 +89,7 @@ export function crashesInCompact(Raft: RaftClass): void {
   ];
   for (const { make, what, index } of cases) {
     const had = `n1 had entries 1 to 5${what}, and got a Compact up to entry ${index}`;
-    for (const fall of falls({ Raft, make, from: application, message: compactOf(log, index) })) {
+    for (const fall of falls({ make, from: application, message: compactOf(log, index) })) {
       const { n1, text } = fall();
       same(
         held(n1, `${had}. ${text}`),
@@ -118,9 +117,9 @@ export function crashesInInstall(Raft: RaftClass): void {
     { log: f, had: "e1 e2 f3 f4 f5 f6", want: "e1 e2 f3 f4 f5 f6", term: 3 },
   ];
   for (const { log, had, want, term } of cases) {
-    const make = () => new SnapshotBench(Raft).follows(log, 2, term);
+    const make = () => new SnapshotHarness(Raft).follows(log, 2, term);
     const message = { type: "InstallSnapshot", term: 4, snapshot: snapshotOf(f, 5) } as const;
-    for (const fall of falls({ Raft, make, from: "n10", message })) {
+    for (const fall of falls({ make, from: "n10", message })) {
       const { n1, before, text } = fall();
       const story = `n1 had ${had} in its log, and n10, the leader of term 4, sent a snapshot up to f5. ${text}`;
       const hasAnswered = messagesIn(before, "InstallSnapshotReply").length > 0;

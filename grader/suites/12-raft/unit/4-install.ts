@@ -12,7 +12,7 @@ import {
   reportsIn,
   type Sent,
 } from "./server-harness.ts";
-import { lastOf, SnapshotBench, snapshotOf, stateAfter } from "./snapshot-harness.ts";
+import { lastOf, SnapshotHarness, snapshotOf, stateAfter } from "./snapshot-harness.ts";
 
 /** The log of n10, the leader of term 3. */
 const log = [...logOf(1, 1), command(3, "f3"), command(3, "f4"), command(3, "f5"), command(3, "f6")];
@@ -34,7 +34,7 @@ const whole = { lastIncludedIndex: 5, text: "up to entry 5, of term 3" };
 const restored = "5: e1 e2 f3 f4 f5";
 
 /** n1 gets a snapshot that goes beyond its commit index, and should install it. Gives n1. */
-function installed(had: string, make: () => SnapshotBench): { n1: SnapshotBench; text: string } {
+function installed(had: string, make: () => SnapshotHarness): { n1: SnapshotHarness; text: string } {
   const n1 = make();
   const sent = n1.install(3, snapshotOf(log, 5));
   const text = `n1 ${had}. n10, the leader of term 3, sends it a snapshot ${whole.text}`;
@@ -43,10 +43,10 @@ function installed(had: string, make: () => SnapshotBench): { n1: SnapshotBench;
   return { n1, text };
 }
 
-const none = (Raft: RaftClass) => new SnapshotBench(Raft);
-const shorter = (Raft: RaftClass) => new SnapshotBench(Raft).follows(logOf(1, 1, 2), 2);
-const conflicting = (Raft: RaftClass) => new SnapshotBench(Raft).follows(other, 2);
-const agreeing = (Raft: RaftClass) => new SnapshotBench(Raft).follows(log, 2, 3);
+const none = (Raft: RaftClass) => new SnapshotHarness(Raft);
+const shorter = (Raft: RaftClass) => new SnapshotHarness(Raft).follows(logOf(1, 1, 2), 2);
+const conflicting = (Raft: RaftClass) => new SnapshotHarness(Raft).follows(other, 2);
+const agreeing = (Raft: RaftClass) => new SnapshotHarness(Raft).follows(log, 2, 3);
 
 export function replacesShorter(Raft: RaftClass): void {
   for (const [had, make] of [
@@ -68,7 +68,7 @@ export function replacesConflicting(Raft: RaftClass): void {
     `${text}. The last entry that n1's next RequestVote names`,
   );
   same(n1.writtenLog(), "empty; the next index is 6", `${text}. n1's log after that`);
-  const short = new SnapshotBench(Raft).withLog(logOf(1, 1, 1));
+  const short = new SnapshotHarness(Raft).withLog(logOf(1, 1, 1));
   short.install(3, snapshotOf(logOf(2), 1));
   same(
     short.writtenLog(),
@@ -92,7 +92,7 @@ export function keepsWhatAgrees(Raft: RaftClass): void {
 
 export function answersForTheSnapshot(Raft: RaftClass): void {
   const old = logOf(2, 2, 2, 2, 2, 2, 2);
-  const n1 = new SnapshotBench(Raft).follows(old, 0);
+  const n1 = new SnapshotHarness(Raft).follows(old, 0);
   const sent = n1.install(3, snapshotOf(old, 5), "n2");
   same(
     repliesIn(sent, "n2"),
@@ -102,14 +102,14 @@ export function answersForTheSnapshot(Raft: RaftClass): void {
 }
 
 export function ignoresOldNews(Raft: RaftClass): void {
-  const n1 = new SnapshotBench(Raft).follows(log, 5, 3);
+  const n1 = new SnapshotHarness(Raft).follows(log, 5, 3);
   for (const index of [3, 5]) {
     const text = `n1 has entries 1 to 6, and knows that the first five are committed. A snapshot up to entry ${index} arrives late`;
     const sent = n1.install(3, snapshotOf(log, index));
     same(restoredIn(sent), "", `${text}. The Restore to its application (invariant 5)`);
     same(repliesIn(sent), [{ term: 3, matchIndex: index }], `${text}. n1's answer`);
   }
-  n1.solo.receive("n10", { type: "InstallSnapshot", term: 3, snapshot: snapshotOf(log, 5) });
+  n1.node.receive("n10", { type: "InstallSnapshot", term: 3, snapshot: snapshotOf(log, 5) });
   doesNotWrite(
     n1,
     "n1 is in term 3, and knows that entries 1 to 5 are committed. A snapshot up to entry 5 arrives late",
@@ -124,9 +124,9 @@ export function ignoresOldNews(Raft: RaftClass): void {
       `${text}. A snapshot up to entry ${index} arrives late. The Restore to its application (invariant 5)`,
     );
   }
-  n1.crash();
+  n1.crashAndRestart();
   // The Restore of its own snapshot may wait so long.
-  n1.solo.advance(gatherMs);
+  n1.node.advance(gatherMs);
   for (const index of [2, 4]) {
     const sent = n1.install(3, snapshotOf(log, index));
     const late = `n1 has a snapshot up to entry 4. It crashed and restarted. A snapshot up to entry ${index} arrives late`;
@@ -169,7 +169,7 @@ export function restoresOnce(Raft: RaftClass): void {
 }
 
 export function refusesOldTerm(Raft: RaftClass): void {
-  const n1 = new SnapshotBench(Raft).follows(logOf(1, 1), 1);
+  const n1 = new SnapshotHarness(Raft).follows(logOf(1, 1), 1);
   n1.append({ ...lastOf(logOf(1, 1)), term: 4, leaderCommit: 1 }, "n2");
   const sent = n1.install(3, snapshotOf(log, 5));
   const text = "n1 is in term 4. n10, which led term 3, sends it a snapshot up to entry 5";
@@ -177,7 +177,7 @@ export function refusesOldTerm(Raft: RaftClass): void {
   same(restoredIn(sent), "", `${text}. The Restore to its application`);
   for (let ms = 0; ms < 2 * n1.config.electionMaxMs; ms += 100) {
     n1.install(3, snapshotOf(log, 5));
-    if (messagesIn(n1.solo.advance(90), "RequestVote").length > 0) return;
+    if (messagesIn(n1.node.advance(90), "RequestVote").length > 0) return;
   }
   assertThat(
     false,
@@ -186,10 +186,10 @@ export function refusesOldTerm(Raft: RaftClass): void {
 }
 
 export function isSignOfLife(Raft: RaftClass): void {
-  const n1 = new SnapshotBench(Raft).follows(logOf(1, 1), 2);
+  const n1 = new SnapshotHarness(Raft).follows(logOf(1, 1), 2);
   for (let times = 1; times <= 8; times++) {
     n1.install(3, snapshotOf(log, 5));
-    const stood = messagesIn(n1.solo.advance(90), "RequestVote");
+    const stood = messagesIn(n1.node.advance(90), "RequestVote");
     same(
       stood.length,
       0,
@@ -200,7 +200,7 @@ export function isSignOfLife(Raft: RaftClass): void {
 
 export function followsWhoSends(Raft: RaftClass): void {
   const last = { lastLogIndex: log.length, lastLogTerm: 3 };
-  const candidate = new SnapshotBench(Raft).follows(logOf(1, 1), 2);
+  const candidate = new SnapshotHarness(Raft).follows(logOf(1, 1), 2);
   const { term } = candidate.stand();
   candidate.install(term, snapshotOf(log, 5));
   const sent = candidate.hear("n2", { type: "RequestVoteReply", term, voteGranted: true });
@@ -210,22 +210,22 @@ export function followsWhoSends(Raft: RaftClass): void {
     `n1 is a candidate in term ${term}. n10, which has won this election, sends it a snapshot. Then n2's vote for n1 arrives. BecameLeader messages to n1's application (invariant 1)`,
   );
   for (const crashes of [false, true]) {
-    const voter = new SnapshotBench(Raft).follows(logOf(1, 1), 2);
+    const voter = new SnapshotHarness(Raft).follows(logOf(1, 1), 2);
     answers(voter, "n10", 4, "yes in term 4", "n1 has not voted yet", last);
     voter.install(4, snapshotOf(log, 5));
-    if (crashes) voter.crash();
+    if (crashes) voter.crashAndRestart();
     const when = `n1 voted for n10 in term 4, and n10 won and sent it a snapshot${crashes ? ". n1 crashed and restarted" : ""} (invariant 6)`;
     answers(voter, "n2", 4, "no in term 4", when, last);
   }
   for (const index of [5, 2]) {
-    const n1 = new SnapshotBench(Raft).follows(logOf(1, 1), 2);
+    const n1 = new SnapshotHarness(Raft).follows(logOf(1, 1), 2);
     const text = `n1 is in term 1, and gets a snapshot from n10, the leader of term 6${index === 2 ? ". n1 has already applied all that the snapshot covers" : ""}`;
     same(
       repliesIn(n1.install(6, snapshotOf(log, index))),
       [{ term: 6, matchIndex: index }],
       `${text}. n1's answer`,
     );
-    n1.crash();
+    n1.crashAndRestart();
     const [reply] = messagesIn(
       n1.hear("n2", { type: "RequestVote", term: 5, lastLogIndex: 9, lastLogTerm: 4 }),
       "RequestVoteReply",
@@ -245,7 +245,7 @@ export function goesOnBehind(Raft: RaftClass): void {
     ["entries 1 to 6, and two of them are committed", agreeing, "e1 e2"],
   ] as const) {
     const n1 = make(Raft);
-    same(stateAfter(n1.solo.sent), before, `n1 has ${had}. The state of its application`);
+    same(stateAfter(n1.node.sent), before, `n1 has ${had}. The state of its application`);
     n1.install(3, snapshotOf(log, 5));
     const text = `n1 had ${had}. It got a snapshot up to entry 5, and then entry 6`;
     const prev = lastOf(log.slice(0, 5));

@@ -15,7 +15,7 @@ import {
   three,
   wordOf,
 } from "./server-harness.ts";
-import { type Leading, leading, SnapshotBench, snapshotOf, stateOf } from "./snapshot-harness.ts";
+import { type Leading, leading, SnapshotHarness, snapshotOf, stateOf } from "./snapshot-harness.ts";
 
 const snapshotsIn = (sent: Sent, to = "n2") => messagesIn(sent, "InstallSnapshot", to);
 
@@ -169,12 +169,12 @@ export function passesItOn(Raft: RaftClass): void {
   const log = logOf(1, 1, 2, 2);
   for (const [i, data] of [stateOf(log), stateOf(log), ...hollow].entries()) {
     const crashes = i % 2 === 1;
-    const n1 = new SnapshotBench(Raft);
+    const n1 = new SnapshotHarness(Raft);
     const snapshot = { ...snapshotOf(log, 4), data };
     const brought = `n1 got a snapshot up to entry 4 with the state ${wordOf(data)}`;
     const told = reportsIn(n1.install(2, snapshot), "Restore").map((it) => it.data);
     same(told, [data], `${brought}. The state in its Restore`);
-    if (crashes) n1.crash();
+    if (crashes) n1.crashAndRestart();
     const text = `${brought}${crashes ? ". It crashed and restarted" : ""}. Now n1 leads, and n2's log is empty`;
     const { sent } = n1.lead();
     const all = [...sent, ...n1.serve([new HonestFollower("n2")], 4 * config.heartbeatMs, sent)];

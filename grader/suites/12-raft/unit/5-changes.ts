@@ -23,7 +23,7 @@ import {
   reportsIn,
   three,
 } from "./server-harness.ts";
-import { lastOf, SnapshotBench } from "./snapshot-harness.ts";
+import { lastOf, SnapshotHarness } from "./snapshot-harness.ts";
 
 const named = (entry: Entry): string =>
   entry.type === "Configuration" ? `[${entry.members.join(" ")}]` : entry.type;
@@ -98,7 +98,7 @@ export function speaksToMembers(Raft: RaftClass): void {
       !isNew || messagesIn(asked, "AppendEntries", request.server).length > 0,
       `${text}: n1 should send ${request.server} an AppendEntries within 10 ms, as it does for a command, but it sent none`,
     );
-    const sent = all.n1.solo.advance(2 * config.heartbeatMs);
+    const sent = all.n1.node.advance(2 * config.heartbeatMs);
     const receivers = [...new Set(messagesIn(sent, "AppendEntries").map(({ to }) => to))].sort().join(" ");
     same(receivers, expected, `${text}. The receivers of n1's heartbeats in the next 100 ms`);
   }
@@ -162,13 +162,13 @@ export function countsByNewest(Raft: RaftClass): void {
   }
   const all = cluster(Raft, servers(2));
   const text = "n1 leads n1 n10. It removes n10, so that n1 is the only member";
-  const sent = [...all.n1.ask(remove("n10")), ...all.n1.solo.advance(10)];
+  const sent = [...all.n1.ask(remove("n10")), ...all.n1.node.advance(10)];
   same(
     committedIn(sent),
     "n1",
     `${text}. No server has to answer. The configuration that n1 reports as committed`,
   );
-  const proposed = [...all.n1.ask({ type: "Propose", command: "y" }), ...all.n1.solo.advance(10)];
+  const proposed = [...all.n1.ask({ type: "Propose", command: "y" }), ...all.n1.node.advance(10)];
   applies(proposed, `${all.log.length + 2}: y`, `${text}. Then y is proposed`);
 }
 
@@ -208,7 +208,7 @@ export function notBeforeOwnEntry(Raft: RaftClass): void {
     },
   ];
   for (const { log, had } of cases) {
-    const n1 = new SnapshotBench(Raft);
+    const n1 = new SnapshotHarness(Raft);
     if (log.length > 0) n1.follows(log, log.length);
     const { term } = n1.stand();
     for (const from of ["n10", "n2"]) n1.hear(from, { type: "RequestVoteReply", term, voteGranted: true });
@@ -227,7 +227,7 @@ export function notBeforeOwnEntry(Raft: RaftClass): void {
       `${text}, although x has been sent. Its application sends AddServer n21. n1's refusal`,
     );
     const all = { n1, term, followers: {}, log };
-    answered(all, ["n10", "n2", "n20"], n1.solo.advance(config.heartbeatMs));
+    answered(all, ["n10", "n2", "n20"], n1.node.advance(config.heartbeatMs));
     same(
       refusedIn(n1.ask(add("n21"))),
       "",
@@ -262,14 +262,14 @@ export function commandsMayWait(Raft: RaftClass): void {
 
 export function leaderOnly(Raft: RaftClass): void {
   for (const request of [add("n20"), remove("n2")]) {
-    const follower = new SnapshotBench(Raft).follows(logOf(1, 1), 2);
+    const follower = new SnapshotHarness(Raft).follows(logOf(1, 1), 2);
     const expected = [{ type: "Refused", request, why: "not leader" }];
     same(
       reportsIn(follower.ask(request), "Refused"),
       expected,
       `n1 follows n10. Its application sends ${request.type} ${request.server}. n1's answer`,
     );
-    const candidate = new SnapshotBench(Raft);
+    const candidate = new SnapshotHarness(Raft);
     candidate.stand();
     same(
       reportsIn(candidate.ask(request), "Refused"),

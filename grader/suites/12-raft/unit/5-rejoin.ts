@@ -24,7 +24,7 @@ import {
   type Sent,
   three,
 } from "./server-harness.ts";
-import { lastOf, SnapshotBench } from "./snapshot-harness.ts";
+import { lastOf, SnapshotHarness } from "./snapshot-harness.ts";
 
 const four = ["n1", "n10", "n20", "n21"];
 
@@ -86,7 +86,7 @@ export function comesBackUnknown(Raft: RaftClass): void {
       `${text}. n1 adds n2 again. n1 has ${countText(own)}, but it sends n2 an AppendEntries with prevLogIndex = ${message.prevLogIndex}`,
     );
   }
-  const late = answered(all, ["n10", "n2", "n20"], n1.solo.advance(config.heartbeatMs));
+  const late = answered(all, ["n10", "n2", "n20"], n1.node.advance(config.heartbeatMs));
   same(
     committedIn(late),
     "n1 n10 n20 n21 n2",
@@ -159,7 +159,7 @@ export function goesByTheLatest(Raft: RaftClass): void {
     configuration(1, ["n10", "n2"]),
     configuration(1, ["n10", "n2", "n1"]),
   ];
-  const n1 = new SnapshotBench(Raft).withLog(log);
+  const n1 = new SnapshotHarness(Raft).withLog(log);
   const { term, sent } = n1.lead();
   const followers = ["n10", "n2"].map((id) => new HonestFollower(id, log));
   const asked = [...sent, ...n1.ask({ type: "Propose", command: "x" })];

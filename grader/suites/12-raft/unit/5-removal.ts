@@ -29,7 +29,7 @@ import {
   type Sent,
   three,
 } from "./server-harness.ts";
-import { lastOf, leading, SnapshotBench, snapshotOf, stateOf } from "./snapshot-harness.ts";
+import { lastOf, leading, SnapshotHarness, snapshotOf, stateOf } from "./snapshot-harness.ts";
 
 /** n1 leads three servers, and its application has asked it to remove itself. */
 function removing(Raft: RaftClass): Cluster & { readonly asked: Sent } {
@@ -46,7 +46,7 @@ export function removedLeadsOn(Raft: RaftClass): void {
   const text = "n1 leads n1 n10 n2 n20 n21, and removes itself";
   const removed = n1.ask(remove("n1"));
   same(refusedIn(removed), "", `${text}. n1's refusal`);
-  const beats = n1.solo.advance(2 * config.heartbeatMs);
+  const beats = n1.node.advance(2 * config.heartbeatMs);
   const to = [...new Set(messagesIn(beats, "AppendEntries").map((it) => it.to))].sort().join(" ");
   same(to, "n10 n2 n20 n21", `${text}. This change isn't committed yet. The receivers of n1's heartbeats`);
   const asked = n1.ask(propose);
@@ -109,7 +109,7 @@ export function removedStepsDown(Raft: RaftClass): void {
     "AddServer: not leader",
     `${text}, and then its application sends AddServer n1. n1's refusal`,
   );
-  const later = all.n1.solo.advance(4 * config.electionMaxMs);
+  const later = all.n1.node.advance(4 * config.electionMaxMs);
   same(
     messagesIn(later, "AppendEntries").length,
     0,
@@ -157,7 +157,7 @@ export function removedWaitsForThatEntry(Raft: RaftClass): void {
 /** n1 may be the only server with the entry that removes it. Then no other log is up to date, and only n1 can win. */
 export function removedStands(Raft: RaftClass): void {
   for (const members of [["n10"], ["n10", "n2"], ["n10", "n2", "n20"]]) {
-    const n1 = new SnapshotBench(Raft, { members: ["n1", ...members] });
+    const n1 = new SnapshotHarness(Raft, { members: ["n1", ...members] });
     n1.withLog([...logOf(1), configuration(1, members)]);
     const text = `n1 was a member. The last configuration in its log is ${members.join(" ")}, and n1 doesn't know whether it is committed`;
     standsAmong(n1, members, text);
@@ -165,8 +165,8 @@ export function removedStands(Raft: RaftClass): void {
 }
 
 export function strangersAnswer(Raft: RaftClass): void {
-  const removed = () => new SnapshotBench(Raft).withLog([...logOf(1), configuration(1, ["n10", "n2"])]);
-  const waiting = () => new SnapshotBench(Raft, { members: [] });
+  const removed = () => new SnapshotHarness(Raft).withLog([...logOf(1), configuration(1, ["n10", "n2"])]);
+  const waiting = () => new SnapshotHarness(Raft, { members: [] });
   const cases = [
     {
       make: removed,
@@ -207,7 +207,7 @@ export function strangersAnswer(Raft: RaftClass): void {
 export function votesForStrangers(Raft: RaftClass): void {
   const log = [...logOf(1), configuration(1, three)];
   for (const candidate of ["n20", "n30"]) {
-    const n1 = new SnapshotBench(Raft).withLog(log);
+    const n1 = new SnapshotHarness(Raft).withLog(log);
     const asked = { type: "RequestVote", term: 5, lastLogIndex: 3, lastLogTerm: 1 } as const;
     const [vote] = messagesIn(n1.hear(candidate, asked), "RequestVoteReply");
     same(
@@ -231,14 +231,14 @@ export function votesForStrangers(Raft: RaftClass): void {
 /** n1 starts with an empty list, and becomes a member that can lead. */
 export function newcomerLearns(Raft: RaftClass): void {
   const log = [...logOf(1, 1), configuration(1, servers(4)), command(1, "e4")];
-  const byEntries = new SnapshotBench(Raft, { members: [] });
+  const byEntries = new SnapshotHarness(Raft, { members: [] });
   byEntries.append({ term: 1, entries: log, leaderCommit: 2 });
   standsAmong(
     byEntries,
     servers(4),
     "n1 was started with an empty list of members, and n10 has sent it a log with the configuration n1 n10 n2 n20",
   );
-  const bySnapshot = new SnapshotBench(Raft, { members: [] });
+  const bySnapshot = new SnapshotHarness(Raft, { members: [] });
   bySnapshot.install(1, snapshotOf(log, 2, ["n10", "n2", "n20"]));
   bySnapshot.append({ ...lastOf(log.slice(0, 2)), term: 1, entries: log.slice(2), leaderCommit: 2 });
   standsAmong(

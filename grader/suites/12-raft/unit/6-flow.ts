@@ -20,7 +20,7 @@ export function keepsMessagesSmall(Raft: RaftClass): void {
     const followers = [new HonestFollower("n10"), new HonestFollower("n2", logOf(1, 1, 1, 1, 1, 1))];
     const sent: Sent[number][] = [...leader.first];
     for (const text of many(8)) sent.push(...leader.propose(text).sent);
-    sent.push(...leader.n1.solo.advance(leader.n1.config.heartbeatMs + 10));
+    sent.push(...leader.n1.node.advance(leader.n1.config.heartbeatMs + 10));
     sent.push(...leader.n1.serve(followers, 30 * leader.n1.config.heartbeatMs));
     const { most } = sizes(sent);
     assertThat(
@@ -44,10 +44,10 @@ export function catchesUpByReplies(Raft: RaftClass, missedCount: number): void {
   const { heartbeatMs } = leader.n1.config;
   const isFor2 = (sent: Sent) => messagesIn(sent, "AppendEntries", "n10").length > 0;
   let beat: Sent = [];
-  for (let ms = 0; ms < heartbeatMs && !isFor2(beat); ms++) beat = leader.n1.solo.advance(1);
-  const beforeMs = leader.n1.solo.nowMs;
+  for (let ms = 0; ms < heartbeatMs && !isFor2(beat); ms++) beat = leader.n1.node.advance(1);
+  const beforeMs = leader.n1.node.nowMs;
   const { count } = sizes([...beat, ...leader.n1.serve([n10, n2], 0, beat)]);
-  const tookMs = leader.n1.solo.nowMs - beforeMs;
+  const tookMs = leader.n1.node.nowMs - beforeMs;
   const all = leader.n1.log().length;
   const text = `maxEntries = ${maxEntries}. n10 lacked ${all} entries. n1 sent a heartbeat ${tookMs} ms ago, n10 has answered all messages since then, and the next heartbeat comes only after ${heartbeatMs} ms`;
   same(n10.log.length, all, `${text}. The number of entries that n10 has now`);
@@ -116,7 +116,7 @@ export function copiesDoNotMultiply(Raft: RaftClass): void {
 
 function catchesUpWithCopies(leader: Leader): void {
   const n10 = new HonestFollower("n10");
-  const waiting: Sent[number][] = [...leader.n1.solo.advance(leader.n1.config.heartbeatMs)];
+  const waiting: Sent[number][] = [...leader.n1.node.advance(leader.n1.config.heartbeatMs)];
   let count = 0;
   for (let next = waiting.shift(); next && count <= 200; next = waiting.shift()) {
     const reply = next.to === "n10" ? n10.answer(next.message) : undefined;
@@ -169,9 +169,9 @@ export function goesOnAfterALoss(Raft: RaftClass): void {
   const { heartbeatMs } = leader.n1.config;
   let sentCount = 0;
   let waiting: Sent[number][] = [];
-  const untilMs = leader.n1.solo.nowMs + 40 * heartbeatMs;
-  while (leader.n1.solo.nowMs < untilMs) {
-    const now = [...waiting, ...leader.n1.solo.advance(1)];
+  const untilMs = leader.n1.node.nowMs + 40 * heartbeatMs;
+  while (leader.n1.node.nowMs < untilMs) {
+    const now = [...waiting, ...leader.n1.node.advance(1)];
     waiting = [];
     for (const { message } of messagesIn(now, "AppendEntries", "n10")) {
       if (++sentCount % 3 === 0) continue;
@@ -202,7 +202,7 @@ export function goesOnBehindASnapshot(Raft: RaftClass): void {
   n1.serve([n10, new WithoutSnapshots("n2")], 4 * heartbeatMs);
   const isFor3 = (sent: Sent) => messagesIn(sent, "InstallSnapshot", "n2").length > 0;
   let beat: Sent = [];
-  for (let ms = 0; ms < 2 * heartbeatMs && !isFor3(beat); ms++) beat = n1.solo.advance(1);
+  for (let ms = 0; ms < 2 * heartbeatMs && !isFor3(beat); ms++) beat = n1.node.advance(1);
   const n2 = new HonestFollower("n2");
   n1.serve([n10, n2], 0, beat);
   same(

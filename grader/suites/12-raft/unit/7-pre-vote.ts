@@ -20,7 +20,7 @@ import {
   logOf,
   messagesIn,
   type RaftClass,
-  type ServerBench,
+  type ServerHarness,
   three,
 } from "./server-harness.ts";
 
@@ -35,7 +35,7 @@ export function asksFirst(Raft: RaftClass): void {
   const n1 = undisturbed(Raft);
   n1.append({ term: 7, entries: logOf(2, 7, 7) });
   let when = "n1 has heard the leader of term 7, and then nothing";
-  let asked = asksAbout(n1, 8, when, n1.solo.nowMs - gatherMs);
+  let asked = asksAbout(n1, 8, when, n1.node.nowMs - gatherMs);
   for (let times = 1; times <= 4; times++) {
     const last = [asked.lastLogIndex, asked.lastLogTerm];
     assertEqual(
@@ -79,12 +79,12 @@ export function standsWithAQuorum(Raft: RaftClass): void {
     );
   }
   const alone = undisturbed(Raft, { members: ["n1"] });
-  alone.solo.advance(2 * alone.config.electionMaxMs);
-  leads(alone.solo.sent, 1, "n1 is the only member, and started 600 ms ago");
+  alone.node.advance(2 * alone.config.electionMaxMs);
+  leads(alone.node.sent, 1, "n1 is the only member, and started 600 ms ago");
   const waiting = undisturbed(Raft, { members: [] });
-  waiting.solo.advance(2 * waiting.config.electionMaxMs);
+  waiting.node.advance(2 * waiting.config.electionMaxMs);
   assertEqual(
-    messagesIn(waiting.solo.sent, "PreVote"),
+    messagesIn(waiting.node.sent, "PreVote"),
     [],
     "n1 was started with an empty list of members, so it waits to be added. The PreVote messages that it sends",
   );
@@ -113,13 +113,13 @@ export function countsPromisesOnce(Raft: RaftClass): void {
 export function asksEachTime(Raft: RaftClass): void {
   const n1 = candidate(undisturbed(Raft), 4);
   for (let term = 5; term <= 7; term++) {
-    const since = n1.solo.nowMs;
+    const since = n1.node.nowMs;
     const lost = giveVote(n1, "n10", term - 1, false);
     doesNotLead(lost, `n1 is a candidate in term ${term - 1}, and n10 says no`);
-    const before = n1.solo.sent.length;
-    n1.solo.advance(n1.config.electionMaxMs);
-    const sent = n1.solo.sent.slice(before);
-    const when = `n1 was a candidate in term ${term - 1} and has not won for ${n1.solo.nowMs - since} ms`;
+    const before = n1.node.sent.length;
+    n1.node.advance(n1.config.electionMaxMs);
+    const sent = n1.node.sent.slice(before);
+    const when = `n1 was a candidate in term ${term - 1} and has not won for ${n1.node.nowMs - since} ms`;
     doesNotStand(sent, `${when}. No server has said yes to the next term yet`, term - 1);
     const asked = messagesIn(sent, "PreVote").map(({ message }) => message.term);
     assertEqual([...new Set(asked)], [term], `${when}. The term that it asks about by PreVote`);
@@ -138,7 +138,7 @@ export function countsThisQuestion(Raft: RaftClass): void {
   );
   const voted = "n1 sent PreVote of term 1. Now it is in term 5, where it has voted for n2";
   doesNotStand(promise(n1, "n10", 1), `${voted}. n10's yes to term 1 arrives late`);
-  asksAbout(n1, 6, voted, n1.solo.nowMs - 2 * gatherMs);
+  asksAbout(n1, 6, voted, n1.node.nowMs - 2 * gatherMs);
   doesNotStand(
     promise(n1, "n10", 1),
     "n1, in term 5, has sent PreVote of term 6. n10's yes to term 1 arrives late",
@@ -162,7 +162,7 @@ export function hearsALeaderMeanwhile(Raft: RaftClass): void {
   for (const term of [3, 4]) {
     const n1 = undisturbed(Raft);
     n1.append({ term: 3 });
-    asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.solo.nowMs - gatherMs);
+    asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.node.nowMs - gatherMs);
     n1.append({ term });
     const when = `n1 has sent PreVote of term 4. Then it gets a heartbeat of term ${term}, and after it n10 and n2 say yes`;
     doesNotStand([...promise(n1, "n10", 4), ...promise(n1, "n2", 4)], when);
@@ -173,7 +173,7 @@ export function hearsALeaderMeanwhile(Raft: RaftClass): void {
 export function learnsFromANo(Raft: RaftClass): void {
   const n1 = undisturbed(Raft);
   n1.append({ term: 3 });
-  asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.solo.nowMs - gatherMs);
+  asksAbout(n1, 4, "n1 has heard a heartbeat of term 3", n1.node.nowMs - gatherMs);
   for (const term of [2, 3]) {
     doesNotStand(
       promise(n1, "n10", term, false),
@@ -186,14 +186,14 @@ export function learnsFromANo(Raft: RaftClass): void {
     "n1, in term 3, has sent PreVote of term 4. n10 says no in term 9",
   );
   hasTerm(n1, 9, "n1, in term 3, has sent PreVote of term 4. n10 said no in term 9");
-  const since = n1.solo.nowMs;
-  while (messagesIn(n1.solo.sent, "PreVote").every(({ message }) => message.term < 10)) {
+  const since = n1.node.nowMs;
+  while (messagesIn(n1.node.sent, "PreVote").every(({ message }) => message.term < 10)) {
     const when = "n1 has heard of term 9, and then nothing";
     assertThat(
-      n1.solo.nowMs - since <= 300,
+      n1.node.nowMs - since <= 300,
       `${when}: n1 should send PreVote of term 10 within 300 ms, but it sends none`,
     );
-    n1.solo.advance(1);
+    n1.node.advance(1);
   }
   for (const term of [2, 3]) {
     const n1 = leader(undisturbed(Raft), 3);
@@ -239,13 +239,13 @@ export function changesNothing(Raft: RaftClass): void {
   );
   for (const seed of [1, 2, 3, 4]) {
     const n1 = undisturbed(Raft, {}, seed);
-    const asked = () => messagesIn(n1.solo.sent, "PreVote").length > 0;
-    while (!asked() && n1.solo.nowMs < n1.config.electionMaxMs) {
+    const asked = () => messagesIn(n1.node.sent, "PreVote").length > 0;
+    while (!asked() && n1.node.nowMs < n1.config.electionMaxMs) {
       says(n1, "n2", 1, "yes to term 1", "n1, in term 0, has heard no leader");
     }
     assertThat(
       asked(),
-      `n2 sends PreVote every 10 ms. This should not delay n1's own election: n1 should send PreVote after 300 ms at the latest, but it sent none in ${n1.solo.nowMs} ms`,
+      `n2 sends PreVote every 10 ms. This should not delay n1's own election: n1 should send PreVote after 300 ms at the latest, but it sent none in ${n1.node.nowMs} ms`,
     );
   }
 }
@@ -253,7 +253,7 @@ export function changesNothing(Raft: RaftClass): void {
 export function refusesToPromise(Raft: RaftClass): void {
   const n1 = undisturbed(Raft);
   n1.append({ term: 5, entries: logOf(1, 1, 4) });
-  n1.solo.advance(n1.config.electionMinMs);
+  n1.node.advance(n1.config.electionMinMs);
   const last = (lastLogIndex: number, lastLogTerm: number) => ({ lastLogIndex, lastLogTerm });
   const when = "n1 is in term 5, the terms of its log are 1 1 4, and it has heard no leader for 160 ms";
   says(n1, "n2", 6, "yes to term 6", when, last(3, 4));
@@ -274,17 +274,17 @@ export function refusesToPromise(Raft: RaftClass): void {
 /** n1 has led before, and the vote that it needs comes 1 ms before its next election timeout. */
 export function winsWithALateVote(Raft: RaftClass): void {
   for (const seed of [1, 2, 3, 4, 5, 6]) {
-    const again = (): ServerBench => {
+    const again = (): ServerHarness => {
       const n1 = leader(undisturbed(Raft, {}, seed), 3);
       n1.hear("n10", answer(3));
       return candidate(n1, 5);
     };
     const silent = again();
     let ms = 0;
-    while (ms < silent.config.electionMaxMs && messagesIn(silent.solo.advance(1), "PreVote").length === 0)
+    while (ms < silent.config.electionMaxMs && messagesIn(silent.node.advance(1), "PreVote").length === 0)
       ms++;
     const n1 = again();
-    n1.solo.advance(ms);
+    n1.node.advance(ms);
     leads(
       giveVote(n1, "n10", 5),
       5,

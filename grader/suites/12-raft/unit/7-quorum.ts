@@ -9,7 +9,7 @@ import {
   messagesIn,
   type RaftClass,
   reportsIn,
-  type ServerBench,
+  type ServerHarness,
   three,
 } from "./server-harness.ts";
 import { compactOf } from "./snapshot-harness.ts";
@@ -25,20 +25,20 @@ export const answer = (term: number, success = true): RaftMessage => ({
 });
 
 /** How long n1 goes on sending AppendEntries, up to `mostMs`, while the other servers send it these messages every 50 ms. */
-function speaksFor(n1: ServerBench, mostMs: number, say: Says): number {
-  const since = n1.solo.nowMs;
+function speaksFor(n1: ServerHarness, mostMs: number, say: Says): number {
+  const since = n1.node.nowMs;
   let lastMs = since;
-  for (let turn = 0; n1.solo.nowMs - since < mostMs; turn++) {
-    const before = n1.solo.nowMs;
+  for (let turn = 0; n1.node.nowMs - since < mostMs; turn++) {
+    const before = n1.node.nowMs;
     const sent = say(turn).flatMap(([from, message]) => [...n1.hear(from, message)]);
-    sent.push(...n1.solo.advance(before + n1.config.heartbeatMs - n1.solo.nowMs));
-    if (messagesIn(sent, "AppendEntries").length > 0) lastMs = n1.solo.nowMs;
+    sent.push(...n1.node.advance(before + n1.config.heartbeatMs - n1.node.nowMs));
+    if (messagesIn(sent, "AppendEntries").length > 0) lastMs = n1.node.nowMs;
   }
   return lastMs - since;
 }
 
 /** Fails unless n1 leads on while it gets only these messages. */
-function goesOn(n1: ServerBench, when: string, say: Says): void {
+function goesOn(n1: ServerHarness, when: string, say: Says): void {
   const ms = speaksFor(n1, 1_500, say);
   assertThat(
     ms >= 1_500 - 2 * n1.config.heartbeatMs,
@@ -71,7 +71,7 @@ export function leadsWithAQuorum(Raft: RaftClass): void {
     (turn) => (turn % 5 === 0 ? [["n10", answer(3)]] : []),
   );
   const alone = undisturbed(Raft, { members: ["n1"] });
-  alone.solo.advance(3_000);
+  alone.node.advance(3_000);
   const [command] = reportsIn(alone.ask({ type: "Propose", command: "e1" }), "Refused");
   assertEqual(
     command,
@@ -237,7 +237,7 @@ export function saysNothingMore(Raft: RaftClass): void {
     const n1 = undisturbed(Raft);
     n1.append({ term: 2, entries: logOf(2, 2, 2) });
     leader(n1, 3);
-    n1.solo.advance(3 * n1.config.electionMaxMs);
+    n1.node.advance(3 * n1.config.electionMaxMs);
     const sent = messagesIn(n1.hear("n10", reply), "AppendEntries");
     assertEqual(
       sent.length,
@@ -248,18 +248,18 @@ export function saysNothingMore(Raft: RaftClass): void {
 }
 
 export function followsAfterThat(Raft: RaftClass): void {
-  const stepped = (): { n1: ServerBench; atMs: number } => {
+  const stepped = (): { n1: ServerHarness; atMs: number } => {
     const n1 = leader(undisturbed(Raft), 3);
-    let atMs = n1.solo.nowMs;
+    let atMs = n1.node.nowMs;
     for (let left = 640; left > 0; left--) {
-      if (messagesIn(n1.solo.advance(1), "AppendEntries").length > 0) atMs = n1.solo.nowMs;
+      if (messagesIn(n1.node.advance(1), "AppendEntries").length > 0) atMs = n1.node.nowMs;
     }
     return { n1, atMs };
   };
   const silent = stepped().n1;
-  const before = messagesIn(silent.solo.sent, "PreVote").length;
-  silent.solo.advance(silent.config.electionMaxMs);
-  const questions = messagesIn(silent.solo.sent, "PreVote").slice(0);
+  const before = messagesIn(silent.node.sent, "PreVote").length;
+  silent.node.advance(silent.config.electionMaxMs);
+  const questions = messagesIn(silent.node.sent, "PreVote").slice(0);
   const when = "n1 led term 3. No server answered, so n1 stepped down";
   assertThat(
     questions.length > before,
@@ -274,7 +274,7 @@ export function followsAfterThat(Raft: RaftClass): void {
     `${when}. n10, the leader of term 4, sends a heartbeat. The success in n1's answer`,
   );
   const voter = stepped().n1;
-  voter.solo.advance(voter.config.electionMinMs);
+  voter.node.advance(voter.config.electionMinMs);
   assertEqual(
     voteText(askVote(voter, "n2", 3)),
     "no in term 3",

@@ -1,46 +1,46 @@
 import type { RaftMessage } from "#protocol/12-raft";
 import { assertThat, crashPoints } from "../../../testkit/index.ts";
-import { gatherMs, messagesIn, type Sent, type ServerBench } from "./server-harness.ts";
+import { gatherMs, messagesIn, type Sent, type ServerHarness } from "./server-harness.ts";
 
-type Make = () => ServerBench;
+type Make = () => ServerHarness;
 
 /** For each place in the handler of this message: a new n1 gets the message, crashes there, and restarts. */
 export function eachCrash(
   make: Make,
   from: string,
   message: RaftMessage,
-  then: (n1: ServerBench, sent: Sent, text: string) => void,
+  then: (n1: ServerHarness, sent: Sent, text: string) => void,
 ): void {
-  for (const crash of make().crashesAt(from, message)) {
+  for (const crash of make().listCrashPoints(from, message)) {
     const n1 = make();
-    then(n1, n1.hearAndCrash(from, message, crash), `${crash.text}. Then it restarted`);
+    then(n1, n1.receiveCrashAndRestart(from, message, crash).before, `${crash.text}. Then it restarted`);
   }
 }
 
-const runToTimer = ({ solo }: ServerBench) => solo.advance((solo.timers[0]?.atMs ?? 0) - solo.nowMs);
+const runToTimer = ({ node }: ServerHarness) => node.advance((node.timers[0]?.atMs ?? 0) - node.nowMs);
 
 /** The same for the timers soon after the message, because a design may commit and apply there. */
 export function eachCrashSoonAfter(
   make: Make,
   from: string,
   message: RaftMessage,
-  then: (n1: ServerBench, sent: Sent, text: string) => void,
+  then: (n1: ServerHarness, sent: Sent, text: string) => void,
 ): void {
-  const heard = (firedCount: number): ServerBench => {
+  const heard = (firedCount: number): ServerHarness => {
     const n1 = make();
-    n1.solo.receive(from, message);
+    n1.node.receive(from, message);
     for (let i = 0; i < firedCount; i++) runToTimer(n1);
     return n1;
   };
-  const untilMs = heard(0).solo.nowMs + gatherMs;
+  const untilMs = heard(0).node.nowMs + gatherMs;
   for (let firedCount = 0; firedCount < 20; firedCount++) {
     const scout = heard(firedCount);
-    const [next] = scout.solo.timers;
+    const [next] = scout.node.timers;
     if (!next || next.atMs > untilMs) return;
     runToTimer(scout);
-    for (const { count, kept, text } of crashPoints("n1", scout.solo.effects)) {
+    for (const { count, kept, text } of crashPoints("n1", scout.node.effects)) {
       const n1 = heard(firedCount);
-      const sent = n1.solo.fireAndCrash(next.timer, count, kept);
+      const sent = n1.node.fireAndCrash(next.timer, count, kept);
       n1.restart();
       then(n1, sent, `${text}. Then it restarted`);
     }
@@ -51,7 +51,7 @@ export function eachCrashSoonAfter(
 export function eachCrashStanding(
   make: Make,
   term: number,
-  then: (n1: ServerBench, sent: Sent, text: string) => void,
+  then: (n1: ServerHarness, sent: Sent, text: string) => void,
 ): void {
   const scout = make();
   let fired = 0;
@@ -63,12 +63,12 @@ export function eachCrashStanding(
       `n1 hears no leader, and 100 of its timers have run out: by now it should have become a candidate in term ${term}`,
     );
   }
-  for (const { count, kept, text } of crashPoints("n1", scout.solo.effects)) {
+  for (const { count, kept, text } of crashPoints("n1", scout.node.effects)) {
     const n1 = make();
     for (let i = 0; i < fired; i++) runToTimer(n1);
-    const [next] = n1.solo.timers;
+    const [next] = n1.node.timers;
     if (!next) return;
-    const sent = n1.solo.fireAndCrash(next.timer, count, kept);
+    const sent = n1.node.fireAndCrash(next.timer, count, kept);
     n1.restart();
     then(n1, sent, `${text}. Then it restarted`);
   }

@@ -1,7 +1,7 @@
 import type { NodeId } from "#lib/sim";
 import type { RaftMessage, RequestVote, RequestVoteReply } from "#protocol/12-raft";
 import { assertThat } from "../../../testkit/index.ts";
-import { gatherMs, messagesIn, reportsIn, type Sent, type ServerBench } from "./server-harness.ts";
+import { gatherMs, messagesIn, reportsIn, type Sent, type ServerHarness } from "./server-harness.ts";
 
 /** An election that n1 starts: how long after the moment from which it is measured, and which servers n1 asks. */
 export interface Standing {
@@ -14,15 +14,15 @@ export interface Standing {
  * Waits until n1 starts an election in a later term than `above`. A repeated request in the same term is no new election.
  * Undefined if n1 starts none within the longest election timeout after `since`.
  */
-export function awaitStanding(n1: ServerBench, above: number, since = n1.solo.nowMs): Standing | undefined {
-  const { solo, config } = n1;
-  while (solo.nowMs < since + config.electionMaxMs + gatherMs) {
-    const asked = requestsIn(solo.advance(1), above);
+export function awaitStanding(n1: ServerHarness, above: number, since = n1.node.nowMs): Standing | undefined {
+  const { node, config } = n1;
+  while (node.nowMs < since + config.electionMaxMs + gatherMs) {
+    const asked = requestsIn(node.advance(1), above);
     const [first] = asked;
     if (!first) continue;
-    const afterMs = solo.nowMs - since;
+    const afterMs = node.nowMs - since;
     const { term } = first.message;
-    asked.push(...requestsIn(solo.advance(gatherMs), above));
+    asked.push(...requestsIn(node.advance(gatherMs), above));
     return { term, afterMs, asked: asked.filter(({ message }) => message.term === term) };
   }
   return undefined;
@@ -33,14 +33,14 @@ function requestsIn(sent: Sent, above: number): Standing["asked"][number][] {
 }
 
 /** Fails unless n1 becomes a candidate in `term`, at the latest when the longest election timeout after `since` is over. */
-export function standsIn(n1: ServerBench, term: number, when: string, since = n1.solo.nowMs): Standing {
-  const before = n1.solo.sent.length;
+export function standsIn(n1: ServerHarness, term: number, when: string, since = n1.node.nowMs): Standing {
+  const before = n1.node.sent.length;
   const standing = awaitStanding(n1, term - 1, since);
-  doesNotLead(n1.solo.sent.slice(before), `${when}. No server has voted for n1 in term ${term}`);
+  doesNotLead(n1.node.sent.slice(before), `${when}. No server has voted for n1 in term ${term}`);
   const { electionMaxMs } = n1.config;
   assertThat(
     standing !== undefined,
-    `${when}. n1 should send RequestVote of term ${term} after ${electionMaxMs} ms at the latest, but it sent none in ${n1.solo.nowMs - since} ms`,
+    `${when}. n1 should send RequestVote of term ${term} after ${electionMaxMs} ms at the latest, but it sent none in ${n1.node.nowMs - since} ms`,
   );
   assertThat(
     standing.term === term,
@@ -50,7 +50,7 @@ export function standsIn(n1: ServerBench, term: number, when: string, since = n1
 }
 
 /** The same, and not before the shortest election timeout after `since` is over. */
-export function standsInTime(n1: ServerBench, term: number, when: string, since = n1.solo.nowMs): Standing {
+export function standsInTime(n1: ServerHarness, term: number, when: string, since = n1.node.nowMs): Standing {
   const standing = standsIn(n1, term, when, since);
   const { electionMinMs } = n1.config;
   assertThat(
@@ -62,7 +62,7 @@ export function standsInTime(n1: ServerBench, term: number, when: string, since 
 
 /** A server asks for n1's vote; its log is empty unless told. Gives the answer. */
 export function askVote(
-  n1: ServerBench,
+  n1: ServerHarness,
   from: NodeId,
   term: number,
   log = { lastLogIndex: 0, lastLogTerm: 0 },
@@ -83,7 +83,7 @@ export function voteText({ voteGranted, term }: RequestVoteReply): string {
 
 /** Fails unless n1 answers a request for its vote like this. */
 export function answers(
-  n1: ServerBench,
+  n1: ServerHarness,
   from: NodeId,
   term: number,
   expected: string,
@@ -98,12 +98,12 @@ export function answers(
 }
 
 /** Fails unless n1 is in this term: it names its term to a server that is behind. */
-export function isInTerm(n1: ServerBench, term: number, when: string): void {
+export function isInTerm(n1: ServerHarness, term: number, when: string): void {
   answers(n1, "n2", term - 1, `no in term ${term}`, when);
 }
 
 /** A server answers n1's request for its vote. */
-export function giveVote(n1: ServerBench, from: NodeId, term: number, voteGranted = true): Sent {
+export function giveVote(n1: ServerHarness, from: NodeId, term: number, voteGranted = true): Sent {
   return n1.hear(from, { type: "RequestVoteReply", term, voteGranted });
 }
 
@@ -142,10 +142,10 @@ export const roles: readonly {
 
 /** Brings n1 into this role. The term is at least 2. */
 export function become(
-  n1: ServerBench,
+  n1: ServerHarness,
   role: "follower" | "candidate" | "leader",
   term: number,
-): ServerBench {
+): ServerHarness {
   n1.append({ term: role === "follower" ? term : term - 1 });
   if (role === "follower") return n1;
   standsIn(n1, term, `n1 has heard a heartbeat of term ${term - 1}, and then nothing`);
@@ -173,21 +173,21 @@ export const laterWords = (
 
 /** Fails unless n1 starts an election in time, in this term or a later one, although another server sends it a message every 20 ms. */
 export function standsDespite(
-  n1: ServerBench,
+  n1: ServerHarness,
   term: number,
   when: string,
   since: number,
   say: () => unknown,
 ): void {
-  const before = n1.solo.sent.length;
+  const before = n1.node.sent.length;
   const isStanding = () =>
-    messagesIn(n1.solo.sent.slice(before), "RequestVote").some(({ message }) => message.term >= term);
-  while (!isStanding() && n1.solo.nowMs < since + n1.config.electionMaxMs) {
+    messagesIn(n1.node.sent.slice(before), "RequestVote").some(({ message }) => message.term >= term);
+  while (!isStanding() && n1.node.nowMs < since + n1.config.electionMaxMs) {
     say();
-    n1.solo.advance(10);
+    n1.node.advance(10);
   }
   assertThat(
     isStanding(),
-    `${when}. These messages should not delay n1's election: n1 should send RequestVote at most ${n1.config.electionMaxMs} ms after it last set its election timer, but it has sent none for ${n1.solo.nowMs - since} ms`,
+    `${when}. These messages should not delay n1's election: n1 should send RequestVote at most ${n1.config.electionMaxMs} ms after it last set its election timer, but it has sent none for ${n1.node.nowMs - since} ms`,
   );
 }

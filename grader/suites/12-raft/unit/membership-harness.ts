@@ -8,7 +8,7 @@ import { config, messagesIn, type RaftClass, reportsIn, type Sent, servers } fro
 
 export { servers };
 
-import { SnapshotBench } from "./snapshot-harness.ts";
+import { SnapshotHarness } from "./snapshot-harness.ts";
 
 export const configuration = (term: number, members: readonly NodeId[]): Entry => ({
   type: "Configuration",
@@ -49,7 +49,7 @@ export function changesIn(sent: Sent): { to: NodeId; entry: ConfigurationEntry }
 }
 
 /** The servers that get RequestVote when n1 hears no leader, and the term. */
-function standsWith(n1: SnapshotBench, text: string): { readonly term: number; readonly asked: string } {
+function standsWith(n1: SnapshotHarness, text: string): { readonly term: number; readonly asked: string } {
   const sent = n1.waitFor("RequestVote");
   const requests = messagesIn(sent, "RequestVote");
   const [first] = requests;
@@ -67,7 +67,7 @@ function standsWith(n1: SnapshotBench, text: string): { readonly term: number; r
 }
 
 /** Fails unless n1, as a candidate, asks exactly these members and needs a majority of them. */
-export function standsAmong(n1: SnapshotBench, members: readonly NodeId[], text: string): void {
+export function standsAmong(n1: SnapshotHarness, members: readonly NodeId[], text: string): void {
   const others = members.filter((id) => id !== "n1");
   const { term, asked } = standsWith(n1, text);
   same(
@@ -97,7 +97,7 @@ export function standsAmong(n1: SnapshotBench, members: readonly NodeId[], text:
 
 /** The leader n1, and these members, which have all of its log. x, of its own term, is committed. */
 export interface Cluster {
-  readonly n1: SnapshotBench;
+  readonly n1: SnapshotHarness;
   readonly term: number;
   /** All other members by name. They answer only when `answered` lets them. */
   readonly followers: Record<NodeId, HonestFollower>;
@@ -105,7 +105,7 @@ export interface Cluster {
 }
 
 export function cluster(Raft: RaftClass, members: readonly NodeId[]): Cluster {
-  const n1 = new SnapshotBench(Raft, { members });
+  const n1 = new SnapshotHarness(Raft, { members });
   const others = members.filter((id) => id !== "n1");
   const elected = others.length === 0 ? alone(n1) : n1.lead();
   const followers = Object.fromEntries(others.map((id) => [id, new HonestFollower(id)]));
@@ -116,11 +116,11 @@ export function cluster(Raft: RaftClass, members: readonly NodeId[]): Cluster {
     `n1 leads ${members.join(" ")}, and all of them answer. x was proposed: n1 should apply it, but it doesn't`,
   );
   const last = reportsIn(sent, "Apply").at(-1)?.index ?? 0;
-  const log = (others[0] ? followers[others[0]]?.log : n1.solo.disk.entries) as readonly Entry[];
+  const log = (others[0] ? followers[others[0]]?.log : n1.node.disk.entries) as readonly Entry[];
   return { n1, term: elected.term, followers, log: log.slice(0, last) };
 }
 
-function alone(n1: SnapshotBench): { term: number; sent: Sent } {
+function alone(n1: SnapshotHarness): { term: number; sent: Sent } {
   const sent = n1.waitFor("BecameLeader");
   const [told] = reportsIn(sent, "BecameLeader");
   assertThat(

@@ -8,7 +8,7 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
   termsOf,
   wordOf,
 } from "./server-harness.ts";
@@ -50,7 +50,7 @@ export function sameLog(actual: readonly Entry[], expected: readonly Entry[], se
 
 /** A leader sends n1 an AppendEntries. Gives n1's answer, and fails unless there is exactly one. */
 export function answer(
-  n1: ServerBench,
+  n1: ServerHarness,
   message: Partial<AppendEntries> & { readonly term: number },
   from = "n10",
 ): AppendEntriesReply {
@@ -72,14 +72,14 @@ export const success = (term: number, matchIndex: number): AppendEntriesReply =>
 
 /** n1 as the leader of a term. It may have appended a NoOp at once. */
 export class Leader {
-  readonly n1: ServerBench;
+  readonly n1: ServerHarness;
   readonly term: number;
   /** The messages that it sent when it was elected. */
   readonly first: Sent;
   /** Its log before the election. */
   readonly before: readonly Entry[];
 
-  constructor(n1: ServerBench) {
+  constructor(n1: ServerHarness) {
     this.n1 = n1;
     this.before = n1.log();
     const { term, sent } = n1.lead();
@@ -88,7 +88,7 @@ export class Leader {
   }
 
   static of(Raft: RaftClass, log: readonly Entry[] = [], settings: Partial<RaftConfig> = {}): Leader {
-    const n1 = new ServerBench(Raft, settings);
+    const n1 = new ServerHarness(Raft, settings);
     return new Leader(log.length === 0 ? n1 : n1.withLog(log));
   }
 
@@ -124,7 +124,7 @@ export class Leader {
 
   /** The last AppendEntries to a member within the next heartbeat. */
   next(to: NodeId): AppendEntries {
-    const sent = messagesIn(this.n1.solo.advance(this.n1.config.heartbeatMs + 10), "AppendEntries", to);
+    const sent = messagesIn(this.n1.node.advance(this.n1.config.heartbeatMs + 10), "AppendEntries", to);
     assertThat(
       sent.length > 0,
       `${this.text}: n1 should send ${to} an AppendEntries every ${this.n1.config.heartbeatMs} ms, but it sends none`,
@@ -198,7 +198,7 @@ export function brings(sent: Sent, to: NodeId, index: number): boolean {
 }
 
 /** Fails unless n1 refuses a command because it doesn't lead, and appends nothing. */
-export function refusesToAppend(n1: ServerBench, when: string): void {
+export function refusesToAppend(n1: ServerHarness, when: string): void {
   const before = n1.log();
   const request = { type: "Propose", command: "x" } as const;
   const refused = reportsIn(n1.ask(request), "Refused");

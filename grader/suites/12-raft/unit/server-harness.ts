@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type {
   AppendEntries,
   Entry,
@@ -9,7 +9,7 @@ import type {
   Report,
   RequestVote,
 } from "#protocol/12-raft";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { config, gatherMs, servers } from "../cluster/config.ts";
 import type { HonestFollower } from "./honest-follower.ts";
 
@@ -33,29 +33,26 @@ const mostAnswers = 2_000;
 const mostMs = 1_000;
 
 /** The server n1 alone. The test plays the other servers, and n1's application. */
-export class ServerBench {
-  readonly solo: NodeHarness<RaftMessage, RaftTimer>;
+export class ServerHarness extends RestartableHarness<RaftMessage, RaftTimer> {
   readonly config: RaftConfig;
-  readonly #make: () => InstanceType<RaftClass>;
 
   constructor(Raft: RaftClass, settings: Partial<RaftConfig> = {}, seed = 1) {
-    this.config = { ...config, ...settings };
-    this.#make = () => new Raft(this.config);
-    const peers = servers(6, 2);
-    this.solo = new NodeHarness(this.#make(), { self: "n1", peers, seed });
+    const fullConfig = { ...config, ...settings };
+    super(() => new Raft(fullConfig), { self: "n1", peers: servers(6, 2), seed });
+    this.config = fullConfig;
   }
 
   /** The entries of its log, safe or not. */
   log(): readonly Entry[] {
-    return this.solo.bufferedDisk.entries as never;
+    return this.node.bufferedDisk.entries as never;
   }
 
   /** A message arrives. Gives what n1 sends then: at once, or a little later if the design gathers messages. */
   hear(from: NodeId, message: RaftMessage): Sent {
-    const before = this.solo.sent.length;
-    this.solo.receive(from, message);
-    this.solo.advance(gatherMs);
-    return this.solo.sent.slice(before);
+    const before = this.node.sent.length;
+    this.node.receive(from, message);
+    this.node.advance(gatherMs);
+    return this.node.sent.slice(before);
   }
 
   /** Its application sends it a message. */
@@ -66,7 +63,7 @@ export class ServerBench {
   /** Waits until n1 sends a message of this type, but not forever. Gives everything that n1 sent at that moment. */
   waitFor<T extends RaftMessage["type"]>(type: T, atMostMs = 2 * this.config.electionMaxMs): Sent {
     for (let ms = 0; ms < atMostMs; ms++) {
-      const sent = this.solo.advance(1);
+      const sent = this.node.advance(1);
       if (messagesIn(sent, type).length > 0) return sent;
     }
     return [];
@@ -82,7 +79,7 @@ export class ServerBench {
   /** Lets n1 win an election. Gives its term, and what n1 sent as the leader. */
   lead(): { readonly term: number; readonly sent: Sent } {
     const { term } = this.stand();
-    const sent: (typeof this.solo.sent)[number][] = [];
+    const sent: (typeof this.node.sent)[number][] = [];
     const others = this.config.members.filter((id) => id !== "n1");
     for (const from of others.slice(0, Math.floor(this.config.members.length / 2))) {
       sent.push(...this.hear(from, { type: "RequestVoteReply", term, voteGranted: true }));
@@ -118,7 +115,7 @@ export class ServerBench {
       const { to, message } = waiting[next] as Sent[number];
       const answer = followers.find(({ id }) => id === to)?.answer(message);
       // One by one: there may be more of them than a call takes arguments.
-      if (answer) for (const it of this.solo.receive(to, answer)) waiting.push(it);
+      if (answer) for (const it of this.node.receive(to, answer)) waiting.push(it);
     }
     return waiting.slice(first.length);
   }
@@ -132,7 +129,7 @@ export class ServerBench {
     const all = [...this.answers(followers, first)];
     let known = newsCount();
     for (let passed = 0, quiet = 0; passed < ms || (quiet <= gatherMs && passed < ms + mostMs); passed++) {
-      const now = this.solo.advance(1);
+      const now = this.node.advance(1);
       for (const it of now) all.push(it);
       for (const it of this.answers(followers, now)) all.push(it);
       quiet = newsCount() === known ? quiet + 1 : 0;
@@ -141,34 +138,11 @@ export class ServerBench {
     return all;
   }
 
-  /** n1 crashes, loses what was not safe, and restarts. Gives what it sends then. */
-  crash(): Sent {
-    this.solo.crash("none");
-    return this.restart();
-  }
-
-  restart(): Sent {
-    return this.solo.restart(this.#make());
-  }
-
   /** n1 crashes and restarts, crashes again after so many effects of its start, and restarts once more. */
   crashTwice(count: number): void {
-    this.solo.crash("none");
-    this.solo.restartAndCrash(this.#make(), count);
+    this.node.crash("none");
+    this.crashDuringStart(count);
     this.restart();
-  }
-
-  /** Every way in which n1 can crash in the handler of this message. Use another server afterwards, because this one has handled it. */
-  crashesAt(from: NodeId, message: RaftMessage): CrashPoint[] {
-    this.solo.receive(from, message);
-    return crashPoints("n1", this.solo.effects);
-  }
-
-  /** A message arrives, n1 crashes in its handler, and restarts. Gives what it sent before the crash. */
-  hearAndCrash(from: NodeId, message: RaftMessage, { count, kept }: CrashPoint): Sent {
-    const sent = this.solo.receiveAndCrash(from, message, count, kept);
-    this.restart();
-    return sent;
   }
 }
 

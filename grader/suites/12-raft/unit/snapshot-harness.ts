@@ -9,7 +9,7 @@ import {
   type RaftClass,
   reportsIn,
   type Sent,
-  ServerBench,
+  ServerHarness,
   three,
 } from "./server-harness.ts";
 
@@ -55,7 +55,7 @@ export function textOf({
 }
 
 /** The server n1 as a follower of n10, with snapshots. */
-export class SnapshotBench extends ServerBench {
+export class SnapshotHarness extends ServerHarness {
   /** n10 leads and has sent n1 this log, and n1 knows that the entries up to commitIndex are committed. */
   follows(log: readonly Entry[], commitIndex: number, term = log.at(-1)?.term ?? 1): this {
     this.withLog(log, term);
@@ -74,8 +74,8 @@ export class SnapshotBench extends ServerBench {
 
   /** Its disk with all writes, synced or not. n1 is down after that. */
   written(): DiskImage {
-    this.solo.crash("all");
-    return this.solo.disk;
+    this.node.crash("all");
+    return this.node.disk;
   }
 
   /** The log on its disk, in words. n1 is down after that. */
@@ -85,12 +85,12 @@ export class SnapshotBench extends ServerBench {
 
   /** Restarts. Gives what it sends in the first 10 ms. */
   startAgain(): Sent {
-    return [...this.restart(), ...this.solo.advance(10)];
+    return [...this.restart(), ...this.node.advance(10)];
   }
 }
 
 /** n10 brings n1 all of this log, which is committed. The entries up to `base` are in a snapshot. */
-export function bringUpToDate(n1: SnapshotBench, log: readonly Entry[], term: number, base: number): Sent {
+export function bringUpToDate(n1: SnapshotHarness, log: readonly Entry[], term: number, base: number): Sent {
   const all: Sent[number][] = [];
   let prev = log.length;
   for (let round = 0; round <= log.length + 2; round++) {
@@ -123,7 +123,7 @@ export function compactOf(log: readonly Entry[], index: number): RaftMessage {
 
 /** The leader n1, and its follower n10. n2 doesn't answer yet. */
 export interface Leading {
-  readonly n1: SnapshotBench;
+  readonly n1: SnapshotHarness;
   readonly n10: HonestFollower;
   readonly term: number;
   /** All messages that n1 has sent as the leader. */
@@ -134,7 +134,7 @@ export interface Leading {
 
 /** Lets n1 win an election and commit x. */
 export function leading(Raft: RaftClass, before: readonly Entry[] = logOf(1, 1, 1)): Leading {
-  const n1 = new SnapshotBench(Raft).follows(before, before.length);
+  const n1 = new SnapshotHarness(Raft).follows(before, before.length);
   const { term, sent: first } = n1.lead();
   const n10 = new HonestFollower("n10", before);
   const asked = n1.ask({ type: "Propose", command: "x" });

@@ -1,14 +1,14 @@
 import { app, type Json } from "#lib/sim";
 import type { Operation } from "#protocol/13-replicated-kv";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { ServerBench, type ServerClass } from "./server-harness.ts";
+import { type ServerClass, ServerHarness } from "./server-harness.ts";
 import { command } from "./store.ts";
 
 const put = (key: string, value: Json): Operation => ({ op: "put", key, value });
 const get = (key: string): Operation => ({ op: "get", key });
 
 export function repliesWhenApplied(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead();
   n1.ask(put("x", "a"));
   assertEqual(
@@ -36,7 +36,7 @@ export function repliesWhenApplied(Server: ServerClass): void {
 }
 
 export function sendsOthersAway(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.ask(get("x"));
   n1.lead(1, "n2");
   n1.ask(get("x"), 2);
@@ -67,7 +67,7 @@ export function sendsOthersAway(Server: ServerClass): void {
 }
 
 function namesTheNewestLeader(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   const named = () => n1.told("c1").map((it) => (it.type === "NotLeader" ? it.leader : it.type));
   n1.lead(1, "n2");
   n1.lead(4, "n3");
@@ -77,7 +77,7 @@ function namesTheNewestLeader(Server: ServerClass): void {
     ["n3"],
     "n1 heard that n2 leads term 1, and then that n3 leads term 4. c1 wants to put x = a. The leader that n1 names in NotLeader (invariant 7)",
   );
-  n1.solo.clearSent();
+  n1.node.clearSent();
   n1.lead(2, "n2");
   n1.lead(3, "n2");
   n1.ask(put("x", "a"));
@@ -90,7 +90,7 @@ function namesTheNewestLeader(Server: ServerClass): void {
 
 /** What an old leader has proposed may be lost, and the client's next try is all that brings it back. */
 export function proposesAgain(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead();
   n1.ask(put("x", "a"));
   n1.lead(2, "n2");
@@ -104,7 +104,7 @@ export function proposesAgain(Server: ServerClass): void {
 }
 
 export function savesWhatIsApplied(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead();
   n1.apply(command(put("x", "a"), 1));
   const index = n1.apply(command(put("y", "b"), 2));
@@ -114,7 +114,7 @@ export function savesWhatIsApplied(Server: ServerClass): void {
     saved?.type === "Saved" && saved.index === index,
     `n1 has applied ${index} entries, and its log sent Save. n1 should answer Saved with index = ${index}, and it sent ${saved ? `index = ${(saved as { index: number }).index}` : "nothing"} (invariant 3)`,
   );
-  const n2 = new ServerBench(Server);
+  const n2 = new ServerHarness(Server);
   n2.lead();
   n2.hear({ type: "Restore", index, state: JSON.parse(JSON.stringify(saved.state)) });
   n2.hear({ type: "Save" });
@@ -129,7 +129,7 @@ export function savesWhatIsApplied(Server: ServerClass): void {
     ["a"],
     "Then this server applied a get of x. What the client got (invariant 3)",
   );
-  const behind = new ServerBench(Server);
+  const behind = new ServerHarness(Server);
   behind.lead(1, "n2");
   behind.apply(command(put("x", "a"), 1));
   behind.hear({ type: "Restore", ...n1.saved() });

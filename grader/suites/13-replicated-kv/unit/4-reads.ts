@@ -1,14 +1,14 @@
 import type { Json } from "#lib/sim";
 import type { Operation } from "#protocol/13-replicated-kv";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { ServerBench, type ServerClass } from "./server-harness.ts";
+import { type ServerClass, ServerHarness } from "./server-harness.ts";
 import { command } from "./store.ts";
 
 const put = (key: string, value: Json): Operation => ({ op: "put", key, value });
 const get = (key: string): Operation => ({ op: "get", key });
 
 export function readsWithoutTheLog(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "index");
+  const n1 = new ServerHarness(Server, "index");
   n1.lead();
   const index = n1.apply(command(put("x", "a"), 1, "c2"));
   n1.ask(get("x"));
@@ -43,7 +43,7 @@ export function readsWithoutTheLog(Server: ServerClass): void {
 }
 
 export function eachGetHasItsQuestion(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "index");
+  const n1 = new ServerHarness(Server, "index");
   n1.lead();
   n1.ask(get("x"));
   const [first] = n1.reads();
@@ -69,7 +69,7 @@ export function eachGetHasItsQuestion(Server: ServerClass): void {
 
 /** An answer may come when the server has lost its term, and leads again. */
 export function oldAnswersStayOld(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "index");
+  const n1 = new ServerHarness(Server, "index");
   n1.lead();
   n1.ask(get("x"));
   const [old] = n1.reads();
@@ -88,7 +88,7 @@ export function oldAnswersStayOld(Server: ServerClass): void {
 const leaseMs = 2_000;
 
 /** Asks one get, and gives the name of the question to the log. */
-function askUnderLease(n1: ServerBench): number {
+function askUnderLease(n1: ServerHarness): number {
   n1.lead();
   n1.ask(get("x"));
   const [read] = n1.reads();
@@ -100,9 +100,9 @@ function askUnderLease(n1: ServerBench): number {
 }
 
 export function leasesEnd(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "lease");
+  const n1 = new ServerHarness(Server, "lease");
   const read = askUnderLease(n1);
-  n1.solo.advance(300);
+  n1.node.advance(300);
   n1.hear({ type: "ReadState", read, index: 0, leaseMs });
   n1.ask(get("x"), 2);
   assertEqual(
@@ -110,14 +110,14 @@ export function leasesEnd(Server: ServerClass): void {
     2,
     "300 ms ago n1 asked whether it leads, and now it knows that no other server leads for 2,000 ms from then on. c1 reads again. The number of replies (invariant 4)",
   );
-  n1.solo.advance(1_580);
+  n1.node.advance(1_580);
   n1.ask(get("x"), 3);
   assertEqual(
     n1.replies().length,
     3,
     "The lease is 2,000 ms long, and n1's clock may be 5 % slow. 1,880 ms after the question, c1 reads again. The number of replies (invariant 4)",
   );
-  n1.solo.advance(21);
+  n1.node.advance(21);
   n1.ask(get("x"), 4);
   assertEqual(
     n1.replies().length,
@@ -128,12 +128,12 @@ export function leasesEnd(Server: ServerClass): void {
 
 /** A second question is open when the first one is answered. */
 export function leasesCountFromTheirQuestion(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "lease");
+  const n1 = new ServerHarness(Server, "lease");
   const read = askUnderLease(n1);
-  n1.solo.advance(1_000);
+  n1.node.advance(1_000);
   n1.ask(get("x"), 1, "c2");
   n1.hear({ type: "ReadState", read, index: 0, leaseMs });
-  n1.solo.advance(1_100);
+  n1.node.advance(1_100);
   n1.ask(get("x"), 2);
   assertEqual(
     n1.replies().length,
@@ -144,7 +144,7 @@ export function leasesCountFromTheirQuestion(Server: ServerClass): void {
 
 /** What an earlier leader has committed, this one may not have applied yet. */
 export function leasesNeedTheIndex(Server: ServerClass): void {
-  const n1 = new ServerBench(Server, "lease");
+  const n1 = new ServerHarness(Server, "lease");
   n1.lead();
   n1.ask(get("x"));
   n1.hear({ type: "ReadState", read: n1.reads()[0]!, index: 1, leaseMs: 1_000 });

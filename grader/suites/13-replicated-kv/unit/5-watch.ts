@@ -2,7 +2,7 @@ import { app, type Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Operation } from "#protocol/13-replicated-kv";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { hourMs, ServerBench, type ServerClass } from "./server-harness.ts";
+import { hourMs, type ServerClass, ServerHarness } from "./server-harness.ts";
 import { command } from "./store.ts";
 
 const put = (key: string, value: Json, ttlMs?: number): Operation => ({
@@ -15,19 +15,19 @@ const put = (key: string, value: Json, ttlMs?: number): Operation => ({
 const lateMs = 100;
 
 /** The changes that a client was told, as `revision: value`. */
-function changesTold(bench: ServerBench, client = "c1"): string[] {
-  return bench
+function changesTold(harness: ServerHarness, client = "c1"): string[] {
+  return harness
     .told(client)
     .flatMap((it) => (it.type === "Changes" ? it.changes : []))
     .map(({ revision, value }) => `${revision}: ${formatValue(value)}`);
 }
 
 export function tellsWatchers(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead(1, "n2");
   n1.apply(command(put("seat/1", "ann"), 1, "c3"));
   n1.apply(command(put("row/1", "x"), 2, "c3"));
-  for (const client of ["c1", "c2"]) n1.solo.receive(client, { type: "Watch", prefix: "seat/", from: 1 });
+  for (const client of ["c1", "c2"]) n1.node.receive(client, { type: "Watch", prefix: "seat/", from: 1 });
   n1.apply(command(put("seat/2", "bob"), 3, "c3"));
   n1.apply(command(put("seat", "no slash"), 4, "c3"));
   for (const client of ["c1", "c2"])
@@ -36,16 +36,16 @@ export function tellsWatchers(Server: ServerClass): void {
       ["1: ann", "3: bob"],
       `c1 and c2 both watch seat/ from revision 1 on, at n1, which doesn't lead. seat/1, row/1, seat/2 and seat were put. The revisions and values that ${client} was told (invariant 5)`,
     );
-  n1.solo.clearSent();
-  n1.solo.receive("c1", { type: "Watch", prefix: "seat/", from: 2 });
+  n1.node.clearSent();
+  n1.node.receive("c1", { type: "Watch", prefix: "seat/", from: 2 });
   n1.apply(command(put("seat/3", 0), 5, "c3"));
   assertEqual(
     changesTold(n1),
     ["3: bob", "5: 0"],
     "c1 has missed revision 3, and sends Watch again, from revision 2 on. Then seat/3 was put. What it was told since then (invariant 5)",
   );
-  n1.solo.clearSent();
-  n1.solo.receive("c1", { type: "Watch", prefix: "", from: 5 });
+  n1.node.clearSent();
+  n1.node.receive("c1", { type: "Watch", prefix: "", from: 5 });
   n1.apply(command({ op: "delete", key: "row/1" }, 6, "c3"));
   n1.apply(command({ op: "delete", key: "seat/3" }, 7, "c3"));
   assertEqual(
@@ -53,7 +53,7 @@ export function tellsWatchers(Server: ServerClass): void {
     ["5: 0", "6: null", "7: null"],
     'c1 sends Watch again, with the prefix "" this time, from revision 5 on. This ends its watch of seat/. Then row/1 and seat/3 were deleted. What c1 was told since then (invariant 5)',
   );
-  n1.solo.clearSent();
+  n1.node.clearSent();
   n1.apply(command(put("old/seat/1", "kim"), 8, "c3"));
   assertEqual(
     changesTold(n1, "c2"),
@@ -61,7 +61,7 @@ export function tellsWatchers(Server: ServerClass): void {
     "c2 watches the keys that begin with seat/, and old/seat/1 was put. What c2 was told (invariant 5)",
   );
   for (const [i, leader] of ["n3", "n1", "n2"].entries()) {
-    n1.solo.clearSent();
+    n1.node.clearSent();
     n1.lead(2 + i, leader);
     n1.apply(command(put("seat/4", leader), 9 + i, "c3"));
     assertEqual(
@@ -74,12 +74,12 @@ export function tellsWatchers(Server: ServerClass): void {
 
 /** A client may have seen more than the server that it asks now. */
 export function tellsNothingTwice(Server: ServerClass): void {
-  const ahead = new ServerBench(Server);
+  const ahead = new ServerHarness(Server);
   const entries = ["a", "b", "c"].map((value, i) => command(put("x", value), i + 1, "c3"));
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead(1, "n2");
   n1.apply(entries[0]!);
-  n1.solo.receive("c1", { type: "Watch", prefix: "", from: 3 });
+  n1.node.receive("c1", { type: "Watch", prefix: "", from: 3 });
   for (const entry of entries.slice(1)) n1.apply(entry);
   assertEqual(
     changesTold(n1),
@@ -90,8 +90,8 @@ export function tellsNothingTwice(Server: ServerClass): void {
   for (const entry of entries) ahead.apply(entry);
   ahead.hear({ type: "Save" });
   const saved = ahead.saved();
-  const fresh = new ServerBench(Server);
-  fresh.solo.receive("c1", { type: "Watch", prefix: "", from: 3 });
+  const fresh = new ServerHarness(Server);
+  fresh.node.receive("c1", { type: "Watch", prefix: "", from: 3 });
   fresh.hear({ type: "Restore", ...saved });
   assertEqual(
     changesTold(fresh),
@@ -100,53 +100,53 @@ export function tellsNothingTwice(Server: ServerClass): void {
   );
 }
 
-const expires = (bench: ServerBench) => bench.proposed().filter(({ type }) => type === "Expire");
+const expires = (harness: ServerHarness) => harness.proposed().filter(({ type }) => type === "Expire");
 
 export function countsTheTime(Server: ServerClass): void {
   const entry = command(put("x", "a", 500), 1);
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead();
   n1.apply(entry);
-  n1.solo.clockErrorMs = hourMs;
-  n1.solo.advance(250);
+  n1.node.clockErrorMs = hourMs;
+  n1.node.advance(250);
   n1.apply(command(put("y", "b"), 1, "c2"));
-  n1.solo.advance(249);
+  n1.node.advance(249);
   assertEqual(
     expires(n1),
     [],
     "x = a was put with ttlMs = 500 and applied 499 ms ago. Since then, n1's clock was set forward by an hour. What n1 proposes (invariant 6)",
   );
-  n1.solo.advance(lateMs);
+  n1.node.advance(lateMs);
   assertEqual(
     expires(n1),
     [{ type: "Expire", key: "x", revision: 1 }],
     "599 ms ago, x = a was put with ttlMs = 500, and 349 ms ago, another client put y. What the leader has proposed (invariant 6)",
   );
-  const follower = new ServerBench(Server);
+  const follower = new ServerHarness(Server);
   follower.lead(1, "n2");
   follower.apply(entry);
-  follower.solo.advance(2_000);
+  follower.node.advance(2_000);
   assertEqual(
     expires(follower),
     [],
     "n1 doesn't lead, and the time of x = a is over. What n1 proposes (invariant 6)",
   );
   follower.lead(2, "n1");
-  follower.solo.advance(499);
+  follower.node.advance(499);
   assertEqual(
     expires(follower),
     [],
     "Now n1 leads, since 499 ms. The old leader is gone, and x is still there. What n1 proposes: the new leader counts the whole time once more (invariant 6)",
   );
-  follower.solo.advance(lateMs);
+  follower.node.advance(lateMs);
   assertEqual(
     expires(follower).length,
     1,
     "n1 has led for 599 ms, and x = a may live for 500 ms. The number of values that n1 wants to end (invariant 6)",
   );
-  n1.solo.clearSent();
+  n1.node.clearSent();
   n1.lead(3, "n1");
-  n1.solo.advance(500 + lateMs);
+  n1.node.advance(500 + lateMs);
   assertThat(
     expires(n1).length > 0,
     `n1 proposed to end x in term 1, but this entry was lost. The next Leads said that n1 leads term 3. ${500 + lateMs} ms later, n1 hasn't proposed the Expire again, so x would stay forever, although its ttlMs is 500`,
@@ -155,14 +155,14 @@ export function countsTheTime(Server: ServerClass): void {
 
 /** A value of a key has a limit, and the next one has none. */
 export function endsNoOtherValue(Server: ServerClass): void {
-  const n1 = new ServerBench(Server);
+  const n1 = new ServerHarness(Server);
   n1.lead();
   const first = command(put("x", "a", 100), 1);
   n1.apply(first);
   n1.apply(command(put("x", "b"), 1, "c2"));
   n1.apply(first);
   n1.apply(command(put("y", 0, 0), 2, "c2"));
-  n1.solo.advance(2 * lateMs);
+  n1.node.advance(2 * lateMs);
   const proposed = expires(n1).map((it) =>
     it.type === "Expire" ? `${it.key} at revision ${it.revision}` : "",
   );
@@ -174,10 +174,10 @@ export function endsNoOtherValue(Server: ServerClass): void {
     proposed.includes("y at revision 3"),
     "y = 0 was put with ttlMs = 0, at revision 3. 200 ms later, n1 hasn't proposed to end this value (invariant 6)",
   );
-  n1.solo.clearSent();
+  n1.node.clearSent();
   n1.hear({ type: "Refused", entry: { type: "Expire", key: "y", revision: 3 } });
   assertEqual(
-    n1.solo.sent.filter(({ to }) => to !== app).length,
+    n1.node.sent.filter(({ to }) => to !== app).length,
     0,
     "The log refused an Expire, which no client has asked for. The number of messages that n1 sent to clients",
   );

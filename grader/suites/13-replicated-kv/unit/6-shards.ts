@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import { directory, type Operation, type ShardEntry } from "#protocol/13-replicated-kv";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { type GroupBench, Moving, type ShardClass, threeGroups } from "./group-harness.ts";
+import { type GroupHarness, Moving, type ShardClass, threeGroups } from "./group-harness.ts";
 
 /* The keys "x", "l" and "" are in shard 0, "y" is in shard 1, "z" in shard 2, and "w" in shard 11. */
 
@@ -10,7 +10,7 @@ const get = (key: string): Operation => ({ op: "get", key });
 const take = (key: string): Operation => ({ op: "cas", key, from: null, to: "kim" });
 const contains = (state: unknown, value: string) => JSON.stringify(state).includes(value);
 
-function reads(group: GroupBench, key: string, expected: Json, story: string): void {
+function reads(group: GroupHarness, key: string, expected: Json, story: string): void {
   assertEqual(
     group.ask(get(key)),
     expected,
@@ -156,7 +156,7 @@ export function repeatsEachStep(ShardServer: ShardClass): void {
 }
 
 /** Commits late copies of a group's entries of one type, from all moves before a version. */
-function applyAgain(group: GroupBench, type: ShardEntry["type"], version = Number.POSITIVE_INFINITY): void {
+function applyAgain(group: GroupHarness, type: ShardEntry["type"], version = Number.POSITIVE_INFINITY): void {
   const entries = group.log.filter((it) => it.type === type && "move" in it && it.move.version < version);
   group.commit([...new Set(entries)]);
 }
@@ -165,7 +165,7 @@ export function ignoresOldMoves(ShardServer: ShardClass): void {
   for (const type of ["Freeze", "Install", "Drop"] as const) {
     let [from, to] = threeGroups(ShardServer);
     for (let version = 2; version <= 12; version++) {
-      const late = (group: GroupBench, now: string) => {
+      const late = (group: GroupHarness, now: string) => {
         applyAgain(group, type, version);
         return `The shard of x goes back and forth. Group ${group.name} has ${now} it with version ${version}, and applies each ${type} of the earlier moves again.`;
       };

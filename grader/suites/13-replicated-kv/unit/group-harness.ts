@@ -17,14 +17,14 @@ const firstShards = { A: [0, 1, 11], B: [2], C: [] };
 const peers = [...Object.values(groups).flat(), directory, "c1", "c11", "c2", "__proto__"];
 
 /** The leader of one group. The test plays its log, and carries the messages between the groups. */
-export class GroupBench {
+export class GroupHarness {
   readonly name: keyof typeof groups;
   readonly servers: readonly NodeId[];
   readonly log: ShardEntry[] = [];
   readonly #ShardServer: ShardClass;
   /** All groups of a test count c2's requests together. */
   readonly #nextSeq: () => number;
-  #solo: NodeHarness<ShardMessage, unknown>;
+  #node: NodeHarness<ShardMessage, unknown>;
   #proposed: ShardEntry[] = [];
   #term = 0;
 
@@ -33,18 +33,18 @@ export class GroupBench {
     this.name = name;
     this.servers = groups[name];
     this.#nextSeq = nextSeq;
-    this.#solo = this.#nextServer();
+    this.#node = this.#nextServer();
     this.lead();
   }
 
-  lead(leader = this.#solo.self): void {
+  lead(leader = this.#node.self): void {
     this.hear(app, { type: "Leads", term: ++this.#term, leader });
   }
 
   /** A message arrives. What the leader proposes waits for `commit`. */
   hear(from: NodeId, message: ShardMessage): this {
-    if (from !== app) this.#solo.clearSent();
-    for (const { message: sent } of this.#solo.receive(from, message)) {
+    if (from !== app) this.#node.clearSent();
+    for (const { message: sent } of this.#node.receive(from, message)) {
       if (sent.type === "Propose") this.#proposed.push(sent.entry);
     }
     return this;
@@ -68,11 +68,11 @@ export class GroupBench {
 
   /** What the leader has sent to a node since the last message from outside the group. */
   told(node: NodeId): ShardMessage[] {
-    return this.#solo.sent.filter(({ to }) => to === node).map(({ message }) => message);
+    return this.#node.sent.filter(({ to }) => to === node).map(({ message }) => message);
   }
 
   hasSent(type: ShardMessage["type"]): boolean {
-    return this.#solo.sent.some(({ message }) => message.type === type);
+    return this.#node.sent.some(({ message }) => message.type === type);
   }
 
   /** The message about a move that each of these nodes must have got. */
@@ -101,7 +101,7 @@ export class GroupBench {
   }
 
   save(): Json {
-    const saved = this.#solo
+    const saved = this.#node
       .receive(app, { type: "Save" })
       .map(({ message }) => message)
       .find((it) => it.type === "Saved");
@@ -118,7 +118,7 @@ export class GroupBench {
     const restore =
       appliedCount < this.log.length &&
       ({ type: "Restore", index: this.log.length, state: this.save() } as const);
-    this.#solo = this.#nextServer();
+    this.#node = this.#nextServer();
     for (const [i, entry] of this.log.slice(0, appliedCount).entries())
       this.hear(app, { type: "Apply", index: i + 1, entry });
     if (restore) this.hear(app, restore);
@@ -133,9 +133,9 @@ export class GroupBench {
 }
 
 /** A has the shards 0, 1 and 11, B has shard 2, and C has none. */
-export function threeGroups(ShardServer: ShardClass): [GroupBench, GroupBench, GroupBench] {
+export function threeGroups(ShardServer: ShardClass): [GroupHarness, GroupHarness, GroupHarness] {
   let seq = 0;
-  const group = (name: GroupBench["name"]) => new GroupBench(ShardServer, name, () => ++seq);
+  const group = (name: GroupHarness["name"]) => new GroupHarness(ShardServer, name, () => ++seq);
   return [group("A"), group("B"), group("C")];
 }
 
@@ -143,10 +143,10 @@ export function threeGroups(ShardServer: ShardClass): [GroupBench, GroupBench, G
 export class Moving {
   readonly move: ShardMove;
   handover!: MoveMessage;
-  readonly #from: GroupBench;
-  readonly #to: GroupBench;
+  readonly #from: GroupHarness;
+  readonly #to: GroupHarness;
 
-  constructor(from: GroupBench, to: GroupBench, version: number, shard = 0) {
+  constructor(from: GroupHarness, to: GroupHarness, version: number, shard = 0) {
     this.move = { shard, version, from: from.name, to: to.name };
     this.#from = from;
     this.#to = to;

@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type {
   Entry,
   Exercise,
@@ -7,19 +7,17 @@ import type {
   ServerConfig,
   ServerMessage,
 } from "#protocol/13-replicated-kv";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type ServerClass = Exercise["Server"];
 export const hourMs = 3_600_000;
 
 /** One server of the work. The test plays its log and the clients. */
-export class ServerBench {
-  readonly solo: NodeHarness<ServerMessage, unknown>;
+export class ServerHarness extends RestartableHarness<ServerMessage> {
   #index = 0;
 
   constructor(Server: ServerClass, reads: ServerConfig["reads"] = "log") {
-    const node = new Server({ reads, driftPerMille: 50 });
-    this.solo = new NodeHarness(node, {
+    super(() => new Server({ reads, driftPerMille: 50 }), {
       self: "n1",
       peers: ["n2", "n3", "c1", "c2", "c3"],
       nowMs: 2 * hourMs,
@@ -27,7 +25,7 @@ export class ServerBench {
   }
 
   hear(message: ServerMessage): void {
-    this.solo.receive(app, message);
+    this.node.receive(app, message);
   }
 
   lead(term = 1, leader: NodeId = "n1"): void {
@@ -35,7 +33,7 @@ export class ServerBench {
   }
 
   ask(operation: Operation, seq = 1, client = "c1"): void {
-    this.solo.receive(client, { type: "Request", client, seq, operation });
+    this.node.receive(client, { type: "Request", client, seq, operation });
   }
 
   apply(entry: Entry): number {
@@ -45,7 +43,7 @@ export class ServerBench {
 
   /** What it has sent to a client since the last call of `take`. */
   told(client: NodeId): ServerMessage[] {
-    return this.solo.sent.flatMap(({ to, message }) => (to === client ? [message] : []));
+    return this.node.sent.flatMap(({ to, message }) => (to === client ? [message] : []));
   }
 
   replies(client = "c1"): Json[] {

@@ -2,17 +2,17 @@ import type { Row } from "#lib/sql";
 import type { GetTimestamp } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/reference-nodes.ts";
-import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
+import { type GatewayClass, GatewayHarness, isA } from "./gateway-harness.ts";
 
 const move = (from: string, to: string, amount = 60) =>
   `BEGIN; UPDATE accounts SET balance = balance - ${amount} WHERE id = '${from}'; UPDATE accounts SET balance = balance + ${amount} WHERE id = '${to}'; COMMIT;`;
 
-function balances({ rows }: GatewayBench): unknown[] {
+function balances({ rows }: GatewayHarness): unknown[] {
   return ["A", "B", "C", "D"].map((id) => (rows.get(`accounts/${id}`) as Row).balance);
 }
 
 export function movesMoney(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   g1.play();
   assertEqual(g1.results(), [1, 1], `${move("A", "C")} The list of results sent to the client`);
@@ -40,7 +40,7 @@ export function movesMoney(Gateway: GatewayClass): void {
 }
 
 export function stampsAfterTheLocks(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(
     "SELECT * FROM accounts WHERE id = 'B'; UPDATE accounts SET balance = 0 WHERE id = 'A'; UPDATE accounts SET balance = 0 WHERE id = 'C'",
   );
@@ -75,7 +75,7 @@ export function stampsAfterTheLocks(Gateway: GatewayClass): void {
 }
 
 export function commitsThePrimaryFirst(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   const held = g1.play(isA("Commit"));
   const primaries = new Set(g1.all("Prewrite").map(({ primary }) => primary));
@@ -109,7 +109,7 @@ export function commitsThePrimaryFirst(Gateway: GatewayClass): void {
 
 /** With one row, there is nothing left to do after the commit. */
 export function endsWithItsOnlyRow(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute("UPDATE accounts SET balance = balance - 60 WHERE id = 'A'");
   const [commit] = g1.play(isA("Commit"));
   assertThat(
@@ -133,11 +133,11 @@ export function endsWithItsOnlyRow(Gateway: GatewayClass): void {
 
 /** Late replies of the oracle: to the first question again, and to one that an earlier life of the gateway has asked. */
 export function tellsTimestampsApart(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("B", "D"), "t0");
   const [old] = g1.play(isA("GetTimestamp")) as GetTimestamp[];
   assertThat(old !== undefined, "The gateway never asked the oracle for a start timestamp (invariant 2)");
-  g1.crash();
+  g1.crashAndRestart();
   g1.said.length = 0;
   g1.execute(move("A", "C"));
   g1.hear("oracle", { type: "TimestampReply", requestId: old.requestId, ts: 3 });
@@ -162,7 +162,7 @@ export function tellsTimestampsApart(Gateway: GatewayClass): void {
 }
 
 export function beginsAgain(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   const [first] = g1.play(isA("Prewrite", "accounts/C"));
   assertThat(
@@ -197,7 +197,7 @@ export function beginsAgain(Gateway: GatewayClass): void {
 }
 
 export function beginsAgainIfAborted(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   const [commit] = g1.play(isA("Commit"));
   assertThat(commit?.type === "Commit", "A and C are locked, but the gateway sent no Commit to the primary");
@@ -220,7 +220,7 @@ export function beginsAgainIfAborted(Gateway: GatewayClass): void {
 }
 
 export function asksAgain(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   for (const type of ["GetTimestamp", "Get", "Prewrite", "Commit"] as const) {
     const lost = g1.play(isA(type));
@@ -251,7 +251,7 @@ export function asksAgain(Gateway: GatewayClass): void {
 
 /** A reply to an earlier phase comes once more, and says nothing about this one. */
 export function ignoresLateReplies(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C"));
   const prewrites = g1.play(isA("Prewrite"));
   for (const get of g1.all("Get")) g1.agree(get);
@@ -281,7 +281,7 @@ export function ignoresLateReplies(Gateway: GatewayClass): void {
 }
 
 export function keepsTransactionsApart(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(move("A", "C", 10), "t1");
   g1.execute(move("B", "D", 20), "t11");
   g1.execute("SELECT SUM(balance) FROM accounts", "constructor");

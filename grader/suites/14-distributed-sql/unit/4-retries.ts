@@ -1,8 +1,8 @@
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
+import { type GatewayClass, GatewayHarness, isA } from "./gateway-harness.ts";
 
 export function keepsSinceInEachTry(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute("UPDATE accounts SET balance = 0 WHERE id = 'C'");
   const attempts: number[] = [];
   for (let count = 1; count <= 3; count++) {
@@ -24,7 +24,7 @@ export function keepsSinceInEachTry(Gateway: GatewayClass): void {
 
 /** The second try changes fewer rows than the first, so it doesn't overwrite all that the first has computed. */
 export function forgetsTheLastTry(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(
     "INSERT INTO accounts (id, balance) VALUES ('E', 1); UPDATE accounts SET balance = 0 WHERE id = 'A'",
   );

@@ -14,7 +14,7 @@ const maxAttempts = 50;
 const key = "accounts/A";
 
 /** Clock oracles with skewed clocks, and a shard that stores row A. The test plays the gateways. */
-export class ClockBench {
+export class ClockHarness {
   readonly #keepers: readonly NodeHarness<GatewayMessage, unknown>[];
   readonly #shard: Shard;
   readonly #ClockOracle: OnClocks["ClockOracle"];
@@ -38,7 +38,7 @@ export class ClockBench {
   }
 
   /** Crashes an oracle and restarts it immediately. */
-  crash(i: number): void {
+  crashAndRestart(i: number): void {
     this.#keepers[i]!.crash();
     this.#keepers[i]!.restart(this.#newKeeper(i));
   }

@@ -1,4 +1,4 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type { Row } from "#lib/sql";
 import type {
   Command,
@@ -9,6 +9,7 @@ import type {
   Reply,
   ReplyMessage,
 } from "#protocol/14-distributed-sql";
+import { RestartableHarness } from "../../../testkit/index.ts";
 import { accounts, shards, times } from "../cluster/reference-nodes.ts";
 
 const lockedForYou: Reply = { type: "Prewritten" };
@@ -19,28 +20,29 @@ type Message<Type extends GatewayMessage["type"]> = Extract<GatewayMessage, { re
 const config: GatewayConfig = { shards, oracle: "oracle", ...times };
 
 /** A gateway alone. The test plays the oracle, and shards that agree to everything unless the test says otherwise. */
-export class GatewayBench {
-  readonly solo: NodeHarness<GatewayMessage, unknown>;
+export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   /** What the shards have. */
   readonly rows = new Map<Key, Row>(Object.entries(accounts(["A", "B", "C", "D"])) as [Key, Row][]);
   /** Everything that the gateway has sent so far, in order. */
   readonly said: GatewayMessage[] = [];
   ts = 10;
-  readonly #Gateway: GatewayClass;
   readonly #open: { readonly to: NodeId; readonly message: GatewayMessage }[] = [];
   readonly #prewritten = new Map<string, Row | null>();
 
   constructor(Gateway: GatewayClass) {
-    this.#Gateway = Gateway;
-    this.solo = new NodeHarness(new Gateway(config), { self: "g1", peers: ["oracle", "s1", "s2", "s3"] });
+    super(() => new Gateway(config), { self: "g1", peers: ["oracle", "s1", "s2", "s3"] });
+  }
+
+  protected override onRestart(): void {
+    this.#open.length = 0;
   }
 
   execute(sql: string, requestId = "t1"): void {
-    this.#note(this.solo.receive(app, { type: "Execute", requestId, sql }));
+    this.#note(this.node.receive(app, { type: "Execute", requestId, sql }));
   }
 
   hear(from: NodeId, message: GatewayMessage): void {
-    this.#note(this.solo.receive(from, message));
+    this.#note(this.node.receive(from, message));
   }
 
   /** Answers a command in this way. */
@@ -49,13 +51,7 @@ export class GatewayBench {
   }
 
   advance(ms: number): void {
-    this.#note(this.solo.advance(ms));
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.#open.length = 0;
-    this.solo.restart(new this.#Gateway(config));
+    this.#note(this.node.advance(ms));
   }
 
   /** Answers everything that is open, and what follows from it. What is held is given back, and stays without an answer. */

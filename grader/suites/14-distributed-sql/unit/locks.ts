@@ -2,7 +2,7 @@ import type { Row } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage, Intent } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/reference-nodes.ts";
-import { GatewayBench, type GatewayClass, isA } from "./gateway-harness.ts";
+import { type GatewayClass, GatewayHarness, isA } from "./gateway-harness.ts";
 
 const { lockTtlMs } = times;
 /** A lock on C of an old transaction, whose primary row is B. */
@@ -12,13 +12,13 @@ const read = "SELECT * FROM accounts WHERE id = 'C'";
 const isHeld = ({ type }: GatewayMessage) => type === "Get" || type === "Rollback" || type === "Commit";
 
 /** A gateway whose transaction needs C. For so long, C was locked whenever it asked, and the primary row hasn't answered. */
-function blockedFor(Gateway: GatewayClass, ms: number): GatewayBench {
-  const g1 = new GatewayBench(Gateway);
+function blockedFor(Gateway: GatewayClass, ms: number): GatewayHarness {
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(read);
   return blockedBy(holder, g1, ms);
 }
 
-function blockedBy(intent: Intent, g1: GatewayBench, ms: number): GatewayBench {
+function blockedBy(intent: Intent, g1: GatewayHarness, ms: number): GatewayHarness {
   for (let passedMs = 0; ; passedMs += 10) {
     for (const command of g1.play(isHeld) as Command[]) {
       if (command.type === "Get") g1.answer(command, { type: "Locked", intent });
@@ -51,7 +51,7 @@ export function asksThePrimary(Gateway: GatewayClass): void {
 
 /** The replies about D get lost at first, so the gateway learns of this lock later than of the lock on C. */
 function waitsForEachRow(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   const other: Intent = { startTs: 6, priorityTs: 3, primary: "accounts/A", row: { id: "D", balance: 160 } };
   const [laterMs, endMs] = [0.8 * lockTtlMs, 1.5 * lockTtlMs];
   g1.execute(`${read}; SELECT * FROM accounts WHERE id = 'D'`);
@@ -68,7 +68,7 @@ function waitsForEachRow(Gateway: GatewayClass): void {
   );
 }
 
-function goesOn(Gateway: GatewayClass, end: "Committed" | "Aborted"): GatewayBench {
+function goesOn(Gateway: GatewayClass, end: "Committed" | "Aborted"): GatewayHarness {
   const g1 = blockedFor(Gateway, 2 * lockTtlMs);
   const [question] = g1.all("Rollback");
   assertThat(
@@ -104,7 +104,7 @@ export function rollsBack(Gateway: GatewayClass): void {
 }
 
 /** C is free, so the transaction that has waited gets its row. */
-function finds(g1: GatewayBench, freed: Command, balance: number): void {
+function finds(g1: GatewayHarness, freed: Command, balance: number): void {
   g1.rows.set("accounts/C", { id: "C", balance });
   g1.answer(
     freed,
@@ -154,7 +154,7 @@ export function letsTheOlderFirst({ mayAbort }: Exercise): void {
 }
 
 export function keepsItsAge(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute("UPDATE accounts SET balance = 0 WHERE id = 'C'");
   const [first] = g1.play(isA("Prewrite"));
   assertThat(first?.type === "Prewrite", "A transaction updates C, but the gateway sent no Prewrite for it");
@@ -169,7 +169,7 @@ export function keepsItsAge(Gateway: GatewayClass): void {
 }
 
 export function abortsTheYoungerAtOnce(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute("UPDATE accounts SET balance = 0 WHERE id = 'C'");
   const [prewrite] = g1.play(isA("Prewrite"));
   assertThat(
@@ -186,7 +186,7 @@ export function abortsTheYoungerAtOnce(Gateway: GatewayClass): void {
 
 /** A row that isn't there was read, too: another transaction could insert it. */
 export function locksAllThatItReads(Gateway: GatewayClass): void {
-  const g1 = new GatewayBench(Gateway);
+  const g1 = new GatewayHarness(Gateway);
   g1.execute(
     `UPDATE accounts SET balance = 0 WHERE id = 'A'; ${read}; SELECT * FROM accounts WHERE id = 'X'`,
   );

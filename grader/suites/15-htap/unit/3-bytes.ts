@@ -3,7 +3,7 @@ import { pluralize } from "#lib/trace";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { rowsPerChunk, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
-import { account, closed, StoreBench } from "./store-harness.ts";
+import { account, closed, StoreHarness } from "./store-harness.ts";
 
 /* What a column store reads and writes, in bytes. */
 
@@ -13,13 +13,13 @@ const tableBytes = bytesOf(shopOrders);
 const enoughBytes = 4_000;
 
 /** A column store with the orders of a shop. They came in so many entries that all of them are in chunks, after this many merges. */
-export function shopBench(
+export function shopHarness(
   work: Exercise,
   mergeAt = 1,
   mergeCount = 1,
   config: Partial<StoreConfig> = {},
-): StoreBench {
-  const col = new StoreBench(work, { mergeAt, rowsPerChunk, ...config });
+): StoreHarness {
+  const col = new StoreHarness(work, { mergeAt, rowsPerChunk, ...config });
   const orders = shopOrders.map((row) => ({ id: row.id as string, row }));
   const entryCount = mergeAt * mergeCount;
   const each = orders.length / entryCount;
@@ -46,7 +46,7 @@ export function readsLittle(work: Exercise): void {
 }
 
 function readsLittleAfter(work: Exercise, mergeCount: number): void {
-  const col = shopBench(work, 1, mergeCount);
+  const col = shopHarness(work, 1, mergeCount);
   for (const [query, share, why] of [
     [sumOfAll, 20, "only one of ten columns"],
     [sumWhere({ column: "day", is: "=", to: 12 }), 40, "only one of 20 chunks, and only two of its columns"],
@@ -76,7 +76,7 @@ export function writesLittleFor(
   config: Partial<StoreConfig> = {},
 ): void {
   const most = Math.round(tableBytes / 10);
-  const col = shopBench(work, mergeAt, 1, config);
+  const col = shopHarness(work, mergeAt, 1, config);
   for (const { id, ...row } of shopOrders.slice(-count)) {
     const { position } = col.commit({ id: id as string, row: { id: id!, ...row, amount: 10_000 } });
     col.send(position);
@@ -102,13 +102,13 @@ export function forgetsOldEntries(work: Exercise, config: Partial<StoreConfig> =
   keepsFewWithoutRows(work, config);
 }
 
-function bytesOnDisk(col: StoreBench): number {
-  const { records: cells, entries } = col.solo.bufferedDisk;
+function bytesOnDisk(col: StoreHarness): number {
+  const { records: cells, entries } = col.node.bufferedDisk;
   return bytesOf([...cells]) + bytesOf(entries);
 }
 
 function keepsFew(work: Exercise, together: number, config: Partial<StoreConfig>): void {
-  const col = new StoreBench(work, { mergeAt: 10, rowsPerChunk: 4, ...config });
+  const col = new StoreHarness(work, { mergeAt: 10, rowsPerChunk: 4, ...config });
   col.commit(account("n0", "Bern", 0));
   col.send(1);
   while (col.ledger.end < 300) {
@@ -129,7 +129,7 @@ function keepsFew(work: Exercise, together: number, config: Partial<StoreConfig>
 
 /** Entries from before a restart wait as well. No restart comes right after a merge, whose last deletions needn't be safe yet. */
 function keepsFewAfterRestarts(work: Exercise, config: Partial<StoreConfig>): void {
-  const col = new StoreBench(work, { mergeAt: 10, ...config });
+  const col = new StoreHarness(work, { mergeAt: 10, ...config });
   for (let position = 1; position <= 100; position++) {
     col.commit(account(`n${position % 12}`, "Bern", position));
     col.send(position);
@@ -138,12 +138,12 @@ function keepsFewAfterRestarts(work: Exercise, config: Partial<StoreConfig>): vo
       bytes <= enoughBytes,
       `mergeAt is 10, and col has restarted after every fifth entry. The entries from before a restart still wait, so they count for the next merge. ${enoughBytes} bytes are enough for the 12 accounts and 10 entries. But after ${position} entries, col's disk has ${bytes} bytes (invariant 8)`,
     );
-    if (position % 5 === 3) col.restart();
+    if (position % 5 === 3) col.crashAndRestart();
   }
 }
 
 function keepsFewWithoutRows(work: Exercise, config: Partial<StoreConfig>): void {
-  const col = new StoreBench(work, { mergeAt: 10, ...config });
+  const col = new StoreHarness(work, { mergeAt: 10, ...config });
   for (let position = 1; position <= 100; position++) {
     col.commit(account("ann", "Bern", position), closed("ann"));
     col.send(position);

@@ -3,7 +3,7 @@ import { app } from "#lib/sim";
 import type { Exercise, StoreConfig } from "#protocol/15-htap";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { byCity } from "../cluster/accounts.ts";
-import { account, allAccounts, closed, crashes, fetchMs, StoreBench } from "./store-harness.ts";
+import { account, allAccounts, closed, crashes, fetchMs, StoreHarness } from "./store-harness.ts";
 
 const count: Query = {
   from: "accounts",
@@ -16,7 +16,7 @@ function entriesText(positions: readonly number[]): string {
 }
 
 export function followsTheLog(work: Exercise): void {
-  const col = new StoreBench(work);
+  const col = new StoreHarness(work);
   assertEqual(col.position("col has just started."), 0, "col has no entry yet. Its position (invariant 4)");
   for (const [id, balance] of [
     ["ann", 5],
@@ -47,7 +47,7 @@ export function followsTheLog(work: Exercise): void {
 }
 
 export function waitsForThePosition(work: Exercise): void {
-  const col = new StoreBench(work);
+  const col = new StoreHarness(work);
   for (const balance of [1, 2, 3]) col.commit(account("ann", "Bern", balance));
   col.send(1);
   const asked = [
@@ -66,10 +66,10 @@ export function waitsForThePosition(work: Exercise): void {
     );
   }
   const repliesTo = () => {
-    const sent = col.solo.sent.flatMap(({ to, message }) =>
+    const sent = col.node.sent.flatMap(({ to, message }) =>
       message.type === "Rows" ? [`${to}: question ${message.seq}, position ${message.position}`] : [],
     );
-    col.solo.clearSent();
+    col.node.clearSent();
     return sent.sort();
   };
   repliesTo();
@@ -97,7 +97,7 @@ export function waitsForThePosition(work: Exercise): void {
 
 /** Rows that are in the chunks change, move to another city, disappear and come back. */
 export function replacesOldRows(work: Exercise, config: Partial<StoreConfig> = {}): void {
-  const col = new StoreBench(work, { mergeAt: 3, rowsPerChunk: 2, ...config });
+  const col = new StoreHarness(work, { mergeAt: 3, rowsPerChunk: 2, ...config });
   const rich: Query = { ...count, where: [{ column: "balance", is: ">=", to: 50 }] };
   const ids = ["9", "10", "11", "ann", "anna", "", "constructor"];
   ids.forEach((id, i) => {
@@ -121,7 +121,7 @@ export function replacesOldRows(work: Exercise, config: Partial<StoreConfig> = {
 
 /** Many merges rewrite one chunk, and must not touch what the others have on the disk, whatever names the chunks have there. */
 function keepsTheOthers(work: Exercise, config: Partial<StoreConfig>): void {
-  const col = new StoreBench(work, { mergeAt: 1, rowsPerChunk: 2, ...config });
+  const col = new StoreHarness(work, { mergeAt: 1, rowsPerChunk: 2, ...config });
   col.commit(...Array.from({ length: 40 }, (_, i) => account(`n${10 + i}`, "Bern", i)));
   for (let balance = 1; balance <= 40; balance++) col.commit(account("n10", "Oslo", balance));
   for (let position = 1; position <= col.ledger.end; position++) {
@@ -136,14 +136,14 @@ function keepsTheOthers(work: Exercise, config: Partial<StoreConfig>): void {
 /** In the runs, a hole is seen only if both a crash and a Fetch fall into a short time. */
 export function confirmsWhatIsSafe(work: Exercise): void {
   for (const mergeAt of [100, 3]) {
-    const newBench = () => {
-      const bench = new StoreBench(work, { mergeAt });
-      for (let i = 1; i <= 5; i++) bench.commit(account(`n${i}`, "Bern", i));
-      bench.send(1);
-      bench.send(2);
-      return bench;
+    const newHarness = () => {
+      const harness = new StoreHarness(work, { mergeAt });
+      for (let i = 1; i <= 5; i++) harness.commit(account(`n${i}`, "Bern", i));
+      harness.send(1);
+      harness.send(2);
+      return harness;
     };
-    for (const { text, confirmed } of crashes(newBench, 3, 4)) {
+    for (const { text, confirmed } of crashes(newHarness, 3, 4)) {
       const [most, last] = [Math.max(2, ...confirmed), confirmed.at(-1)];
       assertThat(
         last === most,
@@ -155,24 +155,24 @@ export function confirmsWhatIsSafe(work: Exercise): void {
 
 export function survivesAMerge(work: Exercise): void {
   const config: Partial<StoreConfig> = { mergeAt: 4, rowsPerChunk: 2 };
-  const newBench = () => {
-    const bench = new StoreBench(work, config);
-    for (let i = 1; i <= 8; i++) bench.commit(account(`n${i % 5}`, "Bern", i), account("ann", "Oslo", -i));
-    bench.commit(closed("n1"), closed("n3"));
-    for (let position = 1; position <= 7; position++) bench.send(position);
-    return bench;
+  const newHarness = () => {
+    const harness = new StoreHarness(work, config);
+    for (let i = 1; i <= 8; i++) harness.commit(account(`n${i % 5}`, "Bern", i), account("ann", "Oslo", -i));
+    harness.commit(closed("n1"), closed("n3"));
+    for (let position = 1; position <= 7; position++) harness.send(position);
+    return harness;
   };
-  for (const { bench, text } of crashes(newBench, 8)) {
+  for (const { harness, text } of crashes(newHarness, 8)) {
     const story = `Entry 8 arrived, and mergeAt is 4. ${text}.`;
-    const position = bench.position(story);
+    const position = harness.position(story);
     assertThat(
       position >= 7,
       `${story} After the restart, col is at position ${position}, but it had confirmed the entries up to 7 (invariant 5)`,
     );
-    bench.send(8);
-    bench.send(9);
+    harness.send(8);
+    harness.send(9);
     assertEqual(
-      bench.position(`${story} Then the entries 8 and 9 arrived.`),
+      harness.position(`${story} Then the entries 8 and 9 arrived.`),
       9,
       `${story} Then the entries 8 and 9 arrived. The position of col (invariant 5)`,
     );
@@ -180,9 +180,9 @@ export function survivesAMerge(work: Exercise): void {
 }
 
 export function asksForMore(work: Exercise): void {
-  const col = new StoreBench(work);
+  const col = new StoreHarness(work);
   for (const balance of [1, 2, 3]) col.commit(account("ann", "Bern", balance));
-  const started = col.solo.sent.map(({ message }) => message);
+  const started = col.node.sent.map(({ message }) => message);
   assertEqual(
     started,
     [{ type: "Fetch", after: 0 }],
@@ -203,7 +203,7 @@ export function asksForMore(work: Exercise): void {
     [2],
     `Nothing has arrived for ${3 * fetchMs} ms. What col has confirmed in this time (invariant 7)`,
   );
-  col.solo.clockErrorMs = -3_600_000;
+  col.node.clockErrorMs = -3_600_000;
   assertEqual(
     [...new Set(col.wait(3 * fetchMs))],
     [2],

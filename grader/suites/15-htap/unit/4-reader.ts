@@ -1,20 +1,21 @@
-import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type NodeId } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Engine, Exercise, ReaderMessage } from "#protocol/15-htap";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { byCity } from "../cluster/accounts.ts";
 
 const retryMs = 50;
 const columnStores: readonly NodeId[] = ["col", "col1", "col11"];
 
 /** One reader of the work. The test plays the application, the row store and the column stores. */
-class Bench {
-  readonly #solo: NodeHarness<ReaderMessage, unknown>;
+class ReaderHarness extends RestartableHarness<ReaderMessage> {
   #seenCount = 0;
 
   constructor({ Reader }: Exercise) {
-    const reader = new Reader({ rowStore: "db", columnStores, retryMs });
-    this.#solo = new NodeHarness(reader, { self: "r1", peers: ["db", ...columnStores] });
+    super(() => new Reader({ rowStore: "db", columnStores, retryMs }), {
+      self: "r1",
+      peers: ["db", ...columnStores],
+    });
   }
 
   ask(seq: number, engine: Engine = "columns"): string[] {
@@ -31,19 +32,19 @@ class Bench {
   }
 
   wait(ms: number): string[] {
-    this.#solo.advance(ms);
+    this.node.advance(ms);
     return this.#news();
   }
 
   #hear(from: NodeId, message: ReaderMessage): string[] {
-    this.#solo.receive(from, message);
+    this.node.receive(from, message);
     return this.#news();
   }
 
   /** What it has sent since the last call. It may ask any of the column stores. */
   #news(): string[] {
-    const news = this.#solo.sent.slice(this.#seenCount);
-    this.#seenCount = this.#solo.sent.length;
+    const news = this.node.sent.slice(this.#seenCount);
+    this.#seenCount = this.node.sent.length;
     return news.map(({ to, message }) => {
       if (message.type === "Answer") {
         const { seq, position, rows } = message;
@@ -65,12 +66,12 @@ class Bench {
 
   /** The reader's clock is wrong from now on. Its timers aren't. */
   setClock(errorMs: number): void {
-    this.#solo.clockErrorMs = errorMs;
+    this.node.clockErrorMs = errorMs;
   }
 
   /** The column store that got the last Select; the last one for this question, if `seq` is given. */
   lastStore(seq?: number): NodeId {
-    const last = this.#solo.sent.findLast(
+    const last = this.node.sent.findLast(
       ({ message }) => message.type === "Select" && (seq === undefined || message.seq === seq),
     );
     assertThat(last !== undefined, "r1 has sent no Select (invariant 7)");
@@ -79,7 +80,7 @@ class Bench {
 }
 
 export function readsRows(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   assertEqual(
     r1.ask(1, "rows"),
     ["db: Select 1 after 0"],
@@ -93,7 +94,7 @@ export function readsRows(work: Exercise): void {
 }
 
 export function asksForThePosition(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   assertEqual(
     r1.ask(1),
     ["db: ReadIndex 1"],
@@ -122,7 +123,7 @@ export function asksForThePosition(work: Exercise): void {
 }
 
 export function asksForEachQuestion(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   r1.ask(9);
   assertEqual(
     r1.ask(10),
@@ -164,7 +165,7 @@ export function asksForEachQuestion(work: Exercise): void {
 }
 
 export function asksAgain(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   r1.ask(1);
   assertEqual(
     r1.wait(retryMs - 1),
@@ -204,7 +205,7 @@ export function asksAgain(work: Exercise): void {
 }
 
 function asksAgainWithAWrongClock(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   r1.ask(1);
   r1.setClock(-3_600_000);
   assertEqual(
@@ -221,7 +222,7 @@ function takesTurns(asked: readonly NodeId[]): boolean {
 
 /** If the questions shared one turn, each of three questions could ask the same one of three stores forever. */
 function asksAllStoresForEachQuestion(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   const asked = new Map<number, NodeId[]>([
     [1, []],
     [2, []],
@@ -242,7 +243,7 @@ function asksAllStoresForEachQuestion(work: Exercise): void {
 
 /** A repeated ReadState may start another Select, but it must not take the question back to the first store. */
 function asksAllStoresInSpiteOfRepeats(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   const asked: NodeId[] = [];
   r1.ask(1);
   for (let i = 0; i < 4; i++) {
@@ -259,7 +260,7 @@ function asksAllStoresInSpiteOfRepeats(work: Exercise): void {
 }
 
 export function answersOnce(work: Exercise): void {
-  const r1 = new Bench(work);
+  const r1 = new ReaderHarness(work);
   r1.ask(1);
   r1.wait(retryMs);
   r1.state(1, 4);

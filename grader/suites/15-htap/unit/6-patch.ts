@@ -3,9 +3,9 @@ import { formatValue } from "#lib/trace";
 import { bytesOf, type Columns, type Exercise } from "#protocol/15-htap";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { rowsPerChunk, shopOrders, sumOfAll } from "../cluster/shop.ts";
-import { forgetsOldEntries, largest, shopBench, sumOf, writesLittleFor } from "./3-bytes.ts";
+import { forgetsOldEntries, largest, shopHarness, sumOf, writesLittleFor } from "./3-bytes.ts";
 import { replacesOldRows } from "./3-store.ts";
-import { account, allAccounts, closed, crashes, StoreBench } from "./store-harness.ts";
+import { account, allAccounts, closed, crashes, StoreHarness } from "./store-harness.ts";
 
 const accounts: readonly Row[] = [
   { id: "n1", city: "Bern", balance: 0 },
@@ -79,7 +79,7 @@ function columnsOf(work: Exercise, rows: readonly Row[]): Columns {
 /** The amounts of many orders change. Nothing else does, but one order is new, and one is gone. */
 export function writesChangedColumns(work: Exercise): void {
   leavesOtherColumns(work);
-  const col = shopBench(work, 1, 1, { byColumn: true });
+  const col = shopHarness(work, 1, 1, { byColumn: true });
   const changed = shopOrders.filter((_, i) => i % 40 === 7);
   const [deleted, last] = [shopOrders[0]!, shopOrders.at(-1)!];
   const { position } = col.commit(
@@ -107,7 +107,7 @@ export function writesChangedColumns(work: Exercise): void {
  */
 export function leavesOtherColumns(work: Exercise): void {
   const letters = 20_000;
-  const col = new StoreBench(work, { mergeAt: 1, byColumn: true });
+  const col = new StoreHarness(work, { mergeAt: 1, byColumn: true });
   col.commit(account("ann", "m".repeat(letters), 0), account("bob", "Bern", 0), account("kim", "zermatt", 0));
   col.commit(account("bob", "Bern", 1));
   col.send(1);
@@ -124,7 +124,7 @@ const rich: Query = { ...allAccounts, where: [{ column: "balance", is: ">=", to:
 
 export function keepsEachChange(work: Exercise): void {
   leavesOtherColumns(work);
-  const col = new StoreBench(work, { mergeAt: 1, byColumn: true });
+  const col = new StoreHarness(work, { mergeAt: 1, byColumn: true });
   col.commit(account("ann", "Bern", 5), account("kim", "Oslo", 7));
   col.commit(account("kim", "Oslo", 60));
   col.sendAll();
@@ -136,7 +136,7 @@ export function keepsEachChange(work: Exercise): void {
 /** Bounds that only grow give right answers, but fewer and fewer chunks can be skipped. */
 function narrowsTheBounds(work: Exercise): void {
   const letters = 20_000;
-  const col = new StoreBench(work, { mergeAt: 1, byColumn: true });
+  const col = new StoreHarness(work, { mergeAt: 1, byColumn: true });
   col.commit(
     account("ann", "m".repeat(letters), 0),
     account("bob", "Bern", 60),
@@ -157,25 +157,25 @@ function narrowsTheBounds(work: Exercise): void {
 /** After the crash, a second merge finds what the first one has left. */
 export function survivesPatches(work: Exercise): void {
   leavesOtherColumns(work);
-  const newBench = () => {
-    const bench = new StoreBench(work, { mergeAt: 2, rowsPerChunk: 3, byColumn: true });
-    bench.commit(...["a", "b", "c", "d", "e", "f"].map((id, i) => account(id, "Bern", i)));
-    bench.commit(account("g", "Bern", 6), account("h", "Bern", 7), account("i", "Bern", 8));
-    bench.commit(account("a", "Bern", 60), account("e", "Oslo", 4));
-    bench.commit(account("b", "Rome", 70), account("h", "Bern", -7), closed("g"), account("j", null, 80));
-    bench.commit(account("i", "Pune", 8));
-    bench.commit(account("i", "Pune", 8));
-    for (const position of [1, 2, 3]) bench.send(position);
-    return bench;
+  const newHarness = () => {
+    const harness = new StoreHarness(work, { mergeAt: 2, rowsPerChunk: 3, byColumn: true });
+    harness.commit(...["a", "b", "c", "d", "e", "f"].map((id, i) => account(id, "Bern", i)));
+    harness.commit(account("g", "Bern", 6), account("h", "Bern", 7), account("i", "Bern", 8));
+    harness.commit(account("a", "Bern", 60), account("e", "Oslo", 4));
+    harness.commit(account("b", "Rome", 70), account("h", "Bern", -7), closed("g"), account("j", null, 80));
+    harness.commit(account("i", "Pune", 8));
+    harness.commit(account("i", "Pune", 8));
+    for (const position of [1, 2, 3]) harness.send(position);
+    return harness;
   };
-  for (const { bench, text } of crashes(newBench, 4)) {
+  for (const { harness, text } of crashes(newHarness, 4)) {
     const crashed = `mergeAt is 2, byColumn is true, and entry 4 arrived. ${text}.`;
-    for (const query of [allAccounts, rich]) bench.position(crashed, query);
+    for (const query of [allAccounts, rich]) harness.position(crashed, query);
     for (const position of [4, 5, 6]) {
-      bench.send(position);
+      harness.send(position);
       const story = `${crashed} After the restart, the entries up to ${position} arrived.`;
       for (const query of [allAccounts, rich])
-        assertEqual(bench.position(story, query), position, `${story} The position of col (invariant 5)`);
+        assertEqual(harness.position(story, query), position, `${story} The position of col (invariant 5)`);
     }
   }
 }

@@ -1,5 +1,5 @@
 import { type Query, type Row, toSql } from "#lib/query";
-import { type Effect, type Node, NodeHarness, type NodeId } from "#lib/sim";
+import type { Effect, Node, NodeId } from "#lib/sim";
 import {
   bytesOf,
   type Change,
@@ -9,7 +9,7 @@ import {
   type StoreConfig,
   type StoreMessage,
 } from "#protocol/15-htap";
-import { assertThat, type CrashPoint, crashPoints } from "../../../testkit/index.ts";
+import { assertThat, type CrashPoint, crashPoints, RestartableHarness } from "../../../testkit/index.ts";
 import { Ledger } from "../cluster/answer-history.ts";
 
 type StoreNode = Node<StoreMessage, unknown>;
@@ -22,20 +22,19 @@ export const allAccounts: Query = {
 };
 
 /** One column store of the work. The test plays the row store, whose log is the ledger, and the readers. */
-export class StoreBench {
+export class StoreHarness extends RestartableHarness<StoreMessage> {
   readonly ledger = new Ledger();
-  readonly solo: NodeHarness<StoreMessage, unknown>;
   /** The cells of its disk that it has read. A cell that is read twice is in memory the second time, so it counts once. */
-  readonly read = new Map<string, unknown>();
+  readonly read: Map<string, unknown>;
   /** How many bytes it has written to each cell. */
   readonly written = new Map<string, number>();
-  readonly #make: () => StoreNode;
   #seq = 0;
 
   constructor({ ColumnStore }: Exercise, config: Partial<StoreConfig> = {}) {
-    this.#make = () =>
-      this.#watched(new ColumnStore({ rowStore: "db", fetchMs, mergeAt: 1_000, rowsPerChunk: 4, ...config }));
-    this.solo = new NodeHarness(this.#make(), { self: "col", peers: ["db", "r1", "r11"] });
+    const fullConfig = { rowStore: "db", fetchMs, mergeAt: 1_000, rowsPerChunk: 4, ...config };
+    const read = new Map<string, unknown>();
+    super(() => recordReads(new ColumnStore(fullConfig), read), { self: "col", peers: ["db", "r1", "r11"] });
+    this.read = read;
   }
 
   /** Commits a transaction in the row store. The column store doesn't know of it yet. */
@@ -45,8 +44,8 @@ export class StoreBench {
 
   /** Sends the entries with these positions, in this order. Returns what the column store confirms. */
   send(...positions: readonly number[]): number[] {
-    const sent = this.solo.receive("db", this.entries(...positions));
-    this.#count(this.solo.effects);
+    const sent = this.node.receive("db", this.entries(...positions));
+    this.#count(this.node.effects);
     return fetchesIn(sent);
   }
 
@@ -60,7 +59,7 @@ export class StoreBench {
   }
 
   select(query: Query, after = 0, from: NodeId = "r1", seq = ++this.#seq): Rows | undefined {
-    const sent = this.solo.receive(from, { type: "Select", seq, query, after });
+    const sent = this.node.receive(from, { type: "Select", seq, query, after });
     const reply = sent.find(({ to, message }) => to === from && message.type === "Rows");
     return reply?.message as Rows | undefined;
   }
@@ -78,19 +77,13 @@ export class StoreBench {
   }
 
   wait(ms: number): number[] {
-    return fetchesIn(this.solo.advance(ms));
-  }
-
-  /** It crashes between two handlers, and starts again. */
-  restart(): void {
-    this.solo.crash();
-    this.solo.restart(this.#make());
+    return fetchesIn(this.node.advance(ms));
   }
 
   /** These entries arrive, and it crashes on the way. Returns what it confirmed before that and at its next start. */
-  sendAndCrash(positions: readonly number[], { count, kept }: CrashPoint): number[] {
-    const before = this.solo.receiveAndCrash("db", this.entries(...positions), count, kept);
-    return fetchesIn([...before, ...this.solo.restart(this.#make())]);
+  sendAndCrash(positions: readonly number[], crash: CrashPoint): number[] {
+    const { before, after } = this.receiveCrashAndRestart("db", this.entries(...positions), crash);
+    return fetchesIn([...before, ...after]);
   }
 
   #count(effects: readonly Effect[]): void {
@@ -102,36 +95,40 @@ export class StoreBench {
         this.written.set(cell, (this.written.get(cell) ?? 0) + bytesOf({ [cell]: cells[cell] }));
     }
   }
+}
 
-  /** Counts what the node reads. A disk belongs to one life of a node, so this begins at its start. */
-  #watched(node: StoreNode): StoreNode {
-    return {
-      onStart: (ctx) => {
-        const get = ctx.disk.get.bind(ctx.disk);
-        const counted = (cell: string) => {
-          const value = get(cell);
-          if (value !== undefined) this.read.set(cell, value);
-          return value;
-        };
-        Object.assign(ctx.disk, { get: counted });
-        node.onStart?.(ctx);
-      },
-      onMessage: (ctx, from, message) => node.onMessage(ctx, from, message),
-      onTimer: (ctx, timer) => node.onTimer?.(ctx, timer),
-    };
-  }
+/** Wraps a node so that every record it reads from its disk is added to `read`. */
+function recordReads(node: StoreNode, read: Map<string, unknown>): StoreNode {
+  return {
+    onStart: (ctx) => {
+      const get = ctx.disk.get.bind(ctx.disk);
+      const counted = (cell: string) => {
+        const value = get(cell);
+        if (value !== undefined) read.set(cell, value);
+        return value;
+      };
+      Object.assign(ctx.disk, { get: counted });
+      node.onStart?.(ctx);
+    },
+    onMessage: (ctx, from, message) => node.onMessage(ctx, from, message),
+    onTimer: (ctx, timer) => node.onTimer?.(ctx, timer),
+  };
 }
 
 /** For each way in which a store can crash when these entries arrive, a new store that has just done so. */
 export function* crashes(
-  newBench: () => StoreBench,
+  newHarness: () => StoreHarness,
   ...positions: readonly number[]
-): Generator<{ readonly bench: StoreBench; readonly text: string; readonly confirmed: readonly number[] }> {
-  const calm = newBench();
+): Generator<{
+  readonly harness: StoreHarness;
+  readonly text: string;
+  readonly confirmed: readonly number[];
+}> {
+  const calm = newHarness();
   calm.send(...positions);
-  for (const crash of crashPoints("col", calm.solo.effects)) {
-    const bench = newBench();
-    yield { bench, text: crash.text, confirmed: bench.sendAndCrash(positions, crash) };
+  for (const crash of crashPoints("col", calm.node.effects)) {
+    const harness = newHarness();
+    yield { harness, text: crash.text, confirmed: harness.sendAndCrash(positions, crash) };
   }
 }
 

@@ -1,4 +1,4 @@
-import { StoreBench, type StoreClass } from "./store-harness.ts";
+import { type StoreClass, StoreHarness } from "./store-harness.ts";
 
 /** What a store does on its disk, on average. All of it is counted. */
 export interface Costs {
@@ -18,7 +18,7 @@ const keyAt = (i: number) => `k${(i * 37) % keyCount}`;
 
 /** Puts 200 keys in turn, ten times each, and then asks for each of them. */
 export function costsOf(Store: StoreClass, mostSegments: number): Costs {
-  const n1 = new StoreBench(Store, { memtableSize, mostSegments });
+  const n1 = new StoreHarness(Store, { memtableSize, mostSegments });
   const bytesIn = (texts: readonly string[]) => texts.reduce((sum, text) => sum + text.length, 0);
   let putBytes = 0;
   for (let i = 0; i < putCount; i++) {

@@ -1,5 +1,5 @@
 import type { Exercise, StoreConfig } from "#protocol/16-nosql-models";
-import { mark, StoreBench, type StoreClass, valuePattern } from "./store-harness.ts";
+import { mark, type StoreClass, StoreHarness, valuePattern } from "./store-harness.ts";
 
 /** A store with levels, for the rules and the counts that are made for a `Store`. */
 export function leveled({ LeveledStore }: Exercise, growth: number): StoreClass {
@@ -14,7 +14,7 @@ export const keyAt = (i: number, keyCount: number) => `k${(i * 37) % keyCount}`;
 
 /** Puts so many keys in turn. `counts` says how many pairs the store has written for each put. */
 export function filled(Store: StoreClass, config: StoreConfig, keyCount: number, putCount: number) {
-  const n1 = new StoreBench(Store, config);
+  const n1 = new StoreHarness(Store, config);
   const counts = Array.from({ length: putCount }, (_, i) => {
     n1.written.length = 0;
     n1.put(keyAt(i, keyCount), mark(i));

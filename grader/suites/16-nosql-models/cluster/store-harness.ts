@@ -1,36 +1,35 @@
-import { app, type Effect, NodeHarness } from "#lib/sim";
+import { app, type Effect } from "#lib/sim";
 import type { Exercise, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
+import { RestartableHarness } from "../../../testkit/index.ts";
 import { Metered } from "./metered.ts";
 
 export type StoreClass = Exercise["Store"];
 
 /** One store of the work. The test plays its application, and counts what it writes and reads. */
-export class StoreBench {
-  readonly solo: NodeHarness<StoreMessage, unknown>;
+export class StoreHarness extends RestartableHarness<StoreMessage> {
   /** Everything that was written to the disk, as text. Each write is one of them. */
   readonly written: string[] = [];
-  readonly #Store: StoreClass;
-  readonly #config: StoreConfig;
-  #node!: Metered<StoreMessage, unknown>;
+  readonly #current: { metered?: Metered<StoreMessage, unknown> };
   #seq = 0;
 
   constructor(Store: StoreClass, config: StoreConfig) {
-    this.#Store = Store;
-    this.#config = config;
-    this.solo = new NodeHarness(this.newLife(), { self: "n1", peers: [] });
-    this.#note(this.solo.effects);
+    const current: { metered?: Metered<StoreMessage, unknown> } = {};
+    const createNode = () => {
+      current.metered = new Metered(new Store(config));
+      return current.metered;
+    };
+    super(createNode, { self: "n1", peers: [] });
+    this.#current = current;
+    this.#note(this.node.effects);
   }
 
-  newLife(): Metered<StoreMessage, unknown> {
-    this.#node = new Metered(new this.#Store(this.#config));
-    return this.#node;
+  protected override onRestart(): void {
+    this.#note(this.node.effects);
   }
 
-  /** Starts again after a crash. Gives what was read from the cells of the disk, as text. */
-  restart(): string {
-    this.solo.restart(this.newLife());
-    this.#note(this.solo.effects);
-    return JSON.stringify(this.#node.read);
+  /** The values that the current incarnation has read from its disk since it started or since the last `get` began. */
+  get reads() {
+    return this.#current.metered!.read;
   }
 
   /** Gives whether the store has answered Stored. */
@@ -41,23 +40,23 @@ export class StoreBench {
 
   /** Gives the value, or undefined if there is no answer, and how many cells of the disk were read for it. */
   get(key: string): { readonly value: string | null | undefined; readonly readCount: number } {
-    this.#node.read.length = 0;
+    this.reads.length = 0;
     const answer = this.#ask({ type: "Get", seq: ++this.#seq, key });
     return {
       value: answer?.type === "Value" ? answer.value : undefined,
-      readCount: this.#node.read.length,
+      readCount: this.reads.length,
     };
   }
 
   /** All that is on the disk, as text. */
   get disk(): string {
-    const { records: cells, entries } = this.solo.bufferedDisk;
+    const { records: cells, entries } = this.node.bufferedDisk;
     return JSON.stringify([[...cells], entries]);
   }
 
   #ask(message: StoreMessage & { readonly seq: number }): StoreMessage | undefined {
-    const sent = this.solo.receive(app, message);
-    this.#note(this.solo.effects);
+    const sent = this.node.receive(app, message);
+    this.#note(this.node.effects);
     return sent.find((it) => it.to === app && it.message.seq === message.seq)?.message;
   }
 

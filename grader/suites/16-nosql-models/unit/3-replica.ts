@@ -3,10 +3,10 @@ import { pluralize } from "#lib/trace";
 import { type Named, type ReplicaMessage, revisionId } from "#protocol/16-nosql-models";
 import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
 import { idsOf, revision } from "./2-revisions.ts";
-import { ReplicaBench, type ReplicaClass, sorted } from "./replica-harness.ts";
+import { type ReplicaClass, ReplicaHarness, sorted } from "./replica-harness.ts";
 
 export function editsFollow(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   assertEqual(n1.open("bob"), [], "The document bob isn't there yet. Its leaves");
   for (const id of ["bob", "", "__proto__", "bo"]) {
     let parent: string | null = null;
@@ -37,7 +37,7 @@ export function editsFollow(Replica: ReplicaClass): void {
 }
 
 export function oldEditsAreRefused(Replica: ReplicaClass): void {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   const first = n1.edited("bob", null, "a");
   const second = n1.edited("bob", first, "b");
   for (const [parent, text] of [
@@ -72,7 +72,7 @@ export function oldEditsAreRefused(Replica: ReplicaClass): void {
 
 /** What another device has done arrives, and makes a conflict. */
 function conflict(Replica: ReplicaClass, peer = "n2") {
-  const n1 = new ReplicaBench(Replica);
+  const n1 = new ReplicaHarness(Replica);
   const first = n1.edited("bob", null, "a");
   const own = n1.edited("bob", first, "b");
   const other = revision(`3-f 2-f ${first}`);
@@ -124,7 +124,7 @@ export function offersChanges(Replica: ReplicaClass): void {
     all,
     "n2 has sent no Checkpoint yet. What n1 offers to n2, each time that the timer runs out (invariants 4 and 5)",
   );
-  n1.solo.receive("n22", { type: "Checkpoint", upTo: offer!.upTo });
+  n1.node.receive("n22", { type: "Checkpoint", upTo: offer!.upTo });
   assertThat(
     n1.offered("n22") === undefined,
     "n22 has confirmed everything, and nothing has changed since then. n1 shouldn't send Changes to n22",
@@ -133,14 +133,14 @@ export function offersChanges(Replica: ReplicaClass): void {
     n1.offered("n2") !== undefined,
     "n22 has confirmed everything, but n2 hasn't. n1 should send Changes to n2 (invariant 5)",
   );
-  n1.solo.receive("n2", { type: "Checkpoint", upTo: offer!.upTo });
+  n1.node.receive("n2", { type: "Checkpoint", upTo: offer!.upTo });
   assertThat(
     n1.offered("n2") === undefined,
     "Now n2 has confirmed everything, too. n1 shouldn't send Changes to n2",
   );
-  n1.solo.clockErrorMs = -10_000;
+  n1.node.clockErrorMs = -10_000;
   const jam = n1.edited("jam", null, 6);
-  n1.solo.receive("n22", { type: "Checkpoint", upTo: 0 });
+  n1.node.receive("n22", { type: "Checkpoint", upTo: 0 });
   assertEqual(
     sorted(n1.offered("n22")?.changed),
     [{ id: "jam", revisions: [jam] }],
@@ -178,7 +178,7 @@ export function asksForWhatIsMissing(Replica: ReplicaClass): void {
     "n2 offers only revisions that n1 has. The upTo of the Checkpoint (invariant 7)",
   );
   assertThat(
-    n1.last(n1.solo.sent, "n2", "RevsDiff")?.upTo !== 10,
+    n1.last(n1.node.sent, "n2", "RevsDiff")?.upTo !== 10,
     "n2 offered only revisions that n1 has, but n1 sent RevsDiff (invariant 7)",
   );
 }
@@ -202,8 +202,8 @@ export function givesWhatIsMissing(Replica: ReplicaClass): void {
 }
 
 /** Carries the messages of one sync from a replica to a new one, and looks at all documents there. */
-function expectCopied(Replica: ReplicaClass, n1: ReplicaBench, ids: readonly string[]): void {
-  const n2 = new ReplicaBench(Replica);
+function expectCopied(Replica: ReplicaClass, n1: ReplicaHarness, ids: readonly string[]): void {
+  const n2 = new ReplicaHarness(Replica);
   const offer = n1.offered("n2");
   const diff = offer && n2.hear("n1", offer, "RevsDiff");
   const docs = diff && n1.hear("n2", diff, "BulkDocs");
@@ -227,17 +227,15 @@ export function survivesCrashes(Replica: ReplicaClass): void {
     [app, { type: "Edit", seq: 9, id, parent: null, isDeleted: false, body: "b" }, "Edited"],
     ["n2", { type: "BulkDocs", upTo: 4, documents: [{ id, revision: other }] }, "Checkpoint"],
   ] as const) {
-    const calm = new ReplicaBench(Replica);
-    calm.solo.receive(from, message);
-    for (const { count, kept, text } of crashPoints("n1", calm.solo.effects)) {
-      const n1 = new ReplicaBench(Replica);
+    const calm = new ReplicaHarness(Replica);
+    calm.node.receive(from, message);
+    for (const { count, kept, text } of crashPoints("n1", calm.node.effects)) {
+      const n1 = new ReplicaHarness(Replica);
       const tea = n1.edited("tea", null, 5);
-      n1.solo.receive("n22", { type: "Checkpoint", upTo: n1.offered("n22")?.upTo ?? 0 });
+      n1.node.receive("n22", { type: "Checkpoint", upTo: n1.offered("n22")?.upTo ?? 0 });
       // Nothing may be unsynced when the handler begins, because the crash counts the writes.
-      n1.solo.crash("all");
-      n1.solo.restart(n1.newLife());
-      const sent = n1.solo.receiveAndCrash(from, message, count, kept);
-      n1.solo.restart(n1.newLife());
+      n1.crashAndRestart("all");
+      const sent = n1.receiveCrashAndRestart(from, message, { count, kept }).before;
       const leaves = idsOf(n1.open(id));
       const told = `n1 handled ${message.type}. ${text}`;
       if (sent.some((it) => it.message.type === kind))

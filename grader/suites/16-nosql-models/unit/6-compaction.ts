@@ -1,7 +1,7 @@
 import { formatValue } from "#lib/trace";
 import type { Exercise, Segment } from "#protocol/16-nosql-models";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { mark, StoreBench, type StoreClass, timesIn, valuePattern } from "../cluster/store-harness.ts";
+import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "../cluster/store-harness.ts";
 
 export function mergesSegments({ mergeSegments }: Exercise): void {
   const segments: readonly Segment[] = [
@@ -58,18 +58,18 @@ export function mergesSegments({ mergeSegments }: Exercise): void {
 export function forgetsTheDeleted(Store: StoreClass): void {
   const config = { memtableSize: 2, mostSegments: 1 };
   const text = "mostSegments is 1, and memtableSize is 2";
-  expectForgotten(new StoreBench(Store, config), text);
+  expectForgotten(new StoreHarness(Store, config), text);
 
-  const emptied = new StoreBench(Store, config);
+  const emptied = new StoreHarness(Store, config);
   for (const value of ["x", null]) for (const key of ["a", "b"]) emptied.put(key, value);
   expectForgotten(emptied, `${text}. a and b were put and deleted, so that the only segment was empty`);
 
-  const large = new StoreBench(Store, config);
+  const large = new StoreHarness(Store, config);
   for (let i = 0; i < 30; i++) large.put(`k${i}`, "x");
   expectForgotten(large, `${text}. 30 keys were put, so that the only segment was large`);
 }
 
-function expectForgotten(n1: StoreBench, text: string): void {
+function expectForgotten(n1: StoreHarness, text: string): void {
   const puts: readonly (readonly [string, string | null])[] = [
     ["ghost", "«1»"],
     ["a", "x"],
@@ -94,7 +94,7 @@ function expectForgotten(n1: StoreBench, text: string): void {
 /** Each segment has one value of every key, so the values tell how many segments there are. */
 export function keepsFewOldValues(Store: StoreClass): void {
   const config = { memtableSize: 10, mostSegments: 3 };
-  const n1 = new StoreBench(Store, config);
+  const n1 = new StoreHarness(Store, config);
   for (let i = 0; i < 400; i++) {
     n1.put(`k${i % 10}`, mark(i));
     const most = 10 * config.mostSegments + config.memtableSize;
@@ -115,14 +115,13 @@ export function keepsFewOldValues(Store: StoreClass): void {
 const large = { memtableSize: 4, mostSegments: 8 };
 const putCount = 1_000;
 
-function filled(Store: StoreClass, putsInOneLife = Infinity): StoreBench {
-  const n1 = new StoreBench(Store, large);
+function filled(Store: StoreClass, putsInOneLife = Infinity): StoreHarness {
+  const n1 = new StoreHarness(Store, large);
   for (let i = 0; i < putCount; i++) {
     n1.put(`k${(i * 7) % putCount}`, mark(i));
     if ((i + 1) % putsInOneLife !== 0) continue;
     // The disk loses nothing, so the store has no reason to write a value again.
-    n1.solo.crash("all");
-    n1.restart();
+    n1.crashAndRestart("all");
   }
   return n1;
 }
@@ -132,7 +131,7 @@ export function writesFewTimes(Store: StoreClass): void {
   expectFewWrites(filled(Store, 40), ", and the machine started again after every 40 keys");
 }
 
-function expectFewWrites(n1: StoreBench, text: string): void {
+function expectFewWrites(n1: StoreHarness, text: string): void {
   const times = timesIn(n1.written, valuePattern);
   const average = [...times.values()].reduce((a, b) => a + b, 0) / putCount;
   assertThat(
@@ -163,7 +162,6 @@ export function readsFewSegments(Store: StoreClass): void {
       foundCount <= 248,
       `${told}. For 200 keys that are there, the store read its disk ${foundCount} times. At most 248 times are allowed (invariant 11)`,
     );
-    n1.solo.crash();
-    n1.restart();
+    n1.crashAndRestart();
   }
 }

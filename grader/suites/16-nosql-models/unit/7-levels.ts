@@ -1,7 +1,7 @@
 import type { Exercise } from "#protocol/16-nosql-models";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { filled, keyAt, leveled } from "../cluster/levels.ts";
-import { mark, StoreBench, timesIn } from "../cluster/store-harness.ts";
+import { mark, StoreHarness, timesIn } from "../cluster/store-harness.ts";
 
 const growth = 2;
 /** A level has each key once, and level 7 may have 512 pairs. So with 500 keys, no pair goes down any further. */
@@ -25,8 +25,7 @@ export function readsOneOfEachLevel(work: Exercise): void {
           `${told}. There are at most ${mostLevels} levels, but a Get of ${name} read ${count} segments. It may read one of each level (invariant 12)`,
         );
     }
-    n1.solo.crash();
-    n1.restart();
+    n1.crashAndRestart();
   }
   growsAsConfigured(work);
 }
@@ -66,7 +65,7 @@ export function writesFewTimes(work: Exercise): void {
 /** When the tombstone goes down, the old value is in the next level, or far below. */
 export function deletedStaysDeleted(work: Exercise): void {
   for (const others of [20, 60]) {
-    const n1 = new StoreBench(leveled(work, growth), config);
+    const n1 = new StoreHarness(leveled(work, growth), config);
     n1.put("phone", "555");
     for (let i = 0; i < others; i++) n1.put(`${i % 2 === 0 ? "a" : "z"}${i}`, "x");
     n1.put("phone", null);
@@ -82,7 +81,7 @@ export function deletedStaysDeleted(work: Exercise): void {
 }
 
 export function forgetsTheDeleted(work: Exercise): void {
-  const n1 = new StoreBench(leveled(work, growth), config);
+  const n1 = new StoreHarness(leveled(work, growth), config);
   for (let i = 0; i < 500; i += 10)
     for (const value of [mark(i), null]) for (let j = i; j < i + 10; j++) n1.put(`ghost ${j}.`, value);
   const left = timesIn([n1.disk], /ghost \d+\./g).size;

@@ -1,6 +1,6 @@
-import { app, type Json, NodeHarness, type NodeId } from "#lib/sim";
+import { app, type Json, type NodeId } from "#lib/sim";
 import type { Exercise, Named, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 
 export type ReplicaClass = Exercise["Replica"];
 const syncMs = 50;
@@ -9,20 +9,11 @@ type Kind = ReplicaMessage["type"];
 type Of<K extends Kind> = Extract<ReplicaMessage, { type: K }>;
 
 /** One replica of the work, n1. The test plays its application and the other replicas. */
-export class ReplicaBench {
-  readonly solo: NodeHarness<ReplicaMessage, unknown>;
-  readonly #Replica: ReplicaClass;
-  readonly #others: readonly NodeId[];
+export class ReplicaHarness extends RestartableHarness<ReplicaMessage> {
   #seq = 0;
 
   constructor(Replica: ReplicaClass, peers: readonly NodeId[] = ["n2", "n22"]) {
-    this.#Replica = Replica;
-    this.#others = peers;
-    this.solo = new NodeHarness(this.newLife(), { self: "n1", peers });
-  }
-
-  newLife(): InstanceType<ReplicaClass> {
-    return new this.#Replica({ peers: this.#others, syncMs });
+    super(() => new Replica({ peers, syncMs }), { self: "n1", peers });
   }
 
   edit(id: string, parent: RevisionId | null, body: Json, isDeleted = false): ReplicaMessage | undefined {
@@ -48,18 +39,18 @@ export class ReplicaBench {
   }
 
   #answer(seq: number, message: ReplicaMessage): ReplicaMessage | undefined {
-    const sent = this.solo.receive(app, message);
+    const sent = this.node.receive(app, message);
     return sent.find(({ to, message: it }) => to === app && "seq" in it && it.seq === seq)?.message;
   }
 
   /** Lets a few syncs pass. Gives what n1 last offered to a peer. */
   offered(peer: NodeId): Of<"Changes"> | undefined {
-    return this.last(this.solo.advance(3 * syncMs), peer, "Changes");
+    return this.last(this.node.advance(3 * syncMs), peer, "Changes");
   }
 
   /** A message of a peer arrives. Gives the answer of this type. */
   hear<K extends Kind>(peer: NodeId, message: ReplicaMessage, kind: K): Of<K> | undefined {
-    return this.last(this.solo.receive(peer, message), peer, kind);
+    return this.last(this.node.receive(peer, message), peer, kind);
   }
 
   last<K extends Kind>(

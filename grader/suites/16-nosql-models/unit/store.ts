@@ -2,18 +2,18 @@ import { app } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { StoreMessage } from "#protocol/16-nosql-models";
 import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
-import { mark, StoreBench, type StoreClass, timesIn, valuePattern } from "../cluster/store-harness.ts";
+import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "../cluster/store-harness.ts";
 
 /** Nothing is merged. */
 const manySegments = { memtableSize: 4, mostSegments: 1_000 };
 
-function expectValue(n1: StoreBench, key: string, expected: string | null, text: string): void {
+function expectValue(n1: StoreHarness, key: string, expected: string | null, text: string): void {
   const { value } = n1.get(key);
   assertEqual(value ?? null, expected, `${text}. The value of ${JSON.stringify(key)} (invariant 9)`);
 }
 
 export function findsWhatIsStored(Store: StoreClass): void {
-  const n1 = new StoreBench(Store, manySegments);
+  const n1 = new StoreHarness(Store, manySegments);
   const keys = ["", "constructor", "__proto__", "k1", "k11", "K1", "k"];
   expectValue(n1, "k1", null, "The store is new");
   for (let round = 1; round <= 3; round++)
@@ -28,8 +28,7 @@ export function findsWhatIsStored(Store: StoreClass): void {
   for (const key of keys) {
     n1.put(key, "");
     // The disk loses nothing here. A missing sync is the matter of other rules.
-    n1.solo.crash("all");
-    n1.restart();
+    n1.crashAndRestart("all");
     const text = `${JSON.stringify(key)} was put to "", which is no tombstone, and the machine started again`;
     expectValue(n1, key, "", text);
   }
@@ -38,7 +37,7 @@ export function findsWhatIsStored(Store: StoreClass): void {
 /** The tombstone is in memory, or in a newer segment than the value. */
 export function deletedStaysDeleted(Store: StoreClass, mostSegments = manySegments.mostSegments): void {
   for (let others = 0; others <= 12; others++) {
-    const n1 = new StoreBench(Store, { memtableSize: 2, mostSegments });
+    const n1 = new StoreHarness(Store, { memtableSize: 2, mostSegments });
     n1.put("phone", "555");
     for (let i = 0; i < others; i++) n1.put(`a${i}`, "x");
     n1.put("phone", null);
@@ -54,7 +53,7 @@ export function deletedStaysDeleted(Store: StoreClass, mostSegments = manySegmen
 }
 
 export function writesTwice(Store: StoreClass): void {
-  const n1 = new StoreBench(Store, manySegments);
+  const n1 = new StoreHarness(Store, manySegments);
   for (let i = 0; i < 80; i++) n1.put(`k${i}`, mark(i));
   const times = timesIn(n1.written, valuePattern);
   const most = [...times].reduce((a, b) => (b[1] > a[1] ? b : a), ["", 0]);
@@ -72,10 +71,10 @@ export function writesTwice(Store: StoreClass): void {
 
 /** There are more than ten segments, and one key is in most of them. */
 export function startsWithoutSegments(Store: StoreClass): void {
-  const n1 = new StoreBench(Store, manySegments);
+  const n1 = new StoreHarness(Store, manySegments);
   for (let i = 0; i < 50; i++) n1.put(i % 3 === 0 && i < 45 ? "often" : `k${i}`, mark(i));
-  n1.solo.crash();
-  const read = timesIn([n1.restart()], valuePattern);
+  n1.crashAndRestart();
+  const read = timesIn([JSON.stringify(n1.reads)], valuePattern);
   const text = "50 pairs were put, 15 of them with the key often, and the machine crashed";
   for (const [key, last] of [
     ["k1", 1],
@@ -97,18 +96,17 @@ type Pairs = readonly (readonly [key: string, value: string | null])[];
 export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: Pairs): void {
   const config = { memtableSize: 2, mostSegments };
   const begin = () => {
-    const n1 = new StoreBench(Store, config);
+    const n1 = new StoreHarness(Store, config);
     for (const [key, value] of puts.slice(0, -1)) n1.put(key, value);
     return n1;
   };
   const [key, value] = puts.at(-1)!;
   const message: StoreMessage = { type: "Put", seq: 1_000, key, value };
   const calm = begin();
-  calm.solo.receive(app, message);
-  for (const { count, kept, text } of crashPoints("n1", calm.solo.effects)) {
+  calm.node.receive(app, message);
+  for (const { count, kept, text } of crashPoints("n1", calm.node.effects)) {
     const n1 = begin();
-    const sent = n1.solo.receiveAndCrash(app, message, count, kept);
-    n1.restart();
+    const sent = n1.receiveCrashAndRestart(app, message, { count, kept }).before;
     const isStored = sent.some((it) => it.message.type === "Stored");
     const told = `${puts.map(([name, it]) => (it === null ? `delete ${name}` : `put ${name} = ${it}`)).join(", ")}. During the last of these, ${text}. After the restart`;
     const before = new Map(puts.slice(0, -1));
@@ -122,7 +120,7 @@ export function survivesCrashes(Store: StoreClass, mostSegments: number, puts: P
       }
       for (let i = 0; i < 3; i++) n1.put(`later${i}`, "x");
     }
-    const logLength = n1.solo.bufferedDisk.entries.length;
+    const logLength = n1.node.bufferedDisk.entries.length;
     assertThat(
       logLength <= config.memtableSize,
       `${told}, six more pairs were put, and the log has ${logLength} pairs. With ${config.memtableSize} keys or more in the memtable, the store should write a segment and empty the log (invariant 10)`,

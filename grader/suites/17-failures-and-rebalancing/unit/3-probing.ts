@@ -1,12 +1,12 @@
 import type { NodeId } from "#lib/sim";
 import type { Ping } from "#protocol/17-failures-and-rebalancing";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { MemberBench, type MemberClass, named, only, told } from "./member-harness.ts";
+import { type MemberClass, MemberHarness, named, only, told } from "./member-harness.ts";
 
 const six = ["n1", "n2", "n11", "n3", "constructor", "__proto__"];
 
 export function asksOneAPeriod(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const asked: NodeId[] = [];
   for (let period = 1; period <= 60; period++) {
     const { to, ping, sent } = n1.nextQuestion();
@@ -18,7 +18,7 @@ export function asksOneAPeriod(Member: MemberClass): void {
     asked.push(to);
     n1.answer(to, ping);
     // Not to the end of the period, because the next question comes then.
-    const others = n1.solo.advance(n1.config.periodMs - 20);
+    const others = n1.node.advance(n1.config.periodMs - 20);
     assertEqual(
       others.map(({ to: other, message }) => `${message.type} to ${other}`),
       [],
@@ -38,17 +38,17 @@ export function asksOneAPeriod(Member: MemberClass): void {
 }
 
 export function asksHelpers(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const helpers = new Set<NodeId>();
   for (let period = 1; period <= 40; period++) {
     const { to: target, ping } = n1.nextQuestion();
-    const early = n1.solo.advance(n1.config.ackMs - 1);
+    const early = n1.node.advance(n1.config.ackMs - 1);
     assertEqual(
       only(early, "PingReq").length,
       0,
       `ackMs is ${n1.config.ackMs}. The helpers that n1 asked 1 ms before this time was over`,
     );
-    const late = only(n1.solo.advance(2), "PingReq");
+    const late = only(n1.node.advance(2), "PingReq");
     assertEqual(
       new Set(late.map(({ to }) => to)).size,
       2,
@@ -80,45 +80,45 @@ export function copesWithFew(Member: MemberClass): void {
     [["n1", "n2", "n3"], 1],
     [["n1", "n2"], 0],
   ] as const) {
-    const n1 = new MemberBench(Member, members);
+    const n1 = new MemberHarness(Member, members);
     const { to } = n1.nextQuestion();
     assertEqual(
-      only(n1.solo.advance(n1.config.ackMs + 1), "PingReq").length,
+      only(n1.node.advance(n1.config.ackMs + 1), "PingReq").length,
       helperCount,
       `The members are ${members.join(", ")}, and ${to} doesn't answer n1. The number of helpers that n1 asked`,
     );
   }
-  const without = new MemberBench(Member, six, { helperCount: 0 });
+  const without = new MemberHarness(Member, six, { helperCount: 0 });
   const { to: silent } = without.nextQuestion();
   assertEqual(
-    only(without.solo.advance(without.config.ackMs + 1), "PingReq").length,
+    only(without.node.advance(without.config.ackMs + 1), "PingReq").length,
     0,
     `helperCount is 0, and n1 gets no answer from ${named(silent)}. The number of helpers that n1 asked`,
   );
-  const alone = new MemberBench(Member, ["n1"]);
-  assertEqual(alone.solo.advance(1_000), [], "n1 is the only member. What it sent in five periods");
+  const alone = new MemberHarness(Member, ["n1"]);
+  assertEqual(alone.node.advance(1_000), [], "n1 is the only member. What it sent in five periods");
 }
 
 export function callsSilent(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const { to } = n1.nextQuestion();
-  const early = n1.solo.advance(n1.config.periodMs - 1);
+  const early = n1.node.advance(n1.config.periodMs - 1);
   assertEqual(
     told(early),
     [],
     `n1 has got no answer from ${named(to)}, and the period isn't over. What n1 has told its application`,
   );
   assertEqual(
-    told(n1.solo.advance(1)),
+    told(n1.node.advance(1)),
     [`${to} silent`],
     `n1 has got no answer from ${named(to)} for a whole period, and no helper has passed an answer on. What n1 told its application then`,
   );
 }
 
 export function countsHelpersAnswers(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const { to, ping } = n1.nextQuestion();
-  const [request] = only(n1.solo.advance(n1.config.ackMs + 1), "PingReq");
+  const [request] = only(n1.node.advance(n1.config.ackMs + 1), "PingReq");
   n1.answer(request?.to ?? "n2", ping);
   assertEqual(
     told(n1.nextQuestion().sent),
@@ -128,9 +128,9 @@ export function countsHelpersAnswers(Member: MemberClass): void {
 }
 
 export function helps(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const ask = (from: NodeId, target: NodeId, seq: number) =>
-    n1.solo.receive(from, { type: "PingReq", seq, target, news: [] });
+    n1.node.receive(from, { type: "PingReq", seq, target, news: [] });
   const pings = [...ask("n2", "n3", 7), ...ask("n11", "n3", 7), ...ask("n2", "constructor", 8)];
   assertEqual(
     pings.map(({ to, message }) => `${message.type} to ${to}`),
@@ -149,11 +149,11 @@ export function helps(Member: MemberClass): void {
 
 /** n1 asks a member, while n1 also helps another member, whose question happens to have the same number. */
 export function keepsOwnQuestionApart(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six);
+  const n1 = new MemberHarness(Member, six);
   const { to, ping } = n1.nextQuestion();
   const target = six.find((it) => it !== to && it !== "n1" && it !== "n2")!;
   const [forwarded] = only(
-    n1.solo.receive("n2", { type: "PingReq", seq: ping.seq, target, news: [] }),
+    n1.node.receive("n2", { type: "PingReq", seq: ping.seq, target, news: [] }),
     "Ping",
   );
   if (forwarded) n1.answer(target, forwarded.message);
@@ -166,20 +166,20 @@ export function keepsOwnQuestionApart(Member: MemberClass): void {
 
 /** If two questions had the same number, a late answer to the first one would count for the second one. */
 export function numbersItsQuestions(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, ["n1", "n2"]);
+  const n1 = new MemberHarness(Member, ["n1", "n2"]);
   const seen = new Set<number>();
   for (let life = 1; life <= 5; life++) {
-    for (const { message } of only(n1.solo.advance(100 * n1.config.periodMs), "Ping")) {
+    for (const { message } of only(n1.node.advance(100 * n1.config.periodMs), "Ping")) {
       assertThat(
         !seen.has(message.seq),
         `n1 has asked ${seen.size} questions in ${life === 1 ? "its first life" : `${life} lives`}, and gives the next one the seq ${message.seq}. An earlier question had the same seq, so a late answer to it would count for the new one (invariant 1)`,
       );
       seen.add(message.seq);
     }
-    n1.crash();
+    n1.crashAndRestart();
   }
   const before = n1.nextQuestion().ping.seq;
-  n1.solo.clockErrorMs = -n1.config.periodMs;
+  n1.node.clockErrorMs = -n1.config.periodMs;
   assertThat(
     n1.nextQuestion().ping.seq !== before,
     `n1 has asked a question with the seq ${before}. Then n1's clock jumped back by ${n1.config.periodMs} ms, and n1 gave its next question the same seq. So a late answer to the first question would count for the second one (invariant 1)`,
@@ -187,10 +187,10 @@ export function numbersItsQuestions(Member: MemberClass): void {
 }
 
 export function ignoresLateAnswers(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, ["n1", "n2"]);
+  const n1 = new MemberHarness(Member, ["n1", "n2"]);
   const old: Ping[] = [];
   for (let period = 1; period <= 5; period++) old.push(n1.nextQuestion().ping);
-  n1.crash();
+  n1.crashAndRestart();
   n1.nextQuestion();
   for (const ping of old) n1.answer("n2", ping);
   assertEqual(

@@ -2,21 +2,21 @@ import type { NodeId } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { gossipsInEachMessage } from "./4-suspicion.ts";
-import { MemberBench, type MemberClass, named, only, told } from "./member-harness.ts";
+import { type MemberClass, MemberHarness, named, only, told } from "./member-harness.ts";
 
 const six = ["n1", "n2", "n11", "n3", "constructor", "__proto__"];
 const careful = { checksItself: true };
 
 /** n1 asks a member, and no answer comes. Returns the Pings with which n1 then tests whether it can be heard. */
-function silence(n1: MemberBench) {
+function silence(n1: MemberHarness) {
   const { to, ping, sent } = n1.nextQuestion();
-  const late = n1.solo.advance(n1.config.ackMs + 1);
+  const late = n1.node.advance(n1.config.ackMs + 1);
   const tests = only(late, "Ping").filter(({ message }) => message.asker === "n1");
   return { to, ping, sent, tests, requests: only(late, "PingReq") };
 }
 
 export function testsItself(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, careful);
+  const n1 = new MemberHarness(Member, six, careful);
   const seen = new Set<number>();
   const tested = new Set<NodeId>();
   for (let period = 1; period <= 25; period++) {
@@ -51,7 +51,7 @@ export function testsItself(Member: MemberClass): void {
     six.slice(1).sort(),
     "n1 has tested itself in each of 25 periods. It should choose at random, because the same few members may all be dead. All members that n1 has asked for that (invariant 11)",
   );
-  n1.crash();
+  n1.crashAndRestart();
   for (const { message } of silence(n1).tests) {
     assertThat(
       !seen.has(message.seq),
@@ -64,11 +64,11 @@ export function testsItself(Member: MemberClass): void {
 
 /** As long as all members answer, a test would be a waste. */
 function savesMessages(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, careful);
+  const n1 = new MemberHarness(Member, six, careful);
   const { to, ping } = n1.nextQuestion();
   n1.answer(to, ping);
   assertEqual(
-    n1.solo.advance(n1.config.periodMs - 20).length,
+    n1.node.advance(n1.config.periodMs - 20).length,
     0,
     `checksItself is true, and ${named(to)} has answered n1 at once. How many messages n1 then sent in this period (invariant 2)`,
   );
@@ -76,7 +76,7 @@ function savesMessages(Member: MemberClass): void {
 
 /** With news, n1 would also call the others dead after some time. */
 export function doubtsItself(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, { ...careful, newsLimit: 4 });
+  const n1 = new MemberHarness(Member, six, { ...careful, newsLimit: 4 });
   for (let period = 1; period <= 12; period++) {
     const { sent } = silence(n1);
     assertEqual(
@@ -85,7 +85,7 @@ export function doubtsItself(Member: MemberClass): void {
       `checksItself is true. For ${pluralize(period - 1, "period")}, n1 has heard only questions of n2, and no answer. What n1 has told its application (invariant 11)`,
     );
     // It hears others, but that doesn't show that others hear it.
-    n1.solo.receive("n2", { type: "Ping", seq: period, asker: "n2", news: [] });
+    n1.node.receive("n2", { type: "Ping", seq: period, asker: "n2", news: [] });
   }
   inThrees(Member);
   countsOnlyItsTest(Member);
@@ -93,7 +93,7 @@ export function doubtsItself(Member: MemberClass): void {
 
 /** One other member is enough for a test, even if it's believed to be dead. */
 function inThrees(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, ["n1", "n2", "n3"], { ...careful, newsLimit: 4 });
+  const n1 = new MemberHarness(Member, ["n1", "n2", "n3"], { ...careful, newsLimit: 4 });
   n1.hear({ node: "n3", status: "dead", incarnation: 0 });
   assertEqual(
     [1, 2, 3].flatMap(() => told(silence(n1).sent)),
@@ -103,11 +103,11 @@ function inThrees(Member: MemberClass): void {
 }
 
 function countsOnlyItsTest(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, careful);
+  const n1 = new MemberHarness(Member, six, careful);
   const { tests } = silence(n1);
   n1.nextQuestion();
   for (const { to, message } of tests) n1.answer(to, message);
-  n1.solo.advance(n1.config.ackMs + 1);
+  n1.node.advance(n1.config.ackMs + 1);
   assertEqual(
     told(n1.nextQuestion().sent),
     [],
@@ -116,7 +116,7 @@ function countsOnlyItsTest(Member: MemberClass): void {
 }
 
 export function blamesTheSilent(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, careful);
+  const n1 = new MemberHarness(Member, six, careful);
   const first = silence(n1);
   n1.answer(first.tests[0]!.to, first.tests[0]!.message);
   const second = silence(n1);
@@ -145,7 +145,7 @@ export function blamesTheSilent(Member: MemberClass): void {
 
 /** An old answer shows nothing, so it doesn't take back what a new answer has shown. */
 function staysHeard(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, six, careful);
+  const n1 = new MemberHarness(Member, six, careful);
   const old = silence(n1);
   const { to, tests } = silence(n1);
   for (const test of [...tests, ...old.tests]) n1.answer(test.to, test.message);
@@ -157,7 +157,7 @@ function staysHeard(Member: MemberClass): void {
 }
 
 function inPairs(Member: MemberClass): void {
-  const n1 = new MemberBench(Member, ["n1", "n2"], careful);
+  const n1 = new MemberHarness(Member, ["n1", "n2"], careful);
   n1.nextQuestion();
   assertEqual(
     told(n1.nextQuestion().sent),

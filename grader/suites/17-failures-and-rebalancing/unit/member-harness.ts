@@ -1,4 +1,4 @@
-import { NodeHarness, type NodeId } from "#lib/sim";
+import type { NodeId } from "#lib/sim";
 import type {
   Exercise,
   MemberConfig,
@@ -6,7 +6,7 @@ import type {
   News,
   Ping,
 } from "#protocol/17-failures-and-rebalancing";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import { times } from "../cluster/members.ts";
 
 export type MemberClass = Exercise["Member"];
@@ -14,22 +14,20 @@ type Message<Type extends MemberMessage["type"]> = Extract<MemberMessage, { read
 type Sent = { readonly to: NodeId; readonly message: MemberMessage };
 
 /** n1 alone. The test plays all the others. */
-export class MemberBench {
-  readonly solo: NodeHarness<MemberMessage, unknown>;
+export class MemberHarness extends RestartableHarness<MemberMessage> {
   readonly config: MemberConfig;
-  readonly #Member: MemberClass;
 
   constructor(Member: MemberClass, members: readonly NodeId[], more: Partial<MemberConfig> = {}) {
-    this.config = { ...times, newsLimit: 0, members, ...more };
-    this.#Member = Member;
-    this.solo = new NodeHarness(new Member(this.config), { self: "n1", peers: members });
+    const config = { ...times, newsLimit: 0, members, ...more };
+    super(() => new Member(config), { self: "n1", peers: members });
+    this.config = config;
   }
 
   /** Time passes until n1 asks a member by itself. */
   nextQuestion(): { readonly to: NodeId; readonly ping: Ping; readonly sent: readonly Sent[] } {
     const sent: Sent[] = [];
     for (let ms = 0; ms <= this.config.periodMs; ms++) {
-      sent.push(...this.solo.advance(1));
+      sent.push(...this.node.advance(1));
       const [question] = only(sent, "Ping").filter(({ message }) => message.asker === "n1");
       if (question) return { to: question.to, ping: question.message, sent };
     }
@@ -42,16 +40,11 @@ export class MemberBench {
     { seq, asker }: Pick<Ping, "seq" | "asker">,
     news: readonly News[] = [],
   ): readonly Sent[] {
-    return this.solo.receive(from, { type: "Ack", seq, asker, news });
+    return this.node.receive(from, { type: "Ack", seq, asker, news });
   }
 
   hear(...news: readonly News[]): readonly Sent[] {
-    return this.solo.receive("n2", { type: "Ping", seq: 1, asker: "n2", news });
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.solo.restart(new this.#Member(this.config));
+    return this.node.receive("n2", { type: "Ping", seq: 1, asker: "n2", news });
   }
 }
 

@@ -4,8 +4,8 @@ import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import {
   type Asked,
   config,
-  GatewayBench,
   type GatewayClass,
+  GatewayHarness,
   retryMs,
   sameQuestions,
 } from "./gateway-harness.ts";
@@ -13,31 +13,31 @@ import {
 const keys = ["x", "", "constructor", "__proto__", "k1", "k11"];
 
 export function servesFromTheOldStore(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway);
+  const harness = new GatewayHarness(Gateway);
   for (const key of keys) {
-    const first = bench.get(key);
+    const first = harness.get(key);
     sameQuestions(
-      bench.settle(),
+      harness.settle(),
       [{ to: "old", type: "Read", key }],
       `The application sent Get for the key ${JSON.stringify(key)}. What g1 asked (invariant 10)`,
     );
     assertEqual(
-      bench.done(first),
+      harness.done(first),
       null,
       `No client has written ${JSON.stringify(key)}. The value in Done (invariant 5)`,
     );
     for (const value of [`of ${key}`, "", "0", null]) {
-      const put = bench.put(key, value);
-      const asked = bench.settle();
+      const put = harness.put(key, value);
+      const asked = harness.settle();
       assertThat(
         asked.length === 1 && asked[0]?.question.type === "Write" && asked[0].store === "old",
         `The application sent Put. g1 should ask one question, a Write to the old store, but it asked ${asked.length} (invariant 10)`,
       );
-      assertEqual(bench.done(put), null, "The Write is done. The value in the Done for a Put");
-      const get = bench.get(key);
-      bench.settle();
+      assertEqual(harness.done(put), null, "The Write is done. The value in the Done for a Put");
+      const get = harness.get(key);
+      harness.settle();
       assertEqual(
-        bench.done(get),
+        harness.done(get),
         value,
         `The application put ${JSON.stringify(value)}. The value that a Get found afterwards (invariant 5)`,
       );
@@ -46,33 +46,33 @@ export function servesFromTheOldStore(Gateway: GatewayClass): void {
 }
 
 export function waitsForTheStore(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway);
-  const seq = bench.put("x", "a");
+  const harness = new GatewayHarness(Gateway);
+  const seq = harness.put("x", "a");
   assertThat(
-    bench.done(seq) === undefined,
+    harness.done(seq) === undefined,
     "g1 sent Done before the store had replied to the Write (invariant 5)",
   );
-  bench.settle();
+  harness.settle();
   assertThat(
-    bench.done(seq) !== undefined,
+    harness.done(seq) !== undefined,
     "The store has replied to the Write, but g1 didn't send Done (invariant 8)",
   );
 }
 
 export function asksUntilItHasAReply(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway);
-  const seq = bench.put("x", "a");
-  const [first] = bench.asked();
+  const harness = new GatewayHarness(Gateway);
+  const seq = harness.put("x", "a");
+  const [first] = harness.asked();
   assertThat(first !== undefined, "The application sent Put, but g1 asked the old store nothing");
   let clock = "";
   for (let tries = 2; tries <= 12; tries++) {
     if (tries === 8) {
-      bench.solo.clockErrorMs = -600_000;
+      harness.node.clockErrorMs = -600_000;
       clock =
         ". Its clock had been set back by ten minutes, and ctx.now with it. A timer doesn't go by the clock";
     }
-    bench.solo.advance(2 * retryMs);
-    const again = bench.asked();
+    harness.node.advance(2 * retryMs);
+    const again = harness.asked();
     assertThat(
       again.length > 0,
       `g1 has sent a Write ${pluralize(tries - 1, "time")}, and got no reply. Then ${2 * retryMs} ms passed, but g1 didn't send the Write again (invariant 8)${clock}`,
@@ -85,28 +85,28 @@ export function asksUntilItHasAReply(Gateway: GatewayClass): void {
       );
     }
   }
-  const reply = bench.replyTo(first);
-  for (let copy = 1; copy <= 3; copy++) bench.solo.receive(config.old, reply);
+  const reply = harness.replyTo(first);
+  for (let copy = 1; copy <= 3; copy++) harness.node.receive(config.old, reply);
   assertThat(
-    bench.done(seq) !== undefined,
+    harness.done(seq) !== undefined,
     "The reply to a repeated Write came, but g1 didn't send Done (invariant 8)",
   );
-  bench.solo.advance(20 * retryMs);
-  assertEqual(bench.asked(), [], "The Write has its reply. What g1 still sent afterwards (invariant 10)");
+  harness.node.advance(20 * retryMs);
+  assertEqual(harness.asked(), [], "The Write has its reply. What g1 still sent afterwards (invariant 10)");
 }
 
 /** Other requests come and go all the time, each sooner than `retryMs` after the one before. */
 export function asksAgainAmongOthers(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway);
-  bench.put("x", "a");
-  bench.asked();
+  const harness = new GatewayHarness(Gateway);
+  harness.put("x", "a");
+  harness.asked();
   let copies = 0;
   for (let i = 0; i < 12; i++) {
-    bench.solo.advance(retryMs / 3);
-    bench.get("y");
-    const asked = bench.asked();
+    harness.node.advance(retryMs / 3);
+    harness.get("y");
+    const asked = harness.asked();
     copies += asked.filter(({ question }) => question.type === "Write").length;
-    bench.answer(asked.filter(({ question }) => question.type === "Read"));
+    harness.answer(asked.filter(({ question }) => question.type === "Read"));
   }
   assertThat(
     copies > 0,
@@ -116,24 +116,24 @@ export function asksAgainAmongOthers(Gateway: GatewayClass): void {
 
 export function tellsRepliesApart(Gateway: GatewayClass): void {
   const rows = Array.from({ length: 12 }, (_, i) => ({ key: `k${i}`, version: i + 1, value: `v${i}` }));
-  const bench = new GatewayBench(Gateway, rows);
-  const late = bench.get("k0");
-  const [old] = bench.asked();
+  const harness = new GatewayHarness(Gateway, rows);
+  const late = harness.get("k0");
+  const [old] = harness.asked();
   assertThat(old !== undefined, "The application sent Get, but g1 asked the old store nothing");
-  bench.answer([old]);
-  bench.done(late);
-  const open = rows.map(({ key }) => bench.get(key));
-  const replies = bench.asked().map((it) => bench.replyTo(it));
-  bench.solo.receive(config.old, bench.replyTo(old));
-  bench.solo.receive(config.old, { type: "Reply", id: "", rows });
+  harness.answer([old]);
+  harness.done(late);
+  const open = rows.map(({ key }) => harness.get(key));
+  const replies = harness.asked().map((it) => harness.replyTo(it));
+  harness.node.receive(config.old, harness.replyTo(old));
+  harness.node.receive(config.old, { type: "Reply", id: "", rows });
   assertEqual(
-    open.map((seq) => bench.done(seq) === undefined),
+    open.map((seq) => harness.done(seq) === undefined),
     open.map(() => true),
     "Twelve requests are open. Then came a copy of an old reply, and a reply to a question that g1 never asked. Which requests are still open (invariant 5)",
   );
-  for (const reply of replies.reverse()) bench.solo.receive(config.old, reply);
+  for (const reply of replies.reverse()) harness.node.receive(config.old, reply);
   assertEqual(
-    open.map((seq) => bench.done(seq)),
+    open.map((seq) => harness.done(seq)),
     rows.map(({ value }) => value),
     "Twelve requests were open, and the replies came in reverse order. What each request was told (invariant 5)",
   );
@@ -142,11 +142,11 @@ export function tellsRepliesApart(Gateway: GatewayClass): void {
 export function namesEachQuestionOnce(Gateway: GatewayClass): void {
   const askedBy = new Map<string, { readonly self: string; readonly life: number; readonly asked: Asked }>();
   for (const self of ["g1", "g11", "g2", "g111"]) {
-    const bench = new GatewayBench(Gateway, [], self);
+    const harness = new GatewayHarness(Gateway, [], self);
     for (let life = 1; life <= 12; life++) {
       // Two Puts of one life are equal, and Puts of two lives never are.
-      for (let i = 0; i < 12; i++) bench.put("x", `life ${life}`);
-      for (const asked of bench.asked()) {
+      for (let i = 0; i < 12; i++) harness.put("x", `life ${life}`);
+      for (const asked of harness.asked()) {
         const { id } = asked.question;
         const before = askedBy.get(id);
         // A gateway may save its open questions, and send them again after a crash.
@@ -157,10 +157,10 @@ export function namesEachQuestionOnce(Gateway: GatewayClass): void {
         );
         if (!before) askedBy.set(id, { self, life, asked });
       }
-      bench.solo.crash();
+      harness.node.crash();
       // A crash can also fall into the start.
-      for (let count = 0; count < 3; count++) bench.solo.restartAndCrash(new Gateway(config), count);
-      bench.restart();
+      for (let count = 0; count < 3; count++) harness.crashDuringStart(count);
+      harness.restart();
     }
   }
 }

@@ -1,7 +1,7 @@
 import { pluralize } from "#lib/trace";
 import type { Row } from "#protocol/18-from-one-node-to-many";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { GatewayBench, type GatewayClass, retryMs } from "./gateway-harness.ts";
+import { type GatewayClass, GatewayHarness, retryMs } from "./gateway-harness.ts";
 
 const oddKeys = ["", "constructor", "__proto__", "k1", "k11", "K1"];
 
@@ -15,10 +15,10 @@ const byKey = (rows: readonly Row[]) => [...rows].sort((a, b) => (a.key < b.key 
 export function copiesEveryRow(Gateway: GatewayClass): void {
   for (const count of [0, 1, 6, 9, 10, 11, 20, 95]) {
     const rows = rowsOf(count);
-    const bench = new GatewayBench(Gateway, rows);
-    bench.fill(2);
-    const asked = bench.settle();
-    const { new: next } = bench.stores;
+    const harness = new GatewayHarness(Gateway, rows);
+    harness.fill(2);
+    const asked = harness.settle();
+    const { new: next } = harness.stores;
     const missing = byKey(rows).find(({ key }) => !next.rows.some((it) => it.key === key));
     assertThat(
       !missing,
@@ -26,7 +26,7 @@ export function copiesEveryRow(Gateway: GatewayClass): void {
     );
     assertEqual(byKey(next.rows), byKey(rows), "The rows in the new store after the Fill (invariant 9)");
     assertThat(
-      bench.confirmed("Filled").includes(2),
+      harness.confirmed("Filled").includes(2),
       `The new store has all rows, ${count} in number, but g1 didn't send Filled (invariant 8)`,
     );
     const most = count + Math.ceil(count / 10) + 1;
@@ -39,13 +39,13 @@ export function copiesEveryRow(Gateway: GatewayClass): void {
 
 export function waitsForTheNewStore(Gateway: GatewayClass): void {
   for (const lost of [0, 9, 10, 24]) {
-    const bench = new GatewayBench(Gateway, rowsOf(25));
-    bench.fill(2);
+    const harness = new GatewayHarness(Gateway, rowsOf(25));
+    harness.fill(2);
     let installs = 0;
     let held = false;
     for (let round = 0; round < 60; round++) {
-      const asked = bench.asked();
-      bench.answer(
+      const asked = harness.asked();
+      harness.answer(
         asked.filter(({ question }) => {
           const isHeld = question.type === "Install" && installs++ === lost;
           held ||= isHeld;
@@ -54,79 +54,79 @@ export function waitsForTheNewStore(Gateway: GatewayClass): void {
       );
     }
     assertThat(
-      held && !bench.confirmed("Filled").includes(2),
+      held && !harness.confirmed("Filled").includes(2),
       `The new store hasn't got row ${lost + 1} of 25 yet, because the Install was lost. But g1 sent Filled (invariant 9)`,
     );
-    bench.solo.advance(2 * retryMs);
-    bench.settle();
+    harness.node.advance(2 * retryMs);
+    harness.settle();
     assertThat(
-      bench.confirmed("Filled").includes(2),
+      harness.confirmed("Filled").includes(2),
       "An Install was lost. When it was sent again and had a reply, g1 didn't send Filled (invariant 8)",
     );
   }
 }
 
 export function copiesAgainAfterACrash(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway, rowsOf(25));
-  bench.fill(2);
-  bench.answer(bench.asked());
-  bench.crash();
-  bench.asked();
-  bench.fill(2);
+  const harness = new GatewayHarness(Gateway, rowsOf(25));
+  harness.fill(2);
+  harness.answer(harness.asked());
+  harness.crashAndRestart();
+  harness.asked();
+  harness.fill(2);
   assertThat(
-    !bench.confirmed("Filled").includes(2),
+    !harness.confirmed("Filled").includes(2),
     "g1 crashed while it was copying. Then the same Fill came again, and g1 sent Filled at once. The new store hasn't got all rows (invariant 9)",
   );
-  bench.settle();
+  harness.settle();
   assertThat(
-    bench.confirmed("Filled").includes(2),
+    harness.confirmed("Filled").includes(2),
     "g1 crashed while it was copying. Then the same Fill came again, but g1 never sent Filled (invariant 8)",
   );
 }
 
 export function confirmsAgain(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway, rowsOf(25));
-  bench.fill(2);
+  const harness = new GatewayHarness(Gateway, rowsOf(25));
+  harness.fill(2);
   let questions = 0;
-  for (let asked = bench.asked(); asked.length > 0; asked = bench.asked()) {
+  for (let asked = harness.asked(); asked.length > 0; asked = harness.asked()) {
     questions += asked.length;
-    bench.answer(asked);
-    if (bench.confirmed("Filled").includes(2)) continue;
-    bench.fill(2);
+    harness.answer(asked);
+    if (harness.confirmed("Filled").includes(2)) continue;
+    harness.fill(2);
     assertThat(
-      !bench.confirmed("Filled").includes(2) || bench.stores.new.rows.length === 25,
-      `The operator repeated its Fill while g1 was copying, and g1 sent Filled. The new store had ${pluralize(bench.stores.new.rows.length, "row")} of 25 (invariant 9)`,
+      !harness.confirmed("Filled").includes(2) || harness.stores.new.rows.length === 25,
+      `The operator repeated its Fill while g1 was copying, and g1 sent Filled. The new store had ${pluralize(harness.stores.new.rows.length, "row")} of 25 (invariant 9)`,
     );
   }
   assertThat(
     questions <= 29,
     `The operator repeated its Fill while g1 was copying 25 rows. g1 should ask 29 questions at most, but it asked ${questions} (invariant 10)`,
   );
-  bench.solo.clearSent();
-  bench.fill(2);
-  bench.settle();
+  harness.node.clearSent();
+  harness.fill(2);
+  harness.settle();
   assertEqual(
-    bench.confirmed("Filled"),
+    harness.confirmed("Filled"),
     [2],
     "The operator didn't get Filled, and sent Fill again. What g1 confirmed then (invariant 8)",
   );
 }
 
 export function copiesAgainInALaterStep(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway, rowsOf(12));
-  bench.fill(2);
-  bench.settle();
+  const harness = new GatewayHarness(Gateway, rowsOf(12));
+  harness.fill(2);
+  harness.settle();
   for (const step of [7, 12]) {
     const row = { key: "row 3", version: 100 + step, value: `new in ${step}` };
-    bench.stores.old.install(row);
-    bench.fill(step);
-    bench.settle();
+    harness.stores.old.install(row);
+    harness.fill(step);
+    harness.settle();
     assertThat(
-      bench.confirmed("Filled").includes(step),
+      harness.confirmed("Filled").includes(step),
       `g1 didn't confirm the Fill of step ${step} (invariant 8)`,
     );
     assertEqual(
-      bench.stores.new.rows.find(({ key }) => key === row.key),
+      harness.stores.new.rows.find(({ key }) => key === row.key),
       row,
       `The old store got a new version of a row, and then came the Fill of step ${step}. The row in the new store (invariant 9)`,
     );
@@ -137,57 +137,57 @@ export function copiesAgainInALaterStep(Gateway: GatewayClass): void {
 export function tellsFillsApart(Gateway: GatewayClass): void {
   const rows = rowsOf(12);
   const { key } = byKey(rows).at(-1)!;
-  const bench = new GatewayBench(Gateway, rows);
-  const held: ReturnType<GatewayBench["asked"]> = [];
-  bench.fill(2);
-  for (let asked = bench.asked(); asked.length > 0; asked = bench.asked()) {
+  const harness = new GatewayHarness(Gateway, rows);
+  const held: ReturnType<GatewayHarness["asked"]> = [];
+  harness.fill(2);
+  for (let asked = harness.asked(); asked.length > 0; asked = harness.asked()) {
     const isLast = asked.map(({ question }) => question.type === "Install" && question.row.key === key);
     held.push(...asked.filter((_, i) => isLast[i]));
-    bench.answer(asked.filter((_, i) => !isLast[i]));
+    harness.answer(asked.filter((_, i) => !isLast[i]));
   }
   const row = { key, version: 100, value: "new" };
-  bench.stores.old.install(row);
-  bench.fill(7);
-  const begun = bench.asked();
-  bench.answer(held);
-  bench.settle();
-  bench.fill(7);
-  const has = () => bench.stores.new.rows.some(({ version }) => version === row.version);
+  harness.stores.old.install(row);
+  harness.fill(7);
+  const begun = harness.asked();
+  harness.answer(held);
+  harness.settle();
+  harness.fill(7);
+  const has = () => harness.stores.new.rows.some(({ version }) => version === row.version);
   assertThat(
-    has() || !bench.confirmed("Filled").includes(7),
+    has() || !harness.confirmed("Filled").includes(7),
     "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. g1 finished the first Fill, and then also sent Filled for step 7. But the new store hasn't got the changed row (invariant 9)",
   );
-  bench.answer(begun);
-  bench.settle();
-  bench.fill(7);
+  harness.answer(begun);
+  harness.settle();
+  harness.fill(7);
   assertThat(
-    has() && bench.confirmed("Filled").includes(7),
+    has() && harness.confirmed("Filled").includes(7),
     "The Fill of step 7 came while g1 worked on the Fill of step 2. g1 never finished the second Fill (invariant 8)",
   );
 }
 
 /** A gateway may ignore a late Fill, or copy the rows for it. Either way, the present Fill has to go on. */
 export function goesOnAfterALateFill(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway, rowsOf(25));
-  bench.fill(2);
-  bench.settle();
-  bench.fill(7);
-  bench.answer(bench.asked());
-  bench.fill(2);
-  const open = bench.asked();
-  bench.fill(7);
-  const next = bench.asked();
+  const harness = new GatewayHarness(Gateway, rowsOf(25));
+  harness.fill(2);
+  harness.settle();
+  harness.fill(7);
+  harness.answer(harness.asked());
+  harness.fill(2);
+  const open = harness.asked();
+  harness.fill(7);
+  const next = harness.asked();
   const fresh = next.filter(({ question }) => !open.some((it) => it.question.id === question.id));
   assertThat(
     !fresh.some(({ question }) => question.type === "Scan" && question.after === null),
     "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Then the operator repeated the Fill of step 7, and g1 began again with the first row (invariant 10)",
   );
-  bench.answer([...open, ...fresh]);
-  bench.settle();
-  bench.fill(7);
-  bench.settle();
+  harness.answer([...open, ...fresh]);
+  harness.settle();
+  harness.fill(7);
+  harness.settle();
   assertThat(
-    bench.confirmed("Filled").includes(7),
+    harness.confirmed("Filled").includes(7),
     "While g1 copied 25 rows for the Fill of step 7, a late Fill with step 2 came. Each question has a reply, and the operator has repeated its Fill, but g1 didn't send Filled for step 7 (invariant 8)",
   );
 }
@@ -195,49 +195,49 @@ export function goesOnAfterALateFill(Gateway: GatewayClass): void {
 /** Both Fills copy the same rows at the same time, and the replies for the first one come while the second one waits for its own. */
 export function countsRepliesApart(Gateway: GatewayClass): void {
   const rows = rowsOf(12);
-  const bench = new GatewayBench(Gateway, rows);
-  bench.fill(2);
-  bench.answer(bench.asked());
-  const first = bench.asked();
+  const harness = new GatewayHarness(Gateway, rows);
+  harness.fill(2);
+  harness.answer(harness.asked());
+  const first = harness.asked();
   const row = { ...byKey(rows)[0]!, version: 100, value: "new" };
-  bench.stores.old.install(row);
-  bench.fill(7);
-  bench.answer(bench.asked());
-  const held: ReturnType<GatewayBench["asked"]> = [];
-  for (let asked = [...bench.asked(), ...first]; asked.length > 0; asked = bench.asked()) {
+  harness.stores.old.install(row);
+  harness.fill(7);
+  harness.answer(harness.asked());
+  const held: ReturnType<GatewayHarness["asked"]> = [];
+  for (let asked = [...harness.asked(), ...first]; asked.length > 0; asked = harness.asked()) {
     const isNew = asked.map(({ question }) => question.type === "Install" && question.row.version === 100);
     held.push(...asked.filter((_, i) => isNew[i]));
-    bench.answer(asked.filter((_, i) => !isNew[i]));
+    harness.answer(asked.filter((_, i) => !isNew[i]));
   }
-  bench.fill(7);
+  harness.fill(7);
   assertThat(
-    held.length > 0 && !bench.confirmed("Filled").includes(7),
+    held.length > 0 && !harness.confirmed("Filled").includes(7),
     "While g1 worked on the Fill of step 2, a row changed in the old store, and then came the Fill of step 7. The new store has replied to each Install except the one with the changed row, and g1 sent Filled for step 7 (invariant 9)",
   );
-  bench.answer(held);
-  bench.settle();
-  bench.fill(7);
+  harness.answer(held);
+  harness.settle();
+  harness.fill(7);
   assertThat(
-    bench.confirmed("Filled").includes(7),
+    harness.confirmed("Filled").includes(7),
     "The Fill of step 7 came while g1 worked on the Fill of step 2. The new store has replied to each Install, but g1 didn't send Filled for step 7 (invariant 8)",
   );
 }
 
 export function servesMeanwhile(Gateway: GatewayClass): void {
-  const bench = new GatewayBench(Gateway, rowsOf(25));
-  bench.fill(2);
-  const copying = bench.asked();
-  const seq = bench.get("row 3");
-  bench.answer(bench.asked());
+  const harness = new GatewayHarness(Gateway, rowsOf(25));
+  harness.fill(2);
+  const copying = harness.asked();
+  const seq = harness.get("row 3");
+  harness.answer(harness.asked());
   assertEqual(
-    bench.done(seq),
+    harness.done(seq),
     "v9",
     "While g1 copies the rows, the application sent Get. The value in Done (invariant 8)",
   );
-  bench.answer(copying);
-  bench.settle();
+  harness.answer(copying);
+  harness.settle();
   assertThat(
-    bench.confirmed("Filled").includes(2),
+    harness.confirmed("Filled").includes(2),
     "g1 served a Get while it was copying, but then g1 never sent Filled (invariant 8)",
   );
 }

@@ -1,90 +1,90 @@
 import type { Close } from "#protocol/18-from-one-node-to-many";
 import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
-import { config, GatewayBench, type GatewayClass, retryMs, sameQuestions } from "./gateway-harness.ts";
+import { config, type GatewayClass, GatewayHarness, retryMs, sameQuestions } from "./gateway-harness.ts";
 
 const x = { key: "x", version: 9, value: "a" };
 
 /** A gateway in the phase new, with x in both stores. The pause is step 3, and the new store is alone from step 4 on. */
-function gatewayInNew(Gateway: GatewayClass): GatewayBench {
-  const bench = new GatewayBench(Gateway, [x]);
-  bench.stores.new.install(x);
-  bench.go("bridge", "new");
-  return bench;
+function gatewayInNew(Gateway: GatewayClass): GatewayHarness {
+  const harness = new GatewayHarness(Gateway, [x]);
+  harness.stores.new.install(x);
+  harness.go("bridge", "new");
+  return harness;
 }
 
-function pause(bench: GatewayBench): void {
-  bench.close(3, "pause");
-  bench.settle();
-  bench.close(3, "pause");
-  confirms(bench, 3, "No Put was under way, and the operator sent Close with the stage pause twice");
+function pause(harness: GatewayHarness): void {
+  harness.close(3, "pause");
+  harness.settle();
+  harness.close(3, "pause");
+  confirms(harness, 3, "No Put was under way, and the operator sent Close with the stage pause twice");
 }
 
-function confirms(bench: GatewayBench, step: number, when: string): void {
+function confirms(harness: GatewayHarness, step: number, when: string): void {
   assertThat(
-    bench.confirmed().includes(step),
+    harness.confirmed().includes(step),
     `${when}. g1 didn't send Entered for step ${step} (invariant 8)`,
   );
 }
 
 export function writesNothingInThePause(Gateway: GatewayClass): void {
-  const bench = gatewayInNew(Gateway);
-  pause(bench);
-  const puts = [bench.put("x", "b"), bench.put("y", "c")];
-  bench.solo.advance(3 * retryMs);
+  const harness = gatewayInNew(Gateway);
+  pause(harness);
+  const puts = [harness.put("x", "b"), harness.put("y", "c")];
+  harness.node.advance(3 * retryMs);
   sameQuestions(
-    bench.asked(),
+    harness.asked(),
     [],
     "In the pause, the application sent two Puts. The questions of g1 (invariant 11)",
   );
   assertThat(
-    puts.every((seq) => bench.done(seq) === undefined),
+    puts.every((seq) => harness.done(seq) === undefined),
     "In the pause, the application sent two Puts, and g1 sent Done although no store has the value (invariant 5)",
   );
-  bench.stores.old.install({ ...x, version: 10, value: "old" });
-  const seq = bench.get("x");
-  const asked = bench.asked();
+  harness.stores.old.install({ ...x, version: 10, value: "old" });
+  const seq = harness.get("x");
+  const asked = harness.asked();
   sameQuestions(
     asked,
     [{ to: "new", type: "Read", key: "x" }],
     "In the pause, the application sent Get. The questions of g1, which should be those of the phase new (invariant 11)",
   );
-  bench.answer(asked);
+  harness.answer(asked);
   assertEqual(
-    bench.done(seq),
+    harness.done(seq),
     "a",
     "In the pause, the application sent Get. The value in Done (invariant 5)",
   );
 }
 
 export function finishesEarlierWrites(Gateway: GatewayClass): void {
-  const bench = gatewayInNew(Gateway);
-  const seqs = [bench.put("x", "b"), bench.put("y", "c")];
-  const [first, second] = bench.asked();
+  const harness = gatewayInNew(Gateway);
+  const seqs = [harness.put("x", "b"), harness.put("y", "c")];
+  const [first, second] = harness.asked();
   for (const [answered, text] of [
     [[], "Two Puts of the phase new are under way"],
     [[first!], "Of two Puts of the phase new, one is under way"],
   ] as const) {
-    bench.answer(answered);
-    bench.answer(bench.asked().filter(({ question }) => question.type === "Install"));
-    bench.close(3, "pause");
-    assertThat(!bench.confirmed().includes(3), `${text}, but g1 confirmed the pause (invariant 11)`);
+    harness.answer(answered);
+    harness.answer(harness.asked().filter(({ question }) => question.type === "Install"));
+    harness.close(3, "pause");
+    assertThat(!harness.confirmed().includes(3), `${text}, but g1 confirmed the pause (invariant 11)`);
   }
-  bench.answer([second!]);
-  bench.close(3, "pause");
+  harness.answer([second!]);
+  harness.close(3, "pause");
   assertThat(
-    !bench.confirmed().includes(3) || bench.stores.new.rows.some(({ value }) => value === "c"),
+    !harness.confirmed().includes(3) || harness.stores.new.rows.some(({ value }) => value === "c"),
     "A Put of the phase new has a version of the old store, and the new store hasn't got the row yet. But g1 confirmed the pause (invariant 11)",
   );
-  bench.settle();
-  bench.close(3, "pause");
-  confirms(bench, 3, "Two Puts began before the pause, and both are done. The operator sent Close again");
+  harness.settle();
+  harness.close(3, "pause");
+  confirms(harness, 3, "Two Puts began before the pause, and both are done. The operator sent Close again");
   assertEqual(
-    seqs.map((seq) => bench.done(seq)),
+    seqs.map((seq) => harness.done(seq)),
     [null, null],
     "Two Puts began before the pause. The values in their Done (invariant 8)",
   );
   assertEqual(
-    bench.stores.new.rows.map(({ value }) => value).sort(),
+    harness.stores.new.rows.map(({ value }) => value).sort(),
     ["b", "c"],
     "Two Puts began before the pause. The values in the new store (invariant 5)",
   );
@@ -93,37 +93,37 @@ export function finishesEarlierWrites(Gateway: GatewayClass): void {
 
 /** In a busy shop, some request is always open. */
 function confirmsWhileBusy(Gateway: GatewayClass): void {
-  const bench = gatewayInNew(Gateway);
-  bench.put("x", "b");
-  const earlier = bench.asked();
-  bench.close(3, "pause");
-  bench.put("y", "c");
-  bench.get("y");
+  const harness = gatewayInNew(Gateway);
+  harness.put("x", "b");
+  const earlier = harness.asked();
+  harness.close(3, "pause");
+  harness.put("y", "c");
+  harness.get("y");
   // The Read gets no reply.
-  bench.asked();
-  bench.answer(earlier);
-  bench.answer(bench.asked());
-  bench.close(3, "pause");
+  harness.asked();
+  harness.answer(earlier);
+  harness.answer(harness.asked());
+  harness.close(3, "pause");
   confirms(
-    bench,
+    harness,
     3,
     "The only open requests are a Put and a Get that came during the pause. The operator sent Close again",
   );
 }
 
 export function usesOnlyTheNewStore(Gateway: GatewayClass): void {
-  const bench = gatewayInNew(Gateway);
-  pause(bench);
-  const waiting = [bench.put("x", "b"), bench.put("x", null), bench.put("y", "")];
-  bench.close(4, "alone");
-  const asked = bench.settle();
-  bench.close(4, "alone");
-  confirms(bench, 4, "After the pause, the operator sent Close with the stage alone twice");
+  const harness = gatewayInNew(Gateway);
+  pause(harness);
+  const waiting = [harness.put("x", "b"), harness.put("x", null), harness.put("y", "")];
+  harness.close(4, "alone");
+  const asked = harness.settle();
+  harness.close(4, "alone");
+  confirms(harness, 4, "After the pause, the operator sent Close with the stage alone twice");
   // The Puts are open at the same time, so any order is right.
   const placeOf = ({ question }: (typeof asked)[number]) =>
     question.type === "Write" ? ["b", null, ""].indexOf(question.value) : waiting.length;
   sameQuestions(
-    [...asked, ...bench.settle()].sort((a, b) => placeOf(a) - placeOf(b)),
+    [...asked, ...harness.settle()].sort((a, b) => placeOf(a) - placeOf(b)),
     [
       { to: "new", type: "Write", key: "x", value: "b" },
       { to: "new", type: "Write", key: "x", value: null },
@@ -131,9 +131,9 @@ export function usesOnlyTheNewStore(Gateway: GatewayClass): void {
     ],
     "Three Puts have waited during the pause, and then the new store is alone. The questions of g1 (invariant 11)",
   );
-  const later = [bench.put("z", "d"), bench.get("z"), bench.get("never written")];
+  const later = [harness.put("z", "d"), harness.get("z"), harness.get("never written")];
   sameQuestions(
-    bench.settle(),
+    harness.settle(),
     [
       { to: "new", type: "Write", key: "z", value: "d" },
       { to: "new", type: "Read", key: "z" },
@@ -142,16 +142,16 @@ export function usesOnlyTheNewStore(Gateway: GatewayClass): void {
     "The new store is alone, and the application sent a Put and two Gets. The questions of g1 (invariant 11)",
   );
   assertEqual(
-    [...waiting, ...later].map((seq) => bench.done(seq)),
+    [...waiting, ...later].map((seq) => harness.done(seq)),
     [null, null, null, null, "d", null],
     "Three Puts have waited. Then came a Put and two Gets. The values in their Done (invariant 8)",
   );
 }
 
 /** Where the next Put goes. */
-function stageOf(bench: GatewayBench): Close["stage"] | "before the pause" {
-  bench.put("stage", "x");
-  const [first] = bench.asked();
+function stageOf(harness: GatewayHarness): Close["stage"] | "before the pause" {
+  harness.put("stage", "x");
+  const [first] = harness.asked();
   if (!first) return "pause";
   return first.store === "new" ? "alone" : "before the pause";
 }
@@ -160,25 +160,24 @@ export function remembersItsStage(Gateway: GatewayClass): void {
   for (const stage of ["pause", "alone"] as const) {
     const step = stage === "pause" ? 3 : 4;
     const start = () => {
-      const bench = gatewayInNew(Gateway);
-      if (stage === "alone") pause(bench);
-      return bench;
+      const harness = gatewayInNew(Gateway);
+      if (stage === "alone") pause(harness);
+      return harness;
     };
     const calm = start();
     calm.close(step, stage);
-    for (const { count, kept, text } of crashPoints("g1", calm.solo.effects)) {
-      const bench = start();
-      bench.solo.receiveAndCrash(config.operator, { type: "Close", step, stage }, count, kept);
-      bench.restart();
+    for (const { count, kept, text } of crashPoints("g1", calm.node.effects)) {
+      const harness = start();
+      harness.receiveCrashAndRestart(config.operator, { type: "Close", step, stage }, { count, kept });
       // The operator hasn't heard of it, or has lost the confirmation.
-      if (!bench.confirmed().includes(step)) bench.close(step, stage);
+      if (!harness.confirmed().includes(step)) harness.close(step, stage);
       confirms(
-        bench,
+        harness,
         step,
         `The operator sent Close with the stage ${stage}. Then ${text}, and the Close came again`,
       );
       assertEqual(
-        stageOf(bench),
+        stageOf(harness),
         stage,
         `g1 confirmed the stage ${stage}, and before or after that, ${text}. The stage of g1, as its next Put shows it (invariant 11)`,
       );
@@ -188,22 +187,22 @@ export function remembersItsStage(Gateway: GatewayClass): void {
 
 export function ignoresLateOrders(Gateway: GatewayClass): void {
   for (const crashes of [false, true]) {
-    const bench = gatewayInNew(Gateway);
-    pause(bench);
-    bench.enter(2, "new");
-    bench.enter(1, "bridge");
+    const harness = gatewayInNew(Gateway);
+    pause(harness);
+    harness.enter(2, "new");
+    harness.enter(1, "bridge");
     assertEqual(
-      stageOf(bench),
+      stageOf(harness),
       "pause",
       "In the pause came late Enters with the steps 1 and 2. The stage of g1 (invariant 11)",
     );
-    bench.close(4, "alone");
-    bench.settle();
-    if (crashes) bench.crash();
-    bench.close(3, "pause");
-    bench.enter(1, "bridge");
+    harness.close(4, "alone");
+    harness.settle();
+    if (crashes) harness.crashAndRestart();
+    harness.close(3, "pause");
+    harness.enter(1, "bridge");
     assertEqual(
-      stageOf(bench),
+      stageOf(harness),
       "alone",
       `The new store is alone${crashes ? ", and g1 has crashed since" : ""}. Then came a late Close with step 3, and a late Enter with step 1. The stage of g1 (invariant 11)`,
     );

@@ -1,4 +1,4 @@
-import { app, NodeHarness } from "#lib/sim";
+import { app } from "#lib/sim";
 import type {
   Close,
   Exercise,
@@ -8,7 +8,7 @@ import type {
   Reply,
   Row,
 } from "#protocol/18-from-one-node-to-many";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
+import { assertEqual, assertThat, RestartableHarness } from "../../../testkit/index.ts";
 import * as cluster from "../cluster/move.ts";
 import { Store } from "../cluster/stores.ts";
 
@@ -23,36 +23,33 @@ export interface Asked {
 }
 
 /** One gateway of the work. The test plays its application, the operator and the network, and has two stores. */
-export class GatewayBench {
-  readonly solo: NodeHarness<GatewayMessage, unknown>;
+export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   readonly stores: { readonly old: Store; readonly new: Store };
-  readonly #Gateway: GatewayClass;
   #seq = 0;
 
   constructor(Gateway: GatewayClass, rows: readonly Row[] = [], self = "g1") {
-    this.#Gateway = Gateway;
-    this.stores = { old: new Store(rows), new: new Store() };
-    this.solo = new NodeHarness(new Gateway(config), {
+    super(() => new Gateway(config), {
       self,
       peers: [config.old, config.new, config.operator],
       nowMs: 3_600_000,
     });
+    this.stores = { old: new Store(rows), new: new Store() };
   }
 
   get(key: string): number {
-    this.solo.receive(app, { type: "Get", seq: this.#seq, key });
+    this.node.receive(app, { type: "Get", seq: this.#seq, key });
     return this.#seq++;
   }
 
   put(key: string, value: string | null): number {
-    this.solo.receive(app, { type: "Put", seq: this.#seq, key, value });
+    this.node.receive(app, { type: "Put", seq: this.#seq, key, value });
     return this.#seq++;
   }
 
   /** What the gateway has asked the stores since the last call. */
   asked(): Asked[] {
-    const sent = this.solo.sent.filter(({ to }) => to === config.old || to === config.new);
-    this.solo.sent = this.solo.sent.filter((it) => !sent.includes(it));
+    const sent = this.node.sent.filter(({ to }) => to === config.old || to === config.new);
+    this.node.sent = this.node.sent.filter((it) => !sent.includes(it));
     return sent.map(({ to, message }) => ({
       store: to === config.old ? "old" : "new",
       question: message as Question,
@@ -66,7 +63,7 @@ export class GatewayBench {
 
   /** Brings these questions to their stores, and the replies back. */
   answer(asked: readonly Asked[]): void {
-    for (const it of asked) this.solo.receive(config[it.store], this.replyTo(it));
+    for (const it of asked) this.node.receive(config[it.store], this.replyTo(it));
   }
 
   /** Goes on until the gateway asks nothing more, and gives all that it asked. */
@@ -82,7 +79,7 @@ export class GatewayBench {
 
   /** What the application was told of this request, or undefined if it was told nothing. */
   done(seq: number): string | null | undefined {
-    const told = this.solo.sent.flatMap(({ to, message }) =>
+    const told = this.node.sent.flatMap(({ to, message }) =>
       to === app && message.type === "Done" && message.seq === seq ? [message.value] : [],
     );
     assertThat(told.length <= 1, `g1 sent Done ${told.length} times for one request (invariant 6)`);
@@ -90,20 +87,20 @@ export class GatewayBench {
   }
 
   enter(step: number, phase: Phase): void {
-    this.solo.receive(config.operator, { type: "Enter", step, phase });
+    this.node.receive(config.operator, { type: "Enter", step, phase });
   }
 
   fill(step: number): void {
-    this.solo.receive(config.operator, { type: "Fill", step });
+    this.node.receive(config.operator, { type: "Fill", step });
   }
 
   close(step: number, stage: Close["stage"]): void {
-    this.solo.receive(config.operator, { type: "Close", step, stage });
+    this.node.receive(config.operator, { type: "Close", step, stage });
   }
 
   /** The steps that the gateway has confirmed. */
   confirmed(type: "Entered" | "Filled" = "Entered"): number[] {
-    return this.solo.sent.flatMap(({ to, message }) =>
+    return this.node.sent.flatMap(({ to, message }) =>
       to === config.operator && message.type === type ? [message.step] : [],
     );
   }
@@ -119,15 +116,6 @@ export class GatewayBench {
         `No request was under way, and the operator sent Enter with step ${i + 1} and phase ${phase} twice. g1 didn't confirm (invariant 8)`,
       );
     }
-  }
-
-  crash(): void {
-    this.solo.crash();
-    this.restart();
-  }
-
-  restart(): void {
-    this.solo.restart(new this.#Gateway(config));
   }
 }
 
