@@ -40,7 +40,7 @@ export async function command(args: string[]): Promise<number> {
 }
 
 function findLab(argument: string | undefined): LabDefinition | "etcd" {
-  const numbers = [...labs, sessionStore].map(({ slug }) => slug.slice(0, 2));
+  const numbers = [...labs, sessionStore].map(({ slug }) => slug.slice(0, 2)).sort();
   const advice = `Chapters ${formatNames(numbers)} have labs, for example: npm run lab ${numbers[0]}.`;
   if (argument === undefined) throw new UsageError(`Specify a chapter. ${advice}`);
   const { slug } = findTarget(chaptersRoot, argument);
