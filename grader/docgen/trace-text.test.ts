@@ -79,7 +79,7 @@ test("every trace in the documents survives a parse and format round trip", () =
   const problems = listDocuments().flatMap((path) => {
     const { fences } = parseMarkdown(readFileSync(join(projectRoot, path), "utf8"));
     return fences
-      .filter(({ attributes: words }) => words.has("trace"))
+      .filter(({ attributes }) => attributes.has("trace"))
       .filter(
         ({ text }) =>
           formatTraceText(parseTraceText(text).filter((line) => line !== undefined)).join("\n") !==

@@ -67,7 +67,7 @@ test("creating the branches is idempotent, and leaves the working tree and the i
   git(course, "add", "solutions/notes.txt");
   const status = git(course, "status", "--porcelain");
   const first = await updateBranches(course);
-  expect(first.map(({ name, previousCommit: before }) => [name, before])).toEqual([
+  expect(first.map(({ name, previousCommit }) => [name, previousCommit])).toEqual([
     ["handout", undefined],
     ["solutions", undefined],
   ]);
