@@ -65,7 +65,7 @@ test("examples have no type errors", async () => {
 test("extracts an example from a module comment, with its line number and expected output", () => {
   const text = "/**\n * One.\n *\n * ```ts example\n * f(); // → a\n * // →   b\n * ```\n */\nexport {};\n";
   expect(findDocExamples("x.ts", extractModuleComment(text) ?? "")).toEqual([
-    { place: "x.ts:4", code: "f(); // → a\n// →   b\n", expectedOutput: ["a", "  b"] },
+    { location: "x.ts:4", code: "f(); // → a\n// →   b\n", expectedOutput: ["a", "  b"] },
   ]);
   expect(extractModuleComment("export {};\n")).toBeUndefined();
 });
