@@ -57,7 +57,7 @@ export class ChapterRun {
     }
     for (const suite of suites) {
       if (suite.isUnfinished)
-        suite.giveUp(suite.unloadableFile?.message ?? "Not run, because earlier tests never finished.");
+        suite.giveUp(suite.unloadableFile?.message ?? "Not run, because earlier tests timed out.");
     }
   }
 
