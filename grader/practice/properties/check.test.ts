@@ -11,7 +11,7 @@ import { buildStarterText } from "./starter.ts";
 import { formatRanges, summarizeCheck } from "./summary.ts";
 import { formatCheckSummary } from "./terminal.ts";
 
-const root = join(import.meta.dirname, "../../../runner/fixture");
+const root = join(import.meta.dirname, "../../runner/fixture");
 const tempFolder = join(projectRoot, ".workbook/tests", `${process.pid}-properties`);
 const path = join(tempFolder, "properties.ts");
 let grader: Grader;
