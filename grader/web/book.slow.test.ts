@@ -19,7 +19,7 @@ let server: BookServer;
 
 beforeAll(async () => {
   const { stdout } = await promisify(execFile)("node", ["grader/cli.mjs", "build:book"], { cwd: root });
-  expect(stdout).toMatch(/^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB, for any web server\.\n$/);
+  expect(stdout).toMatch(/^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB\. Any web server can host it\.\n$/);
   server = await serveBook(book);
 });
 afterAll(() => server?.close());
