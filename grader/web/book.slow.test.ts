@@ -19,7 +19,9 @@ let server: BookServer;
 
 beforeAll(async () => {
   const { stdout } = await promisify(execFile)("node", ["grader/cli.mjs", "build:book"], { cwd: root });
-  expect(stdout).toMatch(/^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB\. Any web server can host it\.\n$/);
+  expect(stdout).toMatch(
+    /^The book is in \.workbook\/book: \d+ pages, [\d.]+ MB\. Any web server can host it\.\n$/,
+  );
   server = await serveBook(book);
 });
 afterAll(() => server?.close());
@@ -190,7 +192,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book in a browser", () 
     await context.setOffline(true);
     await page.goto(`${server.base}05-partitioning.html`);
     await page.getByRole("button", { name: "npm run grade 05.1" }).click();
-    await page.getByText("05.1 is not written yet").waitFor({ timeout: 300_000 });
+    await page.getByText("05.1 is not implemented yet").waitFor({ timeout: 300_000 });
     await context.close();
   });
 

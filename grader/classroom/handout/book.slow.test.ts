@@ -47,7 +47,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the book of a handout, in a
     await page.goto(`${/http:\S+/.exec(output)?.[0]}/05-partitioning.html`);
     const figure = page.locator("[data-live]").first();
     await figure.scrollIntoViewIfNeeded();
-    await figure.getByText("a recorded run: your 05.1 is not written yet").waitFor({ timeout: 120_000 });
+    await figure.getByText("a recorded run: your 05.1 is not implemented yet").waitFor({ timeout: 120_000 });
 
     const hash = join(folder, "exercises/05-partitioning/hash.ts");
     const solution = readFileSync(join(projectRoot, "solutions/05-partitioning/hash.ts"), "utf8");

@@ -61,6 +61,6 @@ async function loadRecorder(slug: string) {
 export class NotImplementedError extends Error {
   override readonly name = "NotImplementedError";
   constructor(part: string) {
-    super(`your ${part} is not written yet`);
+    super(`your ${part} is not implemented yet`);
   }
 }

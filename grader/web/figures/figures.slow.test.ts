@@ -197,7 +197,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
   test("a figure reruns when its exercise is saved", async () => {
     await open("01-first-node");
     const container = await figure("01/lost-message");
-    await container.getByText("your 01.2 is not written yet").waitFor();
+    await container.getByText("your 01.2 is not implemented yet").waitFor();
     const exercise = join(copy, "exercises/01-first-node/server.ts");
     const solution = readFileSync(join(root, "solutions/01-first-node/server.ts"), "utf8");
     writeFileSync(exercise, solution);
@@ -253,7 +253,7 @@ describe.skipIf(missingBrowserReason !== undefined)("the figures in a browser", 
     writeFileSync(file, "export const properties = () => 4;");
     await page.locator(".cm-content").getByText("() => 4").waitFor();
     await page.getByRole("button", { name: "Check properties" }).click();
-    await container.getByText(/should give a list of claims, but it gives 4/).waitFor();
+    await container.getByText(/expected an array of properties, got 4/).waitFor();
     await closePage();
   });
 
