@@ -49,7 +49,7 @@ export function renderTraceSvg(text: string): string {
   });
   const heads = lanes.map(({ name, at }) => renderLaneHeading(name, lanesFrom + (at / 100) * lanesWidth));
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${y + 8}" width="${width}" height="${y + 8}">
-<buildStylesheet>${buildStylesheet()}</buildStylesheet>
+<style>${buildStylesheet()}</style>
 <rect class="paper" x=".5" y=".5" width="${width - 1}" height="${y + 7}" rx="10"/>
 ${heads.join("")}
 ${rows.join("\n")}

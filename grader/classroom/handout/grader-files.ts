@@ -3,6 +3,7 @@ import { isBuiltin } from "node:module";
 import { join, posix } from "node:path";
 import { type AstNode, getChild, getChildren, parse, walk } from "../../compiler/ast.ts";
 import { getCommandFile, listCommands } from "../../course/commands.mjs";
+import { listFiles } from "./leak-scan.ts";
 
 /** The part of the grader that goes into a handout. */
 export interface GraderFiles {
@@ -35,6 +36,9 @@ const dataFiles = [
   "grader/report/report.schema.json",
 ];
 
+/** These folders hold the manifests of the optional packages that `npm run lab` asks learners to install. */
+const dataFolders = ["grader/build/optional/postgres", "grader/build/optional/pouchdb"];
+
 /** No learner command may import from these folders, because they contain or depend on suites and solutions. */
 const privateFolders = ["solutions/", "grader/suites/", "grader/dev/", "grader/practice/properties/"];
 
@@ -58,7 +62,12 @@ export function collectGraderFiles(root: string): GraderFiles {
       else if (!specifier.startsWith("#") && !isBuiltin(specifier)) packages.add(getPackageName(specifier));
     }
   };
-  for (const path of [...entryPoints, ...dataFiles]) visit(path, "grader/classroom/handout/grader-files.ts");
+  for (const path of [
+    ...entryPoints,
+    ...dataFiles,
+    ...dataFolders.flatMap((folder) => listFiles(root, folder)),
+  ])
+    visit(path, "grader/classroom/handout/grader-files.ts");
   return { paths: [...paths].sort(), packages };
 }
 
