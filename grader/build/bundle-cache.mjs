@@ -225,7 +225,7 @@ function writeFileAtomic(path, text) {
 const hourMs = 60 * 60 * 1000;
 
 /**
- * Deletes superseded versions of this bundle after an hour, by which time no running grader should need them, and all
+ * Deletes superseded versions of this bundle after one hour, by which time no running grader should need them, and all
  * other cache entries after a week.
  */
 function evictOldBundles(key, current) {

@@ -39,7 +39,7 @@ test("preserves the indentation of a block in a list, and the text around it", a
   const { text, differences } = await updateSnippets("x.md", before, noGrader);
   expect(differences).toEqual(["x.md:3 is out of date with lib/exercise/todo.ts#clearReachedTodos"]);
   expect(text).toBe(
-    `1. first\n\n   \`\`\`${quote}\n   export function clearReachedTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
+    `1. first\n\n   \`\`\`${quote}\n   /** Clears the record of \`todo\` calls. */\n   export function clearReachedTodos(): void {\n     reached.clear();\n   }\n   \`\`\`\n\nafter\n`,
   );
   expect((await updateSnippets("x.md", text, noGrader)).differences).toEqual([]);
 });
@@ -51,7 +51,7 @@ test.each([
   ["ts quote=lib/sim/node.ts", "name the export or region to show: quote=lib/sim/node.ts#NAME"],
   ["text trace=05/nowhere seed=1", "unknown scenario 05/nowhere"],
   ["text figure=nowhere", "grader/suites/x/measurements.ts has no figure named nowhere"],
-  ["text trace=01/retry seed=1 work=grader/suites/01-first-node/wrong/nobody", "write solutions, or"],
+  ["text trace=01/retry seed=1 work=grader/suites/01-first-node/wrong/nobody", "expected solutions, or"],
 ])("reports an error for %s, and leaves the block unchanged", async (info, message) => {
   const { errors, text } = await updateSnippets("x.md", `\`\`\`${info}\nold\n\`\`\`\n`, noGrader);
   expect(errors.join()).toContain(message);
@@ -64,7 +64,7 @@ test("draws a lane for each node, and a cross for a lost message", () => {
   );
   expect(svg.match(/class="head"[^>]*>[^<]*/g)?.map((head) => head.split(">")[1])).toEqual(["c1", "s1"]);
   expect(svg.match(/class="cross"/g)).toHaveLength(1);
-  expect(svg).toContain('<tspan class="value">&#60;2&#62;</tspan>');
+  expect(svg).toContain('<tspan class="value">&lt;2&gt;</tspan>');
   expect(svg).toContain('<rect class="falls"');
 });
 
