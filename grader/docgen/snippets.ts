@@ -26,7 +26,16 @@ export function listDocuments(): string[] {
     .filter((name) => name.endsWith(".md"))
     .sort()
     .map((name) => `chapters/${name}`);
-  const guides = ["README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "docs/instructors.md"];
+  const docs = existsSync(join(projectRoot, "docs"))
+    ? readdirSync(join(projectRoot, "docs"), { recursive: true, encoding: "utf8" })
+    : [];
+  const guides = [
+    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"],
+    ...docs
+      .filter((name) => name.endsWith(".md"))
+      .map((name) => `docs/${name.replaceAll("\\", "/")}`)
+      .sort(),
+  ];
   return [...guides, ...chapters].filter((path) => existsSync(join(projectRoot, path)));
 }
 
