@@ -10,7 +10,7 @@ declare module "vitest" {
 }
 
 /** `npm run test:full` passes `--mode full`. Tests read the result with `inject("thorough")`. */
-const isThorough = (mode: string) => mode === "full" || process.env.THOROUGH === "1";
+const isThorough = (mode: string) => mode === "full";
 
 /** The slowest test files, slowest first. Starting them early keeps one worker from idling at the end of the run. */
 const slowestFiles = [
