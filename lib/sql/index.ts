@@ -26,4 +26,4 @@
  * @module
  */
 export { parse } from "./parse.ts";
-export type { Assignment, CreateTable, Insert, Row, Select, Statement, Update } from "./statement.ts";
+export type { Assignment, CreateTable, Insert, Select, SqlRow, Statement, Update } from "./statement.ts";

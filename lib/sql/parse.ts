@@ -1,5 +1,5 @@
 import { type Json, MisuseError } from "#lib/sim";
-import type { Assignment, Insert, Row, Select, Statement, Update } from "./statement.ts";
+import type { Assignment, Insert, Select, SqlRow, Statement, Update } from "./statement.ts";
 import { Tokenizer } from "./tokenizer.ts";
 
 /**
@@ -9,7 +9,7 @@ import { Tokenizer } from "./tokenizer.ts";
  * The primary key column must be named `id`. Its values are converted to strings, so `WHERE id = 7` refers to
  * the row with the ID `"7"`.
  *
- * @throws {@link MisuseError} if the text is not in the supported subset of SQL.
+ * @throws `MisuseError` if the text is not in the supported subset of SQL.
  */
 export function parse(sql: string): Statement[] {
   const tokens = new Tokenizer(sql);
@@ -58,7 +58,7 @@ function parseInsert(tokens: Tokenizer): Insert[] {
       row[column] = values[i] as Json;
     });
     const id = String(row.id);
-    inserts.push({ type: "Insert", table, id, row: { ...row, id } satisfies Row });
+    inserts.push({ type: "Insert", table, id, row: { ...row, id } satisfies SqlRow });
   } while (tokens.accept(","));
   return inserts;
 }

@@ -4,7 +4,7 @@ import type { Json } from "#lib/sim";
 export type Statement = CreateTable | Insert | Update | Select;
 
 /** A table row, mapping column names to values. */
-export interface Row {
+export interface SqlRow {
   readonly [column: string]: Json;
 }
 
@@ -29,7 +29,7 @@ export interface Insert {
   /** The primary key of the new row. */
   readonly id: string;
   /** The values of all listed columns, including `id`. */
-  readonly row: Row;
+  readonly row: SqlRow;
 }
 
 /** A statement such as `UPDATE accounts SET balance = balance - 100 WHERE id = 'A'`. */

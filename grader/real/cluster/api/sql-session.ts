@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Json, MisuseError } from "#lib/sim";
-import { parse, type Row, type Statement } from "#lib/sql";
+import { parse, type SqlRow, type Statement } from "#lib/sql";
 import {
   type BackendMessage,
   error,
@@ -146,7 +146,7 @@ function wordsFor({ verb, parsed }: Written, results: readonly Json[]): BackendM
   const [first] = parsed;
   if (first?.type === "Select") {
     const [result = null] = results;
-    const rows = first.sum === undefined ? (result as readonly Row[]) : [{ sum: result }];
+    const rows = first.sum === undefined ? (result as readonly SqlRow[]) : [{ sum: result }];
     const columns = columnsOf(rows);
     return [
       { says: "columns", columns },
@@ -165,7 +165,7 @@ function wordsFor({ verb, parsed }: Written, results: readonly Json[]): BackendM
   return [{ says: "complete", tag: verb === "INSERT" ? `INSERT 0 ${count}` : `${verb} ${count}` }];
 }
 
-function columnsOf(rows: readonly Row[]): ResultColumn[] {
+function columnsOf(rows: readonly SqlRow[]): ResultColumn[] {
   return [...new Set(rows.flatMap((row) => Object.keys(row)))].map((name) => {
     const value = rows.find((row) => row[name] != null)?.[name];
     const type = typeof value === "number" ? "numeric" : typeof value === "boolean" ? "boolean" : "text";

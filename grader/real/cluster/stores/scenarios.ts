@@ -3,7 +3,7 @@ import { History, SequentialClient, type SequentialClientOptions } from "#lib/hi
 import { type Cluster, faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import type { Random } from "#lib/random";
 import type { AnyApplication, Application, Context, Invariant, Json, NodeId } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import {
   type GatewayConfirmation,
   MigrationOperator,
@@ -157,7 +157,7 @@ export function createBankScenario(store: StoreDefinition): Scenario<ChapterModu
           self === "n1" && steps.every(isRead) ? `${toSql(steps)};ROLLBACK` : toSql(steps),
         toOutput(steps, output) {
           const rows = (output as readonly Json[]).flatMap((result) =>
-            Array.isArray(result) ? (result as Row[]) : [],
+            Array.isArray(result) ? (result as SqlRow[]) : [],
           );
           missing ??= checkTotalBalance(steps, rows);
           return withReadValues(steps, rows);

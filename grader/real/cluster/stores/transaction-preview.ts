@@ -1,5 +1,5 @@
 import type { Json } from "#lib/sim";
-import { parse, type Row, type Statement } from "#lib/sql";
+import { parse, type SqlRow, type Statement } from "#lib/sql";
 import type { Exercise } from "#protocol/14-distributed-sql";
 
 /**
@@ -30,9 +30,9 @@ export class TransactionPreview {
     const created = new Set(
       this.#statements.filter(({ type }) => type === "CreateTable").map(({ table }) => table),
     );
-    const rows: { [key: string]: Row | null } = {};
+    const rows: { [key: string]: SqlRow | null } = {};
     this.#tables.forEach((table, i) => {
-      const all = found[i] as readonly Row[];
+      const all = found[i] as readonly SqlRow[];
       for (const row of all) rows[`${table}/${row.id}`] = row;
       // The rows don't tell whether a table without rows exists.
       const isThere = all.length > 0 || !created.has(table);

@@ -1,7 +1,7 @@
 import type { RegisterStep } from "#lib/check";
 import type { Random } from "#lib/random";
 import type { Json } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 
 /** A transaction as the isolation checker sees it: reads and writes of each account's `ref` column. */
 export type BankTransaction = readonly RegisterStep[];
@@ -46,7 +46,7 @@ export function toSql(steps: BankTransaction): string {
 const deriveAmount = (ref: string) => 1 + (Number(ref.split(".")[1]) % 30);
 
 /** Fills in the value of each read from `rows`, the combined results of the transaction's SELECTs. */
-export function withReadValues(steps: BankTransaction, rows: readonly Row[]): BankTransaction {
+export function withReadValues(steps: BankTransaction, rows: readonly SqlRow[]): BankTransaction {
   const findRef = (key: string): Json => rows.find(({ id }) => id === key)?.ref ?? null;
   return steps.map((step) =>
     step.type === "read" ? { ...step, value: findRef(step.key) } : step,
@@ -54,7 +54,7 @@ export function withReadValues(steps: BankTransaction, rows: readonly Row[]): Ba
 }
 
 /** Returns a failure message if the transaction is an audit and its total is wrong. */
-export function checkTotalBalance(steps: BankTransaction, rows: readonly Row[]): string | undefined {
+export function checkTotalBalance(steps: BankTransaction, rows: readonly SqlRow[]): string | undefined {
   if (steps.some(({ type }) => type === "write")) return undefined;
   const bankRows = rows.filter(({ id }) => accounts.includes(String(id)));
   const [found, total] = [

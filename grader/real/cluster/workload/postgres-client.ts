@@ -1,7 +1,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type pg from "pg";
 import { Stream } from "#lib/random";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import { UsageError } from "../../../course/chapters.ts";
 import { loopback } from "../peer-links.ts";
 import {
@@ -40,11 +40,11 @@ class PostgresConnection implements StoreConnection {
   }
 
   /** Runs SQL and returns the rows of all its statements, concatenated. */
-  async query(sql: string): Promise<readonly Row[] | "refused" | "unknown"> {
+  async query(sql: string): Promise<readonly SqlRow[] | "refused" | "unknown"> {
     const client = await this.#open();
     if (!client) return "refused";
     try {
-      const results = (await client.query(sql)) as pg.QueryResult<Row> | pg.QueryResult<Row>[];
+      const results = (await client.query(sql)) as pg.QueryResult<SqlRow> | pg.QueryResult<SqlRow>[];
       return [results].flat().flatMap((result) => result.rows);
     } catch {
       this.close();

@@ -2,7 +2,7 @@ import type { RegisterStep } from "#lib/check";
 import type { History, Operation } from "#lib/history";
 import type { Random } from "#lib/random";
 import type { Application, Context, Json, SimEvent } from "#lib/sim";
-import { parse, type Row } from "#lib/sql";
+import { parse, type SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Executed, GatewayMessage } from "#protocol/14-distributed-sql";
 
@@ -147,7 +147,7 @@ export class Tellers implements Application<GatewayMessage, Wake> {
 
   #answeredSteps(sql: string, { results }: Executed): Steps {
     const rows = parse(sql).flatMap(({ type, ...it }, i) => {
-      return type === "Select" && !("sum" in it) ? (results[i] as unknown as readonly Row[]) : [];
+      return type === "Select" && !("sum" in it) ? (results[i] as unknown as readonly SqlRow[]) : [];
     });
     const refOf = (key: string): Json => rows.find(({ id }) => id === key)?.ref ?? null;
     return this.#stepsOf(sql).map((it) => (it.type === "read" ? { ...it, value: refOf(it.key) } : it));
@@ -157,7 +157,7 @@ export class Tellers implements Application<GatewayMessage, Wake> {
     const { total } = this.#options;
     parse(sql).forEach((statement, i) => {
       if (statement.type !== "Select" || statement.sum !== "balance" || results[i] === total) return;
-      const rows = results.find((it) => Array.isArray(it)) as readonly Row[] | undefined;
+      const rows = results.find((it) => Array.isArray(it)) as readonly SqlRow[] | undefined;
       const all = rows?.map(({ id, balance }) => `${id} = ${formatValue(balance)}`).join(", ");
       this.wrongTotal ??= `Audit ${requestId} counted ${formatValue(results[i])}${all ? ` (${all})` : ""}, but the bank should hold ${total}.`;
     });

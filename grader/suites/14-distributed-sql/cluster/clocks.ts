@@ -1,7 +1,7 @@
 import { historyInvariant, registerTransactions } from "#lib/check";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { AnyNode, Invariant, NodeId } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import { type BankPlan, bank, listed } from "./bank.ts";
@@ -76,7 +76,7 @@ export function phoneCall(
     onEvent({ node, inApp, message }) {
       const it = message as GatewayMessage | undefined;
       if (node !== "g2" || !inApp || it?.type !== "Executed") return undefined;
-      const balance = (it.results[0] as unknown as readonly Row[] | undefined)?.[0]?.balance;
+      const balance = (it.results[0] as unknown as readonly SqlRow[] | undefined)?.[0]?.balance;
       if (balance === opening + 100) return undefined;
       return `Ann's transfer of 100 was acknowledged before she called Bob, so B should hold ${opening + 100}. Bob sees ${formatValue(balance ?? null)}.`;
     },

@@ -1,6 +1,6 @@
 import { type Scenario, scenario } from "#lib/nemesis";
 import type { Invariant } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import { audit, type BankPlan, bank, listed } from "./bank.ts";
 import { phoneCall, uncertaintyMs } from "./clocks.ts";
@@ -35,7 +35,7 @@ const move = (from: string, to: string, amount: number) =>
 
 /** Judged when the second deposit is committed, so that a reader sees where the first one went. */
 function bothDeposits(): readonly Invariant[] {
-  const rows = new Map<number, Row | null>();
+  const rows = new Map<number, SqlRow | null>();
   const committed = new Set<number>();
   return [
     {

@@ -1,5 +1,5 @@
 import type { AnyNode, NodeId } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
 import type { QuestionDraw, QuestionTemplate } from "../../../course/question.ts";
 import { QuestionRun, type QuestionRunOptions } from "../../../practice/quiz/question-run.ts";
@@ -40,7 +40,7 @@ function balances(play: Bank): number[] | undefined {
   play.runUntil(() => play.received("g2").length > 0);
   const told = play.received("g2")[0]?.message;
   return told?.type === "Executed"
-    ? told.results.map((rows) => Number((rows as Row[])[0]?.balance))
+    ? told.results.map((rows) => Number((rows as SqlRow[])[0]?.balance))
     : undefined;
 }
 

@@ -1,5 +1,5 @@
 import type { Json } from "#lib/sim";
-import { parse, type Row } from "#lib/sql";
+import { parse, type SqlRow } from "#lib/sql";
 import type { Exercise, Key } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 
@@ -7,7 +7,7 @@ type Functions = Pick<Exercise, "keysOf" | "execute">;
 
 /** A database on one machine: what the statements do to it, and their results. */
 class OneMachine {
-  readonly rows = new Map<Key, Row>();
+  readonly rows = new Map<Key, SqlRow>();
   readonly #work: Functions;
 
   constructor(work: Functions) {
@@ -17,7 +17,7 @@ class OneMachine {
   /** Carries out statements, each with no more than the rows that it has named. */
   run(sql: string): Json[] {
     return parse(sql).map((statement) => {
-      const read: { [key: Key]: Row | null } = {};
+      const read: { [key: Key]: SqlRow | null } = {};
       for (let isNew = true; isNew; ) {
         const missing = this.#work.keysOf(statement, read).filter((key) => !(key in read));
         for (const key of missing) read[key] = this.rows.get(key) ?? null;

@@ -1,4 +1,4 @@
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type { GetTimestamp } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/reference-nodes.ts";
@@ -8,7 +8,7 @@ const move = (from: string, to: string, amount = 60) =>
   `BEGIN; UPDATE accounts SET balance = balance - ${amount} WHERE id = '${from}'; UPDATE accounts SET balance = balance + ${amount} WHERE id = '${to}'; COMMIT;`;
 
 function balances({ rows }: GatewayHarness): unknown[] {
-  return ["A", "B", "C", "D"].map((id) => (rows.get(`accounts/${id}`) as Row).balance);
+  return ["A", "B", "C", "D"].map((id) => (rows.get(`accounts/${id}`) as SqlRow).balance);
 }
 
 export function movesMoney(Gateway: GatewayClass): void {
@@ -28,7 +28,7 @@ export function movesMoney(Gateway: GatewayClass): void {
   g1.play();
   const results = g1.results("t2") ?? [];
   assertEqual(
-    [results[2], (results[3] as unknown as Row[] | undefined)?.[0]?.balance],
+    [results[2], (results[3] as unknown as SqlRow[] | undefined)?.[0]?.balance],
     [398, 38],
     "A holds 40, out of 400 in total. A transaction subtracts 1 from A twice, and should then read its own writes. The pair [sum, balance of A] that it read (invariant 2)",
   );

@@ -1,5 +1,5 @@
 import { app, type Json, type NodeId } from "#lib/sim";
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type {
   Command,
   Exercise,
@@ -22,12 +22,12 @@ const config: GatewayConfig = { shards, oracle: "oracle", ...times };
 /** A gateway alone. The test plays the oracle, and shards that agree to everything unless the test says otherwise. */
 export class GatewayHarness extends RestartableHarness<GatewayMessage> {
   /** What the shards have. */
-  readonly rows = new Map<Key, Row>(Object.entries(accounts(["A", "B", "C", "D"])) as [Key, Row][]);
+  readonly rows = new Map<Key, SqlRow>(Object.entries(accounts(["A", "B", "C", "D"])) as [Key, SqlRow][]);
   /** Everything that the gateway has sent so far, in order. */
   readonly said: GatewayMessage[] = [];
   ts = 10;
   readonly #open: { readonly to: NodeId; readonly message: GatewayMessage }[] = [];
-  readonly #prewritten = new Map<string, Row | null>();
+  readonly #prewritten = new Map<string, SqlRow | null>();
 
   constructor(Gateway: GatewayClass) {
     super(() => new Gateway(config), { self: "g1", peers: ["oracle", "s1", "s2", "s3"] });

@@ -1,4 +1,4 @@
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type { Command, Exercise, GatewayMessage, Intent } from "#protocol/14-distributed-sql";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { times } from "../cluster/reference-nodes.ts";
@@ -116,7 +116,7 @@ function finds(g1: GatewayHarness, freed: Command, balance: number): void {
   );
   g1.advance(2 * times.retryMs);
   g1.play();
-  const rows = g1.results()?.[0] as unknown as readonly Row[] | undefined;
+  const rows = g1.results()?.[0] as unknown as readonly SqlRow[] | undefined;
   assertEqual(
     rows?.[0]?.balance,
     balance,

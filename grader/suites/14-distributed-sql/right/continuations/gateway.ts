@@ -1,5 +1,5 @@
 import { app, type Context, type Json, type Node, type NodeId } from "#lib/sim";
-import { parse, type Row, type Statement } from "#lib/sql";
+import { parse, type SqlRow, type Statement } from "#lib/sql";
 import type {
   Command,
   GatewayConfig,
@@ -29,7 +29,7 @@ interface Job {
   priorityTs: Timestamp;
 }
 
-type Rows = { readonly [key: Key]: Row | null };
+type Rows = { readonly [key: Key]: SqlRow | null };
 
 /** Each message carries on with what comes next: there is no list of phases. All open messages share one timer. */
 export class Gateway implements Node<GatewayMessage, "tick"> {
@@ -123,7 +123,7 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
     const keys = [...new Set(job.statements.flatMap((it) => keysOf(it, rows)))];
     const missing = keys.filter((key) => rows[key] === undefined);
     if (missing.length === 0) return this.write(ctx, job, startTs, rows, keys);
-    const found: { [key: Key]: Row | null } = { ...rows };
+    const found: { [key: Key]: SqlRow | null } = { ...rows };
     let left = missing.length;
     for (const key of missing) {
       this.command(ctx, job, { type: "Get", startTs, key }, (inner, answer) => {
@@ -137,7 +137,7 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
   }
 
   write(ctx: Ctx, job: Job, startTs: Timestamp, rows: Rows, keys: readonly Key[]): void {
-    const writes: { [key: Key]: Row } = {};
+    const writes: { [key: Key]: SqlRow } = {};
     const results: Json[] = [];
     for (const statement of job.statements) {
       const outcome = execute(statement, { ...rows, ...writes });
