@@ -20,6 +20,7 @@ export const folders = {
   grader: "grader",
   suites: "grader/suites",
   web: "grader/web",
+  optional: "grader/build/optional",
   /** Everything that commands write: reports, caches, progress and backups. Git ignores it. */
   state: ".workbook",
 } as const;

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { displayPath, listOverlayFiles } from "../compiler/overlay.ts";
-import { UsageError } from "../course/chapters.ts";
+import { importOptional } from "../course/optional-packages.ts";
 import { solutionPath, suitePath } from "../course/paths.ts";
 import { createAuthoringError, mapCollectingErrors } from "./authoring-error.ts";
 
@@ -23,7 +23,15 @@ export interface Mutant {
   readonly text: string;
 }
 
-const strykerPackage = "@stryker-mutator/instrumenter@9.6.1";
+interface Stryker {
+  readonly createInstrumenter: unknown;
+  createInjector(): Injector;
+}
+
+interface Injector {
+  provideValue(name: string, value: unknown): Injector;
+  injectFunction(factory: unknown): Instrumenter;
+}
 
 interface StrykerMutant {
   readonly location: { readonly start: Position; readonly end: Position };
@@ -84,19 +92,9 @@ function normalizeSnippet(text: string): string {
 async function loadInstrumenter(): Promise<Instrumenter> {
   const noop = () => {};
   const logger = { debug: noop, info: noop, warn: noop, isDebugEnabled: () => false };
-  try {
-    const [packageName] = strykerPackage.split(/(?<=.)@/);
-    const { createInstrumenter } = await import(packageName as string);
-    const { createInjector } = await import("typed-inject" as string);
-    const injector = createInjector().provideValue("logger", logger).provideValue("options", {});
-    return injector.injectFunction(createInstrumenter);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    // Stryker is 25 MB and only this command uses it, so it isn't a regular dependency.
-    throw new UsageError(
-      `Mutation testing needs an optional package. Install it with: npm install --no-save ${strykerPackage}`,
-    );
-  }
+  const { createInstrumenter, createInjector } = await importOptional<Stryker>("mutants");
+  const injector = createInjector().provideValue("logger", logger).provideValue("options", {});
+  return injector.injectFunction(createInstrumenter);
 }
 
 /** Formats the name under which a mutant is listed in equivalent-mutants.md. */

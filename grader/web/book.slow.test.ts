@@ -30,7 +30,7 @@ test("the built book contains no identifier that appears only in the solutions",
   const findLongWords = (text: string) => text.match(/[A-Za-z]\w{9,}/g) ?? [];
   const readSources = (folder: string) =>
     readdirSync(join(root, folder), { recursive: true, encoding: "utf8" })
-      .filter((name) => /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right)(\/|$)/.test(name))
+      .filter((name) => /\.(ts|json|md)$/.test(name) && !/(^|\/)(wrong|right|node_modules)(\/|$)/.test(name))
       .map((name) => readFileSync(join(root, folder, name), "utf8"));
   const known = new Set(
     ["exercises", "lib", "grader", "chapters"].flatMap(readSources).flatMap(findLongWords),

@@ -66,7 +66,7 @@ export class History<Input, Output> {
    * its row number. An operation that ends exactly when another starts counts as concurrent with it, so more
    * precise timestamps let a checker find more anomalies.
    *
-   * @throws {@link MisuseError} if a time is not a finite number, or if an operation ends before it starts.
+   * @throws `MisuseError` if a time is not a finite number, or if an operation ends before it starts.
    */
   static of<Input, Output>(rows: readonly LogRow<Input, Output>[]): History<Input, Output> {
     const history = new History<Input, Output>();

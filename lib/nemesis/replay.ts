@@ -59,7 +59,7 @@ const maxRangeLength = 10_000;
 /**
  * Parses a replay string. See {@link formatReplay} for the syntax.
  *
- * @throws {@link MisuseError} if the string is malformed.
+ * @throws `MisuseError` if the string is malformed.
  */
 export function parseReplay(text: string): ReplaySpec {
   const [scenario, seedText, ...rest] = text.trim().split(":");

@@ -39,7 +39,7 @@ const defaultMaxEvents = 250_000;
  * 2002) to the run's fault decisions, much as Hypothesis shrinks its sequence of choices.
  *
  * @param failed - A failing run that lists its injected faults.
- * @throws {@link MisuseError} if the run did not fail or does not list its faults.
+ * @throws `MisuseError` if the run did not fail or does not list its faults.
  *
  * @example
  * ```ts

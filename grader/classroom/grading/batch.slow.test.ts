@@ -1,8 +1,9 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
 import { readPristineStubs } from "../../course/chapters.ts";
+import { describeMissingGroup } from "../../course/optional-packages.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { checkSandboxSupport } from "../../runner/sandbox/launch.ts";
@@ -13,8 +14,7 @@ import { gradeSubmission, prepareScratchFolder } from "./grade-submission.ts";
 const sandboxProblem = checkSandboxSupport();
 if (sandboxProblem) console.log(`Skipping the class grading tests: ${sandboxProblem}`);
 const hasQueue =
-  existsSync(join(projectRoot, "node_modules/bullmq")) &&
-  spawnSync("redis-server", ["--version"]).status === 0;
+  describeMissingGroup("queue") === undefined && spawnSync("redis-server", ["--version"]).status === 0;
 if (!hasQueue) console.log("Skipping the queue test: it needs redis-server and BullMQ.");
 
 test("the grading version depends on the seed, but not on temporary files", () => {

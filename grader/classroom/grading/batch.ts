@@ -95,8 +95,8 @@ export function createLocalGrader(
 export function computeGradingVersion(root: string, config: GradingConfig): string {
   const shared = [
     hashSources(join(projectRoot, folders.lib)),
-    // Editing the suite of a chapter that isn't being graded must not trigger a regrade.
-    hashSources(join(projectRoot, folders.grader), (path) => !/^suites[\\/]/.test(path)),
+    // Neither editing another chapter's suite nor installing an optional package should trigger a regrade.
+    hashSources(join(projectRoot, folders.grader), (path) => !/^suites[\\/]|node_modules/.test(path)),
   ];
   const perChapter = config.chapters.flatMap((slug) => [
     hashSources(suitePath(root, slug)),

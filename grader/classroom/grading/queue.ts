@@ -1,6 +1,7 @@
 import { hostname } from "node:os";
 import { setTimeout } from "node:timers/promises";
 import { listChapters, UsageError } from "../../course/chapters.ts";
+import { importOptional } from "../../course/optional-packages.ts";
 import type { SandboxCommand } from "../../runner/worker/sandbox-pool.ts";
 import { computeGradingVersion, type GradeFunction } from "./batch.ts";
 import {
@@ -47,19 +48,9 @@ interface JobData {
   readonly files: readonly (readonly [file: string, text: string])[];
 }
 
-const packages = "bullmq@6.7.12 ioredis@5.11.1";
-
 /** Imports BullMQ. Throws a `UsageError` with installation instructions if it is missing. */
 export async function loadBullMq(): Promise<BullMq> {
-  try {
-    await import("ioredis" as string);
-    return (await import("bullmq" as string)) as BullMq;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ERR_MODULE_NOT_FOUND") throw error;
-    throw new UsageError(
-      `--queue needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`,
-    );
-  }
+  return await importOptional<BullMq>("queue");
 }
 
 /**

@@ -21,7 +21,7 @@ import {
 import { runShardingLab, shardingScenarios } from "../postgres/sharding/scenarios.ts";
 import { runTwoPhaseLab } from "../postgres/two-phase-commit/run.ts";
 import { twoPhaseScenarios } from "../postgres/two-phase-commit/scenarios.ts";
-import { choosePouch } from "../pouchdb/optional-packages.ts";
+import { createPouchServers } from "../pouchdb/database.ts";
 import { pouchScenarios, runPouchLab } from "../pouchdb/scenarios.ts";
 import { createCoordinatorLoader, loadForLab } from "./load-submission.ts";
 import type { ScenarioResult } from "./result.ts";
@@ -119,7 +119,7 @@ export const labs: readonly LabDefinition[] = [
     role: "Revisions are merged and winners are chosen by",
     servers: [],
     scenarios: pouchScenarios,
-    createServers: choosePouch,
+    createServers: createPouchServers,
     async *run(_servers, submission, onActivity) {
       await loadForLab(submission, onActivity);
       yield* runPouchLab(

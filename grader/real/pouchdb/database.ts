@@ -1,14 +1,9 @@
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
-import { projectRoot } from "../../course/paths.ts";
+import { describeMissingGroup, importOptional } from "../../course/optional-packages.ts";
 import { ServerUnavailableError } from "../postgres/binaries.ts";
 import type { LabServers } from "../postgres/servers.ts";
 import { createTempFolder, removeFolder } from "../temp-folders.ts";
 
-const names = ["pouchdb-core", "pouchdb-adapter-memory", "pouchdb-adapter-http", "pouchdb-replication"];
-const version = "9.0.0";
-
-/** A document as PouchDB gives and takes it. */
+/** A document in PouchDB's format. */
 export interface PouchDocument {
   readonly _id: string;
   readonly _rev: string;
@@ -16,7 +11,7 @@ export interface PouchDocument {
   readonly [field: string]: unknown;
 }
 
-/** What we use of a PouchDB database. */
+/** The subset of PouchDB's database API that the lab uses. */
 export interface Pouch {
   put(document: Omit<PouchDocument, "_rev">): Promise<{ readonly rev: string }>;
   get(id: string, options?: { readonly conflicts?: boolean; readonly rev?: string }): Promise<PouchDocument>;
@@ -25,36 +20,34 @@ export interface Pouch {
   destroy(): Promise<void>;
 }
 
-type NewPouch = new (name: string, options: { readonly adapter: string }) => Pouch;
+interface PouchModule {
+  readonly PouchDB: {
+    new (name: string, options: { readonly adapter: string }): Pouch;
+    readonly version: string;
+  };
+}
 
-let plugged: Promise<NewPouch> | undefined;
-
-/** Gives a function that makes a database in memory. */
+/** Loads PouchDB, and returns a function that creates an in-memory database. */
 export async function loadPouch(): Promise<(name: string) => Pouch> {
-  // The plugins can be added only once.
-  plugged ??= Promise.all(names.map(async (name) => (await import(name)).default)).then(
-    ([core, ...plugins]) => plugins.reduce((made, plugin) => made.plugin(plugin), core),
-  );
-  const Database = await plugged;
-  return (name) => new Database(name, { adapter: "memory" });
+  const { PouchDB } = await importOptional<PouchModule>("pouchdb");
+  return (name) => new PouchDB(name, { adapter: "memory" });
 }
 
-/** Why there is no PouchDB here; undefined if there is one. */
-export function whyNoPouch(): string | undefined {
-  if (names.every((name) => existsSync(join(projectRoot, "node_modules", name)))) return undefined;
-  const packages = names.map((name) => `${name}@${version}`).join(" ");
-  return `This needs packages that \`npm ci\` leaves out: npm install --no-save ${packages}`;
-}
-
-/** The databases are in the memory of the fork that plays with them, so there is nothing to start. */
-export function choosePouch(): LabServers {
-  const why = whyNoPouch();
-  if (why !== undefined) throw new ServerUnavailableError(why);
+/**
+ * Returns the lab's servers. The databases live in the worker's memory, so there is no process to start.
+ *
+ * @throws ServerUnavailableError if PouchDB isn't installed.
+ */
+export function createPouchServers(): LabServers {
+  const missing = describeMissingGroup("pouchdb");
+  if (missing !== undefined) throw new ServerUnavailableError(missing);
   const folder = createTempFolder();
-  const about = readFileSync(join(projectRoot, "node_modules", "pouchdb-core", "package.json"), "utf8");
   return {
     folder,
-    open: async () => `PouchDB ${JSON.parse(about).version}: Alice's desktop and her laptop`,
+    async open() {
+      const { PouchDB } = await importOptional<PouchModule>("pouchdb");
+      return `PouchDB ${PouchDB.version}: Alice's desktop and her laptop`;
+    },
     getUrl: () => "",
     close: () => removeFolder(folder),
   };

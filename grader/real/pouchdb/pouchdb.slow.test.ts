@@ -6,6 +6,7 @@ import type { Exercise } from "#protocol/16-nosql-models";
 import { compile } from "../../compiler/compile-folder.ts";
 import type { Overlay } from "../../compiler/overlay.ts";
 import { resolveOverlay } from "../../compiler/resolve-target.ts";
+import { describeMissingGroup } from "../../course/optional-packages.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { parseMarkdown } from "../../docgen/markdown.ts";
 import { instantiateSubmission } from "../../runner/worker/module-loader.ts";
@@ -13,11 +14,10 @@ import { buildVariantOverlay } from "../../variants/variants.ts";
 import { loadForLab } from "../lab/load-submission.ts";
 import { formatScenario } from "../lab/report.ts";
 import type { ScenarioResult } from "../lab/result.ts";
-import { whyNoPouch } from "./optional-packages.ts";
 import { pouchScenarios, runPouchLab } from "./scenarios.ts";
 
 const chapter = "16-nosql-models";
-const missing = whyNoPouch();
+const missing = describeMissingGroup("pouchdb");
 if (missing !== undefined) console.log(`Skipping the chapter 16 lab: ${missing}`);
 
 async function runLab(overlay: Overlay, scenarios = pouchScenarios): Promise<ScenarioResult[]> {

@@ -3,7 +3,7 @@ import type { Exercise } from "#protocol/16-nosql-models";
 import { EventLog } from "../lab/event-log.ts";
 import { ScenarioFailure, type ScenarioResult } from "../lab/result.ts";
 import type { ActivityListener } from "../node-runtime.ts";
-import { loadPouch, type Pouch, type PouchDocument } from "./optional-packages.ts";
+import { loadPouch, type Pouch, type PouchDocument } from "./database.ts";
 import { ReplicaEndpoint } from "./replica-endpoint.ts";
 
 /** Alice's two PouchDB databases, and the server through which they replicate. */

@@ -1,4 +1,4 @@
-import type { Row } from "#lib/sql";
+import type { SqlRow } from "#lib/sql";
 import type { Figure } from "../frame.tsx";
 import type { LanesStyle } from "../lanes.tsx";
 import { createRunFigure } from "../run-figure.tsx";
@@ -8,7 +8,7 @@ import type { Timeline, TimelineBand } from "../timeline.ts";
 import type { MessageFlight } from "../worker-protocol.ts";
 
 const idOf = (key: unknown) => String(key).split("/")[1];
-const balanceOf = (row: unknown) => (row as Row | null)?.balance;
+const balanceOf = (row: unknown) => (row as SqlRow | null)?.balance;
 
 function message({ message: { type, key, row } }: MessageFlight) {
   // The list of all accounts is no account.
@@ -101,7 +101,7 @@ function foundByG2(timeline: Timeline): string {
   const answer = told(timeline).find(({ from }) => from === "g2")?.message.results as
     | readonly unknown[]
     | undefined;
-  const rows = answer?.[1] as readonly Row[] | undefined;
+  const rows = answer?.[1] as readonly SqlRow[] | undefined;
   if (!rows) return "g2 is still blocked.";
   const [a, b] = rows.map(({ balance }) => balance);
   const end =
@@ -122,7 +122,7 @@ function bothDone(timeline: Timeline): string {
 /** What Bob finds, after Ann has told him that the money is there. */
 function foundByBob(timeline: Timeline): string {
   const answer = told(timeline).find(({ from }) => from === "g2")?.message.results as
-    | readonly (readonly Row[])[]
+    | readonly (readonly SqlRow[])[]
     | undefined;
   const balance = answer?.[0]?.[0]?.balance;
   if (balance === undefined) return "Bob is still waiting.";

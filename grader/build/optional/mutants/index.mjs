@@ -1,0 +1,2 @@
+export { createInstrumenter } from "@stryker-mutator/instrumenter";
+export { createInjector } from "typed-inject";
