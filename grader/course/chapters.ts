@@ -1,8 +1,8 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { bundleRubric, bundleSuites } from "../build/bundle-cache.mjs";
-import { exercisePath, projectRoot, suitePath } from "./paths.ts";
-import type { PartRubric, Rubric } from "./rubric.ts";
+import { exercisePath, folders, projectRoot, suitePath } from "./paths.ts";
+import { type PartRubric, type Rubric, type RubricDefinition, readTestTitles } from "./rubric.ts";
 import { sealedExtension, unseal } from "./sealed-suites.ts";
 
 /** An error in the user's input or files. The CLI prints its message without a stack trace. */
@@ -68,7 +68,7 @@ export function findTarget(root: string, argument: string): ChapterTarget {
 export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   switch (getSuiteMode(root, slug)) {
     case "open":
-      return JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")) as Rubric;
+      return addTestTitles(root, JSON.parse(readFileSync(await bundleRubric(root, slug), "utf8")));
     case "sealed":
       return JSON.parse(unseal(suitePath(root, slug, `rubric${sealedExtension}`))) as Rubric;
     case "none":
@@ -77,6 +77,18 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
           `\`npm run grade ${slug.slice(0, 2)}\` runs basic checks on your code.`,
       );
   }
+}
+
+function addTestTitles(root: string, definition: RubricDefinition): Rubric {
+  const parts = definition.parts.map((part) => {
+    const path = findTestFile(root, definition.chapter, part.part);
+    if (path === undefined) {
+      const expected = `${folders.suites}/${definition.chapter}/${part.part.slice(3)}-NAME.test.ts`;
+      throw new UsageError(`Part ${part.part} is in the rubric but has no test file. Create ${expected}.`);
+    }
+    return { ...part, tests: readTestTitles(path, readFileSync(path, "utf8")) };
+  });
+  return { ...definition, parts };
 }
 
 /** Returns the part with the given ID, or throws a `UsageError` that lists the valid IDs. */

@@ -15,7 +15,7 @@ export interface PartRubric {
   readonly also?: readonly string[];
   /** Marks a part whose failures can be caused by any file of the chapter, so the report doesn't blame a single one. */
   readonly spreads?: true;
-  /** The titles of the part's tests, in order. A listed test that is missing from a run counts as failed. */
+  /** The titles that the part's test file declares, in order. A test that is missing from a run counts as failed. */
   readonly tests: readonly string[];
   /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
@@ -29,26 +29,56 @@ export interface Rubric {
   readonly parts: readonly PartRubric[];
 }
 
+/** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles. */
+export interface RubricDefinition extends Omit<Rubric, "parts"> {
+  readonly parts: readonly Omit<PartRubric, "tests">[];
+}
+
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
-export function rubric(definition: Rubric): Rubric {
+export function rubric(definition: RubricDefinition): RubricDefinition {
   const number = definition.chapter.slice(0, 2);
   if (!/^\d\d-[a-z0-9-]+$/.test(definition.chapter))
     throw new Error(`Invalid chapter name: expected the form NN-slug, got "${definition.chapter}".`);
   const seen = new Set<string>();
-  for (const { part, points, tests, hints, file } of definition.parts) {
+  for (const { part, points, hints, file } of definition.parts) {
     const invalid = (problem: string) =>
       new Error(`Invalid rubric for ${definition.chapter}: part ${part} ${problem}.`);
     if (!/^\d\d\.\d+$/.test(part) || !part.startsWith(`${number}.`))
       throw invalid(`must have an ID of the form ${number}.N`);
     if (seen.has(part)) throw invalid("is listed twice");
     if (!(points > 0)) throw invalid("has no points");
-    if (tests.length === 0) throw invalid("has no tests");
-    if (new Set(tests).size < tests.length) throw invalid("has two tests with the same title");
     if (hints.length !== 3 || hints.some((hint) => hint.trim() === "")) throw invalid("needs three hints");
     if (!file.endsWith(".ts")) throw invalid("must name a .ts file");
     seen.add(part);
   }
   return definition;
+}
+
+/**
+ * Returns the titles that a part's test file declares, in order.
+ *
+ * They are read from the source because running the file would load the submission, and no submission may influence which
+ * tests count. A pattern is used instead of a parser to keep the CLI's startup fast; `dev/checks/rubric.test.ts` verifies
+ * that Vitest finds the same titles.
+ *
+ * @param path The file's path, for error messages.
+ * @throws Error if there are no tests, if a title is repeated, or if a test isn't a top-level call with a literal title.
+ */
+export function readTestTitles(path: string, source: string): string[] {
+  const titles = [...source.matchAll(/^( *)test\b(?=[.(])(?:\(\s*(["'])((?:\\.|[^\\\n])*?)\2,)?/gm)].map(
+    (match) => {
+      const [, indent, , title] = match;
+      if (indent === "" && title !== undefined) return title.replace(/\\(.)/g, "$1");
+      const line = source.slice(0, match.index).split("\n").length;
+      throw new Error(
+        `${path}:${line} must declare its test at the top level, as test("a literal title", …).`,
+      );
+    },
+  );
+  if (titles.length === 0) throw new Error(`${path} has no tests.`);
+  const repeated = titles.find((title, index) => titles.indexOf(title) < index);
+  if (repeated !== undefined) throw new Error(`${path} has two tests with the title "${repeated}".`);
+  return titles;
 }
 
 /** Formats a hint as a numbered list with one step per line. */

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Ajv } from "ajv";
 import { expect, test } from "vitest";
-import { rubric, splitPoints } from "../course/rubric.ts";
+import { type Rubric, splitPoints } from "../course/rubric.ts";
 import {
   type ChapterVerdict,
   formatPoints,
@@ -18,7 +18,7 @@ const schema = JSON.parse(readFileSync(join(import.meta.dirname, "report.schema.
 const isValid = new Ajv({ strict: true, multipleOfPrecision: 6 }).compile(schema);
 
 const part = { title: "Add", file: "add.ts", hints: ["a", "b", "c"] } as const;
-const chapter = rubric({
+const chapter: Rubric = {
   chapter: "90-counter",
   title: "Counting",
   parts: [
@@ -26,7 +26,7 @@ const chapter = rubric({
     { ...part, part: "90.2", points: 3, tests: ["four", "five"] },
     { ...part, part: "90.3", points: 4, stretch: true, tests: ["six"] },
   ],
-});
+};
 
 const passed: TestOutcome = { status: "passed", message: "" };
 const todo: TestOutcome = {
@@ -269,7 +269,7 @@ test("a stretch part graded alone gets its own progress bar", () => {
 });
 
 test("the next step doesn't blame one file if a part spans several", () => {
-  const spreads = rubric({ ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] });
+  const spreads: Rubric = { ...chapter, parts: [{ ...chapter.parts[0], spreads: true } as never] };
   const step = (one: TestOutcome) => {
     const findings = {
       outcomes: new Map(Object.entries({ ...allTests(passed), one })),
@@ -297,15 +297,6 @@ test("points are rounded down to one decimal place", () => {
     "0",
     "7.5",
   ]);
-});
-
-test("an invalid rubric is rejected", () => {
-  const buildWith = (change: object) => () =>
-    rubric({ ...chapter, parts: [{ ...chapter.parts[0], ...change } as never] });
-  expect(buildWith({ part: "05.1" })).toThrow("must have an ID of the form 90.N");
-  expect(buildWith({ points: 0 })).toThrow("has no points");
-  expect(buildWith({ tests: ["one", "one"] })).toThrow("two tests with the same title");
-  expect(buildWith({ hints: ["a", "b", " "] })).toThrow("needs three hints");
 });
 
 test("a part with unchanged stubs is not started, even if some of its tests pass", () => {

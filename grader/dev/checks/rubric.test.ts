@@ -33,7 +33,7 @@ beforeAll(async () => {
 afterAll(() => vitest.close());
 
 test.each(listChapters(projectRoot))(
-  "the rubric of %s lists the tests of its suites, in their order",
+  "the titles read from the source of %s are the tests that Vitest finds, in order",
   async (slug) => {
     const listed = new Map<string, readonly string[]>();
     const found = new Map<string, readonly string[]>();

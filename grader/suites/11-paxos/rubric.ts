@@ -9,12 +9,6 @@ export default rubric({
       title: "Chosen?",
       points: 12,
       file: "ballots.ts",
-      tests: [
-        "a ballot is newer by its round, and then by its proposer",
-        "a value is chosen when a majority has accepted it (invariant 2)",
-        "only acceptances in the same ballot count together (invariant 2)",
-        "a proposer takes the value of the newest proposal that it hears of (invariant 1)",
-      ],
       hints: [
         "Two acceptors hold x. What else do you have to know before you can say that x is chosen?",
         "A value is chosen by one ballot. So group what was accepted by ballots, and not by values: see “Chosen?”.",
@@ -31,13 +25,6 @@ export default rubric({
       title: "Acceptor",
       points: 20,
       file: "acceptor.ts",
-      tests: [
-        "an acceptor promises what is not older than its promise (invariant 4)",
-        "an acceptor refuses proposals that are older than its promise (invariant 4)",
-        "accepting a ballot is a promise, too (invariants 1 and 4)",
-        "a promise tells the newest proposal of each slot (invariant 1)",
-        "no crash makes an acceptor forget what it has said (invariants 4 and 5)",
-      ],
       hints: [
         "Your acceptor crashes right after it has answered. What must it still know when it starts again?",
         "Everything that an answer says must be on the disk before the answer leaves. And accepting a ballot is a promise, too: see the table in “Acceptor”.",
@@ -54,19 +41,6 @@ export default rubric({
       title: "Proposer",
       points: 26,
       file: "proposer.ts",
-      tests: [
-        "any majority is enough for a decision (invariant 8)",
-        "fewer acceptors than a majority are never enough (invariants 1 and 2)",
-        "a proposer finishes what another one has begun (invariant 1)",
-        "a ballot proposes one value (invariant 3)",
-        "an answer counts only for its own ballot (invariants 1 and 2)",
-        "a ballot is used in one life only (invariant 3)",
-        "one refusal is enough to get past a newer ballot",
-        "after each refusal, a proposer draws a new wait (invariant 8)",
-        "a proposer never gives up, and keeps what is chosen (invariants 1 and 8)",
-        "without faults, two proposers learn of one value (invariants 1 and 8)",
-        "one value is chosen, whatever goes wrong (invariants 1 to 6 and 8)",
-      ],
       hints: [
         "An acceptor's answer arrives. How do you know that it belongs to the ballot that you are working on?",
         "Forget everything about a ballot when you begin the next one: its promises, its value and its acceptances. See the three rules in “Proposer”.",
@@ -84,16 +58,6 @@ export default rubric({
       title: "Leader",
       points: 24,
       file: "leader.ts",
-      tests: [
-        "one Prepare is enough for all commands (invariant 8)",
-        "a command doesn't wait for the commands before it",
-        "a node that doesn't lead says so, and proposes nothing (invariant 1)",
-        "a leader proposes only as a ballot that enough acceptors have promised (invariant 1)",
-        "a new leader finishes what earlier ones have begun, and fills the gaps (invariants 1 and 8)",
-        "a leader asks again until enough acceptors have answered (invariant 8)",
-        "a leader that is refused stops, until it is told to lead again (invariant 8)",
-        "a late answer to an older ballot changes nothing (invariant 8)",
-      ],
       hints: [
         "Your leader has just won. An acceptor tells it about slots 1, 2 and 4. What should happen to slot 3?",
         "Do phase 1 once for all slots, then treat each slot as a decision of its own, with the same ballot. See “What a new leader finds”.",
@@ -111,15 +75,6 @@ export default rubric({
       title: "Everywhere",
       points: 18,
       file: "leader.ts",
-      tests: [
-        "commands are applied in the order of their slots, each once (invariant 7)",
-        "what is chosen is applied, and told to the other leaders (invariants 2 and 8)",
-        "a leader asks for what it has missed (invariant 8)",
-        "a new leader takes over from the first slot that it doesn't know (invariant 1)",
-        "a leader that is asked tells what it knows (invariant 8)",
-        "after a crash, everything is applied again (invariant 7)",
-        "all leaders apply the same log, whatever goes wrong (invariants 1 to 8)",
-      ],
       hints: [
         "Your node knows slots 1, 2 and 5. Which commands may your node apply now, and which nodes can it ask for the rest?",
         "Keep what is chosen in a map from slot to value, and a number up to which everything is applied. See “Everywhere”.",
@@ -139,11 +94,6 @@ export default rubric({
       stretch: true,
       file: "quorums.ts",
       also: ["leader.ts"],
-      tests: [
-        "the acceptors that promise have to meet the acceptors that accept",
-        "promises and acceptances are counted apart (invariants 1 and 2)",
-        "any sizes that meet keep one log, whatever goes wrong (invariants 1 to 8)",
-      ],
       hints: [
         "Of ten acceptors, three accept a value. How many must a new leader ask, so that it can't miss all three?",
         "A group that promises and a group that accepts have to share an acceptor. So together they are more than all of them.",

@@ -9,12 +9,6 @@ export default rubric({
       title: "SQL over a key-value store",
       points: 12,
       file: "statements.ts",
-      tests: [
-        "UPDATE modifies the row with the given ID",
-        "CREATE TABLE makes an empty table, and INSERT adds rows to it",
-        "SELECT returns the matching rows or their sum",
-        "keysOf returns exactly the keys that a statement needs",
-      ],
       hints: [
         "`execute` gets a handful of rows rather than a database. Under which key will it find the row that an UPDATE refers to?",
         "A row's key combines its table and its ID, and a table's list of IDs is just another row. See “Scans and phantoms”.",
@@ -31,13 +25,6 @@ export default rubric({
       title: "MVCC and snapshot isolation",
       points: 18,
       file: "shard.ts",
-      tests: [
-        "Get returns the version in the reader's snapshot (invariant 5)",
-        "Get is blocked by an intent only if it could commit into the snapshot (invariant 5)",
-        "a key has at most one lock holder (invariant 2)",
-        "the first committer wins (invariant 2)",
-        "a read lock excludes other transactions and leaves the row unchanged (invariant 2)",
-      ],
       hints: [
         "A row was written at 5 and again at 9, and now a reader arrives with start timestamp 7. What must the shard still have?",
         "For each key, keep a list of versions tagged with their commit timestamps, and at most one intent. See “MVCC and snapshot isolation”.",
@@ -54,12 +41,6 @@ export default rubric({
       title: "Idempotent commit and rollback",
       points: 18,
       file: "shard.ts",
-      tests: [
-        "a commit is final, whatever arrives afterward (invariant 3)",
-        "an abort is final, even if the Rollback overtakes the Prewrite (invariant 3)",
-        "a Rollback never releases another transaction's lock (invariant 2)",
-        "replicas that apply the same log give the same replies (invariant 6)",
-      ],
       hints: [
         "A Rollback arrives for a transaction that holds no lock on the key. What should happen when its delayed Prewrite turns up?",
         "Record every transaction's outcome at each key, and answer late or duplicate commands from that record. See “Idempotent commit and rollback”.",
@@ -76,19 +57,6 @@ export default rubric({
       title: "Percolator's two-phase commit",
       points: 22,
       file: "gateway.ts",
-      tests: [
-        "statements run in order, and a transaction reads its own writes (invariants 1 and 2)",
-        "every key is locked before the commit timestamp is chosen (invariant 2)",
-        "the client is acknowledged after the primary commits, and before the secondaries do (invariants 3 and 4)",
-        "a stale reply from the oracle is ignored (invariant 2)",
-        "a conflict or an abort makes the transaction retry on a fresh snapshot (invariant 7)",
-        "duplicate and stale replies from shards don't advance a phase (invariants 2 and 4)",
-        "lost requests are retransmitted (invariant 7)",
-        "a single-key transaction ends when its primary commits (invariant 9)",
-        "concurrent transactions at one gateway don't interfere (invariant 1)",
-        "the chapter's SQL runs exactly as printed",
-        "a series of transfers and audits conserves money (invariants 1 and 2)",
-      ],
       hints: [
         "Every key is locked. Which single message commits the transaction, and what has to wait for its reply?",
         "The gateway is a state machine with six phases, and a phase ends when no key is pending. See “Percolator's two-phase commit”.",
@@ -108,14 +76,6 @@ export default rubric({
       points: 18,
       file: "gateway.ts",
       also: ["wound-wait.ts"],
-      tests: [
-        "an older transaction's lock expires after the TTL, and no sooner",
-        "an expired lock is resolved at its primary (invariant 3)",
-        "a secondary is rolled forward or back to match its primary (invariants 3 and 7)",
-        "if a gateway dies after the commit point, the next reader rolls the transaction forward (invariants 1 and 7)",
-        "if a gateway dies before the commit point, the next reader rolls the transaction back (invariants 1 and 7)",
-        "the bank conserves money under random faults (invariants 1 to 3 and 7)",
-      ],
       hints: [
         "C is locked, and the gateway that locked it has stopped responding. Which node knows whether that transaction committed?",
         "A Rollback at the primary both forces an outcome and reports it. Apply the same outcome to the lock in your way. See “Resolving abandoned locks”.",
@@ -133,13 +93,6 @@ export default rubric({
       points: 12,
       file: "cost.ts",
       also: ["wound-wait.ts"],
-      tests: [
-        "an older transaction wounds a younger one, and a younger one waits (invariant 8)",
-        "a large transaction isn't starved by a stream of small ones (invariant 8)",
-        "commitCost counts messages, log entries and message delays",
-        "a fault-free commit stays within that cost (invariant 9)",
-        "the bank conserves money under contention and random faults (invariants 1 to 3 and 7)",
-      ],
       hints: [
         "Two transactions are waiting for each other. How can their gateways agree on which one yields, without exchanging a message?",
         "Every intent carries its transaction's `priorityTs`, so both sides can tell which is older. See “Deadlock prevention: wound-wait”.",
@@ -157,14 +110,6 @@ export default rubric({
       points: 14,
       stretch: true,
       file: "clock-oracle.ts",
-      tests: [
-        "an acknowledged commit is visible at every gateway (invariant 10)",
-        "snapshots stay stable under clock skew (invariants 2 and 5)",
-        "concurrent and retransmitted timestamp requests are answered in time (invariant 7)",
-        "timestamps are unique (invariant 2)",
-        "Bob sees Ann's transfer after her phone call (invariant 10)",
-        "the bank conserves money under clock skew and random faults (invariants 1 to 3, 7 and 10)",
-      ],
       hints: [
         "Your oracle is about to reveal the timestamp 60.1. What must be true by then for every other oracle's next timestamp to be larger?",
         "Choose the latest time it could be, and hold the reply until even the earliest time it could be is later. See “Commit wait, after Spanner”.",

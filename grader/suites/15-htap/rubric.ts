@@ -9,12 +9,6 @@ export default rubric({
       title: "Columns",
       points: 16,
       file: "columns.ts",
-      tests: [
-        "`runs` decodes to its cells (invariant 1)",
-        "each form decodes to its cells (invariant 1)",
-        "encoded cells come back as they were (invariant 1)",
-        "a column gets the form with the fewest bytes (invariant 1)",
-      ],
       hints: [
         "A column has 25 times Bern, and then 15 times Oslo. How would you say that on the phone, without reading out all 40 cells?",
         "Make the column in each form that is possible, and compare the bytes: see “Four forms of a column”.",
@@ -31,13 +25,6 @@ export default rubric({
       title: "Read less",
       points: 16,
       file: "scan.ts",
-      tests: [
-        "bounds are the least and the greatest cell (invariant 2)",
-        "a query reads only the columns that it names (invariant 3)",
-        "a chunk is skipped if no cell between its bounds fulfills the condition (invariants 2 and 3)",
-        "a chunk is needed only if all conditions may hold (invariant 3)",
-        "no chunk with a row of the answer is left out (invariant 2)",
-      ],
       hints: [
         "The days of a chunk go from 10 to 19. Can the chunk have a row with day = 12? And a row with day < 10?",
         "Ask of each condition whether any cell within the bounds could fulfill it: see “Skip a chunk”.",
@@ -55,18 +42,6 @@ export default rubric({
       points: 30,
       file: "store.ts",
       also: ["chunks.ts"],
-      tests: [
-        "a copy takes each entry once, and in order (invariant 4)",
-        "a question waits for its position (invariants 6 and 7)",
-        "a changed row replaces the old row (invariant 4)",
-        "a store asks for new entries again and again (invariant 7)",
-        "entries that a Fetch confirms survive a crash (invariant 5)",
-        "a crash during a merge loses nothing (invariants 4 and 5)",
-        "a query reads only what it needs (invariant 3)",
-        "a merge writes only what has changed (invariant 8)",
-        "the disk doesn't keep old entries (invariant 8)",
-        "both copies stay equal, in spite of crashes and lost messages (invariants 4 to 7)",
-      ],
       hints: [
         "col crashes right after a Fetch with after = 7. Which entries will the row store never send again?",
         "New entries wait in the disk's log. A query combines the chunks with these entries: see “New rows wait”.",
@@ -84,14 +59,6 @@ export default rubric({
       title: "Fresh from either copy",
       points: 22,
       file: "reader.ts",
-      tests: [
-        "the row store answers at once (invariants 6 and 7)",
-        "a column store answers when it has reached the row store's position (invariant 6)",
-        "each question needs its own position (invariant 6)",
-        "if a node is silent, the reader asks again, or asks another node (invariant 7)",
-        "each question is answered once (invariant 7)",
-        "both copies give fresh answers, in spite of crashes and lost messages (invariants 4 to 7)",
-      ],
       hints: [
         "A client has just been told that its transfer is entry 60. The column store is at position 59. How can the reader find out that 59 isn't enough?",
         "First ask the row store for its position. Then ask a column store for an answer at this position or later: see “Ask for the position first”.",
@@ -108,11 +75,6 @@ export default rubric({
       title: "Which copy?",
       points: 16,
       file: "planner.ts",
-      tests: [
-        "the column store reads only the columns and chunks that a query needs (invariant 9)",
-        "the row store reads only the rows that the best index finds (invariant 9)",
-        "waiting rows make the column store read more (invariant 9)",
-      ],
       hints: [
         "A table has 1,000 rows and 10 columns. How many cells does each copy read to find the row with one id?",
         "Count the cells for both copies, and compare: see “Count before you read”.",
@@ -130,13 +92,6 @@ export default rubric({
       stretch: true,
       file: "patch.ts",
       also: ["store.ts", "chunks.ts"],
-      tests: [
-        "a patch has the columns in which a cell has changed, and no others (invariant 10)",
-        "a merge by column writes only what has changed (invariant 10)",
-        "a merge by column makes each change (invariant 4)",
-        "a crash during a merge by column loses nothing (invariants 4 and 5)",
-        "both copies stay equal, in spite of merges by column and crashes (invariants 4 to 7)",
-      ],
       hints: [
         "A chunk has 200 orders. The amount of one order has changed. Which cells on the disk have to be different after the merge?",
         "If no row of a chunk was deleted, each row keeps its place. So most columns stay as they are: see “15.6 Only what changed”.",

@@ -9,14 +9,6 @@ export default rubric({
       title: "Documents",
       points: 16,
       file: "documents.ts",
-      tests: [
-        "a document is found by its fields",
-        "a field that isn't there has no value",
-        "numbers are compared with numbers, and texts with texts",
-        "a path goes on in each element of a list",
-        "an index lists a document once under each of its values (invariant 1)",
-        "a search asks one shard only if no other shard can have a matching document (invariant 2)",
-      ],
       hints: [
         "An order has two items. To how many values does the path items.price lead?",
         "First write a function that returns all values at a path, as a list. Then each condition tests this list: see “Documents”.",
@@ -34,13 +26,6 @@ export default rubric({
       title: "Revisions",
       points: 12,
       file: "revisions.ts",
-      tests: [
-        "the longest line wins, no matter in which order the leaves come (invariant 3)",
-        "a deleted leaf loses against a leaf that isn't deleted (invariant 3)",
-        "a new revision takes the place of the leaves that it has edited (invariant 4)",
-        "a revision that doesn't know of a leaf makes a conflict with it (invariant 4)",
-        "a known revision changes nothing (invariant 5)",
-      ],
       hints: [
         "A revision arrives. How can you tell whether its writer knew of the leaf 2-b?",
         "A revision's line names all revisions from which it came. Look for each leaf in the new line, and for the new revision in each leaf's line: see “Revisions”.",
@@ -56,17 +41,6 @@ export default rubric({
       title: "Sync",
       points: 22,
       file: "replica.ts",
-      tests: [
-        "an edit follows the revision that was read (invariant 6)",
-        "an edit of an old revision writes nothing (invariant 6)",
-        "the application sees the winner and the conflicts (invariants 3 and 4)",
-        "a replica offers a peer what has changed since the peer's last Checkpoint (invariants 5 and 7)",
-        "a replica asks only for the revisions that it lacks (invariant 7)",
-        "a replica sends the revisions that a peer lacks (invariant 7)",
-        "confirmed edits survive a crash at any moment (invariants 4 and 5)",
-        "without faults, all replicas get all edits (invariants 4 and 5)",
-        "all replicas get all edits, in spite of crashes and lost messages (invariants 4 and 5)",
-      ],
       hints: [
         "The laptop was offline for a week. How does the desktop know what the laptop lacks?",
         "Each replica numbers its changes, and each peer confirms a number. The replica offers all changes with greater numbers again and again: see “Sync”.",
@@ -84,12 +58,6 @@ export default rubric({
       title: "Wide columns",
       points: 14,
       file: "columns.ts",
-      tests: [
-        "a slice goes from one column of a row to another (invariant 8)",
-        "a slice returns the newest values of each column (invariant 8)",
-        "a tombstone deletes cells that are as old or older (invariant 8)",
-        "a whole family can be deleted (invariant 8)",
-      ],
       hints: [
         "A slice begins at a:x, and the family a was deleted earlier. In which column is this tombstone?",
         "First remove all deleted cells, and only then count columns and versions: see “Wide columns”.",
@@ -107,14 +75,6 @@ export default rubric({
       title: "Sorted segments",
       points: 20,
       file: "store.ts",
-      tests: [
-        "a Get returns what was stored last (invariant 9)",
-        "a deleted key has no value, wherever its old value is (invariant 9)",
-        "a value is written to the log and to one segment (invariant 10)",
-        "a store that starts reads no segment (invariant 11)",
-        "a stored value survives a crash at any moment (invariant 9)",
-        "a Get returns what was stored last, in spite of crashes (invariant 9)",
-      ],
       hints: [
         "The store is writing the memtable as a segment, and the machine crashes. Where are the pairs now?",
         "A pair stays in the log until a segment that contains the pair is safe. A Get looks into the newest place first: see “Sorted segments”.",
@@ -133,16 +93,6 @@ export default rubric({
       points: 16,
       file: "compaction.ts",
       also: ["filter.ts", "store.ts"],
-      tests: [
-        "a merge keeps only the newest pair of each key (invariants 9 and 10)",
-        "a deleted key has no value after a merge (invariant 9)",
-        "when all segments are merged, nothing is left of a deleted key (invariant 10)",
-        "the store keeps few old values (invariant 10)",
-        "the store writes each value only a few times (invariant 10)",
-        "a Get reads only segments that may have the key (invariant 11)",
-        "a crash during a merge loses nothing (invariant 9)",
-        "a Get returns what was stored last, even while segments are merged (invariant 9)",
-      ],
       hints: [
         "You merge the two newest of three segments, and find a tombstone. What may the oldest segment have for this key?",
         "Merge only segments that follow each other in age, and keep tombstones as long as there is an older segment: see “Compaction”.",
@@ -161,16 +111,6 @@ export default rubric({
       points: 10,
       stretch: true,
       file: "levels.ts",
-      tests: [
-        "a store with levels answers as a store without levels (invariant 9)",
-        "a deleted key has no value while its tombstone moves down (invariant 9)",
-        "a Get reads at most one segment of each level (invariant 12)",
-        "a Put makes the store write only a few segments (invariant 12)",
-        "the store writes each value only a few times (invariant 10)",
-        "little is left of deleted keys (invariant 10)",
-        "a crash loses nothing while segments move down (invariant 9)",
-        "a Get returns what was stored last, while segments move down (invariant 9)",
-      ],
       hints: [
         "A segment has the keys from d to h, and goes down to the next level. Which segments of that level does it change?",
         "Each level is one sorted list, cut into segments. A merge reads and writes only the segments whose keys overlap with the new pairs: see “Levels”.",

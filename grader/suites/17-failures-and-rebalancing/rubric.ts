@@ -9,11 +9,6 @@ export default rubric({
       title: "Silence",
       points: 10,
       file: "silence.ts",
-      tests: [
-        "a gap that is longer than the timeout is a false alarm",
-        "the shortest timeout causes no more false alarms than allowed",
-        "both functions agree about links with thousands of heartbeats",
-      ],
       hints: [
         "A heartbeat arrives 300 ms after the one before, and the timeout is 200 ms. What happens, although the node is alive?",
         "A false alarm is a gap that is longer than the timeout. So the longest gaps decide how long the timeout must be: see “Silence”.",
@@ -30,14 +25,6 @@ export default rubric({
       title: "Suspicion",
       points: 12,
       file: "detector.ts",
-      tests: [
-        "a detector begins with a guess",
-        "phi says how unlikely the present silence is",
-        "a detector forgets old gaps",
-        "a small delay on a regular link is no alarm",
-        "two detectors don't share their state",
-        "one detector suits a quiet link and a busy one",
-      ],
       hints: [
         "Heartbeats came after 100, 102 and 98 ms. Now there is silence for 200 ms. Is that more alarming than after gaps of 50, 250 and 150 ms?",
         "Measure the silence in standard deviations, not in milliseconds: see “Suspicion”.",
@@ -54,19 +41,6 @@ export default rubric({
       title: "Ask around",
       points: 22,
       file: "member.ts",
-      tests: [
-        "a member asks one other member in each period, and every member once in a round (invariants 2 and 3)",
-        "helpers ask a member that hasn't answered (invariant 1)",
-        "in a small cluster, a member asks fewer helpers or none",
-        "a member that hasn't answered for a whole period is silent",
-        "an answer counts even if a helper passes it on (invariant 1)",
-        "a helper asks the target and passes the answer on to the asker (invariant 1)",
-        "an answer for another member doesn't close a helper's own question (invariant 1)",
-        "a late answer doesn't count for a later question (invariant 1)",
-        "a broken link makes no member silent (invariant 1)",
-        "a member sends two messages a period, no matter how many members there are (invariant 2)",
-        "after the faults, only dead members are called silent (invariants 1 and 3)",
-      ],
       hints: [
         "n1 gets no answer from n3. How can n1 find out whether n3 is in trouble, or only the link between the two?",
         "A Ping names its number and its asker, and the Ack repeats both. So a helper has nothing to remember: see “Ask around”.",
@@ -85,19 +59,6 @@ export default rubric({
       points: 24,
       file: "rumors.ts",
       also: ["member.ts"],
-      tests: [
-        "the larger incarnation wins, and with equal incarnations the worse news wins (invariant 5)",
-        "a member believes only news that overrides its older news (invariants 5 and 6)",
-        "a member contradicts wrong news about itself (invariants 3 and 5)",
-        "a member contradicts again if another member has missed it (invariant 3)",
-        "a suspect and a dead member are told what the sender believes about them (invariants 3 and 6)",
-        "a message carries little news, and no news is told forever (invariants 3 and 6)",
-        "a suspect has time to contradict (invariant 4)",
-        "the application hears which members are down, and which are up again",
-        "a member that stood still is believed to be alive again (invariant 3)",
-        "two halves of a cluster find each other again (invariant 3)",
-        "after the faults, every living member knows which members are dead (invariant 3)",
-      ],
       hints: [
         "n1 has heard that n3 is a suspect, and also that n3 is alive. Either message may have been delayed. How can n1 know which news is newer?",
         "Only n3 can raise n3's incarnation, and n3 does so to contradict: see “Rumors”.",
@@ -115,14 +76,6 @@ export default rubric({
       title: "Rebalance",
       points: 20,
       file: "balance.ts",
-      tests: [
-        "copies are spread evenly over different nodes (invariant 9)",
-        "a lost copy is replaced, and a superfluous copy is removed (invariants 9 and 10)",
-        "after a join or a death, few copies move (invariants 9 and 10)",
-        "the shard with the fewest copies comes first (invariant 7)",
-        "as many copies begin at once as `streams` allows",
-        "no shard loses a copy that it needs, while nodes join and die (invariants 7 to 9)",
-      ],
       hints: [
         "A shard moves from n1 to n2. When exactly may n1 delete its copy?",
         "First decide where all copies should be. Then, after each change, decide which copies can begin now: see “Rebalance”.",
@@ -140,11 +93,6 @@ export default rubric({
       title: "A data center lost",
       points: 12,
       file: "centers.ts",
-      tests: [
-        "each level waits for the answers that it needs",
-        "an operation survives the loss of a data center only if enough copies are left",
-        "`alwaysFinds` notices every case in which a read can miss a write",
-      ],
       hints: [
         "There are three copies in each of two data centers, and one of the two burns down. How many copies are a majority now?",
         "Lost copies still count when you compute a majority: see “A data center lost”.",
@@ -163,13 +111,6 @@ export default rubric({
       points: 8,
       stretch: true,
       file: "member.ts",
-      tests: [
-        "a member that gets no answer tests whether others can hear it (invariant 11)",
-        "a member that no other member answers calls no member silent (invariant 11)",
-        "a member that is heard calls a silent member silent (invariants 3 and 11)",
-        "a member that is cut off doesn't blame the others (invariant 11)",
-        "after the faults, careful members still call only dead members silent (invariants 3 and 11)",
-      ],
       hints: [
         "Your phone reaches none of your friends. Have all of them switched off their phones?",
         "If one member is silent and others answer, the silent member has a problem. If no member answers, the problem may be yours: see “17.7 Am I the slow one?”.",

@@ -9,13 +9,6 @@ export default rubric({
       title: "What did it cost?",
       points: 16,
       file: "outage.ts",
-      tests: [
-        "an outage lasts from a question to the next answer (invariant 1)",
-        "an outage needs a client without an answer (invariant 1)",
-        "a write is lost if no later write explains the value that is left (invariant 2)",
-        "the loss reaches back to the first lost write (invariant 2)",
-        "the database is back when it acknowledges a new write (invariant 2)",
-      ],
       hints: [
         "The shop is closed at night, and the log is empty from 2 to 6 o'clock. How long was the outage?",
         "An outage needs a client that waits. A write is lost only if no other write can explain what the database has now: see “What did it cost?”.",
@@ -33,12 +26,6 @@ export default rubric({
       title: "Managed or your own?",
       points: 16,
       file: "offers.ts",
-      tests: [
-        "you pay for whole machines (invariant 3)",
-        "people and requests cost money, too (invariant 3)",
-        "at each load, no other offer is cheaper (invariant 4)",
-        "an offer can be the cheapest in several ranges (invariant 4)",
-      ],
       hints: [
         "A machine carries 4,000 requests a second. What do you pay for when there are 4,001?",
         "With each new machine, the price jumps. So compare the offers at every single load: see “Managed or your own?”.",
@@ -56,13 +43,6 @@ export default rubric({
       points: 20,
       file: "questions.ts",
       also: ["gateway.ts"],
-      tests: [
-        "a request is done when the old store has replied (invariants 5 and 10)",
-        "a gateway repeats a question until the reply arrives (invariants 6 and 8)",
-        "each request gets the reply to its own question (invariant 5)",
-        "no two questions have the same id, not even after a crash (invariant 6)",
-        "for the clients, there is only one store, in spite of crashes and lost messages (invariants 5, 6 and 8)",
-      ],
       hints: [
         "g1 has sent a Write, and no reply comes. So g1 sends the Write again. How can the store recognize the copy?",
         "Keep each open question with its id, and send exactly this question again. After a crash, never use an old id again: see “One door”.",
@@ -80,15 +60,6 @@ export default rubric({
       title: "The bridge",
       points: 30,
       file: "gateway.ts",
-      tests: [
-        "a write is in both stores before the client hears of it (invariant 5)",
-        "in the bridge, a read answers only with a value that both stores have (invariant 5)",
-        "in the phase new, a read asks only the new store (invariants 5 and 10)",
-        "a request ends by the rules of the phase in which it began (invariants 5, 7 and 8)",
-        "a confirmed phase survives a crash (invariant 7)",
-        "a late Enter changes nothing (invariant 7)",
-        "for the clients, there is only one store, even while the gateways change their phases (invariants 5 to 8)",
-      ],
       hints: [
         "g1 is in the bridge, and g2 is already in the phase new. A client reads y from g1, and then from g2. Which store does each gateway ask?",
         "In the bridge, a value must be in the new store before a client hears of it. And no gateway may be two phases behind another gateway: see “The bridge”.",
@@ -106,13 +77,6 @@ export default rubric({
       title: "Fill the new store",
       points: 18,
       file: "gateway.ts",
-      tests: [
-        "each row is copied as it is, and only once (invariants 9 and 10)",
-        "a Fill is confirmed when the new store has every row (invariant 9)",
-        "a repeated Fill is confirmed again, and a new Fill copies all rows again (invariants 8 and 9)",
-        "requests don't wait until all rows are copied (invariant 8)",
-        "the database moves, and the clients notice nothing (invariants 5 to 9)",
-      ],
       hints: [
         "The last ten rows are on their way to the new store. What happens if the network loses one of them?",
         "Ask for ten rows, send each row to the new store, and count the replies. When all ten have arrived, ask for the next ten rows: see “Fill the new store”.",
@@ -131,14 +95,6 @@ export default rubric({
       points: 8,
       stretch: true,
       file: "gateway.ts",
-      tests: [
-        "in the pause, clients can read, and no store gets a Write (invariants 5 and 11)",
-        "the pause is confirmed when the earlier writes are in both stores (invariants 8 and 11)",
-        "when the new store is alone, it gets every question (invariants 8 and 11)",
-        "a confirmed stage survives a crash (invariants 8 and 11)",
-        "a late Enter or Close changes nothing (invariant 11)",
-        "the old store is switched off, and the clients notice only a pause (invariants 5 to 8, and 11)",
-      ],
       hints: [
         "g1 writes y to the old store, and g2 writes y to the new store. Which versions do the two rows get?",
         "Between the last Write to the old store and the first Write to the new store, there must be a moment without any: see “Close the old shop”.",

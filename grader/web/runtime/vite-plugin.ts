@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import type { Plugin } from "vite";
+import { loadRubric } from "../../course/chapters.ts";
 import { exercisePath, folders } from "../../course/paths.ts";
 
 /** The browser replacement for each Node-only module, keyed by package name or by path relative to grader/. */
@@ -15,7 +16,7 @@ const shims: { readonly [id: string]: string } = {
 
 /**
  * Creates the plugin that makes the suites and the test runner work in a Web Worker. It substitutes shims for Node-only
- * modules, resolves `#work/NN-slug` to the loaded submission, and provides the trace viewer's assets.
+ * modules, resolves `#work/NN-slug` to the loaded submission, and provides the rubrics and the trace viewer's assets.
  */
 export function browserRuntimePlugin(root: string): Plugin {
   const grader = join(root, folders.grader);
@@ -36,6 +37,9 @@ export function browserRuntimePlugin(root: string): Plugin {
         const { loadViewerAssets } = await import("../../replay/viewer/assets.ts");
         return `export const assets = ${JSON.stringify(await loadViewerAssets())};`;
       }
+      // The editor needs the rubric with its test titles, which are read from files that a browser can't see.
+      const [, slug] = /\/suites\/(\d\d-[\w-]+)\/rubric\.ts$/.exec(id) ?? [];
+      if (slug !== undefined) return `export default ${JSON.stringify(await loadRubric(root, slug))};`;
       if (!id.startsWith("\0submission:")) return undefined;
       // ES module exports must be static, so take their names from the chapter's index.ts.
       const index = readFileSync(exercisePath(root, id.slice("\0submission:".length), "index.ts"), "utf8");

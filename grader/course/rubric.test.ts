@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { readTestTitles, rubric } from "./rubric.ts";
+
+test("an invalid rubric is rejected", () => {
+  const part = { part: "90.1", title: "Add", points: 3, file: "add.ts", hints: ["a", "b", "c"] } as const;
+  const buildWith = (change: object) => () =>
+    rubric({ chapter: "90-counter", title: "Counting", parts: [{ ...part, ...change }] });
+  expect(buildWith({})).not.toThrow();
+  expect(buildWith({ part: "05.1" })).toThrow("must have an ID of the form 90.N");
+  expect(buildWith({ points: 0 })).toThrow("has no points");
+  expect(buildWith({ hints: ["a", "b", " "] })).toThrow("needs three hints");
+});
+
+test("titles are read in order, with either kind of quotes", () => {
+  const source = [
+    'test("one, two", () => {});',
+    '// test("commented out", () => {});',
+    `test('says "yes"', () => {});`,
+    'test(\n  "it\'s \\"escaped\\"",\n  run,\n);',
+  ].join("\n");
+  expect(readTestTitles("1-add.test.ts", source)).toEqual(["one, two", 'says "yes"', `it's "escaped"`]);
+});
+
+test.each([
+  ["", "1-add.test.ts has no tests"],
+  ['test("one", run);\ntest("one", run);', 'has two tests with the title "one"'],
+  ['test("one", run);\ntest(title, run);', "1-add.test.ts:2 must declare its test at the top level"],
+  ['for (const run of runs) {\n  test("one", run);\n}', "1-add.test.ts:2 must declare"],
+  ['test.each([1])("one", run);', "1-add.test.ts:1 must declare"],
+])("a test file is rejected if its titles can't be listed: %j", (source, message) => {
+  expect(() => readTestTitles("1-add.test.ts", source)).toThrow(message);
+});
