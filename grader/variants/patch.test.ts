@@ -155,10 +155,7 @@ test("inserts sections in alphabetical order", () => {
 });
 
 test.each([
-  [
-    "The members are n1, n2. isQuorum: it should be false, but it is true",
-    "isQuorum: it should be false, but it is true",
-  ],
+  ["The members are n1, n2. isQuorum: expected false, got true", "isQuorum: expected false, got true"],
   ["2 + 2: expected 4, got 5 (exercises/90-counter/add.ts:2)", "2 + 2: expected 4, got 5"],
   [
     "a write is never lost (invariant 7)\nc1 was told that seats is 6.",

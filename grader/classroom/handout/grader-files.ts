@@ -34,12 +34,6 @@ const dataFiles = [
   "grader/replay/viewer/client/page.css",
   "grader/replay/viewer/client/theme.css",
   "grader/report/report.schema.json",
-  // The labs tell learners to install these groups.
-  "grader/build/optional/postgres/package.json",
-  "grader/build/optional/postgres/package-lock.json",
-  "grader/build/optional/pouchdb/index.mjs",
-  "grader/build/optional/pouchdb/package.json",
-  "grader/build/optional/pouchdb/package-lock.json",
 ];
 
 /** These folders hold the manifests of the optional packages that `npm run lab` asks learners to install. */

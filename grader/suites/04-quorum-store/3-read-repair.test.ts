@@ -4,19 +4,14 @@ import type { Exercise, Found, Message, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
 import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
-import {
-  lateAnswers,
-  onlyReadsRepair,
-  repairsInEachRead,
-  repairsInTime,
-  repairsWhereTold,
-} from "./unit/3-repair.ts";
-import { isEqual, plain, ReplicaHarness, replyText, row, rowText } from "./unit/replica-harness.ts";
+import { five, isEqual, plain, ReplicaHarness, replyText, row, rowText } from "./unit/replica-harness.ts";
 
 const exercise: Exercise = work;
+
 const { Replica } = exercise;
 
 const config = { ...plain, readRepair: true };
+
 const soon = 3 * plain.retryMs;
 
 const [a1, b2, c2, dead, again] = [
@@ -104,6 +99,34 @@ function makesRepairs(): void {
   );
 }
 
+type Class = Exercise["Replica"];
+
+const { retryMs, timeoutMs } = plain;
+
+const [repairA1, repairB2, c3] = [row("x", 1, "n1", "a"), row("x", 2, "n1", "b"), row("x", 2, "n2", "c")];
+
+/** What a peer says to the Fetch that it was sent, however late; false if it was sent none. */
+function answerLate(n1: ReplicaHarness, node: string): boolean {
+  const question = n1.sent("Fetch", node)[0]?.message;
+  if (question) n1.receive(node, n1.replyOf(node, question) as Message);
+  return question !== undefined;
+}
+
+/** A write has asked the replicas what they have, too. Its own row is newer than all of that. */
+function onlyReadsRepair(Replica: Class): void {
+  const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
+  n1.store(repairA1);
+  n1.peers.get("n2")?.set("x", repairA1);
+  n1.ask("put", "x", "b");
+  n1.run(["n2"], retryMs / 2);
+  answerLate(n1, "n3");
+  const old = n1.sent("Store").find(({ message }) => message.value !== "b");
+  assertThat(
+    old === undefined,
+    `n1 and n2 had ${rowText(repairA1)}, and confirmed put x = b. Then n3 answered the Fetch of that put: it has no row. n1 sent ${old?.to} Store with ${rowText(old?.message)}, which is out of date: only a read repairs`,
+  );
+}
+
 test("a read repairs the replicas that it found out of date (invariant 9)", () => {
   makesRepairs();
   const ahead = harness(a1, { n2: c2 });
@@ -170,12 +193,67 @@ test("a replica that answers after the read is over is repaired too (invariant 9
   }
 });
 
-test("each of two late answers is compared (invariant 9)", () => lateAnswers(Replica));
+// n1, n2 and n3 answer, and R is 3; then n4 and n5 come, each with a newer row than was known before.
+test("each of two late answers is compared (invariant 9)", () => {
+  for (const [fourth, fifth] of [
+    [repairB2, c3],
+    [c3, repairB2],
+    [repairA1, c3],
+  ] as const) {
+    const n1 = new ReplicaHarness(Replica, { ...five, readRepair: true });
+    n1.store(repairA1);
+    const rows: Record<string, Row> = { n2: repairA1, n3: repairA1, n4: fourth, n5: fifth };
+    for (const [node, it] of Object.entries(rows)) n1.peers.get(node)?.set("x", it);
+    n1.ask("get", "x");
+    n1.run(["n2", "n3"], retryMs / 2);
+    // Who asks R replicas only, and no more unless they are silent, waits for no late answers.
+    if (!answerLate(n1, "n4") || !answerLate(n1, "n5")) continue;
+    n1.run(["n2", "n3", "n4", "n5"], retryMs);
+    for (const node of ["n1", "n2", "n3", "n4", "n5"]) {
+      const it = node === "n1" ? n1.fetch("x") : n1.peers.get(node)?.get("x");
+      assertThat(
+        isEqual(it?.version, c3.version),
+        `n1, n2 and n3 answered get x with ${rowText(repairA1)}, which is R. Then n4 answered ${rowText(fourth)}, and then n5 ${rowText(fifth)}, before timeoutMs. ${node} should have ${rowText(c3)}, and it has ${rowText(it)} (invariant 9)`,
+      );
+    }
+  }
+});
+
+/** The read is over, well or badly, and its time too; then n3 answers. */
+function repairsInTime(Replica: Class): void {
+  for (const nodes of [["n2"], []]) {
+    const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
+    n1.store(repairB2);
+    n1.peers.get("n2")?.set("x", repairB2);
+    n1.peers.get("n3")?.set("x", repairA1);
+    n1.ask("get", "x");
+    n1.run(nodes, timeoutMs + 1);
+    for (const late of ["n2", "n3"].filter((node) => !nodes.includes(node))) answerLate(n1, late);
+    const store = n1.sent("Store")[0];
+    assertThat(
+      store === undefined,
+      `timeoutMs was over for get x, ${nodes.length > 0 ? "which n1 and n2 had answered" : "which only n1 had answered"}, when n3 answered ${rowText(repairA1)}, and n1 sent ${store?.to} Store with ${rowText(store?.message)}: what was found so long ago may have been deleted and collected since`,
+    );
+  }
+}
 
 test("when timeoutMs is over, a read repairs nothing more", () => {
   makesRepairs();
   repairsInTime(Replica);
 });
+
+function repairsWhereTold(Replica: Class): void {
+  const n1 = new ReplicaHarness(Replica, plain);
+  n1.store(repairB2);
+  n1.peers.get("n2")?.set("x", repairA1);
+  n1.ask("get", "x");
+  n1.run(["n2", "n3"], 2 * retryMs);
+  const count = n1.sent("Store").length;
+  assertThat(
+    count === 0,
+    `readRepair is false. n1 had ${rowText(repairB2)}, n2 answered ${rowText(repairA1)}, and get x sent ${count} Stores`,
+  );
+}
 
 test("a read of replicas that agree sends no Store", () => {
   makesRepairs();
@@ -205,6 +283,25 @@ test("a read doesn't wait for its repairs", () => {
     `n2 answered the Fetch of get x, and confirmed no Store: get x should give c, but n1 gave ${replyText(n1.read(id))}`,
   );
 });
+
+/** The first read's repair is lost: the next read finds the same replica behind. */
+function repairsInEachRead(Replica: Class): void {
+  const n1 = new ReplicaHarness(Replica, { ...plain, readRepair: true });
+  n1.store(repairB2);
+  n1.peers.get("n2")?.set("x", repairA1);
+  for (const times of [1, 2]) {
+    const before = n1.sent("Store", "n2").length;
+    n1.ask("get", "x");
+    for (let ms = 0; ms <= timeoutMs; ms += 10) {
+      n1.answer([], 1, ["n2"]);
+      n1.advance(10);
+    }
+    assertThat(
+      n1.sent("Store", "n2").length > before,
+      `n1 has ${rowText(repairB2)}, and n2 answered ${times === 1 ? "get x" : "two gets of x, one after the other,"} with ${rowText(repairA1)}. ${times === 1 ? "n1 sent it no Store" : "The Store of the first was lost, and the second sent it none"} (invariant 9)`,
+    );
+  }
+}
 
 test("a read sends a repair once, and the next read sends it again if it was lost", () => {
   makesRepairs();

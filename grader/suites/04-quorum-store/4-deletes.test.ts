@@ -1,10 +1,15 @@
 import { test } from "vitest";
 import type { Exercise, Row } from "#protocol/04-quorum-store";
 import * as work from "#work/04-quorum-store";
-import { assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import { assertThat, crashPoints, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
-import * as collecting from "./unit/4-collect.ts";
-import { counterOutlivesCrashes } from "./unit/4-counter.ts";
+import {
+  countsNodesByName,
+  eachDeleteGoesOn,
+  eachGraceItsOwn,
+  eachTombstoneAlone,
+  noGraceIsShort,
+} from "./unit/4-collect.ts";
 import { isAnsweredOnce, isOver } from "./unit/answered-once.ts";
 import {
   five,
@@ -19,13 +24,17 @@ import {
 } from "./unit/replica-harness.ts";
 
 const exercise: Exercise = work;
+
 const { Replica } = exercise;
 
 const graceMs = 6_000;
+
 const config = { ...plain, graceMs };
+
 const soon = 3 * plain.retryMs;
 
 const value = row("x", 4, "n2", "a");
+
 const tombstone = row("x", 5, "n2", null);
 
 /** n1, which has these rows of x, in this order. */
@@ -141,9 +150,9 @@ test("Collect goes to every replica when all have confirmed the tombstone, and n
 });
 
 test("a tombstone is collected when all replicas have confirmed this one, and not another (invariant 10)", () => {
-  collecting.eachTombstoneAlone(Replica, config);
-  collecting.eachDeleteGoesOn(Replica, config);
-  collecting.countsNodesByName(Replica, config);
+  eachTombstoneAlone(Replica, config);
+  eachDeleteGoesOn(Replica, config);
+  countsNodesByName(Replica, config);
 });
 
 test("only tombstones are collected", () => {
@@ -210,8 +219,8 @@ test("a tombstone is removed graceMs after Collect, and not before (invariant 10
     n1.fetch("x") === null,
     `Collect came ${graceMs + 1} ms ago, and graceMs is ${graceMs}: nothing of x should be left at n1, and it has ${rowText(n1.fetch("x"))}`,
   );
-  collecting.eachGraceItsOwn(Replica, config);
-  collecting.noGraceIsShort(Replica, config);
+  eachGraceItsOwn(Replica, config);
+  noGraceIsShort(Replica, config);
 });
 
 test("a crash doesn't shorten graceMs (invariant 10)", () => {
@@ -279,8 +288,60 @@ test("when a tombstone has been removed, the next write is still newer than it w
   }
 });
 
+const [counterValue, counterTombstone] = [row("x", 4, "n2", "a"), row("x", 5, "n2", null)];
+
+const store = { type: "Store", ...counterTombstone } as const;
+
+const counterCollect = { type: "Collect", key: "x", version: counterTombstone.version } as const;
+
+/** The next put at n1 must have a counter above the tombstone's: n3 may still have that. */
+function staysNewer(n1: ReplicaHarness, what: string): void {
+  const id = n1.ask("put", "x", "b");
+  n1.run(["n2"], 3 * plain.retryMs);
+  const got = n1.written(id)?.version;
+  assertThat(
+    got !== undefined && got !== null && isBelow(counterTombstone.version, got),
+    `${what}. Then put x = b got version ${versionText(got)}: n3 may still have the tombstone, which is newer (invariants 2 and 5)`,
+  );
+}
+
+// A crash falls anywhere where n1 keeps a tombstone, and anywhere where it drops it: its next put is newer than that was.
 test("no crash makes a node forget the counter of a tombstone (invariants 2 and 5)", () => {
-  counterOutlivesCrashes(Replica, config);
+  const graceMs = config.graceMs ?? 0;
+  const keeping = () => {
+    const n1 = new ReplicaHarness(Replica, config);
+    n1.store(counterValue);
+    return n1;
+  };
+  for (const crash of keeping().listCrashPoints("n2", store)) {
+    const n1 = keeping();
+    n1.receiveCrashAndRestart("n2", store, crash);
+    n1.store(counterTombstone);
+    n1.receive("n2", counterCollect);
+    n1.advance(graceMs + 1);
+    staysNewer(
+      n1,
+      `Store with ${rowText(counterTombstone)} came to n1; ${crash.text}; it came again, and was collected`,
+    );
+  }
+  const dropping = () => {
+    const n1 = keeping();
+    n1.store(counterTombstone);
+    n1.receive("n2", counterCollect);
+    return n1;
+  };
+  const probe = dropping();
+  probe.advance(graceMs);
+  for (const crash of crashPoints("n1", probe.node.effects)) {
+    const n1 = dropping();
+    n1.advanceAndCrash(crash);
+    n1.receive("n2", counterCollect);
+    n1.advance(graceMs + 1);
+    staysNewer(
+      n1,
+      `graceMs were over for ${rowText(counterTombstone)}; ${crash.text}; Collect came again, and graceMs passed`,
+    );
+  }
 });
 
 test("after timeoutMs, a Delete sends nothing more (invariant 8)", () => {

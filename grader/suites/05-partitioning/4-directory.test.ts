@@ -5,7 +5,6 @@ import type { DirectoryMessage, Exercise, RouterMessage, ShardMap } from "#proto
 import * as work from "#work/05-partitioning";
 import { assertThat, fuzz, RestartableHarness, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
-import { keepsVersions } from "./unit/4-directory.ts";
 import {
   alike,
   answerOf,
@@ -23,7 +22,9 @@ import { shown } from "./unit/keys.ts";
 const { Directory, Router }: Exercise = work;
 
 const inS1 = "";
+
 const alsoInS1 = "toString";
+
 const inS3 = "constructor";
 
 const newDirectory = () =>
@@ -91,7 +92,43 @@ test("an Assign for another version changes nothing", () => {
   }
 });
 
-test("the directory tells no version that a crash could take back", () => keepsVersions(newDirectory));
+function tellsOf(message: DirectoryMessage, version: number): boolean {
+  if (message.type === "MapReply") return message.map.version === version;
+  return message.type === "AssignReply" && message.version === version;
+}
+
+// The directory crashes at every effect of an Assign. `start` creates a running directory.
+test("the directory tells no version that a crash could take back", () => {
+  const assign = { type: "Assign", shard: "s1", to: "n3", expectedVersion: 9 } as const;
+  for (const crash of newDirectory().listCrashPoints("a1", assign)) {
+    const d = newDirectory();
+    const sent = d.receiveCrashAndRestart("a1", assign, crash).before;
+    const heard = sent.find(({ message }) => tellsOf(message, 10));
+    const [reply] = to(d.node.receive("r1", { type: "GetMap" }), "r1").slice(-1);
+    const map = reply?.type === "MapReply" ? reply.map : undefined;
+    const when = `By map version 9, s1 is on n1. Assign s1 to n3 came; ${crash.text}; after its restart the map has version ${map?.version}`;
+    assertThat(
+      map?.version === 10 || (map?.version === 9 && !heard),
+      `${when}, and it had told ${heard?.to} of version 10 (${heard?.message.type}) (invariant 6)`,
+    );
+    assertThat(
+      map.version === 10 || map.owners.s1 === "n1",
+      `${when}, in which s1 is on ${map.owners.s1}: version 9 means two maps (invariant 6)`,
+    );
+    assertThat(
+      !heard || map.owners.s1 === "n3",
+      `${when}, in which s1 is on ${map.owners.s1}, and it had sent ${heard?.message.type} (invariant 6)`,
+    );
+  }
+  const d = newDirectory();
+  d.node.receive("a1", assign);
+  d.crashAndRestart();
+  alike(
+    to(d.node.receive("r1", { type: "GetMap" }), "r1").at(-1),
+    { type: "MapReply", map: map10 },
+    "The map after an Assign, a crash and a restart (invariant 6)",
+  );
+});
 
 function router(map?: ShardMap): NodeHarness<RouterMessage, unknown> {
   const r = new NodeHarness(new Router({ directory: "d", retryMs: 100 }), {

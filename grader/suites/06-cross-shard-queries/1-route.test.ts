@@ -1,22 +1,98 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/06-cross-shard-queries";
+import { type Cell, type Condition, type Query, select, toSql } from "#lib/query";
+import type { NodeId } from "#lib/sim";
+import { type Exercise, shardOf } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import * as rules from "./unit/1-route.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
+import { orders, randomCase, shards } from "./cluster/orders.ts";
 
 const exercise: Exercise = work;
 
-test("a query for one shard key goes to one shard (invariant 1)", () => rules.asksOneShard(exercise));
+type ShardsFor = Exercise["shardsFor"];
 
-test("a query for other columns goes to all shards (invariant 1)", () =>
-  rules.asksAllForOtherColumns(exercise));
+function ordersWhere(...where: Condition[]): Query {
+  return { from: "orders", columns: ["id"], where };
+}
 
-test("a query for a range of shard keys goes to the right shards (invariant 1)", () =>
-  rules.asksAllForRanges(exercise));
+/** leo is on s0, ann and anna are on s1, bob is on s2, and kim is on s3. */
+function asks(shardsFor: ShardsFor, query: Query, expected: readonly NodeId[]): void {
+  assertEqual(
+    [...shardsFor(query, orders, shards)].sort(),
+    expected,
+    `${toSql(query)}, where orders is cut by customer. The shards to ask (invariant 1)`,
+  );
+}
 
-test("a query for a list of shard keys goes to their shards (invariant 1)", () =>
-  rules.asksForEachOfAList(exercise));
+test("a query for one shard key goes to one shard (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  for (const [customer, shard] of [
+    ["leo", "s0"],
+    ["ann", "s1"],
+    ["bob", "s2"],
+    ["", "s3"],
+  ] as const) {
+    asks(shardsFor, ordersWhere({ column: "customer", is: "=", to: customer }), [shard]);
+  }
+  const items = { name: "items", shardKey: "id" };
+  const query: Query = { from: "items", columns: ["id"], where: [{ column: "id", is: "=", to: 0 }] };
+  assertEqual(
+    shardsFor(query, items, shards),
+    [shardOf(0, shards)],
+    `${toSql(query)}, where items is cut by id. The shards to ask (invariant 1)`,
+  );
+});
 
-test("a query with several conditions goes to no shard in vain (invariant 1)", () =>
-  rules.needsAllConditions(exercise));
+test("a query for other columns goes to all shards (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  asks(shardsFor, { from: "orders", columns: ["id"] }, shards);
+  asks(shardsFor, ordersWhere({ column: "city", is: "=", to: "ann" }), shards);
+  asks(shardsFor, ordersWhere({ column: "city", is: "in", to: ["ann", "bob"] }), shards);
+});
 
-test("no shard with a row of the answer is left out (invariant 1)", () => rules.leavesNoneOut(exercise));
+test("a query for a range of shard keys goes to the right shards (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  asks(shardsFor, ordersWhere({ column: "customer", is: "<", to: "bob" }), shards);
+  asks(shardsFor, ordersWhere({ column: "customer", is: ">=", to: "bob" }), shards);
+});
+
+test("a query for a list of shard keys goes to their shards (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  const among = (...to: Cell[]) => ordersWhere({ column: "customer", is: "in", to });
+  asks(shardsFor, among("bob", "leo"), ["s0", "s2"]);
+  asks(shardsFor, among("ann", "anna", "ann"), ["s1"]);
+  asks(shardsFor, among(null, "kim"), ["s3"]);
+  asks(shardsFor, among(), []);
+});
+
+test("a query with several conditions goes to no shard in vain (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  const [ann, bob] = ["ann", "bob"].map((to): Condition => ({ column: "customer", is: "=", to })) as [
+    Condition,
+    Condition,
+  ];
+  const list: Condition = { column: "customer", is: "in", to: ["bob", "kim"] };
+  asks(shardsFor, ordersWhere(bob, list), ["s2"]);
+  asks(shardsFor, ordersWhere(list, { column: "customer", is: ">=", to: "a" }), ["s2", "s3"]);
+  asks(shardsFor, ordersWhere({ column: "city", is: "=", to: "Bern" }, ann), ["s1"]);
+  asks(shardsFor, ordersWhere(ann, bob), []);
+  asks(shardsFor, ordersWhere({ column: "customer", is: "=", to: null }), []);
+});
+
+// Every shard that has a row of the answer, whatever the query is.
+test("no shard with a row of the answer is left out (invariant 1)", () => {
+  const { shardsFor } = exercise;
+  for (let seed = 1; seed <= 1_000; seed++) {
+    const { rows, query } = randomCase("rows", seed);
+    const asked = shardsFor(query, orders, shards);
+    const { limit, offset, ...whole } = query;
+    const [lost] = select(rows, { ...whole, columns: ["customer"] }).filter(
+      ({ customer }) => !asked.includes(shardOf(customer as Cell, shards)),
+    );
+    if (!lost) continue;
+    const shard = shardOf(lost.customer as Cell, shards);
+    assertThat(
+      false,
+      `${toSql(query)} finds an order of ${JSON.stringify(lost.customer)} on ${shard}, but shardsFor names ${asked.join(", ") || "no shard"} (invariant 1)`,
+    );
+  }
+});

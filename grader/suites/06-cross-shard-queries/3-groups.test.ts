@@ -1,24 +1,127 @@
 import { test } from "vitest";
+import { type Aggregate, type Query, type Row, select, toSql } from "#lib/query";
 import type { Exercise } from "#protocol/06-cross-shard-queries";
 import * as work from "#work/06-cross-shard-queries";
-import * as rules from "./unit/3-groups.ts";
+import { assertEqual } from "../../testkit/index.ts";
+import { bestSellers, saleRows } from "./cluster/figure-scenarios.ts";
+import { orders } from "./cluster/orders.ts";
+import {
+  answersAnyQuery,
+  answersLikeOneTable,
+  manyOrders,
+  type Plan,
+  sendsAtMost,
+} from "./unit/gather-checks.ts";
 
 const exercise: Exercise = work;
 
-test("counts, sums and extremes are those of all rows (invariant 2)", () => rules.addsUp(exercise));
+const planOf = ({ partOfGroups, gatherGroups }: Exercise): Plan => ({
+  partOf: (query) => partOfGroups(query, orders),
+  gather: (query, parts) => gatherGroups(query, orders, parts),
+});
 
-test("an average counts each row once (invariant 2)", () => rules.averagesRows(exercise));
+/** s0 has one order in Bern, s1 has three, and s2 has two in Oslo. */
+const rows: readonly Row[] = [
+  { id: 1, customer: "leo", city: "Bern", amount: 10 },
+  { id: 2, customer: "ann", city: "Bern", amount: 20 },
+  { id: 3, customer: "ann", city: "Bern", amount: 60 },
+  { id: 4, customer: "anna", city: "Bern", amount: null },
+  { id: 5, customer: "bob", city: "Oslo", amount: null },
+  { id: 6, customer: "bob", city: "Oslo", amount: 20 },
+];
 
-test("different values and medians are those of all rows (invariant 2)", () => rules.usesTheValues(exercise));
+function take(take: Aggregate["take"], of: string | null = "amount"): Aggregate {
+  return { take, of, as: take === "count distinct" ? "kinds" : take };
+}
 
-test("an answer about no rows is right, too (invariant 2)", () => rules.countsNothing(exercise));
+function grouped(columns: readonly string[], ...aggregates: Aggregate[]): Query {
+  return { from: "orders", columns, aggregates, orderBy: columns.map((column) => ({ column })) };
+}
 
-test("the first groups are the first of all (invariant 2)", () => rules.findsTheBestSeller(exercise));
+/** The same for all rows, for each city, and for each customer. */
+function answersEachWay(work: Exercise, ...aggregates: Aggregate[]): void {
+  for (const columns of [[], ["city"], ["customer"]]) {
+    answersLikeOneTable(planOf(work), grouped(columns, ...aggregates), rows);
+  }
+}
 
-test("a shard sends a row for each group at most (invariant 3)", () => rules.sendsARowForAGroup(exercise));
+test("counts, sums and extremes are those of all rows (invariant 2)", () => {
+  answersEachWay(exercise, take("count", null));
+  answersEachWay(exercise, take("count"), take("sum"));
+  answersEachWay(exercise, take("min"), take("max"));
+  answersEachWay(exercise);
+  // Not the shard key, though the name begins in the same way.
+  const withYears = rows.map((row) => ({ ...row, customer_since: 2020 }));
+  answersLikeOneTable(planOf(exercise), grouped(["customer_since"], take("sum")), withYears);
+});
 
-test("if a group is on one shard, the shard does all the work (invariant 3)", () =>
-  rules.cutsWholeGroups(exercise));
+test("an average counts each row once (invariant 2)", () => {
+  answersEachWay(exercise, take("avg"));
+  answersEachWay(exercise, take("avg"), take("sum"), take("count"));
+  answersEachWay(exercise, take("avg"), { take: "avg", of: "id", as: "average_id" });
+});
 
-test("any query on groups has the answer of a single table (invariant 2)", () =>
-  rules.answersAnyQueryOnGroups(exercise));
+test("different values and medians are those of all rows (invariant 2)", () => {
+  answersEachWay(exercise, take("count distinct"));
+  answersEachWay(exercise, take("median"));
+  answersEachWay(exercise, take("count distinct"), take("sum"), take("avg"), take("count", null));
+  // Two orders of one shard with the same amount.
+  const again = [...rows, { id: 7, customer: "ann", city: "Bern", amount: 20 }];
+  answersLikeOneTable(planOf(exercise), grouped([], take("count distinct"), take("count")), again);
+  answersLikeOneTable(planOf(exercise), grouped(["city"], take("median"), take("sum")), again);
+});
+
+test("an answer about no rows is right, too (invariant 2)", () => {
+  const all = (["count", "sum", "max", "avg", "count distinct", "median"] as const).map((it) => take(it));
+  for (const it of [take("count", null), ...all]) {
+    const query = grouped([], it);
+    assertEqual(
+      exercise.gatherGroups(query, orders, []),
+      select([], query),
+      `No shard was asked, because customer = 'ann' AND customer = 'bob' leaves none. The answer to ${toSql(query)} (invariant 2)`,
+    );
+    const none: Query = { ...query, where: [{ column: "city", is: "=", to: "Rome" }] };
+    answersLikeOneTable(planOf(exercise), none, rows);
+    answersLikeOneTable(
+      planOf(exercise),
+      { ...none, columns: ["city"], orderBy: [{ column: "city" }] },
+      rows,
+    );
+  }
+});
+
+test("the first groups are the first of all (invariant 2)", () => {
+  answersLikeOneTable(planOf(exercise), bestSellers, saleRows);
+  answersLikeOneTable(planOf(exercise), { ...bestSellers, limit: 1, offset: 1 }, saleRows);
+});
+
+test("a shard sends a row for each group at most (invariant 3)", () => {
+  const plan = planOf(exercise);
+  sendsAtMost(plan, grouped([], take("count", null)), manyOrders, 1);
+  sendsAtMost(plan, grouped([], take("avg"), take("max")), manyOrders, 1);
+  sendsAtMost(plan, grouped(["city"], take("avg"), take("count", null)), manyOrders, 3);
+  // Each shard has 50 orders, with about 25 different amounts.
+  const cities = grouped([], take("count distinct", "city"));
+  sendsAtMost(plan, cities, manyOrders, 3);
+  sendsAtMost(plan, { ...cities, where: [{ column: "amount", is: ">=", to: 1 }] }, manyOrders, 3);
+});
+
+test("if a group is on one shard, the shard does all the work (invariant 3)", () => {
+  const best: Query = {
+    ...grouped(["customer"], take("sum")),
+    orderBy: [{ column: "sum", descending: true }, { column: "customer" }],
+    limit: 1,
+  };
+  sendsAtMost(planOf(exercise), best, manyOrders, 1);
+  answersLikeOneTable(planOf(exercise), best, manyOrders);
+  answersLikeOneTable(planOf(exercise), { ...best, offset: 1 }, manyOrders);
+  const { limit, ...all } = best;
+  answersLikeOneTable(planOf(exercise), { ...all, offset: 1 }, manyOrders);
+  sendsAtMost(planOf(exercise), { ...best, columns: ["city", "customer"] }, manyOrders, 1);
+  sendsAtMost(planOf(exercise), grouped(["customer"], take("count distinct")), manyOrders, 3);
+  sendsAtMost(planOf(exercise), { ...best, limit: 0 }, manyOrders, 0);
+});
+
+test("any query on groups has the answer of a single table (invariant 2)", () => {
+  answersAnyQuery(planOf(exercise), "groups");
+});

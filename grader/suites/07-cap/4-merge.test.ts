@@ -1,20 +1,149 @@
 import { test } from "vitest";
+import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import * as rules from "./unit/4-merge.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
+import { brokenStory, type Done, frozen, type Kind } from "./unit/4-merge-histories.ts";
 
 const exercise: Exercise = work;
 
-test("a counter counts up and down (invariant 9)", () => rules.countsAlone(exercise));
+test("a counter counts up and down (invariant 9)", () => {
+  const { emptyCounter, add, totalOf } = exercise;
+  assertEqual(totalOf(frozen(emptyCounter())), 0, "The total of an empty counter");
+  let counter = frozen(emptyCounter());
+  for (const amount of [5, -2, 0, -4]) counter = frozen(add(counter, "n1", amount));
+  assertEqual(totalOf(counter), -1, "n1 added 5, −2, 0 and −4 to a counter. Its total (invariant 9)");
+});
 
-test("merged counters have the sum of all changes, each once (invariants 8 and 9)", () =>
-  rules.countsTogether(exercise));
+function counters({ emptyCounter, add, totalOf, mergeCounters }: Exercise): Kind<number> {
+  return {
+    empty: emptyCounter,
+    merge: mergeCounters,
+    change: add,
+    show: totalOf,
+    expected: (seen) => seen.reduce((sum, { change }) => sum + change, 0),
+    draw: (random) => random.int(21) - 10,
+    text: (amount) => `adds ${amount}`,
+  };
+}
 
-test("a cart has what was put in and not taken out (invariant 9)", () => rules.cartsAlone(exercise));
+test("merged counters have the sum of all changes, each once (invariants 8 and 9)", () => {
+  const { emptyCounter, add, totalOf, mergeCounters } = exercise;
+  const start = frozen(add(emptyCounter(), "n1", 10));
+  const [one, other] = [frozen(add(start, "n1", 1)), frozen(add(start, "n2", -3))];
+  const both = frozen(mergeCounters(one, other));
+  assertEqual(
+    totalOf(both),
+    8,
+    "n1 and n2 have a counter with 10. At the same time, n1 adds 1 and n2 adds −3. The total after they merge (invariant 9)",
+  );
+  assertEqual(
+    totalOf(mergeCounters(both, frozen(mergeCounters(other, both)))),
+    8,
+    "The two merged once more, with copies that they had merged before. The total (invariant 8)",
+  );
+  const broken = brokenStory(counters(exercise));
+  assertThat(broken === undefined, `${broken} (invariants 8 and 9)`);
+});
 
-test("a take removes only the puts that it has seen (invariant 9)", () => rules.putWinsIfUnseen(exercise));
+const items = ["cup", "cups", "", "constructor", "__proto__"];
 
-test("carts merge in any order, and however often (invariants 8 and 9)", () =>
-  rules.mergesInAnyOrder(exercise));
+/** A locale sorts these differently, and the last one has all the signs that a work may put between two names. */
+const oddItems = ["cup", "Cup", "cup: n1/2, n2|3 #4 > 5 - 6.7_8"];
 
-test("a cart doesn't grow by what is gone", () => rules.forgetsWhatIsGone(exercise));
+test("a cart has what was put in and not taken out (invariant 9)", () => {
+  const { emptyCart, put, take, itemsOf } = exercise;
+  assertEqual(itemsOf(frozen(emptyCart())), [], "The items of an empty cart");
+  let cart = frozen(emptyCart());
+  for (const item of [...items, "cup"]) cart = frozen(put(cart, "n1", item));
+  assertEqual(
+    itemsOf(cart),
+    [...items].sort(),
+    `n1 put ${JSON.stringify([...items, "cup"])} into a cart. Its items`,
+  );
+  for (const item of ["cup", "__proto__", "saucer"]) cart = frozen(take(cart, "n1", item));
+  assertEqual(
+    itemsOf(cart),
+    ["", "constructor", "cups"],
+    'Then n1 took out "cup", "__proto__" and "saucer", which was never there. The items',
+  );
+  const odd = oddItems.reduce((cart, item) => frozen(put(cart, "n1", item)), frozen(emptyCart()));
+  assertEqual(
+    itemsOf(odd),
+    [...oddItems].sort(),
+    `n1 put ${JSON.stringify(oddItems)} into a cart. Its items`,
+  );
+});
+
+test("a take removes only the puts that it has seen (invariant 9)", () => {
+  const { emptyCart, put, take, itemsOf, mergeCarts } = exercise;
+  const merged = (a: Json, b: Json, text: string, expected: readonly string[]) => {
+    for (const both of [mergeCarts(a, b), mergeCarts(b, a)])
+      assertEqual(itemsOf(frozen(both)), expected, text);
+  };
+  const start = frozen(put(emptyCart(), "n1", "tea"));
+  merged(
+    frozen(put(start, "n1", "cup")),
+    frozen(take(start, "n2", "tea")),
+    "Both carts had tea. At the same time, n1 put in a cup and n2 took out the tea. The items after they merge (invariant 9)",
+    ["cup"],
+  );
+  merged(
+    frozen(put(start, "n1", "tea")),
+    frozen(take(start, "n2", "tea")),
+    "Both carts had tea. At the same time, n1 put in tea again and n2 took out the tea. n2 has not seen the second put, so the items after they merge (invariant 9)",
+    ["tea"],
+  );
+});
+
+interface CartChange {
+  readonly op: "puts" | "takes";
+  readonly item: string;
+}
+
+function carts({ emptyCart, put, take, itemsOf, mergeCarts }: Exercise): Kind<CartChange> {
+  const isThere = (seen: readonly Done<CartChange>[], { id, change }: Done<CartChange>) =>
+    change.op === "puts" &&
+    !seen.some(
+      (other) => other.change.op === "takes" && other.change.item === change.item && other.after.has(id),
+    );
+  return {
+    empty: emptyCart,
+    merge: mergeCarts,
+    change: (cart, node, { op, item }) => (op === "puts" ? put : take)(cart, node, item),
+    show: itemsOf,
+    expected: (seen) =>
+      [...new Set(seen.filter((done) => isThere(seen, done)).map(({ change }) => change.item))].sort(),
+    draw: (random) => ({
+      op: random.next() < 0.55 ? "puts" : "takes",
+      item: random.next() < 0.8 ? "cup" : random.pick(items),
+    }),
+    text: ({ op, item }) => `${op} ${item === "" ? "an item without a name" : item}`,
+  };
+}
+
+test("carts merge in any order, and however often (invariants 8 and 9)", () => {
+  const broken = brokenStory(carts(exercise));
+  assertThat(broken === undefined, `${broken} (invariants 8 and 9)`);
+});
+
+const mostCharacters = 200;
+
+test("a cart doesn't grow by what is gone", () => {
+  const { emptyCart, put, take, itemsOf, mergeCarts } = exercise;
+  let [one, other] = [frozen(emptyCart()), frozen(emptyCart())];
+  for (let round = 0; round < 1_000; round++) {
+    one = frozen(take(frozen(put(one, "n1", "cup")), "n1", "cup"));
+    if (round % 100 === 0) other = frozen(mergeCarts(other, one));
+  }
+  assertEqual(
+    itemsOf(mergeCarts(other, put(one, "n1", "cup"))),
+    ["cup"],
+    "n1 put a cup into a cart and took it out again, 1,000 times, and n2 had merged an older copy. Then n1 put in a cup once more. The items after they merge (invariant 9)",
+  );
+  const size = Math.max(...[one, mergeCarts(one, other)].map((cart) => JSON.stringify(cart).length));
+  assertThat(
+    size <= mostCharacters,
+    `n1 put a cup into a cart and took it out again, 1,000 times. The cart is empty, and as JSON it has ${size} characters: at most ${mostCharacters} are allowed`,
+  );
+});

@@ -1,10 +1,74 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/09-consistency-models";
+import type { Exercise, Trip } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import * as rules from "./unit/5-stale.ts";
+import { assertEqual, assertThat } from "../../testkit/index.ts";
 
 const { staleReads }: Exercise = work;
 
-test("a read is stale if none of the first answers has the write", () => rules.countsMisses(staleReads));
+type StaleReads = Exercise["staleReads"];
 
-test("every trial counts, and times are compared as numbers", () => rules.sortsByTime(staleReads));
+const near: Trip = { write: 5, ack: 5, ask: 5, answer: 5 };
+
+const slowWrite: Trip = { ...near, write: 50 };
+
+function tripText({ write, ack, ask, answer }: Trip): string {
+  return `write ${write}, ack ${ack}, ask ${ask}, answer ${answer}`;
+}
+
+function counts(
+  staleReads: StaleReads,
+  trips: readonly Trip[],
+  [w, r, afterMs]: readonly [number, number, number],
+  expected: number,
+): void {
+  const text = trips.map((trip, i) => `n${i + 1}: ${tripText(trip)}`).join("; ");
+  assertEqual(
+    staleReads([trips], w, r, afterMs),
+    expected,
+    `One trial, with these times in ms: ${text}. w = ${w}, r = ${r}, and the read begins ${afterMs} ms after the confirmation. The number of stale reads`,
+  );
+}
+
+test("a read is stale if none of the first answers has the write", () => {
+  counts(staleReads, [near, near, near], [1, 1, 0], 0);
+  const quick: Trip = { ...slowWrite, answer: 1 };
+  // n2 answers first, and has no write yet: it comes at 50, and the read at 10 + 5.
+  counts(staleReads, [near, quick, near], [1, 1, 0], 1);
+  counts(staleReads, [near, quick, near], [1, 2, 0], 0);
+  counts(staleReads, [near, quick, near], [3, 1, 0], 0);
+  counts(staleReads, [near, quick, near], [1, 1, 34], 1);
+  counts(staleReads, [near, quick, near], [1, 1, 35], 0);
+  // Of equal answers the first in the list counts.
+  counts(staleReads, [slowWrite, near, near], [1, 1, 0], 1);
+  counts(staleReads, [near, slowWrite, near], [1, 1, 0], 0);
+});
+
+// As text, 100 comes before 9.
+test("every trial counts, and times are compared as numbers", () => {
+  const [a, b, c] = [
+    { write: 90, ack: 10, ask: 4, answer: 5 },
+    { write: 4, ack: 5, ask: 90, answer: 10 },
+    { write: 40, ack: 40, ask: 30, answer: 30 },
+  ];
+  counts(staleReads, [a, b, c], [1, 1, 0], 1);
+  counts(staleReads, [a, b, c], [2, 1, 0], 1);
+  counts(staleReads, [a, b, c], [2, 1, 6], 0);
+  counts(staleReads, [a, b, c], [1, 2, 0], 1);
+  const trial = [a, b, c];
+  staleReads([trial], 1, 1, 0);
+  assertThat(
+    trial[0] === a && trial[1] === b && trial[2] === c,
+    "Your function has changed the order of the replicas in the list that it was given. So the next question about the same trial may get another answer. Sort a copy",
+  );
+  assertEqual(staleReads([], 1, 1, 0), 0, "There are no trials. The number of stale reads");
+  const many = [
+    [a, b, c],
+    [near, near, near],
+    [a, b, c],
+  ];
+  assertEqual(
+    staleReads(many, 1, 1, 0),
+    2,
+    "Of three trials, the first and the last have a stale read. Their number",
+  );
+});

@@ -1,23 +1,119 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/10-two-phase-commit";
+import { formatValue } from "#lib/trace";
+import type { Action, Cost, Exercise, Result } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { fuzz, runScenario } from "../../testkit/index.ts";
+import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
-import * as rules from "./unit/6-bank.ts";
+import { measuredCost } from "./unit/6-cost.ts";
 
 const exercise: Exercise = work;
 
+const placement = { ann: "p1", bob: "p2", cat: "p1", dan: "p3" };
+
+function splitsWork({ transferWork, auditWork }: Exercise): void {
+  const bookings = [
+    { account: "bob", amount: 5 },
+    { account: "cat", amount: -2 },
+    { account: "ann", amount: -3 },
+    { account: "dan", amount: 0 },
+  ];
+  const add = (account: string, amount: number): Action => ({ op: "add", account, amount, ref: "t7" });
+  assertEqual(
+    transferWork(placement, bookings, "t7"),
+    { p1: [add("cat", -2), add("ann", -3)], p2: [add("bob", 5)], p3: [add("dan", 0)] },
+    `The work of the transfer t7 with ${formatValue(bookings)}, where ${formatValue(placement)}`,
+  );
+  assertEqual(transferWork(placement, [], "t8"), {}, "The work of a transfer without bookings");
+  const audit = Object.entries(auditWork(placement)).map(([id, actions]) => [
+    id,
+    actions.map((it) => `${it.op} ${it.account}`).sort(),
+  ]);
+  assertEqual(
+    Object.fromEntries(audit),
+    { p1: ["read ann", "read cat"], p2: ["read bob"], p3: ["read dan"] },
+    `The work of an audit, where ${formatValue(placement)}`,
+  );
+}
+
+/** A name that every object has, whether or not a program has put it there. */
+function splitsForAnyName({ transferWork }: Exercise): void {
+  const bookings = [{ account: "ann", amount: -3 }];
+  const kept = { ann: "constructor" };
+  const text = `The work of a transfer with ${formatValue(bookings)}, where ${formatValue(kept)}`;
+  const right = { constructor: [{ op: "add", account: "ann", amount: -3, ref: "t9" }] };
+  let work: unknown;
+  try {
+    work = transferWork(kept, bookings, "t9");
+  } catch (error) {
+    const why = "every object has a constructor, and a Map has only what is put into it";
+    assertThat(false, `${text}: transferWork threw "${(error as Error).message}" (${why})`);
+  }
+  assertEqual(work, right, text);
+}
+
 test("each participant gets its own part of the work", () => {
-  rules.splitsWork(exercise);
-  rules.splitsForAnyName(exercise);
+  splitsWork(exercise);
+  splitsForAnyName(exercise);
 });
 
-test("an audit adds up what it found", () => rules.addsUp(exercise));
+test("an audit adds up what it found", () => {
+  const { totalOf } = exercise;
+  const seen = (account: string, balance: number): Result[number] => ({ account, balance, ref: null });
+  assertEqual(
+    totalOf({
+      p1: [seen("ann", 40), seen("cat", 40)],
+      p2: [seen("bob", 61), seen("dan", 0)],
+      p3: [seen("eve", 40)],
+    }),
+    181,
+    "The total of ann = 40, cat = 40, bob = 61, dan = 0 and eve = 40",
+  );
+  assertEqual(totalOf({}), 0, "The total of no accounts");
+});
 
-test("the functions compute what a transaction costs", () => rules.predicts(exercise));
+const words: { readonly [field in keyof Cost]: string } = {
+  messages: "messages between nodes",
+  forcedWrites: "syncs",
+  hopsToTold: "hops until the application is told",
+  hopsToEnd: "hops until the last message has arrived",
+};
+
+test("the functions compute what a transaction costs", () => {
+  const { commitCost, abortCost } = exercise;
+  for (const n of [2, 3, 7]) {
+    const commit = { messages: 4 * n, forcedWrites: 2 * n + 1, hopsToTold: 2, hopsToEnd: 4 };
+    const abort = { messages: 3 * n - 1, forcedWrites: n - 1, hopsToTold: 2, hopsToEnd: 3 };
+    for (const field of Object.keys(words) as (keyof Cost)[]) {
+      assertEqual(
+        commitCost(n)?.[field],
+        commit[field],
+        `A commit with ${n} participants, in ${words[field]}`,
+      );
+      assertEqual(
+        abortCost(n)?.[field],
+        abort[field],
+        `An abort with ${n} participants, one of which votes no, in ${words[field]}`,
+      );
+    }
+  }
+});
+
+function costs(work: Exercise, outcome: "commit" | "abort", right: (n: number) => Cost): void {
+  for (const n of [1, 3, 5]) {
+    const found = measuredCost(work, n, outcome);
+    const what = `${outcome === "commit" ? "A commit" : "An abort"} with ${n} ${n === 1 ? "participant" : "participants"}, when nothing goes wrong`;
+    assertThat(Number.isFinite(found.hopsToTold), `${what}: the application was never told`);
+    for (const field of Object.keys(words) as (keyof Cost)[]) {
+      assertThat(
+        found[field] <= right(n)[field],
+        `${what}, took ${found[field]} ${words[field]}${field === "forcedWrites" ? ` (${found.syncsOf})` : ""}, and ${right(n)[field]} are enough (invariant 11)`,
+      );
+    }
+  }
+}
 
 test("a commit costs no more than it needs", () => {
-  rules.costs(exercise, "commit", (n) => ({
+  costs(exercise, "commit", (n) => ({
     messages: 4 * n,
     forcedWrites: 2 * n + 1,
     hopsToTold: 2,
@@ -26,7 +122,7 @@ test("a commit costs no more than it needs", () => {
 });
 
 test("an abort costs no more than it needs", () => {
-  rules.costs(exercise, "abort", (n) => ({
+  costs(exercise, "abort", (n) => ({
     messages: 3 * n - 1,
     forcedWrites: n - 1,
     hopsToTold: 2,

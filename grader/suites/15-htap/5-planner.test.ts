@@ -1,14 +1,122 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/15-htap";
+import { type Query, toSql } from "#lib/query";
+import type { Choice, Chunk, Exercise, Statistics } from "#protocol/15-htap";
 import * as work from "#work/15-htap";
-import * as rules from "./unit/5-planner.ts";
+import { assertEqual } from "../../testkit/index.ts";
 
 const exercise: Exercise = work;
 
-test("the column store reads only the columns and chunks that a query needs (invariant 9)", () =>
-  rules.countsColumns(exercise));
+/** 1,000 orders of ten columns in ten chunks, each with the orders of ten days. */
+const chunks = Array.from(
+  { length: 10 },
+  (_, i): Chunk => ({
+    rowCount: 100,
+    columns: {
+      day: { least: 10 * i, greatest: 10 * i + 9 },
+      customer: { least: "ann", greatest: "zoe" },
+      id: { least: `o${i}00`, greatest: `o${i}99` },
+      city: { least: "Bern", greatest: "Rome" },
+      constructor: { least: "Audi", greatest: "Volvo" },
+    },
+  }),
+);
 
-test("the row store reads only the rows that the best index finds (invariant 9)", () =>
-  rules.usesIndexes(exercise));
+const shop: Statistics = {
+  rowCount: 1_000,
+  columnCount: 10,
+  indexes: { id: 1, customer: 20, city: 250 },
+  chunks,
+  waitingCount: 0,
+};
 
-test("waiting rows make the column store read more (invariant 9)", () => rules.countsWaitingRows(exercise));
+const total = [{ take: "sum", of: "amount", as: "total" }] as const;
+
+const from = "orders";
+
+function choices(
+  work: Exercise,
+  cases: readonly (readonly [query: Omit<Query, "from">, Choice, waitingCount?: number])[],
+): void {
+  for (const [rest, choice, waitingCount = 0] of cases) {
+    const query = { from, ...rest };
+    assertEqual(
+      work.chooseEngine(query, { ...shop, waitingCount }),
+      choice,
+      `A table has 1,000 rows, 10 columns and 10 chunks. A value of id, customer or city has 1, 20 or 250 rows, and no other column has an index. waitingCount is ${waitingCount}. The engine for ${toSql(query)} (invariant 9)`,
+    );
+  }
+}
+
+const all = ["id", "day", "customer", "city", "amount", "a", "b", "c", "d", "constructor"];
+
+test("the column store reads only the columns and chunks that a query needs (invariant 9)", () => {
+  choices(exercise, [
+    [
+      { columns: [], aggregates: total },
+      { engine: "columns", cells: 1_000 },
+    ],
+    [
+      { columns: ["city"], aggregates: total },
+      { engine: "columns", cells: 2_000 },
+    ],
+    [
+      { columns: [], aggregates: total, where: [{ column: "day", is: ">=", to: 80 }] },
+      { engine: "columns", cells: 400 },
+    ],
+    [{ columns: all }, { engine: "rows", cells: 10_000 }],
+  ]);
+});
+
+test("the row store reads only the rows that the best index finds (invariant 9)", () => {
+  choices(exercise, [
+    [
+      { columns: all, where: [{ column: "id", is: "=", to: "o314" }] },
+      { engine: "rows", cells: 10 },
+    ],
+    [
+      { columns: ["amount"], where: [{ column: "id", is: "in", to: ["o1", "o950", "o1"] }] },
+      { engine: "rows", cells: 20 },
+    ],
+    [
+      {
+        columns: all,
+        where: [
+          { column: "city", is: "=", to: "Bern" },
+          { column: "customer", is: "=", to: "bob" },
+        ],
+      },
+      { engine: "rows", cells: 200 },
+    ],
+    [
+      { columns: all, where: [{ column: "id", is: "in", to: [] }] },
+      { engine: "rows", cells: 0 },
+    ],
+    // This column has no index.
+    [
+      { columns: all, where: [{ column: "constructor", is: "=", to: "Fiat" }] },
+      { engine: "rows", cells: 10_000 },
+    ],
+    [
+      { columns: [], aggregates: total, where: [{ column: "customer", is: "<", to: "bob" }] },
+      { engine: "columns", cells: 2_000 },
+    ],
+    [
+      { columns: [], aggregates: total, where: [{ column: "city", is: "=", to: "Bern" }] },
+      { engine: "columns", cells: 2_000 },
+    ],
+    [
+      { columns: all, where: [{ column: "city", is: "in", to: ["Bern", "Lima", "Oslo", "Pune", "Rome"] }] },
+      { engine: "rows", cells: 10_000 },
+    ],
+  ]);
+});
+
+test("waiting rows make the column store read more (invariant 9)", () => {
+  const sum = { columns: [], aggregates: total };
+  choices(exercise, [
+    [sum, { engine: "columns", cells: 2_010 }, 1],
+    [{ ...sum, columns: ["id"] }, { engine: "columns", cells: 2_500 }, 50],
+    [sum, { engine: "rows", cells: 10_000 }, 800],
+    [sum, { engine: "columns", cells: 9_990 }, 799],
+  ]);
+});

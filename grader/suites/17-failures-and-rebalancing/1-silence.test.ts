@@ -1,12 +1,79 @@
 import { test } from "vitest";
 import type { Exercise } from "#protocol/17-failures-and-rebalancing";
 import * as work from "#work/17-failures-and-rebalancing";
-import * as rules from "./unit/1-timeouts.ts";
+import { assertEqual } from "../../testkit/index.ts";
+import { gapsOf } from "./cluster/heartbeats.ts";
 
 const exercise: Exercise = work;
 
-test("a gap that is longer than the timeout is a false alarm", () => rules.countsAlarms(exercise));
+const gaps = [100, 90, 400, 100, 250, 0, 100, 1_000];
 
-test("the shortest timeout causes no more false alarms than allowed", () => rules.findsTheTimeout(exercise));
+test("a gap that is longer than the timeout is a false alarm", () => {
+  const { falseAlarms } = exercise;
+  for (const [timeoutMs, alarms] of [
+    [95, 6],
+    [100, 3],
+    [399, 2],
+    [400, 1],
+    [1_000, 0],
+    [0, 7],
+  ] as const) {
+    assertEqual(
+      falseAlarms(gaps, timeoutMs),
+      alarms,
+      `The gaps were ${gaps.join(", ")} ms. The false alarms with a timeout of ${timeoutMs} ms`,
+    );
+  }
+  assertEqual(falseAlarms([], 100), 0, "There were no gaps yet. The false alarms with a timeout of 100 ms");
+});
 
-test("both functions agree about links with thousands of heartbeats", () => rules.agree(exercise));
+test("the shortest timeout causes no more false alarms than allowed", () => {
+  const { shortestTimeout } = exercise;
+  const before = [...gaps];
+  for (const [mostAlarms, timeoutMs] of [
+    [0, 1_000],
+    [1, 400],
+    [2, 250],
+    [3, 100],
+    [5, 100],
+    [6, 90],
+    [8, 0],
+    [99, 0],
+  ] as const) {
+    assertEqual(
+      shortestTimeout(gaps, mostAlarms),
+      timeoutMs,
+      `The gaps were ${gaps.join(", ")} ms. The shortest timeout with ${mostAlarms} false alarms or fewer`,
+    );
+  }
+  assertEqual(
+    shortestTimeout([], 0),
+    0,
+    "There were no gaps yet. The shortest timeout without a false alarm",
+  );
+  assertEqual(gaps, before, "shortestTimeout was given some gaps. The same gaps afterwards");
+});
+
+// On links with thousands of gaps, both functions have to agree.
+test("both functions agree about links with thousands of heartbeats", () => {
+  const { falseAlarms, shortestTimeout } = exercise;
+  for (const link of ["quiet", "busy"] as const) {
+    const many = gapsOf(link, 2_000);
+    for (const mostAlarms of [0, 9, 10, 100]) {
+      const timeoutMs = shortestTimeout(many, mostAlarms);
+      const at = (ms: number) => many.filter((gap) => gap > ms).length;
+      const about = `A ${link} link has had 2,000 heartbeats. For ${mostAlarms} false alarms or fewer, shortestTimeout gave ${timeoutMs} ms.`;
+      assertEqual(at(timeoutMs) <= mostAlarms, true, `${about} Whether that timeout causes so few`);
+      assertEqual(
+        at(timeoutMs - 1) > mostAlarms,
+        true,
+        `${about} Whether a timeout that is 1 ms shorter causes more`,
+      );
+      assertEqual(
+        falseAlarms(many, timeoutMs),
+        at(timeoutMs),
+        `${about} The false alarms that falseAlarms counts`,
+      );
+    }
+  }
+});

@@ -1,6 +1,5 @@
 import { type AnyNode, type Application, type Context, type SimEvent, Simulation } from "#lib/sim";
 import type { Cost, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
 import { accounts, shards, store, times } from "../cluster/reference-nodes.ts";
 
 const delayMs = 10;
@@ -55,45 +54,5 @@ class Client implements Application<GatewayMessage, "go"> {
 
   onMessage(ctx: Context<GatewayMessage, "go">, _from: unknown, message: GatewayMessage): void {
     if (message.type === "Executed" && message.requestId === "second") this.toldMs = ctx.now;
-  }
-}
-
-const words: { readonly [field in keyof Cost]: string } = {
-  messages: "messages",
-  entries: "log entries",
-  delaysToCommit: "message delays",
-};
-const fields = Object.keys(words) as (keyof Cost)[];
-
-/** Two questions to the oracle; and a Get, a Prewrite and a Commit for each row, of which the last two change something. */
-function rightCost(rowCount: number): Cost {
-  const [questions, commands, changes] = [2, 3 * rowCount, 2 * rowCount];
-  return { messages: 2 * (questions + commands), entries: changes, delaysToCommit: 10 };
-}
-
-export function predicts({ commitCost }: Exercise): void {
-  for (const rowCount of [1, 2, 7]) {
-    for (const field of fields) {
-      assertEqual(
-        commitCost(rowCount)?.[field],
-        rightCost(rowCount)[field],
-        `The number of ${words[field]} according to commitCost(${rowCount})`,
-      );
-    }
-  }
-}
-
-export function costsNoMore(work: Exercise): void {
-  for (const rowCount of [1, 2, 5]) {
-    const found = countedCost(work, rowCount);
-    const what = `A fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
-    assertThat(Number.isFinite(found.delaysToCommit), `${what} was never acknowledged`);
-    for (const field of fields) {
-      const right = rightCost(rowCount)[field];
-      assertThat(
-        found[field] <= right,
-        `${what} took ${found[field]} ${words[field]}, but needs only ${right} (invariant 9)`,
-      );
-    }
   }
 }

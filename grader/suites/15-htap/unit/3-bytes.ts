@@ -1,14 +1,12 @@
-import { toSql } from "#lib/query";
-import { pluralize } from "#lib/trace";
 import { bytesOf, type Exercise, type StoreConfig } from "#protocol/15-htap";
 import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { rowsPerChunk, shopOrders, sumOfAll, sumWhere } from "../cluster/shop.ts";
+import { rowsPerChunk, shopOrders, sumOfAll } from "../cluster/shop.ts";
 import { account, closed, StoreHarness } from "./store-harness.ts";
 
 /* What a column store reads and writes, in bytes. */
 
-const story = `${shopOrders.length} orders are in chunks of ${rowsPerChunk}, a chunk for each day`;
-const tableBytes = bytesOf(shopOrders);
+export const story = `${shopOrders.length} orders are in chunks of ${rowsPerChunk}, a chunk for each day`;
+export const tableBytes = bytesOf(shopOrders);
 /** For 12 accounts and 10 entries, with room to spare. */
 const enoughBytes = 4_000;
 
@@ -37,35 +35,6 @@ export function sumOf(numbers: Iterable<number>): number {
 export function largest(cells: ReadonlyMap<string, number>): string {
   const [first] = [...cells].sort(([, a], [, b]) => b - a);
   return first ? `${first[1]} of them in the cell "${first[0]}"` : "";
-}
-
-export function readsLittle(work: Exercise): void {
-  readsLittleAfter(work, 1);
-  // A day each time. A chunk that took in every new day would soon have the whole table.
-  readsLittleAfter(work, 20);
-}
-
-function readsLittleAfter(work: Exercise, mergeCount: number): void {
-  const col = shopHarness(work, 1, mergeCount);
-  for (const [query, share, why] of [
-    [sumOfAll, 20, "only one of ten columns"],
-    [sumWhere({ column: "day", is: "=", to: 12 }), 40, "only one of 20 chunks, and only two of its columns"],
-  ] as const) {
-    col.read.clear();
-    col.position(`${story}.`, query);
-    const cells = new Map([...col.read].map(([cell, value]) => [cell, bytesOf(value)]));
-    const bytes = sumOf(cells.values());
-    const most = Math.round(tableBytes / share);
-    assertThat(
-      bytes <= most,
-      `${story}, and take up ${tableBytes} bytes as rows. They came in ${pluralize(mergeCount, "merge")}. For ${toSql(query)}, col needs ${why}. So 1/${share} of these bytes is enough: ${most} bytes. But col has read ${bytes} bytes, ${largest(cells)} (invariant 3)`,
-    );
-  }
-}
-
-export function writesLittle(work: Exercise): void {
-  writesLittleFor(work, 1, 1);
-  writesLittleFor(work, 19, 20);
 }
 
 /** So many orders change, one after another. */

@@ -5,7 +5,7 @@ import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts"
 import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "../cluster/store-harness.ts";
 
 /** Nothing is merged. */
-const manySegments = { memtableSize: 4, mostSegments: 1_000 };
+export const manySegments = { memtableSize: 4, mostSegments: 1_000 };
 
 function expectValue(n1: StoreHarness, key: string, expected: string | null, text: string): void {
   const { value } = n1.get(key);
@@ -50,23 +50,6 @@ export function deletedStaysDeleted(Store: StoreClass, mostSegments = manySegmen
     n1.put("phone", "556");
     expectValue(n1, "phone", "556", `${text}. Later, phone = 556 was put`);
   }
-}
-
-export function writesTwice(Store: StoreClass): void {
-  const n1 = new StoreHarness(Store, manySegments);
-  for (let i = 0; i < 80; i++) n1.put(`k${i}`, mark(i));
-  const times = timesIn(n1.written, valuePattern);
-  const most = [...times].reduce((a, b) => (b[1] > a[1] ? b : a), ["", 0]);
-  const text = "80 keys were put, with memtableSize = 4, and nothing had to be merged";
-  assertThat(
-    most[1] <= 2,
-    `${text}. The store wrote the value ${most[0]} ${most[1]} times, but it should write each value twice, to the log and to one segment (invariant 10)`,
-  );
-  const writeCount = n1.written.filter((it) => it.includes("«")).length;
-  assertThat(
-    writeCount <= 100,
-    `${text}. The store wrote values ${writeCount} times. It should append 80 times to the log, and write 20 segments (invariant 10)`,
-  );
 }
 
 /** There are more than ten segments, and one key is in most of them. */
