@@ -65,16 +65,16 @@ export function rubric(definition: RubricDefinition): RubricDefinition {
  * @throws Error if there are no tests, if a title is repeated, or if a test isn't a top-level call with a literal title.
  */
 export function readTestTitles(path: string, source: string): string[] {
-  const titles = [...source.matchAll(/^( *)test\b(?=[.(])(?:\(\s*(["'])((?:\\.|[^\\\n])*?)\2,)?/gm)].map(
-    (match) => {
-      const [, indent, , title] = match;
-      if (indent === "" && title !== undefined) return title.replace(/\\(.)/g, "$1");
-      const line = source.slice(0, match.index).split("\n").length;
-      throw new Error(
-        `${path}:${line} must declare its test at the top level, as test("a literal title", …).`,
-      );
-    },
-  );
+  const titles = [
+    ...source.matchAll(
+      /^( *)test(?=\(|\.(?:each|for|only|skip|todo)\b)(?:\(\s*(["'])((?:\\.|[^\\\n])*?)\2,)?/gm,
+    ),
+  ].map((match) => {
+    const [, indent, , title] = match;
+    if (indent === "" && title !== undefined) return title.replace(/\\(.)/g, "$1");
+    const line = source.slice(0, match.index).split("\n").length;
+    throw new Error(`${path}:${line} must declare its test at the top level, as test("a literal title", …).`);
+  });
   if (titles.length === 0) throw new Error(`${path} has no tests.`);
   const repeated = titles.find((title, index) => titles.indexOf(title) < index);
   if (repeated !== undefined) throw new Error(`${path} has two tests with the title "${repeated}".`);

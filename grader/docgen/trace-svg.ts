@@ -43,9 +43,9 @@ export function renderTraceSvg(text: string): string {
     const drawing = renderRow(row, lanes, { y, height, lanesWidth });
     const words = textLines.map((pieces, i) => renderText(pieces, textFrom, y + 17 + lineHeight * i));
     const note = isBeside && row.line?.note ? styleNote(row.line.note) : [];
-    const adjacent = note.length > 0 ? renderText(note, textFrom + noteAt * letterWidth, y + 17) : "";
+    const noteSvg = note.length > 0 ? renderText(note, textFrom + noteAt * letterWidth, y + 17) : "";
     y += height;
-    return [drawing, ...words, adjacent].join("");
+    return [drawing, ...words, noteSvg].join("");
   });
   const heads = lanes.map(({ name, at }) => renderLaneHeading(name, lanesFrom + (at / 100) * lanesWidth));
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${y + 8}" width="${width}" height="${y + 8}">
@@ -59,7 +59,7 @@ ${rows.join("\n")}
 
 type Word = Omit<TextSpan, "kind"> & { readonly kind: TextSpan["kind"] | "note" | "fault" | "broken" };
 
-/** Wraps a row's description into lines, followed by its note unless the note fits adjacent it. */
+/** Wraps a row's description into lines, followed by its note unless the note fits next to it. */
 function layOutText({ line }: TraceLayoutRow, room: number, isBeside: boolean): Word[][] {
   if (!line) return [];
   const isFault = line.what.startsWith("✗");
