@@ -16,7 +16,7 @@ export interface Disk {
   /** Stores a copy of `value` under `key`. */
   set(key: string, value: unknown): void;
   /** Writes several keys atomically. A value of `undefined` deletes its key. */
-  set(keys: { readonly [key: string]: unknown }): void;
+  set(records: { readonly [key: string]: unknown }): void;
   /** Deletes `key`, if it exists. */
   delete(key: string): void;
   /** The log, for data that is written sequentially, such as a write-ahead log. */

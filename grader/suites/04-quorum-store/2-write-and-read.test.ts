@@ -716,8 +716,6 @@ test("no two questions have the same op (invariant 4)", () => {
   }
 });
 
-const { retryMs: concurrentRequestsRetryMs, timeoutMs: concurrentRequestsTimeoutMs } = plain;
-
 const nameOf = (key: string) => (key === "" ? '""' : key);
 
 // Puts of many keys are open at the same time, and then gets of them.
@@ -725,7 +723,7 @@ test("operations that are open at the same time are kept apart", () => {
   const n1 = new ReplicaHarness(Replica, plain);
   const wanted = keys.map((key, i) => ({ key, value: values[i] as string }));
   const puts = wanted.map(({ key, value }) => n1.ask("put", key, value));
-  n1.run(["n2"], 3 * concurrentRequestsRetryMs);
+  n1.run(["n2"], 3 * retryMs);
   for (const [i, { key, value }] of wanted.entries()) {
     const reply = n1.written(puts[i] as number);
     const what = `Puts of ${keys.map(nameOf).join(", ")} were open at n1 at the same time, and n1 and n2 answer`;
@@ -740,7 +738,7 @@ test("operations that are open at the same time are kept apart", () => {
     );
   }
   const gets = [...wanted, ...wanted].map((it) => ({ ...it, id: n1.ask("get", it.key) }));
-  n1.run(["n2"], 3 * concurrentRequestsRetryMs);
+  n1.run(["n2"], 3 * retryMs);
   for (const { key, value, id } of gets) {
     const reply = n1.read(id);
     assertThat(
@@ -754,7 +752,7 @@ test("operations that are open at the same time are kept apart", () => {
 test("if two writes of one key are open at the same time, each stores its own row (invariants 3 and 5)", () => {
   const n1 = new ReplicaHarness(Replica, plain);
   const puts = ["a", "b"].map((value) => ({ value, id: n1.ask("put", "x", value) }));
-  for (let ms = 0; ms < 2 * concurrentRequestsRetryMs; ms += 10) {
+  for (let ms = 0; ms < 2 * retryMs; ms += 10) {
     n1.answer([], 1, ["n2", "n3"]);
     n1.advance(10);
   }
@@ -765,12 +763,12 @@ test("if two writes of one key are open at the same time, each stores its own ro
       `${both}. Only n1 can have x = ${value}, but n1 gave ${replyText(n1.written(id))} (invariant 3)`,
     );
   }
-  n1.run(["n2", "n3"], 2 * concurrentRequestsRetryMs);
+  n1.run(["n2", "n3"], 2 * retryMs);
   for (const { value, id } of puts) {
     const sent = n1.sent("Store", "n2").map(({ message }) => rowText(message));
     assertThat(
       n1.written(id)?.outcome === "ok",
-      `${both} for ${2 * concurrentRequestsRetryMs} ms. Then all replicas could be reached for as long, and n2 was sent ${[...new Set(sent)].join(" and ")}: put x = ${value} should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
+      `${both} for ${2 * retryMs} ms. Then all replicas could be reached for as long, and n2 was sent ${[...new Set(sent)].join(" and ")}: put x = ${value} should be ok, but n1 gave ${replyText(n1.written(id))} (invariant 8)`,
     );
   }
 });
@@ -779,12 +777,12 @@ test("if two writes of one key are open at the same time, each stores its own ro
 test("an operation doesn't wait for others (invariant 8)", () => {
   const n1 = new ReplicaHarness(Replica, plain);
   const ids = Array.from({ length: 100 }, (_, i) => n1.ask(i % 2 === 0 ? "get" : "put", `user:${i}`, "a"));
-  n1.run([], concurrentRequestsTimeoutMs + 1);
+  n1.run([], timeoutMs + 1);
   for (const [i, id] of ids.entries()) {
     isAnsweredOnce(
       n1,
       id,
-      `n1 is cut off, and ${ids.length} operations were asked for at once. timeoutMs, ${concurrentRequestsTimeoutMs}, is over for the ${i + 1}th of them`,
+      `n1 is cut off, and ${ids.length} operations were asked for at once. timeoutMs, ${timeoutMs}, is over for the ${i + 1}th of them`,
     );
   }
 });

@@ -76,7 +76,7 @@ class Hasty {
     const { disk } = ctx;
     const slow = {
       get: (cell: string) => disk.get(cell),
-      cells: (prefix?: string) => disk.keys(prefix),
+      keys: (prefix?: string) => disk.keys(prefix),
       set: (first: string, value: unknown) => later.push(() => disk.set(first, value)),
       sync: () => later.push(() => disk.sync()),
     };
