@@ -1,24 +1,24 @@
 import type { TraceLine } from "#lib/trace";
 import { crossPath, diamondPath, lostAt, trianglePath } from "../replay/viewer/client/shapes.ts";
 
-/** The vertical line that represents one node or client in a trace diagram. */
+/** A lane is the vertical line that represents one node or client in a trace diagram. */
 export interface TraceLane {
   readonly name: string;
-  /** The horizontal position, as a percentage of the diagram's width. */
+  /** The lane's horizontal position is a percentage of the diagram's width. */
   readonly at: number;
 }
 
-/** One row of a trace diagram, with the nodes that are down before and after its event. */
+/** A layout row holds one event of a trace diagram, and the nodes that are down before and after it. */
 export interface TraceLayoutRow {
-  /** The event, or undefined for a row that stands for omitted lines. */
+  /** The trace line is undefined for a row that stands for omitted lines. */
   readonly line: TraceLine | undefined;
   readonly downBefore: ReadonlySet<string>;
   readonly downAfter: ReadonlySet<string>;
 }
 
-/** The distance from the top of a row to its arrow, in pixels. */
+/** An arrow is drawn this many pixels below the top of its row. */
 export const arrowY = 13;
-/** The gap between an application and its node, as a fraction of the usual gap between lanes. */
+/** The gap between an application and its node is this fraction of the usual gap between lanes. */
 const appGap = 0.7;
 
 /** Returns true if a lane belongs to the application that runs on a node, as in "n1's app". */
@@ -144,7 +144,7 @@ function placeShape(at: number, shape: string): string {
   return `<svg x="${Math.round(10 * at) / 10}%" y="${arrowY}" overflow="visible">${shape}</svg>`;
 }
 
-/** A fragment of an event's description, tagged with its role so that it can be styled. */
+/** A text span is a fragment of an event's description, tagged with its role so that it can be styled. */
 export interface TextSpan {
   readonly text: string;
   readonly kind: "name" | "label" | "value";

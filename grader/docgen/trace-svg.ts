@@ -15,14 +15,14 @@ import {
   type TraceLayoutRow,
 } from "./trace-layout.ts";
 
-/** The width at which GitHub displays images. All lengths in this file are in pixels. */
+/** The diagram's width matches the width at which GitHub displays images. All lengths in this file are in pixels. */
 const width = 880;
 const margin = 14;
-/** The left edge of the lanes. The line number and the time are drawn to the left of it. */
+/** The lanes start at this x coordinate. The line number and the time are drawn to the left of them. */
 const lanesFrom = 122;
 const headHeight = 40;
 const lineHeight = 18;
-/** A conservative estimate of a character's width, since the reader's font is unknown. */
+/** The character width is a conservative estimate, since the reader's font is unknown. */
 const letterWidth = 7.1;
 
 /** Renders the text of a trace as a standalone SVG diagram, in the same style as the book's traces. */

@@ -42,7 +42,6 @@
  * @module
  */
 
-export { ActionTracker, applyEffects, jsonEquals, type NodeAction, toDurableActions } from "./actions.ts";
 export { converged, type DivergenceWitness, type ReplicaContents } from "./converged.ts";
 export { type ExampleProperty, example, type PropertyList } from "./example-property.ts";
 export { historyInvariant } from "./history-invariant.ts";
@@ -71,6 +70,13 @@ export {
   type RegisterInput,
   register,
 } from "./linearizable/models.ts";
+export {
+  ActionTracker,
+  applyEffects,
+  jsonEquals,
+  type NodeAction,
+  toDurableActions,
+} from "./node-actions.ts";
 export type { SessionInput, SessionOperation } from "./sessions/session-history.ts";
 export type { SessionPattern, SessionWitness } from "./sessions/session-witness.ts";
 export {

@@ -1,5 +1,5 @@
 import type { Invariant } from "#lib/sim";
-import { ActionTracker, jsonEquals, type NodeAction } from "./actions.ts";
+import { ActionTracker, jsonEquals, type NodeAction } from "./node-actions.ts";
 
 /** A statement that an action makes permanently true, such as "n2 was the leader of term 3". */
 export interface Fact {

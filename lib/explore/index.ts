@@ -53,8 +53,8 @@
  * @module
  */
 
+export { exploreModel, type StateModel, type StateModelResult } from "./abstract-model.ts";
 export { explore } from "./explore.ts";
-export { exploreModel, type StateModel, type StateModelResult } from "./model.ts";
 export type {
   EventBudget,
   ExploreOptions,

@@ -104,7 +104,10 @@ export function buildResult(
   }
 }
 
-/** Returns the result for a class that behaves differently even after identical event histories. */
+/**
+ * Builds the `ExplorationResult` for a search that stopped with "hidden state" because the node class named in the
+ * `HiddenStateError` behaved differently after identical event histories.
+ */
 export function buildNondeterministicResult(
   space: StateSpace,
   { className, message }: HiddenStateError,

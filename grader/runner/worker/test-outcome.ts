@@ -10,7 +10,10 @@ import { explainError, type SerializedError } from "./explain-error.ts";
 import type { TestOutcome } from "./journal.ts";
 import { takeTestNotes } from "./test-notes.ts";
 
-/** The outcome of a test, together with the events that fail it even if it threw nothing. */
+/**
+ * A test ends with an outcome and a record of two events that fail it even if it threw nothing: reaching a `todo`, and
+ * exceeding the step limit.
+ */
 export interface TestEnd {
   readonly outcome: TestOutcome;
   /** The part of the first `todo` that was reached, even if the submission caught the error. */

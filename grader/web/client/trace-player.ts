@@ -1,4 +1,4 @@
-/** The duration of a message's animation, in ms. `readingMs` is the pause that follows it. */
+/** A message's animation lasts this many ms. `readingMs` gives the pause that follows it. */
 const flightMs = 550;
 const readingMs = (text: string) => 350 + Math.min(1600, 14 * text.length);
 
@@ -11,7 +11,7 @@ class Player {
   readonly #figure: HTMLElement;
   readonly #rows: HTMLElement[];
   readonly #play = button("Play", () => (this.#timer === undefined ? this.#go(1) : this.#pause()));
-  /** The index of the current row, or −1 when the player is idle and the whole trace is visible. */
+  /** This field holds the index of the current row, or −1 when the player is idle and the whole trace is visible. */
   #at = -1;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** Finishes the current arrow's animation immediately. */
@@ -29,7 +29,7 @@ class Player {
     figure.prepend(controls);
   }
 
-  /** Shows the next row and keeps playing. */
+  /** Moves by `way` rows and continues playback from there. */
   #go(way: number): void {
     this.#show(this.#at + way);
     const row = this.#rows[this.#at];

@@ -19,20 +19,20 @@ import type { Timeline, TimelineBand } from "./timeline.ts";
 import { useWidth } from "./width.ts";
 import type { MessageFlight, NodeStep } from "./worker-protocol.ts";
 
-/** A chapter's settings for drawing runs on lanes. */
+/** A lanes style holds a chapter's settings for drawing a run as a space-time diagram. */
 export interface LanesStyle {
-  /** Who has a lane, in this order. */
+  /** These participants each get a lane, in this order. */
   readonly lanes: readonly string[];
   bands?(timeline: Timeline): readonly TimelineBand[];
-  /** What the color of a band means, by its class. */
+  /** The legend maps each band's CSS class to a description of what its color means. */
   readonly legend?: { readonly [className: string]: string };
-  /** What stands at a message, and a class for its color. A message without an answer isn't drawn. */
+  /** Returns a message's label and CSS class, or undefined to omit the message from the diagram. */
   message(flight: MessageFlight): { readonly text: string; readonly className?: string } | undefined;
-  /** What stands at an event of a node. */
+  /** Returns the label for an event on a node. */
   event?(timeline: Timeline, step: NodeStep): string;
 }
 
-/** A fault that the reader may inject: losing a message, delaying it, or crashing a node after any effect. */
+/** An allowed edit is a fault that the reader may inject: a message loss, a delay, or a crash after any effect. */
 export type AllowedEdit = "lose" | "delay" | "crash";
 
 interface LanesProps extends RunViewProps {
@@ -47,17 +47,17 @@ export interface DraggedArrow {
 
 export interface LaneDrawing extends LanesProps {
   readonly layout: LaneLayout;
-  /** On a narrow screen time goes down, and else to the right. */
+  /** Time runs downward if this flag is set, as on narrow screens. Otherwise it runs from left to right. */
   readonly isVertical: boolean;
   at(place: LanePosition): Point;
-  /** What led to the event that the reader has chosen. */
+  /** This set holds the causal past of the selected event. */
   readonly past: ReadonlySet<HandlerMark | LaneArrow> | undefined;
   choose(mark: HandlerMark): void;
-  /** The scene that is told, if the reader steps through the run. */
+  /** The current narration step is defined only while the reader is stepping through the run. */
   readonly scene: NarrationStep | undefined;
-  /** The events and losses that come after this scene. */
+  /** These events and message losses come after the current narration step. */
   readonly ahead: ReadonlySet<NodeStep | MessageFlight>;
-  /** The message whose head a reader is dragging, and how far along it is. */
+  /** This field holds the arrow that the reader is dragging, and its current position. */
   readonly pulled: DraggedArrow | undefined;
   pull(pulled: DraggedArrow | undefined): void;
 }
@@ -65,7 +65,7 @@ export interface LaneDrawing extends LanesProps {
 const [effectPx, lanePx] = [12, 84];
 const words = { write: "writes", sync: "syncs", send: "sends" } as const;
 
-/** The whole run at once, or step by step: a lane for each node, and an arrow for each message. */
+/** Draws a run with a lane for each node and an arrow for each message, either all at once or step by step. */
 export function Lanes(props: LanesProps) {
   const { timeline, style, allowedEdits } = props;
   const { lanes } = style;
@@ -214,7 +214,7 @@ function Bands(drawing: LaneDrawing) {
   );
 }
 
-/** The face's own bands, and the time in which a node was down. */
+/** Returns the bands that the chapter's style defines, plus a band for each interval in which a node was down. */
 function bandsOf({ timeline, style }: LaneDrawing): TimelineBand[] {
   const { steps, endMs } = timeline.run;
   const down = steps.flatMap((step, i) => {
@@ -225,7 +225,7 @@ function bandsOf({ timeline, style }: LaneDrawing): TimelineBand[] {
   return [...(style.bands?.(timeline) ?? []), ...down];
 }
 
-/** An event of a node, and behind it what the node did: it can crash after any of that. */
+/** Draws an event on a node, followed by its handler's effects. The reader can inject a crash after any effect. */
 function Handler(props: LaneDrawing & { readonly mark: HandlerMark }) {
   const { timeline, edits, style, allowedEdits, isVertical, at, past, choose, scene, ahead, mark } = props;
   const { step, effects } = mark;

@@ -2,15 +2,15 @@ import { usePlayheadValue } from "./playhead.ts";
 import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
 
-/** A chapter's settings for drawing replicated logs. */
+/** A logs style holds a chapter's settings for drawing replicated logs. */
 export interface LogsStyle {
-  /** The servers that have a log, in this order. */
+  /** Returns the servers whose logs are drawn, in display order. */
   nodes(timeline: Timeline): readonly string[];
-  /** What an entry shows, and the number of its term, which gives it its color. */
+  /** Returns a log entry's label and its term, which determines its color. */
   entry(text: string): { readonly term: number; readonly text: string };
-  /** The number of the term that a server leads; undefined if it doesn't lead. */
+  /** Returns the term in which a server is the leader at the given time, or undefined if it isn't a leader. */
   leaderTerm(timeline: Timeline, node: string, ms: number): number | undefined;
-  /** Up to which entry a server is sure that its log will stay. */
+  /** Returns the index of the last entry that a server knows to be committed at the given time. */
   commitIndex(timeline: Timeline, node: string, ms: number): number;
 }
 
@@ -26,7 +26,7 @@ export function readLog(timeline: Timeline, id: string, ms: number): string[] {
   }
 }
 
-/** The logs below each other: a square an entry, full when its server is sure that the entry will stay. */
+/** Draws each server's log as a row of squares, one per entry. Committed entries are filled. */
 export function Logs({ timeline, playhead, style }: RunViewProps & { readonly style: LogsStyle }) {
   const version = usePlayheadValue(playhead, ({ ms }) => timeline.version(ms));
   const ms = version === 0 ? 0 : (timeline.times[version - 1] as number);

@@ -28,7 +28,9 @@ function decisionsOf({ timeline, edits, arrow: { flight } }: MessageProps) {
 
 const degrees = (radians: number) => (radians * 180) / Math.PI;
 
-/** A lost message ends on the way, and any other at the edge of its event's dot. */
+/**
+ * Returns the tip of a message's arrow: partway along if the message is lost, or else at the edge of the receiving dot.
+ */
 function tipOf({ isLost }: MessageFlight, start: Point, end: Point): Point {
   return interpolate(
     start,
@@ -37,7 +39,10 @@ function tipOf({ isLost }: MessageFlight, start: Point, end: Point): Point {
   );
 }
 
-/** The messages as lines. If a node sends the same text to several nodes at once, only the first line has the text. */
+/**
+ * Returns a labeled line for each message. If a node sends the same text to several nodes at once, only the first line
+ * is labeled.
+ */
 export function linesOf({ layout: { arrows }, style, at }: LaneDrawing): LabeledLine[] {
   const said = new Set<string>();
   return arrows.map(({ flight, from, to }) => {
@@ -49,7 +54,7 @@ export function linesOf({ layout: { arrows }, style, at }: LaneDrawing): Labeled
   });
 }
 
-/** A message. A click loses it, or lets it arrive after all. */
+/** Draws a message. Clicking it toggles between dropping and delivering it. */
 export function Message(props: MessageProps & { readonly label: LabelPlacement | undefined }) {
   const { style, allowedEdits, at, past, scene, ahead, pulled, arrow, label } = props;
   const { flight, from, to } = arrow;
@@ -95,7 +100,9 @@ export function Message(props: MessageProps & { readonly label: LabelPlacement |
   );
 }
 
-/** The head of a message, to be dragged along the lanes. A click chooses the event that it leads to. */
+/**
+ * Draws a handle on an arrowhead. Dragging it changes the message's delay, and clicking it selects the receiving event.
+ */
 export function DragHandle(props: MessageProps) {
   const { layout, isVertical, at, choose, pull, arrow } = props;
   const { from, to, receiver, flight } = arrow;

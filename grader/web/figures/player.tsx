@@ -6,9 +6,11 @@ import { Stepper } from "./stepper.tsx";
 import type { Timeline } from "./timeline.ts";
 
 interface PlayerProps extends RunViewProps {
-  /** A class for the color of a node at a moment; empty for none. */
+  /** Returns the CSS class that colors a node at the given time, or an empty string for no color. */
   className(timeline: Timeline, node: string, ms: number): string;
-  /** Virtual ms in a second while messages fly. When nothing moves, time runs faster. */
+  /**
+   * The pace is the playback speed in simulated ms per second while messages are in flight. Idle periods play faster.
+   */
   readonly pace?: number;
 }
 
@@ -22,13 +24,13 @@ function play(timeline: Timeline, playhead: Playhead, pace: number): void {
   );
 }
 
-/** The whole run in a strip, a line a node, which is also the slider; and a button to let it go on. */
+/** Draws a play button and a timeline of the whole run, with one row per node. The timeline also acts as a slider. */
 export function TimelinePlayer({ timeline, playhead, className, untilMs, pace = 40 }: PlayerProps) {
   const bands = useMemo(
     () => timeline.bands((node, ms) => (timeline.isUp(node, ms) ? className(timeline, node, ms) : "down")),
     [timeline],
   );
-  // What a reader has changed is to be seen: the new run goes on where the last one was.
+  // After an edit, play the new run from the current position so that the reader sees the edit's effect.
   const last = useRef(timeline);
   useEffect(() => {
     if (last.current !== timeline) play(timeline, playhead, pace);
@@ -115,7 +117,10 @@ function TimeSlider({
   );
 }
 
-/** Steps from the moment that is shown. They end as soon as something else moves the playhead. */
+/**
+ * Renders controls that step through the run from the playhead's time. Stepping ends when anything else moves the
+ * playhead.
+ */
 export function PlayerSteps({ timeline: { run }, playhead }: RunViewProps) {
   const narration = useMemo(() => narrate(run, run).filter(({ ms }) => ms <= run.endMs), [run]);
   const [at, setAt] = useState<number>();

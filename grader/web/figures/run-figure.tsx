@@ -3,7 +3,7 @@ import { formatReplay, type InjectedFault, parseReplay } from "#lib/nemesis";
 import { formatViolation } from "#lib/trace";
 import { Choices, type Figure, FigureFrame, type FigureProps } from "./frame.tsx";
 import { Playhead, usePlayheadValue } from "./playhead.ts";
-import { ReplayInput } from "./replay.tsx";
+import { ReplayInput } from "./replay-input.tsx";
 import type { RunEdits, RunView, RunViewProps } from "./run-views.tsx";
 import { Timeline } from "./timeline.ts";
 import { useFigureResult } from "./worker-client.ts";

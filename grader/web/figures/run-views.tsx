@@ -1,37 +1,46 @@
 import type { ComponentType } from "preact";
 import type { InjectedFault } from "#lib/nemesis";
+import { InFlightSummary, Ring, type RingStyle } from "./circle-view.tsx";
 import { type AllowedEdit, Lanes, type LanesStyle } from "./lanes.tsx";
 import { Logs, type LogsStyle } from "./logs.tsx";
 import { PlayerSteps, TimelinePlayer } from "./player.tsx";
 import type { Playhead } from "./playhead.ts";
-import { InFlightSummary, Ring, type RingStyle } from "./ring.tsx";
 import type { Timeline } from "./timeline.ts";
 import type { RecordedRun } from "./worker-protocol.ts";
 
-/** The ways in which a reader can edit a run's faults. Each edit reruns the simulation from the start. */
+/** These operations let the reader edit a run's faults. Each edit reruns the simulation from the start. */
 export interface RunEdits {
-  /** Begins a `cut` or a `stop` at the moment that is shown, or ends it if it goes on. */
+  /** Starts a `cut` or `stop` fault at the playhead's time, or ends the fault if it is already active. */
   toggle(kind: "cut" | "stop", entity: string): void;
-  /** Decides about one message or handler, as a replay string says it; undefined takes that back. */
+  /**
+   * Sets the fault for one message or handler, using the fields of a replay string. An undefined value removes the
+   * fault.
+   */
   decide(kind: string, entity: string, count: number, value: number | undefined): void;
 }
 
 export interface RunViewProps {
   readonly timeline: Timeline;
   readonly playhead: Playhead;
-  /** The length of the time axis, even if an invariant violation ends the run earlier. */
+  /** The time axis extends to this time, even if an invariant violation ends the run earlier. */
   readonly untilMs: number;
   readonly edits: RunEdits;
 }
 
-/** A way to draw a run. */
+/** A run view renders a recorded run and lists the edits that it offers. */
 export interface RunView {
   readonly View: ComponentType<RunViewProps>;
-  /** What one click changes in this run, which is shown from `fromMs` on. A book without code has a recording of each. */
+  /**
+   * Lists the faults that a single edit can inject into a run shown from `fromMs` onward. The resulting runs are
+   * prerecorded for builds of the book that can't run the simulation.
+   */
   listEdits(run: RecordedRun, fromMs: number): readonly InjectedFault[];
 }
 
-/** Draws the whole run at once, with a lane for each node. A reader may do these things to it. */
+/**
+ * Creates a view that draws the whole run with one lane per node, and lets the reader inject the faults in
+ * `allowedEdits`.
+ */
 export function createLanesView(style: LanesStyle, allowedEdits: readonly AllowedEdit[]): RunView {
   return {
     View: (props) => <Lanes {...props} style={style} allowedEdits={allowedEdits} />,
@@ -59,7 +68,10 @@ export function createLanesView(style: LanesStyle, allowedEdits: readonly Allowe
   };
 }
 
-/** Plays the run on a ring. A click on a node stops it or cuts it off, and `look` gives its color in the strip below. */
+/**
+ * Creates a view that animates the run with the nodes in a circle. Clicking a node stops or isolates it, depending on
+ * `click`. `className` determines the node's color in the timeline below.
+ */
 export function createRingView(
   style: RingStyle,
   click: "stop" | "cut",
@@ -79,7 +91,7 @@ export function createRingView(
   };
 }
 
-/** Plays the run as it can be seen in the logs. */
+/** Creates a view that animates the servers' logs over the course of the run. */
 export function createLogsView(
   style: LogsStyle,
   className: (timeline: Timeline, node: string, ms: number) => string,

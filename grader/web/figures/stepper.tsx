@@ -2,14 +2,14 @@ import type { NarrationStep } from "./narration.ts";
 
 interface StepperProps {
   readonly narration: readonly NarrationStep[];
-  /** The scene that is told; undefined while the reader doesn't step. */
+  /** This field holds the index of the current narration step, or undefined when the reader isn't stepping. */
   readonly at: number | undefined;
-  /** The scene with which the reader begins. */
+  /** Stepping begins at the narration step with this index. */
   readonly first?: number;
   go(at: number | undefined): void;
 }
 
-/** Buttons that go through a run, and what happens in each step. */
+/** Renders buttons for stepping through a run, along with a description of the current step. */
 export function Stepper({ narration, at, first = 0, go }: StepperProps) {
   if (narration.length === 0) return null;
   const isOn = at !== undefined;
@@ -27,7 +27,7 @@ export function Stepper({ narration, at, first = 0, go }: StepperProps) {
       </button>
       {isOn && (
         <>
-          {/* A button that is really disabled would lose the focus. */}
+          {/* Use aria-disabled, because a button with the disabled attribute would lose focus. */}
           <button type="button" aria-disabled={at === 0} onClick={() => move(-1)}>
             Back
           </button>

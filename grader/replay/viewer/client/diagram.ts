@@ -1,13 +1,15 @@
+import { DiagramLayer } from "./diagram-layer.ts";
 import { el } from "./dom.ts";
 import { bandsOf, type FaultBand } from "./faults.ts";
 import { DiagramLayout, rowHeight } from "./layout.ts";
-import { DiagramLayer } from "./scene.ts";
 import type { ViewState } from "./view-state.ts";
 
 /** The margin rendered outside the viewport, in pixels. Scrolling within it needs no redraw. */
 const beyond = 500;
 
-/** The space-time diagram: a lane for everyone, time going down, and of it what is seen. */
+/**
+ * The space-time diagram has one lane per participant, with time running downward. It renders only the visible part.
+ */
 export class SpaceTimeDiagram {
   readonly element: HTMLElement;
   readonly #view: ViewState;
@@ -17,10 +19,10 @@ export class SpaceTimeDiagram {
   readonly #bands: readonly FaultBand[];
   #layout: DiagramLayout;
   #scene: DiagramLayer;
-  /** What is seen now: to ask the browser for it would cost a layout. */
+  /** The viewport's offset and height are cached, because reading them from the DOM would force a reflow. */
   #top = 0;
   #height = 0;
-  /** What is drawn now, from and to. */
+  /** This range holds the top and bottom of the rendered area, in pixels. */
   #drawn: [number, number] = [0, -1];
 
   constructor(view: ViewState) {
@@ -53,7 +55,7 @@ export class SpaceTimeDiagram {
     });
   }
 
-  /** Brings an event into sight, with some of what is around it. */
+  /** Scrolls an event into view, leaving a few rows of context around it. */
   #goTo(event: number): void {
     if (event < 0) return;
     const y = this.#layout.y(event);
@@ -68,7 +70,7 @@ export class SpaceTimeDiagram {
   #arrange(): void {
     const { clientWidth, clientHeight, scrollTop } = this.#scroller;
     if (clientWidth === 0) return;
-    // What the reader looks at stays where it is.
+    // Anchor the scroll position to an event, so that it stays in place when the layout changes.
     const anchor = this.#height > 0 ? this.#inSight() : -1;
     const offset = anchor < 0 ? 0 : this.#layout.y(anchor) - scrollTop;
     this.#layout = new DiagramLayout(this.#view, clientWidth);
@@ -83,7 +85,7 @@ export class SpaceTimeDiagram {
     this.#redraw();
   }
 
-  /** The selected event. */
+  /** Returns the selected event, or the event at the center of the viewport if there is no selection. */
   #inSight(): number {
     const { selected } = this.#view;
     return selected >= 0 ? selected : this.#scene.eventAt(this.#top + this.#height / 2);
@@ -114,7 +116,7 @@ export class SpaceTimeDiagram {
     const from = Math.max(0, this.#top - beyond);
     this.#drawn = [from, this.#top + this.#height + beyond];
     const parts = new Set(this.#scene.draw(from, Math.min(this.#drawn[1], this.#layout.height)));
-    // What stays is left where it is.
+    // Leave reused elements attached, to avoid unnecessary DOM updates.
     for (const old of [...this.#field.children]) if (!parts.has(old)) old.remove();
     this.#field.append(...[...parts].filter((part) => !part.isConnected));
   }

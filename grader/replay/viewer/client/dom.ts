@@ -1,6 +1,4 @@
-/*
- * Everything that the page shows is made here, from text: there is no other way into the document.
- */
+/* These helpers build the page's DOM. They insert strings as text and never parse them as HTML. */
 
 type Child = Node | string | undefined | false;
 
@@ -8,7 +6,7 @@ interface Attributes {
   readonly [name: string]: string | number | boolean | undefined | ((event: Event) => void);
 }
 
-/** An element with these attributes and children. Functions are listeners; `undefined` and `false` are omitted. */
+/** Creates an element. Function-valued attributes become event listeners, and `undefined` and `false` are omitted. */
 export function el<K extends keyof HTMLElementTagNameMap>(
   tag: K,
   attributes: Attributes = {},
@@ -38,7 +36,7 @@ function fill<E extends Element>(element: E, attributes: Attributes, children: r
   return element;
 }
 
-/** Signs that would not be seen, or would turn the text around them, as they are written in code; lines stay lines. */
+/** Replaces invisible and bidirectional control characters with Unicode escapes. Newlines are preserved. */
 export function visible(text: string): string {
   return text.replace(hidden, (sign) => `\\u{${(sign.codePointAt(0) as number).toString(16)}}`);
 }
@@ -46,18 +44,18 @@ export function visible(text: string): string {
 const hidden =
   /(?!\n)[\p{Cc}\u00ad\u061c\u180e\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff\p{Surrogate}]/gu;
 
-/** On one line, and truncated if it's long. */
+/** Collapses text to a single line and truncates it to `longest` characters. */
 export function short(text: string, longest = 400): string {
   const line = text.replaceAll("\n", "⏎");
   return line.length <= longest ? line : `${line.slice(0, longest - 1)}…`;
 }
 
-/** "1 event", "3 events". */
+/** Formats a count with a singular or plural noun, as in "1 event" or "3 events". */
 export function counted(count: number, noun: string): string {
   return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
 }
 
-/** 12345 as "12,345". */
+/** Formats a number with thousands separators, as in "12,345". */
 export function grouped(count: number): string {
   return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }

@@ -3,7 +3,9 @@ import { formatMessage, formatValue, type TraceRow } from "#lib/trace";
 import { short } from "./dom.ts";
 import type { EventRow, ViewerModel } from "./model.ts";
 
-/** An event in words: "c1 → n1", "Put", "key = x, value = 7", "writes x = 7, syncs". */
+/**
+ * An event's description consists of parts such as "c1 → n1", "Put", "key = x, value = 7" and "writes x = 7, syncs".
+ */
 export interface EventText {
   readonly who: string;
   readonly name: string;
@@ -82,7 +84,7 @@ function cells(written: object): string {
   );
 }
 
-/** One sentence, for those who listen. */
+/** Describes an event in one sentence for screen readers. */
 export function sentenceOf(model: ViewerModel, event: EventRow): string {
   const { who, name, what, note } = wordsOf(model, event);
   const place = `Event ${model.numberOf(event.index)} at ${event.row.ms} ms`;

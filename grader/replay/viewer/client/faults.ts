@@ -1,16 +1,16 @@
 import type { ViewerModel } from "./model.ts";
 
-/** A time in which something was wrong with some of the lanes. */
+/** A fault band is an interval during which a fault affects one or more lanes. */
 export interface FaultBand {
   readonly kind: "down" | "still" | "cut" | "slow";
   readonly lanes: readonly number[];
-  /** Its beginning: an event. Its end: an event, or a time. */
+  /** The band starts at the event with this index. It ends at either an event or a time. */
   readonly start: number;
   readonly end: { readonly event: number } | { readonly ms: number };
   readonly text: string;
 }
 
-/** Patterns for the trace notes that start a lasting fault. They capture the affected nodes and the duration. */
+/** These patterns match the trace notes that start a lasting fault, and capture the affected nodes and the duration. */
 const lasting: readonly (readonly [FaultBand["kind"], RegExp])[] = [
   ["cut", /^a partition: (.+) \| .+, for (\d+) ms$/],
   ["cut", /^(.+?) cannot reach (?:each other|.+), for (\d+) ms$/],

@@ -45,7 +45,7 @@ function isInWord(text: string, at: number): boolean {
   return /[\w.]/.test(text[at] ?? " ") && /[\w.]/.test(text[at - 1] ?? " ");
 }
 
-/** A text with its middle marked, and not too much of what is around it. */
+/** Renders text with the changed range highlighted and the surrounding context truncated. */
 function markedView(text: string, start: number, end: number, tag: "del" | "ins"): HTMLElement {
   const [head, tail] = [text.slice(0, start), text.slice(text.length - end)];
   const middle = text.slice(start, text.length - end);

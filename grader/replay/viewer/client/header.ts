@@ -29,7 +29,7 @@ function renderFaults({ data: { faults }, rows }: ViewerModel): HTMLElement {
     el("summary", {}, `${rest.length} more`),
     el("ol", { start: 7 }, ...lines(rest)),
   );
-  // On paper nothing can be unfolded.
+  // Expand collapsed sections for printing, since the reader can't open them on paper.
   matchMedia("print").addEventListener("change", ({ matches }) => {
     more.open = matches;
   });
@@ -88,7 +88,9 @@ function go(view: ViewState, event: number): void {
   document.getElementById("diagram")?.scrollIntoView({ block: "nearest" });
 }
 
-/** The event that a line tells of: the one at its time, between the same two; −1 if that is not certain. */
+/**
+ * Finds the event that matches a failure trace line by time and participants. Returns −1 if there is no unique match.
+ */
 function eventOf({ events }: ViewerModel, line: string): number {
   const [, time, rest = ""] = /^\s*\d+\s+(\d+) ms\s\s(.*)$/s.exec(line) ?? [];
   if (time === undefined) return -1;

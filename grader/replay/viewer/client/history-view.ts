@@ -3,7 +3,7 @@ import { counted, el } from "./dom.ts";
 import type { ViewerModel } from "./model.ts";
 import type { ViewState } from "./view-state.ts";
 
-/** As many operations are drawn, the last ones. */
+/** The history shows at most this many operations, keeping the most recent ones. */
 const most = 1500;
 
 /** Renders the client history, with one bar per operation from request to response. */
@@ -52,7 +52,7 @@ function legend(bars: readonly OperationBar[]): string {
   return `${pieces.filter(Boolean).join("; ")}.`;
 }
 
-/** Left to right, one step for each time at which something was asked or answered. */
+/** The horizontal scale spaces the distinct invocation and response times evenly. */
 class Scale {
   readonly width: number;
   readonly #places = new Map<number, number>();
@@ -73,7 +73,7 @@ function lineView(view: ViewState, name: string, bars: readonly OperationBar[], 
   const ends: number[] = [];
   const buttons = bars.map((bar) => {
     const [start, end] = [scale.at(bar.invokedMs), scale.at(bar.returnedMs)];
-    // Operations of one client that overlap lie below each other.
+    // Stack a client's overlapping operations vertically.
     let level = ends.findIndex((free) => free <= start);
     if (level < 0) level = ends.length;
     ends[level] = Math.max(end, start + 0.01);
@@ -127,7 +127,7 @@ function stepAmong(buttons: readonly HTMLButtonElement[], event: KeyboardEvent):
   next.focus();
 }
 
-/** Lights what happened to the client between call and answer, and goes to its beginning. */
+/** Highlights the client's events between an operation's invocation and response, and selects the first of them. */
 function choose(view: ViewState, bar: OperationBar): void {
   const { model } = view;
   const lit = eventsOf(model, bar);

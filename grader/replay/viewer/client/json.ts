@@ -1,10 +1,10 @@
 import { el } from "./dom.ts";
 
-/** A list or object with more in it than this is folded, and so is a longer text. */
+/** Arrays and objects with more than `longList` entries are collapsed, as are strings longer than `longText`. */
 const longList = 12;
 const longText = 300;
 
-/** A JSON value as a person would lay it out: in full, long pieces folded. */
+/** Pretty-prints a JSON value, with long parts collapsed. */
 export function jsonView(value: unknown): HTMLElement {
   return el("div", { class: "json" }, piece(value, undefined, 0));
 }

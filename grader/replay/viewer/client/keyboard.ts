@@ -4,7 +4,7 @@ import type { ViewState } from "./view-state.ts";
 
 type Keys = readonly (readonly [keys: readonly string[], label: string, does: string, act: () => void])[];
 
-/** Everything that can be done without a mouse. */
+/** Returns the viewer's keyboard shortcuts. */
 export function keysOf(view: ViewState, { search }: ViewerToolbar, help: () => void): Keys {
   return [
     [["ArrowRight", "ArrowDown", "j"], "→ ↓ j", "next event", () => view.step(1)],
@@ -28,14 +28,14 @@ export function keysOf(view: ViewState, { search }: ViewerToolbar, help: () => v
   ];
 }
 
-/** Listens to the keys, but not while something is typed or a dialog is open. */
+/** Installs the keyboard shortcuts. They are ignored while the user is typing or a dialog is open. */
 export function listen(keys: Keys, search: HTMLInputElement): void {
   document.addEventListener("keydown", (event) => {
     const target = event.target as HTMLElement;
     if (event.ctrlKey || event.metaKey || event.altKey || target.closest("dialog")) return;
     const isTyping = target === search;
     if (isTyping && event.key !== "Escape") return;
-    // The arrows scroll what has the focus, if that is something else that scrolls.
+    // If another scrollable element has focus, let the arrow keys scroll it.
     const isVertical = event.key === "ArrowUp" || event.key === "ArrowDown";
     if (isVertical && target !== document.body && target.id !== "diagram") return;
     if (target instanceof HTMLInputElement && !isTyping && event.key !== "Escape") return;
@@ -59,7 +59,7 @@ const signs: readonly (readonly [string, string])[] = [
   ["a band on a lane", "partitioned; outlined: paused; dashed: slow; dotted: down"],
 ];
 
-/** A dialog with the keys and the signs. */
+/** Renders the help dialog, which explains the keyboard shortcuts and the diagram's symbols. */
 export function helpView(keys: Keys): HTMLDialogElement {
   const list = (rows: readonly (readonly [string, string])[]) =>
     el("dl", {}, ...rows.flatMap(([sign, means]) => [el("dt", {}, sign), el("dd", {}, means)]));

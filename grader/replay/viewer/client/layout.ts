@@ -1,30 +1,30 @@
 import type { EventRow } from "./model.ts";
 import type { ViewState } from "./view-state.ts";
 
-/** The height of a row, and of what is left free above the first one. */
+/** Each row is this many pixels high. `above` is the margin above the first row. */
 export const rowHeight = 24;
 const above = 20;
-/** Browsers know no element that is much higher. */
+/** The diagram's height is capped at this many pixels, because browsers limit the size of an element. */
 const highest = 15_000_000;
 
-/** The pixel positions of the diagram's lanes and events. */
+/** The layout computes the pixel positions of the diagram's lanes and events. */
 export class DiagramLayout {
   readonly height: number;
-  /** More than there is room for, if there are very many lanes. */
+  /** The diagram's width may exceed the viewport's if there are many lanes. */
   readonly width: number;
-  /** The left edge of the lanes, the distance between two of them, and the left edge of the words. */
+  /** The lanes start at x = `left` and are `laneWidth` apart. The event descriptions start at x = `words`. */
   readonly left: number;
   readonly laneWidth: number;
   readonly words: number;
-  /** What the reader's zoom comes to, in time. */
+  /** The effective zoom is the requested zoom after the time scale has been clamped to its limits. */
   readonly zoom: number;
-  /** Whether there is room for the names of the sender and the receiver. */
+  /** This flag is true if there is room to show the names of the sender and the receiver. */
   readonly isWide: boolean;
-  /** By event: its middle. A hidden event lies between those around it. */
+  /** This array holds each event's vertical center. A hidden event is placed between its visible neighbors. */
   readonly #y: Float64Array;
   readonly #isShown: Uint8Array;
   readonly #view: ViewState;
-  /** By lane: its place among those that are shown, −1 for the others. */
+  /** This array holds each lane's position among the visible lanes, or −1 for a hidden lane. */
   readonly #places: Int32Array;
   readonly #pixelsPerMs: number;
 
@@ -62,7 +62,7 @@ export class DiagramLayout {
     return this.#y[event] as number;
   }
 
-  /** Where a time lies: between the last row before it and the first one after it. */
+  /** Returns the y coordinate of a time, which falls between the rows of the events before and after that time. */
   yAt(ms: number): number {
     const { shown, model, mode } = this.#view;
     const timeOf = (place: number) => (model.events[shown[place] as number] as EventRow).row.ms;
@@ -80,7 +80,7 @@ export class DiagramLayout {
     return above + (low - 0.5) * rowHeight;
   }
 
-  /** The middle of a lane; undefined for one that is hidden. */
+  /** Returns the x coordinate of a lane's center, or undefined if the lane is hidden. */
   x(lane: number): number | undefined {
     const place = lane < 0 ? -1 : (this.#places[lane] as number);
     return place < 0 ? undefined : this.left + (place + 0.5) * this.laneWidth;
@@ -107,13 +107,13 @@ export class DiagramLayout {
   }
 }
 
-/** The maximum number of events in the viewport at once. */
+/** The time scale is chosen to fit at most this many events in the viewport. */
 const maxVisibleEvents = 600;
 const tallScreen = 2000;
 
 /**
- * How many pixels a ms has: usually, so that two moments in which something happens are mostly a row apart; and at least, so
- * that no screen has so many events that drawing them takes a while.
+ * Returns the default and minimum time scales, in pixels per ms. The default makes the median gap between events one
+ * row high. The minimum limits the number of events on screen, which keeps rendering fast.
  */
 function scales({ model, shown }: ViewState): [usual: number, least: number] {
   const times = shown.map((event) => (model.events[event] as EventRow).row.ms);

@@ -41,7 +41,7 @@ view.select(model.violation);
 document.querySelector(".bar.witness")?.scrollIntoView({ inline: "center", block: "nearest" });
 scrollTo(0, 0);
 
-/** Dark or light, as the system says until the reader says something else. */
+/** Creates the button that toggles between the dark and light themes. The default is the system's preference. */
 function themeButton(): HTMLButtonElement {
   const isDark = () => {
     const chosen = document.documentElement.dataset.theme;

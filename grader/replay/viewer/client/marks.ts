@@ -3,11 +3,11 @@ import type { FaultBand } from "./faults.ts";
 import type { EventRow, MessageArrow } from "./model.ts";
 import { crossPath, diamondPath, lostAt, trianglePath } from "./shapes.ts";
 
-/** A mark's highlighting relative to the current selection. */
+/** A mark's state determines how it is highlighted relative to the current selection. */
 export interface MarkState {
-  /** It has nothing to do with it. */
+  /** A mark is dimmed if it is outside the highlighted set of events. */
   readonly isDim: boolean;
-  /** It begins or ends in it, or is it. */
+  /** A mark is emphasized if it is the selected event, or an arrow that starts or ends at that event. */
   readonly isNear: boolean;
 }
 
@@ -18,7 +18,7 @@ export interface ArrowEnds {
   readonly y2: number;
 }
 
-/** An arrow from a sending to an arrival: broken with a cross where it is lost, dashed if it is a copy, with a box if it is late. */
+/** Draws a message's arrow. A lost message ends in a cross, a duplicate is dashed, and a delayed message has a box. */
 export function arrowMark(
   arrow: MessageArrow,
   ends: ArrowEnds,
@@ -32,7 +32,7 @@ export function arrowMark(
   if (ends.x1 === ends.x2) return selfMark(ends, classes, how === "arrived", laneWidth);
   const part = how === "arrived" ? 1 : lostAt;
   const x2 = ends.x1 + (ends.x2 - ends.x1) * part;
-  // A loss has a row of its own: there it ends.
+  // A message loss has its own row, so the arrow extends down to that row even though it stops short of the lane.
   const y2 = ends.y2;
   const length = Math.hypot(x2 - ends.x1, y2 - ends.y1) || 1;
   const [dx, dy] = [(x2 - ends.x1) / length, (y2 - ends.y1) / length];
@@ -50,7 +50,7 @@ export function arrowMark(
   return group;
 }
 
-/** From a lane to itself. */
+/** Draws the arrow of a message that a node sends to itself. */
 function selfMark(
   { x1, y1, y2 }: ArrowEnds,
   classes: string,
@@ -78,7 +78,7 @@ function sign(name: string, path: string, x: number, y: number): SVGElement {
   return svg("path", { class: name, d: path, transform: `translate(${x} ${y})` });
 }
 
-/** The sign of an event: its shape says what kind it is. */
+/** Draws an event's marker, whose shape indicates the kind of event. */
 export function dotMark(
   { row, effects }: EventRow,
   x: number,
@@ -105,7 +105,7 @@ export function dotMark(
       group.append(svg("rect", { class: "body", x: x - 4, y: y - 4, width: 8, height: 8 }));
       break;
     case "lost":
-      // Its arrow ends with the cross.
+      // The message's arrow already draws the cross.
       break;
     default:
       group.append(svg("circle", { class: "body", cx: x, cy: y, r: 4 }));
@@ -121,7 +121,7 @@ export function dotMark(
   return group;
 }
 
-/** A time in which something is wrong with a lane. Its kind shows in its edges, and is said in the row where it begins. */
+/** Draws a fault band on one lane. The band's outline indicates the kind of fault. */
 export function bandMark(
   { kind, text }: FaultBand,
   x: number,

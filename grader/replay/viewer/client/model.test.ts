@@ -30,7 +30,7 @@ function model(
 }
 
 const put = { type: "Put", key: "x", value: 7 };
-/** c1 puts; it arrives, late, and again; its reply is lost. n2 does something else. */
+/** In this trace, c1's Put is delayed and duplicated, and its reply is lost. The events on n2 are unrelated. */
 const rows: readonly PackedRow[] = [
   ["start", 0, c1, -1, 0, ""],
   ["send", 0, c1, 0, n1, "", put],
@@ -89,7 +89,7 @@ describe("a run", () => {
     const past = (event: number) => [...run.pastOf(event)].flatMap((is, i) => (is ? [i] : []));
     expect(past(2)).toEqual([1, 2]);
     expect(past(3)).toEqual([0, 1, 2, 3]);
-    // The second Tick of n2 led to nothing.
+    // The second Tick on n2 is not in the violation's causal past.
     expect(past(run.violation)).toEqual([0, 1, 2, 3, 4, 5, 7]);
   });
 

@@ -2,48 +2,50 @@ import type { TraceRow } from "#lib/trace";
 import type { ViewerLane } from "../data.ts";
 import { isEvent, type PackedViewerData } from "../serialize.ts";
 
-/** One line of the picture: an event at a node, and what its handler did. */
+/** An event row is one row of the diagram: an event and the effects of its handler. */
 export interface EventRow {
-  /** Its place among all events, and in the picture. */
+  /** The index is the event's position in `ViewerModel.events`. */
   readonly index: number;
   readonly row: TraceRow;
-  /** The lane that it happened in, −1 for the whole run. */
+  /** The event occurred in the lane with this index. The index is −1 for an event that applies to the whole run. */
   readonly lane: number;
-  /** The rows of what its handler did. */
+  /** These trace rows record the effects of the event's handler. */
   readonly effects: readonly TraceRow[];
 }
 
-/** A message on its way. */
+/** A message arrow connects the sending of a message to its delivery or loss. */
 export interface MessageArrow {
-  /** The row of the send, or −1 if that row was truncated. */
+  /** The send is recorded in the trace row with this index. The index is −1 if that row was truncated. */
   readonly send: number;
   readonly from: number;
   readonly to: number;
-  /** The events in which it was sent, and in which it ended; −1 if there is none in the picture. */
+  /**
+   * The arrow runs from the event at index `start` to the one at `end`. An index is −1 if the trace lacks that event.
+   */
   readonly start: number;
   readonly end: number;
   readonly how: "arrived" | "lost" | "open";
   readonly isCopy: boolean;
-  /** How much longer than usual it took. */
+  /** The message took this many ms longer than the run's most common latency. */
   readonly lateMs: number;
 }
 
-/** The run, with everything in it found by its number. */
+/** The viewer's model indexes a recorded run's trace rows, lanes, events and messages. */
 export class ViewerModel {
   readonly data: PackedViewerData;
   readonly rows: readonly TraceRow[];
   readonly lanes: readonly ViewerLane[];
   readonly events: readonly EventRow[];
   readonly arrows: readonly MessageArrow[];
-  /** For each row, the index of the event it belongs to, or −1 if that event was truncated. */
+  /** This array maps each trace row to the index of its event, or to −1 if that event was truncated. */
   readonly eventOf: Int32Array;
-  /** By the row of a sending: what became of it. */
+  /** This map holds the arrows for each send, keyed by trace row. A duplicated message has several arrows. */
   readonly sendings: ReadonlyMap<number, readonly MessageArrow[]>;
-  /** By event: the arrow that ended in it. */
+  /** This map holds the arrow that ends at each event, keyed by event index. */
   readonly arrivals: ReadonlyMap<number, MessageArrow>;
-  /** The event to open at: the violation, or the last one. */
+  /** The viewer opens at this event, which is the violation or, if there is none, the last event. */
   readonly violation: number;
-  /** By event: the one before it in its lane, −1 if there is none. */
+  /** This array maps each event to the previous event in its lane, or to −1 if there is none. */
   readonly before: Int32Array;
   readonly #lanes = new Map<string, number>();
 
@@ -73,14 +75,14 @@ export class ViewerModel {
     return this.#lanes.get(name ?? "") ?? -1;
   }
 
-  /** The number that an event has, counted from the beginning of the run. */
+  /** Returns an event's 1-based number in the full run, counting truncated events. */
   numberOf(event: number): number {
     return this.data.omittedEvents + event + 1;
   }
 
   /**
-   * By event: 1 for the event itself and for all that can have led to it. What it sent that was lost is a part of the story, and so
-   * are the faults until then.
+   * Returns a mask, indexed by event, that is 1 for the given event and its causal past. The mask also includes earlier
+   * faults, and earlier losses of messages that were sent from that causal past.
    */
   pastOf(event: number): Uint8Array {
     const past = new Uint8Array(this.events.length);
@@ -90,7 +92,7 @@ export class ViewerModel {
       past[next] = 1;
       const { row } = this.events[next] as EventRow;
       open.push(this.#causeOf(row));
-      // What became of a message does not change who it was meant for.
+      // Losses and faults run no handler, so they don't depend on the previous event in their lane.
       if (row.kind !== "lost" && row.kind !== "fault") open.push(this.before[next] as number);
     }
     for (const { index, row } of this.events.slice(0, event)) {
@@ -99,7 +101,7 @@ export class ViewerModel {
     return past;
   }
 
-  /** The event that led to a row: of an arrival, the one in which it was sent. */
+  /** Returns the index of the event that caused a trace row, or −1. The cause of a delivery is the sending event. */
   #causeOf(row: TraceRow): number {
     return row.cause < 0 ? -1 : (this.eventOf[row.cause] as number);
   }
@@ -162,7 +164,7 @@ export class ViewerModel {
     return arrows;
   }
 
-  /** How long a message between two machines takes when nothing is wrong: what most of them took. */
+  /** Estimates the fault-free network latency as the most common nonzero message latency, in ms. */
   #usualMs(): number {
     const counts = new Map<number, number>();
     let usual = 0;

@@ -3,7 +3,9 @@ import type { TraceRow } from "#lib/trace";
 import type { PackedChange } from "../serialize.ts";
 import type { ViewerModel } from "./model.ts";
 
-/** One thing that a node knows, before and after an event; undefined where it is not there. */
+/**
+ * A state field holds one of a node's values before and after an event. A value is undefined if the field is absent.
+ */
 export interface NodeStateField {
   readonly name: string;
   readonly before: string | undefined;
@@ -13,7 +15,7 @@ export interface NodeStateField {
 export interface NodeStateAtEvent {
   readonly memory: readonly NodeStateField[];
   readonly disk: readonly NodeStateField[];
-  /** The writes that a crash right after the event would lose. */
+  /** These writes would be lost if the node crashed right after the event. */
   readonly unsynced: readonly DiskWrite[];
 }
 
@@ -21,7 +23,7 @@ export interface NodeStateAtEvent {
 export class NodeStateHistory {
   readonly #model: ViewerModel;
   readonly #changes = new Map<string, PackedChange[]>();
-  /** The rows that say what becomes of writes, by who it happened to. */
+  /** This map holds each node's write, sync and crash rows, which determine its unsynced writes. */
   readonly #writes = new Map<string, TraceRow[]>();
 
   constructor(model: ViewerModel) {
@@ -34,7 +36,7 @@ export class NodeStateHistory {
     }
   }
 
-  /** What a node knew around an event, or undefined if that was never recorded. */
+  /** Returns a node's state before and after an event, or undefined if its state was never recorded. */
   around(actor: string, event: number): NodeStateAtEvent | undefined {
     const changes = this.#changes.get(actor);
     const unsynced = this.#unsynced(actor, event);

@@ -8,10 +8,10 @@ import type { EventRow, ViewerModel } from "./model.ts";
 import { NodeStateHistory } from "./node-state.ts";
 import type { ViewState } from "./view-state.ts";
 
-/** Everything about the chosen event. */
+/** The event panel shows the details of the selected event. */
 export class EventPanel {
   readonly element = el("aside", { class: "panel", "aria-label": "Selected event" });
-  /** Says the chosen event to those who listen. */
+  /** This live region announces the selected event to screen readers. */
   readonly voice = el("p", { class: "unseen", "aria-live": "polite" });
   readonly #view: ViewState;
   readonly #memories: NodeStateHistory;
@@ -28,11 +28,11 @@ export class EventPanel {
     const event = model.events[selected];
     this.voice.textContent = event ? sentenceOf(model, event) : "No event is selected.";
     const parts = event ? this.#parts(event) : [noneChosen()];
-    // A promise breaks in the middle of something, and that is the interesting place.
+    // For a violation, also show the event that triggered it, since that is what the reader needs to inspect.
     const cause =
       event?.row.kind === "violation" ? model.events[model.eventOf[event.row.cause] ?? -1] : undefined;
     if (cause) parts.push(el("hr"), ...this.#parts(cause));
-    // A new element begins at its top; to scroll an old one there would cost a layout.
+    // A new element starts scrolled to the top, whereas resetting the old element's scroll would force a reflow.
     this.element.replaceChildren(el("div", { class: "sides" }, ...parts));
   }
 
@@ -58,7 +58,7 @@ export class EventPanel {
     return [...parts, ...this.#remembered(event)];
   }
 
-  /** To the event that it came from. */
+  /** Renders links to an event's cause and to the previous event in its lane. */
   #links({ index, row }: EventRow): HTMLElement[] {
     const { model } = this.#view;
     const cause = row.cause < 0 ? -1 : (model.eventOf[row.cause] as number);
@@ -75,7 +75,7 @@ export class EventPanel {
     const text = `${words} ${this.#view.model.numberOf(event)}`;
     const go = () => {
       this.#view.reveal(event);
-      // The link that had the focus is gone.
+      // Redrawing the panel removed the focused link, so move focus to the diagram.
       document.getElementById("diagram")?.focus({ preventScroll: true });
     };
     return el("button", { type: "button", class: "link", click: go }, text);

@@ -1,15 +1,15 @@
-// The signs that this page shares with the runs in the book. A path lies around 0, 0.
+// The trace viewer and the book's figures share these symbols. Each SVG path is centered on the origin.
 
-/** The fraction of its path over which a lost message is drawn. */
+/** A lost message's arrow covers this fraction of the distance to its receiver. */
 export const lostAt = 0.62;
 
-/** A timer runs out. */
+/** A diamond marks a timer firing. */
 export const diamondPath = "M0-5l5 5-5 5-5-5z";
 
-/** A node starts. */
+/** A triangle marks a node starting. */
 export const trianglePath = "M-5-4h10l-5 9z";
 
-/** A node crashes, or a message is lost. */
+/** Returns the path of a cross, which marks a crash or a lost message. */
 export function crossPath(r: number): string {
   return `M-${r}-${r}L${r} ${r}M${r}-${r}L-${r} ${r}`;
 }

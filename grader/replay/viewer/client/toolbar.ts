@@ -15,7 +15,7 @@ const kindNames: readonly (readonly [string, readonly TraceRow["kind"][]])[] = [
   ["other faults", ["fault"]],
 ];
 
-/** Steps, the violation, the two kinds of time, and what is shown. */
+/** Creates the toolbar, with controls to step, jump to the violation, switch the layout mode and filter events. */
 export function toolbar(view: ViewState, help: () => void): ViewerToolbar {
   const search = el("input", {
     type: "search",
@@ -147,7 +147,7 @@ function countView(view: ViewState): HTMLElement {
   return count;
 }
 
-/** Shows everything again, and chooses nothing. */
+/** Resets the filter and clears the selection. */
 export function clear(view: ViewState, search: HTMLInputElement): void {
   const isFiltered = view.shown.length < view.model.events.length;
   search.value = "";

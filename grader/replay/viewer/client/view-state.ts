@@ -5,29 +5,29 @@ import type { EventRow, ViewerModel } from "./model.ts";
 
 export type LayoutMode = "events" | "time";
 
-/** The criteria for hiding events. Filtering doesn't renumber the remaining events. */
+/** An event filter determines which events are hidden. Filtering doesn't renumber the remaining events. */
 export interface EventFilter {
-  /** All of these must be found in an event. */
+  /** An event must contain all of these search terms to be shown. */
   readonly words: readonly string[];
   readonly lanes: ReadonlySet<number>;
   readonly kinds: ReadonlySet<TraceRow["kind"]>;
 }
 
-/** The kind of change to the view, which lets listeners skip unnecessary redraws. */
+/** A view change tells listeners what changed, so that they can skip unnecessary redraws. */
 export type ViewChange = "selection" | "layout";
 
-/** The viewer's UI state: the selected event, the filter and the layout mode. */
+/** The view state holds the selected event, the filter and the layout mode. */
 export class ViewState {
   readonly model: ViewerModel;
-  /** The selected event. */
+  /** The selection is an event index, or −1 if no event is selected. */
   selected = -1;
-  /** By event: 1 where it belongs to the selection; undefined when nothing is chosen. */
+  /** This mask is 1 at the index of each highlighted event. It is undefined when nothing is selected. */
   lit: Uint8Array | undefined;
   mode: LayoutMode = "events";
-  /** In time: how much is a ms. */
+  /** The zoom factor multiplies the default number of pixels per ms in time mode. */
   zoom = 1;
   filter: EventFilter = { words: [], lanes: new Set(), kinds: new Set() };
-  /** The events that are shown, in their order. */
+  /** This list holds the indices of the events that pass the filter, in ascending order. */
   shown: readonly number[];
   readonly #listeners: ((change: ViewChange) => void)[] = [];
   readonly #texts: string[] = [];
@@ -41,14 +41,14 @@ export class ViewState {
     this.#listeners.push(listener);
   }
 
-  /** Chooses an event and lights its causal past; or, with `lit`, whatever else belongs to it. */
+  /** Selects an event and highlights its causal past, or the events in `lit` if that mask is given. */
   select(event: number, lit?: Uint8Array): void {
     this.selected = event;
     this.lit = event < 0 ? undefined : (lit ?? this.model.pastOf(event));
     this.#tell("selection");
   }
 
-  /** The next event that is shown, or the one before; from nowhere, the first or the last. */
+  /** Selects the next or previous visible event. If nothing is selected, it selects the first or last one. */
   step(by: 1 | -1): void {
     this.#stepAmong(this.shown, by);
   }
@@ -68,7 +68,7 @@ export class ViewState {
     if (event !== undefined) this.select(event);
   }
 
-  /** What was asked for must be seen: if it is hidden, the filter goes. */
+  /** Selects an event, first clearing the filter if it hides that event. */
   reveal(event: number, lit?: Uint8Array): void {
     if (event >= 0 && !this.#isShown(this.model.events[event] as EventRow)) this.setFilter(nothing);
     this.select(event, lit);
@@ -100,7 +100,7 @@ export class ViewState {
     return words.length === 0 || words.every((word) => this.#textOf(index).includes(word));
   }
 
-  /** Everything about an event that can be searched for. */
+  /** Returns the text of an event that search terms are matched against. */
   #textOf(index: number): string {
     let text = this.#texts[index];
     if (text === undefined) {

@@ -1,8 +1,8 @@
 import type { Sizes } from "#protocol/04-quorum-store";
 import { Curve } from "../charts/curve.tsx";
+import type { RingStyle } from "../circle-view.tsx";
 import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";
-import type { RingStyle } from "../ring.tsx";
 import { createRunFigure } from "../run-figure.tsx";
 import { createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";

@@ -1,9 +1,9 @@
 import type { Price, Setting, Sibling } from "#protocol/07-cap";
 import type { Got } from "../../../suites/07-cap/cluster/deadline.ts";
 import { Bars } from "../charts/bars.tsx";
+import type { RingStyle } from "../circle-view.tsx";
 import { createComputedFigure } from "../computed-figure.tsx";
 import { Choices, type Figure, range, Slider } from "../frame.tsx";
-import type { RingStyle } from "../ring.tsx";
 import { createRunFigure } from "../run-figure.tsx";
 import { createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";

@@ -1,8 +1,8 @@
 import { Dots } from "../charts/dots.tsx";
+import type { RingStyle } from "../circle-view.tsx";
 import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, Slider } from "../frame.tsx";
 import type { LogsStyle } from "../logs.tsx";
-import type { RingStyle } from "../ring.tsx";
 import { createRunFigure } from "../run-figure.tsx";
 import { createLogsView, createRingView } from "../run-views.tsx";
 import type { Timeline } from "../timeline.ts";

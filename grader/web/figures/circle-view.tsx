@@ -6,19 +6,19 @@ import type { RunViewProps } from "./run-views.tsx";
 import type { Timeline } from "./timeline.ts";
 import type { MessageFlight, RecordedRun } from "./worker-protocol.ts";
 
-/** A chapter's settings for drawing nodes and messages on a ring. */
+/** A ring style holds a chapter's settings for drawing nodes in a circle, with messages moving between them. */
 export interface RingStyle {
-  /** A class for its color, and a word below its name. */
+  /** Returns a node's CSS class and the status text shown below its name. */
   node(timeline: Timeline, id: string, ms: number): { readonly className: string; readonly text: string };
-  /** The timer whose rest is drawn around a node. */
+  /** The time remaining on the timer with this name is drawn as an arc around each node. */
   readonly timer?: string;
-  /** Classes of a message: `vote`, `reply`, `big`. */
+  /** Returns a message's CSS classes, such as `vote`, `reply` or `big`. */
   message(flight: MessageFlight): string;
 }
 
 interface RingProps extends RunViewProps {
   readonly style: RingStyle;
-  /** What a click on a node does. A click on a link cuts it, and a click on a message loses it. */
+  /** Clicking a node injects this kind of fault. Clicking a link always cuts it, and clicking a message drops it. */
   readonly click: "stop" | "cut";
 }
 
@@ -40,14 +40,14 @@ const [width, radius, size] = [340, 122, 29];
 function spotsOf(nodes: readonly string[]): ReadonlyMap<string, Point> {
   return new Map(
     nodes.map((id, i) => {
-      // Two halves of an even number stand above each other.
+      // With an even number of nodes, rotate by half a step so that the top and bottom halves mirror each other.
       const angle = (2 * Math.PI * (i + (nodes.length % 2 === 0 ? -0.5 : 0))) / nodes.length - Math.PI / 2;
       return [id, { x: width / 2 + radius * Math.cos(angle), y: radius * Math.sin(angle) }];
     }),
   );
 }
 
-/** The nodes in a ring, and what flies between them. */
+/** Draws the nodes in a circle, with the messages in flight between them. */
 export function Ring(props: RingProps) {
   const { timeline, playhead, edits } = props;
   const { nodes } = timeline.run;
@@ -90,7 +90,7 @@ export function Ring(props: RingProps) {
   );
 }
 
-/** Says what the dots on the ring are at this moment. */
+/** Summarizes the messages that are in flight at the playhead's time. */
 export function InFlightSummary({ timeline, playhead }: RunViewProps) {
   const { nodes, flights } = timeline.run;
   const text = usePlayheadValue(playhead, ({ ms }) => {

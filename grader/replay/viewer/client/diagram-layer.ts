@@ -13,7 +13,7 @@ export class DiagramLayer {
   readonly #layout: DiagramLayout;
   readonly #bands: readonly FaultBand[];
   readonly #arrows: readonly { readonly arrow: MessageArrow; readonly ends: ArrowEnds }[];
-  /** By event: the rows that are drawn now. */
+  /** This map holds the currently rendered rows, keyed by event index. */
   #rows = new Map<number, HTMLElement>();
 
   constructor(view: ViewState, layout: DiagramLayout, bands: readonly FaultBand[]) {
@@ -26,7 +26,7 @@ export class DiagramLayer {
     });
   }
 
-  /** Everything between two heights. */
+  /** Renders the part of the diagram between two y coordinates. */
   draw(from: number, to: number): Element[] {
     const { width } = this.#layout;
     const height = Math.max(0, to - from);
@@ -42,7 +42,7 @@ export class DiagramLayer {
     for (const band of this.#bands) {
       const start = layout.y(band.start);
       const end = "event" in band.end ? layout.y(band.end.event) : Math.max(start, layout.yAt(band.end.ms));
-      // Of one that lies between two rows there is nothing to be seen.
+      // Skip bands that are outside the rendered range or too short to see.
       if (start > to || end < from || end - start < 4) continue;
       for (const lane of band.lanes) {
         const x = layout.x(lane);
@@ -68,7 +68,7 @@ export class DiagramLayer {
     sheet.append(...front);
   }
 
-  /** Where an arrow begins and ends; undefined if it leads to what is hidden. */
+  /** Returns an arrow's endpoints, or undefined if one of them is hidden. */
   #endsOf({ from, to, start, end }: MessageArrow): ArrowEnds | undefined {
     const layout = this.#layout;
     const [a, b] = [layout.x(from), layout.x(to)];
@@ -99,7 +99,7 @@ export class DiagramLayer {
       if (layout.y(event.index) > to + rowHeight) break;
       inSight.push(event);
     }
-    // Where rows fall together, the words of the one that matters more are shown.
+    // When rows overlap, show the description of the more important event.
     const rank = ({ index, row }: EventRow) =>
       index === selected ? 0 : row.kind === "violation" ? 1 : lit?.[index] === 1 ? 2 : 3;
     const byRank = [...inSight].sort((a, b) => rank(a) - rank(b) || a.index - b.index);
@@ -118,7 +118,9 @@ export class DiagramLayer {
     return rows.values();
   }
 
-  /** Where an event's sign stands. A lost message ends on its way. */
+  /**
+   * Returns the x coordinate of an event's marker. A lost message's marker lies between the sender and the receiver.
+   */
   #xOf(event: EventRow): number | undefined {
     const { row } = event;
     const arrow = row.kind === "lost" ? this.#view.model.arrivals.get(event.index) : undefined;
@@ -130,7 +132,10 @@ export class DiagramLayer {
     return this.#layout.x(lane ?? -1);
   }
 
-  /** Existing rows are only restyled, because building a row's text is the most expensive part of a step. */
+  /**
+   * Returns an event's row. Existing rows are reused, because building their text is the most expensive part of a
+   * redraw.
+   */
   #row(event: EventRow): HTMLElement {
     const { selected, lit } = this.#view;
     const { index, row } = event;
@@ -150,7 +155,7 @@ export class DiagramLayer {
       { class: "words" },
       this.#layout.isWide && who !== "" && el("span", { class: "who" }, who),
       name !== "" && el("b", {}, name),
-      // Why a message was lost matters more than what was in it.
+      // Show the reason for a loss first, because it matters more than the message's contents.
       row.kind === "lost" && noted,
       what !== "" && ` ${what}`,
       row.kind !== "lost" && noted,
@@ -178,13 +183,15 @@ export class DiagramLayer {
     return low;
   }
 
-  /** The first event that is shown from a height on, or the last one; −1 if there is none. */
+  /**
+   * Returns the first visible event at or below `y`, falling back to the last one. Returns −1 if no event is visible.
+   */
   eventAt(y: number): number {
     const { shown } = this.#view;
     return shown[Math.min(this.#firstFrom(y), shown.length - 1)] ?? -1;
   }
 
-  /** The event whose sign or row is nearest to a place; −1 if none is near. */
+  /** Returns the event whose marker or row is nearest to a point, or −1 if none is close enough. */
   nearest(x: number, y: number): number {
     const { shown, model, mode } = this.#view;
     let best = { index: -1, distance: rowHeight };
