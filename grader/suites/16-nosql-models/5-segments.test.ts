@@ -2,7 +2,6 @@ import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import { assertThat, fuzz } from "../../testkit/index.ts";
-import { mark, StoreHarness, timesIn, valuePattern } from "./cluster/store-harness.ts";
 import { scenarios } from "./scenarios.ts";
 import {
   deletedStaysDeleted,
@@ -11,6 +10,7 @@ import {
   startsWithoutSegments,
   survivesCrashes,
 } from "./unit/store.ts";
+import { mark, StoreHarness, timesIn, valuePattern } from "./unit/store-harness.ts";
 
 const { Store }: Exercise = work;
 

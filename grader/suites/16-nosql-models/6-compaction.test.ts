@@ -3,9 +3,9 @@ import { formatValue } from "#lib/trace";
 import type { Exercise, Segment } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
-import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "./cluster/store-harness.ts";
 import { scenarios } from "./scenarios.ts";
 import { deletedStaysDeleted, survivesCrashes } from "./unit/store.ts";
+import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
 

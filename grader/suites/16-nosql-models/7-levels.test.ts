@@ -2,15 +2,15 @@ import { test } from "vitest";
 import type { Exercise } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
 import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
-import { filled, keyAt, leveled } from "./cluster/levels.ts";
-import { mark, StoreHarness, timesIn } from "./cluster/store-harness.ts";
 import { scenarios } from "./scenarios.ts";
+import { filled, keyAt, leveled } from "./unit/levels.ts";
 import {
   deletedStaysDeleted,
   findsWhatIsStored,
   startsWithoutSegments,
   survivesCrashes,
 } from "./unit/store.ts";
+import { mark, StoreHarness, timesIn } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
 

@@ -1,6 +1,6 @@
 import type { Exercise } from "#protocol/16-nosql-models";
-import { costsOf } from "./cluster/costs.ts";
-import { type Burden, burdenOf, leveled } from "./cluster/levels.ts";
+import { costsOf } from "./unit/costs.ts";
+import { type Burden, burdenOf, leveled } from "./unit/levels.ts";
 
 /** The numbers of the chapter, from real runs of the work that is given. A check compares them with what stands there. */
 export function figures(work: Exercise): { readonly [name: string]: string } {

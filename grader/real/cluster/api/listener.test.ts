@@ -91,7 +91,9 @@ test("binds the parameters of prepared statements", async () => {
   await expect(client.query("SELECT * FROM accounts WHERE id = $1", ["A", "B"])).rejects.toThrow(
     "expected 1 parameter values, got 2",
   );
-  await expect(client.query("SELECT balance FROM accounts WHERE id = $1", ["A"])).rejects.toThrow(/come \*/);
+  await expect(client.query("SELECT balance FROM accounts WHERE id = $1", ["A"])).rejects.toThrow(
+    /expected \*/,
+  );
   expect((await client.query(find.text, ["A"])).rows.length).toBe(1);
   await client.end();
 });

@@ -2,7 +2,7 @@ import { app } from "#lib/sim";
 import { pluralize } from "#lib/trace";
 import type { StoreMessage } from "#protocol/16-nosql-models";
 import { assertEqual, assertThat, crashPoints } from "../../../testkit/index.ts";
-import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "../cluster/store-harness.ts";
+import { mark, type StoreClass, StoreHarness, timesIn, valuePattern } from "./store-harness.ts";
 
 /** Nothing is merged. */
 export const manySegments = { memtableSize: 4, mostSegments: 1_000 };

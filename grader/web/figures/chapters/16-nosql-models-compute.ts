@@ -1,6 +1,6 @@
 import type { Exercise, Segment } from "#protocol/16-nosql-models";
-import { type Costs, costsOf } from "../../../suites/16-nosql-models/cluster/costs.ts";
-import { type Burden, burdenOf, leveled } from "../../../suites/16-nosql-models/cluster/levels.ts";
+import { type Costs, costsOf } from "../../../suites/16-nosql-models/unit/costs.ts";
+import { type Burden, burdenOf, leveled } from "../../../suites/16-nosql-models/unit/levels.ts";
 
 /** What putting 40 keys again and again costs, with so many segments. */
 function costs(work: Exercise, { mostSegments }: { readonly mostSegments: number }): Costs {

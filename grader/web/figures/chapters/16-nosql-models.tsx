@@ -1,7 +1,7 @@
 import type { Json } from "#lib/sim";
 import type { Revision, Segment } from "#protocol/16-nosql-models";
-import type { Costs } from "../../../suites/16-nosql-models/cluster/costs.ts";
-import type { Burden } from "../../../suites/16-nosql-models/cluster/levels.ts";
+import type { Costs } from "../../../suites/16-nosql-models/unit/costs.ts";
+import type { Burden } from "../../../suites/16-nosql-models/unit/levels.ts";
 import { HorizontalBars } from "../charts/bars.tsx";
 import { createComputedFigure } from "../computed-figure.tsx";
 import { type Figure, range, Slider } from "../frame.tsx";

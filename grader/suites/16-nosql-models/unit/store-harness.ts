@@ -1,7 +1,7 @@
 import { app, type Effect } from "#lib/sim";
 import type { Exercise, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
-import { RestartableHarness } from "../../../testkit/index.ts";
-import { Metered } from "./metered.ts";
+import { RestartableHarness } from "../../../testkit/restartable-harness.ts";
+import { Metered } from "../cluster/metered.ts";
 
 export type StoreClass = Exercise["Store"];
 
