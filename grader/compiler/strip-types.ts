@@ -88,7 +88,7 @@ export function stripTypes(text: string, tree: AstNode): StrippedModule {
       signs.blank(self.start, next ? next.start : self.end);
     }
     for (const field in node) {
-      // It is blank already, and an index signature in it would put its semicolon there.
+      // A cast's type is already blanked. Visiting it again would insert a semicolon for any index signature.
       if (field === "typeAnnotation" && casts.has(node.type)) continue;
       const value = node[field];
       if (Array.isArray(value)) for (const item of value) isAstNode(item) && visit(item, node);

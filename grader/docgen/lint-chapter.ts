@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Rubric } from "../course/rubric.ts";
 import { maxTraceWidth } from "../replay/trace-text.ts";
-import { type MarkdownDocument, parseMarkdown, slugifyHeading } from "./markdown.ts";
+import { type MarkdownDocument, parseMarkdown, slugifyHeading } from "./parse-markdown.ts";
 
 /**
  * Checks a chapter's title, sections, invariants and length against its rubric, and returns one message per problem.

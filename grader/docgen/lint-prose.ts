@@ -1,4 +1,4 @@
-import { parseMarkdown } from "./markdown.ts";
+import { parseMarkdown } from "./parse-markdown.ts";
 
 /** Spellings to avoid, each with the American spelling that the course uses. */
 const spellings: readonly (readonly [avoided: RegExp, preferred: string])[] = [

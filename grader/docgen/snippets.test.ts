@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { extractCode } from "./extract-code.ts";
-import { parseMarkdown } from "./markdown.ts";
+import { parseMarkdown } from "./parse-markdown.ts";
 import { regenerateSnippets, updateSnippets } from "./snippets.ts";
 import { renderTraceSvg } from "./trace-svg.ts";
 

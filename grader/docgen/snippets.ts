@@ -4,8 +4,8 @@ import { readProjectSource, UsageError } from "../course/chapters.ts";
 import { chapterPath, projectRoot } from "../course/paths.ts";
 import { Grader } from "../runner/grader.ts";
 import { extractCode } from "./extract-code.ts";
-import { type MarkdownFence, parseMarkdown } from "./markdown.ts";
 import { ChapterMeasurements } from "./measurements.ts";
+import { type MarkdownFence, parseMarkdown } from "./parse-markdown.ts";
 import { renderTraceSnippet, renderVerdictSnippet } from "./trace-snippets.ts";
 import { renderTraceSvg } from "./trace-svg.ts";
 

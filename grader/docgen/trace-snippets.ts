@@ -11,7 +11,7 @@ import {
   loadScenarios,
   resolveWorkAttribute,
 } from "../runner/load-in-process.ts";
-import type { MarkdownFence } from "./markdown.ts";
+import type { MarkdownFence } from "./parse-markdown.ts";
 
 /**
  * Runs a scenario and formats its trace. The block's attributes are:

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { TraceLine } from "#lib/trace";
 import { projectRoot } from "../course/paths.ts";
 import { formatTraceText, parseTraceText } from "../replay/trace-text.ts";
-import { parseMarkdown } from "./markdown.ts";
+import { parseMarkdown } from "./parse-markdown.ts";
 import { listDocuments } from "./snippets.ts";
 import { renderTraceSnippet } from "./trace-snippets.ts";
 

@@ -1,10 +1,10 @@
 import type { InjectedFault } from "#lib/nemesis";
 import type { RowKind } from "#lib/sim";
 import { findCausalPast, isAbout } from "./causal-past.ts";
+import { findMentions, parseTimes } from "./cited-lines.ts";
 import { describeFaults, type FaultDescription } from "./fault-text.ts";
 import { layOut } from "./layout.ts";
 import { buildLines, type EventLine } from "./lines.ts";
-import { findMentions, parseTimes } from "./mentions.ts";
 import { summarizeFinalStates } from "./state-summary.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 

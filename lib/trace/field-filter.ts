@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { formatMessage } from "./format.ts";
+import { formatMessage } from "./format-value.ts";
 import type { EventLine } from "./lines.ts";
 
 /** Restricts trace lines to the fields with the given names, and tracks which of those names occurred. */

@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { formatValue } from "./format.ts";
+import { formatValue } from "./format-value.ts";
 import { duplicateMark, type EventLine, formatEffect, formatNote } from "./lines.ts";
 import type { TraceRow } from "./trace.ts";
 import { type TraceSubjects, truncateMessage, truncateWrite, writeMentions } from "./truncate.ts";

@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { formatFields, formatMessage } from "./format.ts";
+import { formatFields, formatMessage } from "./format-value.ts";
 import type { Trace, TraceRow } from "./trace.ts";
 
 /** One line of a formatted trace: an event, together with its handler's disk and log effects. */

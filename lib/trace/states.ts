@@ -1,5 +1,5 @@
 import type { DiskImage, Json } from "#lib/sim";
-import { formatValue } from "./format.ts";
+import { formatValue } from "./format-value.ts";
 import { inspectFields } from "./state-fields.ts";
 
 /** A change that one event made to one field of a node's memory or disk. */

@@ -1,5 +1,5 @@
 import type { DiskWrite } from "#lib/sim";
-import { formatValue } from "./format.ts";
+import { formatValue } from "./format-value.ts";
 
 /** The field names and values that a failure is about. Truncation keeps matching fields as long as it can. */
 export type TraceSubjects = ReadonlySet<string>;

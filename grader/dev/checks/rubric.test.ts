@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { createVitest, type TestModule, type Vitest } from "vitest/node";
 import { findTestFile, listChapters, loadRubric } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
-import { parseMarkdown } from "../../docgen/markdown.ts";
+import { parseMarkdown } from "../../docgen/parse-markdown.ts";
 
 let vitest: Vitest;
 let modules: readonly TestModule[];

@@ -6,7 +6,7 @@ import { formatReplay, isSkip, type RunResult, run, type ShrinkResult, shrink } 
 import { buildFailureTrace, Trace } from "#lib/trace";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios, resolveWorkAttribute } from "../../runner/load-in-process.ts";
-import type { RerunRequest, RerunResponse } from "./shrink-subprocess.ts";
+import type { RerunRequest, RerunResponse } from "./replay-subprocess.ts";
 
 /** Wrong answers that fail a scenario, each with the first seed that exposes it. */
 const allBugs = [
@@ -104,7 +104,7 @@ test("the failure trace of a shrunk run is compact and lists its faults", () => 
 });
 
 async function rerunInSubprocess(runs: readonly RerunRequest[]): Promise<RerunResponse[]> {
-  const args = ["--import", "tsx", join(import.meta.dirname, "shrink-subprocess.ts")];
+  const args = ["--import", "tsx", join(import.meta.dirname, "replay-subprocess.ts")];
   const child = spawn(process.execPath, args, { cwd: projectRoot, stdio: ["pipe", "pipe", "inherit"] });
   child.stdin.end(JSON.stringify(runs));
   return JSON.parse(await text(child.stdout)) as RerunResponse[];

@@ -62,8 +62,8 @@ export async function createSandboxCommand(name: "sandbox" | "probes" = "sandbox
   // Replace the file atomically, because another grader may be starting a sandbox with it.
   writeFileSync(`${filter}.${process.pid}`, buildSeccompFilter() as Uint8Array);
   renameSync(`${filter}.${process.pid}`, filter);
-  // `--new-session` is omitted on purpose. Linux schedules by session, so calls would be three times slower on a busy
-  // machine. It guards against injecting input into the terminal, which the sandbox has no way to open.
+  // We omit `--new-session`, because Linux schedules by session and each round trip to the sandbox would take three times
+  // as long on a busy machine. The flag only prevents injecting input into the terminal, which the sandbox can't open.
   const options = [
     // Private namespaces hide the network and all other processes. The sandbox dies with the worker that started it.
     ...["--unshare-all", "--unshare-user", ...getUsernsOptions(), "--die-with-parent", "--as-pid-1"],
@@ -79,8 +79,8 @@ export async function createSandboxCommand(name: "sandbox" | "probes" = "sandbox
     ...["--ro-bind", process.execPath, "/node", "--ro-bind", program, "/main.cjs"],
     // Nothing is writable, so nodes can't share state through a file or fill the disk.
     ...["--remount-ro", "/", "--chdir", "/", "--seccomp", "3", "--"],
-    // Node's permission model blocks files, child processes and threads a second time. Generated code would evade
-    // both the compiler's restrictions and step counting.
+    // As a second line of defense, Node's permission model blocks files, child processes and threads. `eval` is disabled
+    // too, because generated code would evade the compiler's restrictions and step counting.
     ...["/node", permissionFlag, "--allow-fs-read=/main.cjs", "--disallow-code-generation-from-strings"],
     ...["--max-old-space-size=512", "--no-warnings", "/main.cjs"],
   ];

@@ -57,7 +57,7 @@ export function resetOutput(): void {
   write = (line) => buffered.push(line);
 }
 
-/** Adds lines that a sandbox omitted to the count. */
+/** Counts output lines that a sandbox discarded, so that the report can say how many were omitted. */
 export function addOmittedLines(count: number): void {
   lineCount += count;
 }

@@ -1,5 +1,5 @@
 import type { Exercise, Setting } from "#protocol/07-cap";
-import { formatTextTable } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/text-table.ts";
 import { writeInACut } from "./cluster/deadline.ts";
 import { world } from "./cluster/regions.ts";
 

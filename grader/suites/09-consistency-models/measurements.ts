@@ -2,7 +2,7 @@ import { sessions } from "#lib/check";
 import { run, scenario } from "#lib/nemesis";
 import { Stream } from "#lib/random";
 import type { Exercise, Guarantee, Trip } from "#protocol/09-consistency-models";
-import { formatTextTable } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/text-table.ts";
 import { stories } from "./cluster/example-histories.ts";
 import { checked, gatewayCluster, guarantees } from "./cluster/users.ts";
 

@@ -1,6 +1,6 @@
 import { type Json, NodeHarness, type NodeId } from "#lib/sim";
 import type { AcceptorMessage, Ballot, Exercise, Promised } from "#protocol/11-paxos";
-import { formatTextTable } from "../../docgen/table.ts";
+import { formatTextTable } from "../../docgen/text-table.ts";
 
 /** The numbers of the chapter, from real runs of the work that is given; a check compares them with the text. */
 export function figures(work: Exercise): { readonly [name: string]: string } {

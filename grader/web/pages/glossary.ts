@@ -1,5 +1,5 @@
 import type { MarkdownIt } from "markdown-it";
-import { slugifyHeading } from "../../docgen/markdown.ts";
+import { slugifyHeading } from "../../docgen/parse-markdown.ts";
 import { insertLinks, type LinkRange } from "./inline-links.ts";
 
 /** An entry in the glossary. */

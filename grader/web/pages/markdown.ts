@@ -4,7 +4,7 @@ import typescript from "@shikijs/langs/typescript";
 import createMarkdown, { type MarkdownIt, type Token } from "markdown-it";
 import anchor from "markdown-it-anchor";
 import { escapeHtml } from "../../course/escape-html.ts";
-import { slugifyHeading } from "../../docgen/markdown.ts";
+import { slugifyHeading } from "../../docgen/parse-markdown.ts";
 import { type GlossaryTerm, linkGlossaryTerms } from "./glossary.ts";
 import { renderFormula, renderTextTable } from "./text-tables.ts";
 import { linkTraceLines } from "./trace-links.ts";

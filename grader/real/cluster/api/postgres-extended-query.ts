@@ -144,7 +144,7 @@ class Fields {
     return this.#bytes.readInt32BE(this.#at - 4);
   }
 
-  /** A text ends with a zero. */
+  /** Reads a NUL-terminated string. */
   text(): string {
     const from = this.#at;
     this.#at = this.#bytes.indexOf(0, from) + 1;

@@ -7,7 +7,7 @@ import { compile } from "../../../compiler/compile-folder.ts";
 import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { projectRoot } from "../../../course/paths.ts";
-import { parseMarkdown } from "../../../docgen/markdown.ts";
+import { parseMarkdown } from "../../../docgen/parse-markdown.ts";
 import { instantiateSubmission } from "../../../runner/worker/module-loader.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
 import { loadForLab } from "../../lab/load-submission.ts";

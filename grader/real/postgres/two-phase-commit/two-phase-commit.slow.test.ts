@@ -10,7 +10,7 @@ import type { Overlay } from "../../../compiler/overlay.ts";
 import { resolveOverlay } from "../../../compiler/resolve-target.ts";
 import { readPristineStubs } from "../../../course/chapters.ts";
 import { projectRoot } from "../../../course/paths.ts";
-import { parseMarkdown } from "../../../docgen/markdown.ts";
+import { parseMarkdown } from "../../../docgen/parse-markdown.ts";
 import { buildVariantOverlay } from "../../../variants/variants.ts";
 import { createCoordinatorLoader } from "../../lab/load-submission.ts";
 import { formatScenario } from "../../lab/report.ts";
