@@ -4,9 +4,10 @@ import { homedir } from "node:os";
 import { type AstNode, getChild, getLineNumber } from "../../compiler/ast.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { checkImport } from "./import-rules.ts";
+import { oversizedFiles } from "./oversized-files.ts";
 import { isTestFile, type ParsedSource, visitNodes } from "./source-files.ts";
 
-const maxFileLines = 400;
+const maxFileLines = 300;
 const maxFunctionLines = 70;
 
 /** Returns one message for each rule that a source file violates. Each message starts with the file's path. */
@@ -70,12 +71,9 @@ export function checkWording(path: string, text: string): string[] {
 }
 
 function checkFileLength(path: string, text: string): string[] {
-  // A part's suite is a flat list of independent tests, and the runner expects exactly one file per part.
-  if (/^grader\/suites\/[^/]+\/\d+-[^/]+\.test\.ts$/.test(path)) return [];
+  const limit = oversizedFiles[path] ?? maxFileLines;
   const lines = text.trimEnd().split("\n").length;
-  return lines > maxFileLines
-    ? [`${path} has ${lines} lines, but the limit is ${maxFileLines}; split it`]
-    : [];
+  return lines > limit ? [`${path} has ${lines} lines, but the limit is ${limit}; split it`] : [];
 }
 
 function checkSyntax(path: string, node: AstNode): string | undefined {

@@ -27,13 +27,8 @@ export function testWrongAnswers(parity: 0 | 1): void {
   test.each(wrongAnswers.filter((_, i) => i % 2 === parity))(
     "$slug/wrong/$name fails $expect.part",
     async (variant) => {
-      const {
-        isAsExpected,
-        problem: complaint,
-        failedTest: lostTest,
-        message,
-      } = await checkVariant(grader, variant, defaultSeed);
-      if (!isAsExpected) expect.fail(`${complaint}\n\n${lostTest}\n${message}`);
+      const { isAsExpected, problem, failedTest, message } = await checkVariant(grader, variant, defaultSeed);
+      if (!isAsExpected) expect.fail(`${problem}\n\n${failedTest}\n${message}`);
     },
   );
 }
