@@ -85,14 +85,14 @@ export async function loadRubric(root: string, slug: string): Promise<Rubric> {
   }
 }
 
-function addTestTitles(root: string, definition: RubricDefinition): Rubric {
+function addTestTitles(root: string, { safetyInvariants = [], ...definition }: RubricDefinition): Rubric {
   const parts = definition.parts.map((part) => {
     const path = findTestFile(root, definition.chapter, part.part);
     if (path === undefined) {
       const expected = `${folders.suites}/${definition.chapter}/${part.part.slice(3)}-NAME.test.ts`;
       throw new UsageError(`Part ${part.part} is in the rubric but has no test file. Create ${expected}.`);
     }
-    return { ...part, tests: readTestTitles(path, readTestSources(path)) };
+    return { ...part, safetyInvariants, tests: readTestTitles(path, readTestSources(path)) };
   });
   return { ...definition, parts };
 }

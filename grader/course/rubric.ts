@@ -17,6 +17,8 @@ export interface PartRubric {
   readonly spreads?: true;
   /** The titles that the part's test file declares, in order. A test that is missing from a run counts as failed. */
   readonly tests: readonly string[];
+  /** The chapter's {@link RubricDefinition.safetyInvariants}. */
+  readonly safetyInvariants?: readonly number[];
   /** Three increasingly specific hints: a guiding question, the key idea, and the steps to take. */
   readonly hints: readonly [string, string, string];
 }
@@ -31,7 +33,9 @@ export interface Rubric {
 
 /** A rubric as its author writes it in `rubric.ts`. `loadRubric` adds each part's test titles. */
 export interface RubricDefinition extends Omit<Rubric, "parts"> {
-  readonly parts: readonly Omit<PartRubric, "tests">[];
+  /** The numbers of the invariants that protect data. A part that violates one earns at most half of its points. */
+  readonly safetyInvariants?: readonly number[];
+  readonly parts: readonly Omit<PartRubric, "tests" | "safetyInvariants">[];
 }
 
 /** Validates a rubric when its module loads, so that the author sees any mistake before a learner can. */
@@ -89,6 +93,12 @@ function findTitles({ path, text }: TestSource): string[] {
     const line = text.slice(0, match.index).split("\n").length;
     throw new Error(`${path}:${line} must declare its test at the top level, as test("a literal title", …).`);
   });
+}
+
+/** Returns the numbers in a text's citations, which have the form "(invariant 3)" or "(invariants 1, 2 and 8)". */
+export function findCitedInvariants(text: string): number[] {
+  const citations = text.match(/\(invariants? \d[^)]*\)/g) ?? [];
+  return (citations.join().match(/\d+/g) ?? []).map(Number);
 }
 
 /** Formats a hint as a numbered list with one step per line. */

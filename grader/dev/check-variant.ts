@@ -1,5 +1,6 @@
 import type { Grader } from "../runner/grader.ts";
 import { type ChapterVerdict, formatTestMessage } from "../runner/score.ts";
+import { defaultSeed } from "../runner/worker/settings.ts";
 import { buildVariantOverlay, type Variant } from "../variants/variants.ts";
 
 /** The result of grading one variant and comparing the verdict with its expectation. */
@@ -15,7 +16,10 @@ export interface VariantResult {
   readonly failedTest: string;
 }
 
-/** Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure. */
+/**
+ * Grades an alternative solution on every part, or a wrong answer on its own part up to the first failure.
+ * Messages contain values that depend on the seed, so they are compared only under the default seed.
+ */
 export async function checkVariant(
   grader: Grader,
   variant: Variant,
@@ -32,7 +36,7 @@ export async function checkVariant(
   });
   const failure = findFirstFailure(verdict);
   const problem = expect
-    ? checkWrongAnswer(failure, expect)
+    ? checkWrongAnswer(failure, { ...expect, message: seed === defaultSeed ? expect.message : "" })
     : failure
       ? `expected every test to pass, but it failed "${failure.failedTest}"`
       : "";

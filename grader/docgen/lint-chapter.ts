@@ -14,6 +14,7 @@ export function lintChapterStructure(path: string, text: string, rubric: Rubric)
     ...checkSections(document, rubric),
     ...checkOutline(document),
     ...checkInvariants(document, rubric),
+    ...checkSafetyInvariants(text, rubric),
     ...checkLength(document),
   ].map((message) => `${path}${message}`);
 }
@@ -84,6 +85,15 @@ function checkInvariants({ headings }: MarkdownDocument, { parts }: Rubric): str
     : [
         `:${heading.line} lists ${heading.numberedCount} invariants, but the rubric cites invariant ${highestCited}`,
       ];
+}
+
+/** Requires the text to name the invariants that cap a part's score, since that is a graded rule. */
+function checkSafetyInvariants(text: string, { parts }: Rubric): string[] {
+  const numbers = parts[0]?.safetyInvariants ?? [];
+  if (numbers.length === 0) return [];
+  const list = [numbers.slice(0, -1).join(", "), numbers.at(-1)].filter(Boolean).join(" or ");
+  const sentence = `A part that violates safety invariant ${list} earns at most half of its points.`;
+  return text.replace(/\s+/g, " ").includes(sentence) ? [] : [`: must say "${sentence}"`];
 }
 
 function checkLength({ wordCount }: MarkdownDocument): string[] {

@@ -4,8 +4,8 @@ import type { RunViewerData } from "./viewer/data.ts";
  * The explanation of one failing run, usually after shrinking. All fields but `viewerData` go into the test's outcome.
  */
 export interface FailureReport {
-  /** The description of the violated invariant. */
-  readonly invariant: string;
+  /** The description of the violated invariant. A generated run has none, and cites it in `message`. */
+  readonly invariant?: string;
   /** A description of the violation, with real values. */
   readonly message: string;
   /** The location in the submission as "file:line", if it threw. */
@@ -18,6 +18,6 @@ export interface FailureReport {
   readonly finalStates: readonly string[];
   /** The replay string of the run that this report describes. */
   readonly replay: string;
-  /** The data for the trace viewer page. */
-  readonly viewerData: RunViewerData;
+  /** The data for the trace viewer page. It is absent if the run involved no node. */
+  readonly viewerData?: RunViewerData;
 }

@@ -2,8 +2,10 @@ import { parseExplorationReplay } from "#lib/explore";
 import { formatReplay, type RunResult, shrink } from "#lib/nemesis";
 import type { Failure } from "#lib/sim";
 import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/trace";
+import { parseTestReplay } from "../runner/test-replay.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { FailureReport } from "./failure-report.ts";
+import { minimizeGeneratedRun } from "./generated-run.ts";
 import { type CounterexampleRun, findCounterexample, recordRun, rerun, rerunExploration } from "./rerun.ts";
 import { buildViewerData, type ViewerRunInput } from "./viewer/from-run.ts";
 
@@ -18,6 +20,11 @@ let remainingEvents = maxTotalEvents;
  * killed while shrinking, the caller still has the first report.
  */
 export async function* minimizeFailure(replay: string, slug: string): AsyncGenerator<FailureReport> {
+  const testReplay = parseTestReplay(replay);
+  if (testReplay) {
+    yield* minimizeGeneratedRun(testReplay, slug);
+    return;
+  }
   const exploration = parseExplorationReplay(replay);
   if (exploration !== undefined) {
     const counterexample = await rerunExploration(exploration, slug);

@@ -2,13 +2,17 @@ import { parseExplorationReplay } from "#lib/explore";
 import type { Failure } from "#lib/sim";
 import { formatTrace, formatViolation, pluralize } from "#lib/trace";
 import { defineTask } from "../runner/task.ts";
+import { parseTestReplay } from "../runner/test-replay.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
+import { formatGeneratedRun } from "./generated-run.ts";
 import { rerun, rerunExploration } from "./rerun.ts";
 
 /** Reruns the run that a replay string identifies, and returns its trace and verdict as text. */
 export const replayTask = defineTask<string, { lines: string[]; isViolated: boolean }>(
   import.meta.filename,
   async (replay, { chapter }) => {
+    const testReplay = parseTestReplay(replay);
+    if (testReplay) return await formatGeneratedRun(testReplay, chapter);
     const { lines, failure } = await formatRerun(replay, chapter);
     return { lines, isViolated: failure !== undefined };
   },

@@ -32,7 +32,8 @@ export function formatTraceText(lines: readonly TraceLine[]): string[] {
   });
 }
 
-function wrapLine(head: string, text: string): string[] {
+/** Wraps text after a prefix, with a hanging indent. */
+export function wrapLine(head: string, text: string): string[] {
   const lines: string[] = [];
   let line = head;
   // Never break inside "term = 3", or next to a bracket.

@@ -16,6 +16,7 @@ export async function attachViewer(
   report: FailureReport,
 ): Promise<TestVerdict> {
   const { viewerData, ...outcome } = report;
+  if (!viewerData) return { ...test, outcome: { ...test.outcome, ...outcome } };
   const { rubric } = part;
   const path = join(ensureViewerFolder(root), `${rubric.part}-${hashTitle(test.name)}.html`);
   const page = await renderTraceHtml({

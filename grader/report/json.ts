@@ -32,6 +32,8 @@ export interface PartReport {
   readonly title: string;
   readonly points: number;
   readonly maxPoints: number;
+  /** The safety invariant whose violation capped the part at half of its points, if any. */
+  readonly cappedBy?: number;
   readonly stretch: boolean;
   readonly status: PartVerdict["status"];
   readonly tests: readonly TestReport[];
@@ -67,13 +69,14 @@ export function buildReport(seed: number, chapters: readonly ChapterVerdict[]): 
   };
 }
 
-function buildPartReport({ rubric, points, maxPoints, status, tests }: PartVerdict): PartReport {
+function buildPartReport({ rubric, points, maxPoints, cappedBy, status, tests }: PartVerdict): PartReport {
   const { part, title, stretch = false } = rubric;
   return {
     part,
     title,
     points: points / 100,
     maxPoints: maxPoints / 100,
+    ...(cappedBy === undefined ? {} : { cappedBy }),
     stretch,
     status,
     tests: tests.map(buildTestReport),

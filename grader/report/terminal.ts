@@ -4,6 +4,7 @@ import { displayPath } from "../compiler/overlay.ts";
 import { folders } from "../course/paths.ts";
 import {
   type ChapterVerdict,
+  formatCap,
   formatPoints,
   formatTestHeading,
   type PartVerdict,
@@ -74,6 +75,8 @@ function formatPart(part: PartVerdict, context: TerminalContext): string[] {
     `  ${red("✗")} ${bold(justify(name, status === "error" ? "could not be graded" : `${score} points`, 4))}`,
     "",
   ];
+  const cap = formatCap(part);
+  if (cap) lines.push(...wrap(cap, 4), "");
   const failing = part.tests.filter((test) => test.status !== "passed");
   const [first, ...rest] = [
     ...failing.filter((test) => test.status !== "not-started"),

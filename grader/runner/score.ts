@@ -1,5 +1,6 @@
 import type { PartRubric, Rubric } from "../course/rubric.ts";
-import { splitPoints } from "../course/rubric.ts";
+import { findCitedInvariants, splitPoints } from "../course/rubric.ts";
+import { formatTestReplay } from "./test-replay.ts";
 import type { TestOutcome } from "./worker/journal.ts";
 
 /** The scored result of one test. */
@@ -27,6 +28,8 @@ export interface PartVerdict {
   /** The score in hundredths of a point. All points are stored as integers so that sums are exact. */
   readonly points: number;
   readonly maxPoints: number;
+  /** The safety invariant whose violation reduced `points` to half of `maxPoints`, if any. */
+  readonly cappedBy?: number;
   readonly tests: readonly TestVerdict[];
   /** The type errors in the part's files. They don't affect the score. */
   readonly typeErrors: readonly string[];
@@ -63,26 +66,55 @@ export interface PartResults {
 /** Scores a part. The rubric decides which tests count, so a test without an outcome earns nothing. */
 export function scorePart(rubric: PartRubric, results: PartResults): PartVerdict {
   const shares = splitPoints(rubric);
-  const scored = rubric.tests.map((name, index) => scoreTest(name, shares[index] as number, results));
+  const scored = rubric.tests.map((name, index) =>
+    addReplay(scoreTest(name, shares[index] as number, results), rubric.part, index),
+  );
   const notStarted = scored.find((test) => test.status === "not-started");
   // Some tests of an untouched part can pass or fail on the code of other parts alone. Report them all as not started.
   const tests =
     results.isNotStarted && notStarted
       ? scored.map((test) => ({ ...test, status: notStarted.status, outcome: notStarted.outcome }))
       : scored;
-  const points = sum(tests.map((test) => (test.status === "passed" ? test.maxPoints : 0)));
+  const earned = sum(tests.map((test) => (test.status === "passed" ? test.maxPoints : 0)));
   const maxPoints = sum(shares);
+  const cap = Math.floor(maxPoints / 2);
+  const cappedBy = earned > cap ? findSafetyViolation(rubric, tests) : undefined;
   const { output, omittedLines, typeErrors } = results;
   return {
     rubric,
     status: getPartStatus(tests),
-    points,
+    points: cappedBy === undefined ? earned : cap,
     maxPoints,
+    ...(cappedBy === undefined ? {} : { cappedBy }),
     tests,
     typeErrors,
     output,
     omittedLines,
   };
+}
+
+/** Returns the first safety invariant that a failure cites. A failure that might be about something else doesn't count. */
+function findSafetyViolation(
+  { safetyInvariants = [] }: PartRubric,
+  tests: readonly TestVerdict[],
+): number | undefined {
+  return tests
+    .filter(({ status }) => status === "failed")
+    .map(({ outcome: { invariant, message } }) => findCitedInvariants(invariant ?? message))
+    .find((cited) => cited.length > 0 && cited.every((number) => safetyInvariants.includes(number)))?.[0];
+}
+
+/** Explains why a part's score is capped, or returns undefined if it isn't. */
+export function formatCap({ cappedBy }: PartVerdict): string | undefined {
+  if (cappedBy === undefined) return undefined;
+  return `This part is capped at half of its points, because it violates safety invariant ${cappedBy}.`;
+}
+
+/** Gives the failure of a generated run its replay string, which only the rubric's order of tests determines. */
+function addReplay(test: TestVerdict, part: string, index: number): TestVerdict {
+  const { runSeed, ...outcome } = test.outcome;
+  if (runSeed === undefined) return test;
+  return { ...test, outcome: { ...outcome, replay: formatTestReplay({ part, index, seed: runSeed }) } };
 }
 
 /** Returns the parts that have at least as many `todo` calls in `files` as in the original `stubs`. */

@@ -48,7 +48,30 @@ export function assertThat(condition: boolean, message: string): asserts conditi
  */
 export function assertEqual(actual: unknown, expected: unknown, message: string): void {
   if (canonical(actual) === canonical(expected)) return;
-  throw new AssertionFailure(
-    `${message}: expected ${formatValue(expected, 300)}, got ${formatValue(actual, 300)}`,
-  );
+  const [expectedText, actualText] = [expected, actual].map((value) => formatValue(value, maxValueLength));
+  const isTruncated = [expectedText, actualText].some((text) => text?.length === maxValueLength);
+  const difference = isTruncated ? describeDifference(actual, expected, "") : "";
+  throw new AssertionFailure(`${message}: expected ${expectedText}, got ${actualText}${difference}`);
+}
+
+const maxValueLength = 300;
+
+/** Says where two unequal values first differ, since truncation may have hidden it. */
+function describeDifference(actual: unknown, expected: unknown, path: string): string {
+  if (isContainer(actual) && isContainer(expected) && Array.isArray(actual) === Array.isArray(expected)) {
+    const keys = [...Object.keys(expected), ...Object.keys(actual)];
+    const key = keys.find((name) => canonical(actual[name]) !== canonical(expected[name])) ?? "";
+    return describeDifference(
+      actual[key],
+      expected[key],
+      Array.isArray(actual) ? `${path}[${key}]` : `${path}.${key}`,
+    );
+  }
+  if (path === "") return "";
+  const format = (value: unknown) => (value === undefined ? "nothing" : formatValue(value, maxValueLength));
+  return `. The first difference is at ${path}: expected ${format(expected)}, got ${format(actual)}`;
+}
+
+function isContainer(value: unknown): value is { readonly [key: string]: unknown } {
+  return typeof value === "object" && value !== null;
 }

@@ -3,7 +3,7 @@ import type { Failure } from "#lib/sim";
 import { pluralize, Trace } from "#lib/trace";
 import { loadModuleInstances } from "../runner/worker/module-instances.ts";
 import { reportProgress } from "../runner/worker/progress.ts";
-import { defaultRuns, getSettings } from "../runner/worker/settings.ts";
+import { defaultRuns, getSettings, listSeeds, seedsPerBase } from "../runner/worker/settings.ts";
 import { addTestNote } from "../runner/worker/test-notes.ts";
 import { AssertionFailure, UndecidedError } from "./assert.ts";
 
@@ -28,11 +28,6 @@ export interface FuzzResult {
   readonly runsByFault: ReadonlyMap<FaultKind, number>;
   /** The hash of each run, in seed order. Equal hashes indicate identical runs. */
   readonly hashes: readonly string[];
-}
-
-/** Returns the seeds for a fuzz run: 1, 2, 3, … for base seed 0, and 3000001, 3000002, … for base seed 3. */
-export function listSeeds(base: number, count: number): number[] {
-  return Array.from({ length: count }, (_, i) => base * 1_000_000 + i + 1);
 }
 
 /**
@@ -92,20 +87,24 @@ function formatSummary<Exercise>(
 }
 
 /**
- * Runs a scenario once. Use it for scripted scenarios, which are written for one particular seed.
+ * Runs a scenario once, with a seed derived from the base seed. Use it for scripted scenarios.
  *
- * @param options `seed` defaults to 1.
+ * @param options `seed` selects among the base seed's runs, and defaults to 1.
  * @throws AssertionFailure if the run fails or completes fewer than `minCompleted` operations.
  * @throws UndecidedError if a checker can't reach a verdict even with a quarter of the operations.
  * @example
- * runScenario(scenarios.leaderCrashes, submission, { seed: 7 });
+ * runScenario(scenarios.leaderCrashes, submission, { minCompleted: 3 });
  */
 export function runScenario<Exercise extends object>(
   scenario: Scenario<Exercise>,
   submission: Exercise,
   options: FuzzOptions & { readonly seed?: number } = {},
 ): RunResult {
-  const result = runUntilDecided(scenario, submission, options.seed ?? 1);
+  const result = runUntilDecided(
+    scenario,
+    submission,
+    getSettings().seed * seedsPerBase + (options.seed ?? 1),
+  );
   if (result.failure) throw toRunError(scenario, submission, result, result.failure);
   const { minCompleted = 1 } = options;
   if (result.completed < minCompleted) {

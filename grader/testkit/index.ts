@@ -1,13 +1,19 @@
 /**
- * The toolkit for writing a chapter's test suite: assertions whose messages are written for learners, fuzzing, model
- * checking, crash-point enumeration and step counting. See README.md for the design.
+ * The toolkit for writing a chapter's test suite: assertions whose messages are written for learners, property
+ * tests, model-based tests, fuzzing, model checking, crash-point enumeration and step counting. See README.md for the design.
  *
  * @module
  */
 
 export { AssertionFailure, assertEqual, assertThat } from "./assert.ts";
+export { checkNode } from "./check-node.ts";
+export type { Choices } from "./choices.ts";
 export { type CrashPoint, crashPoints } from "./crash-points.ts";
 export { type FuzzOptions, type FuzzResult, fuzz, runScenario } from "./fuzz.ts";
+export { checkModel, checkProperty, type ModelEvent, type ObjectModel } from "./generated.ts";
 export { modelCheck } from "./model-check.ts";
-export { RestartableHarness } from "./restartable-harness.ts";
+export type { NodeDriver } from "./node-driver.ts";
+export { maxBatchMs, type NodeModel } from "./node-model.ts";
+export { RestartableHarness, receiveAndSettle } from "./restartable-harness.ts";
 export { countSteps } from "./step-count.ts";
+export { drawJson, drawKeys, drawNodeIds, drawTime, drawValue, vary, varyNumber } from "./values.ts";

@@ -7,6 +7,19 @@ import {
   type SurvivingWrites,
 } from "#lib/sim";
 import { type CrashPoint, crashPoints } from "./crash-points.ts";
+import { maxBatchMs } from "./node-model.ts";
+
+/**
+ * Delivers a message and then advances the time by {@link maxBatchMs}, because a node may act from a timer instead of
+ * in the handler. Returns the messages that it sent in that time.
+ */
+export function receiveAndSettle<Message, Timer>(
+  node: NodeHarness<Message, Timer>,
+  from: NodeId,
+  message: Message,
+): SentMessage<Message>[] {
+  return [...node.receive(from, message), ...node.advance(maxBatchMs)];
+}
 
 /**
  * The base class for a suite's single-node harness. It pairs a {@link NodeHarness} with a node factory, so that every
@@ -32,6 +45,11 @@ export class RestartableHarness<Message, Timer = unknown> {
   constructor(createNode: () => Node<Message, Timer>, options: NodeHarnessOptions) {
     this.#createNode = createNode;
     this.node = new NodeHarness(createNode(), options);
+  }
+
+  /** Delivers a message and lets the node finish any batch. Returns the messages that it sent in that time. */
+  receiveAndSettle(from: NodeId, message: Message): SentMessage<Message>[] {
+    return receiveAndSettle(this.node, from, message);
   }
 
   /** Starts a new incarnation from the durable disk contents, and returns the messages that `onStart` sent. */

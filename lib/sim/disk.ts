@@ -256,16 +256,20 @@ export class DurableDisk {
    *
    * @param mask - Bit i is set if the i-th buffered write survives. Writes beyond the first 30
    *   are always lost.
+   * @returns The number of writes that were lost.
    */
-  crash(mask: number): void {
+  crash(mask: number): number {
+    let lostCount = 0;
     let isLogTorn = false;
     for (let i = 0; i < this.unsynced.length; i++) {
       const change = this.unsynced[i] as DiskWrite;
       const isLog = change.write !== "set" && change.write !== "delete";
-      const survives = i < 30 && (mask & (1 << i)) !== 0 && !(isLog && isLogTorn);
+      const survives: boolean = i < 30 && (mask & (1 << i)) !== 0 && !(isLog && isLogTorn);
       if (survives) this.durable.apply(change);
-      else if (isLog) isLogTorn = true;
+      else lostCount++;
+      isLogTorn ||= isLog && !survives;
     }
     this.unsynced.length = 0;
+    return lostCount;
   }
 }

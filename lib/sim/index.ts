@@ -57,13 +57,13 @@ export { getCurrentRun, type HandlerFailure, type HandlerResult, runHandler } fr
 export { type InspectedState, inspectState, listFields, privateFields } from "./inspect-state.ts";
 export { canonical, copyAndFreeze, type Json, MisuseError, timerKey } from "./json.ts";
 export { app, type Context, type Node, type NodeId } from "./node.ts";
-export {
-  NodeHarness,
-  type NodeHarnessOptions,
-  type ScheduledTimer,
-  type SentMessage,
-  type SurvivingWrites,
-} from "./node-harness.ts";
+export { NodeHarness } from "./node-harness.ts";
+export type {
+  NodeHarnessOptions,
+  ScheduledTimer,
+  SentMessage,
+  SurvivingWrites,
+} from "./node-harness-types.ts";
 export { installTraps, reportMisuse } from "./nondeterminism-traps.ts";
 export type { AnyApplication, AnyNode, Application, PendingEvent, SimulationOptions } from "./options.ts";
 export { Simulation } from "./simulation.ts";

@@ -5,56 +5,14 @@ import { type DiskImage, DurableDisk } from "./disk.ts";
 import type { Effect } from "./events.ts";
 import { copyAndFreeze, MisuseError } from "./json.ts";
 import { app, type Node, type NodeId } from "./node.ts";
+import type {
+  NodeHarnessOptions,
+  ScheduledTimer,
+  SentMessage,
+  SurvivingWrites,
+} from "./node-harness-types.ts";
 import { installTraps, setRunningNode, takeMisuse } from "./nondeterminism-traps.ts";
 import { describeTimer } from "./runaway-messages.ts";
-
-/** A message sent by the node under test. */
-export interface SentMessage<Message> {
-  /** The recipient. */
-  readonly to: NodeId;
-  /** A frozen copy of the message. */
-  readonly message: Message;
-}
-
-/** A timer that has been set and has not fired yet. */
-export interface ScheduledTimer<Timer> {
-  /** The value passed to `ctx.setTimer`. */
-  readonly timer: Timer;
-  /** The virtual time at which the timer is due, in ms. */
-  readonly atMs: number;
-}
-
-/**
- * The unsynced writes that survive a crash: none, all, or a bitmask in which bit i selects the i-th write. At
- * most the first 30 writes can survive.
- */
-export type SurvivingWrites = "none" | "all" | number;
-
-/** The configuration of a {@link NodeHarness}. */
-export interface NodeHarnessOptions {
-  /** The ID of the node under test. */
-  readonly self: NodeId;
-  /** The IDs that the node may send to, in addition to itself and `app`. */
-  readonly peers: readonly NodeId[];
-  /**
-   * The initial virtual time, in ms.
-   *
-   * @default 0
-   */
-  readonly nowMs?: number;
-  /**
-   * The seed of `ctx.random`.
-   *
-   * @default 1
-   */
-  readonly seed?: number;
-  /**
-   * Whether to postpone the node's first start until `restart` or `restartAndCrash` is called.
-   *
-   * @default false
-   */
-  readonly startsDown?: boolean;
-}
 
 /**
  * Runs a single node for a unit test, in which the test plays the role of every peer. Methods that run a
@@ -119,6 +77,28 @@ export class NodeHarness<Message, Timer = never> {
     return [...this.#timers.values()].sort((a, b) => a.atMs - b.atMs);
   }
 
+  /** The time at which the next timer is due, or infinity if none is pending. */
+  get nextTimerMs(): number {
+    let atMs = Number.POSITIVE_INFINITY;
+    for (const timer of this.#timers.values()) atMs = Math.min(atMs, timer.atMs);
+    return atMs;
+  }
+
+  /** The number of writes that a crash could lose. */
+  get unsyncedCount(): number {
+    return this.#disk.unsynced.length;
+  }
+
+  /** Removes the next timer if it is due by `untilMs`, and advances the time to it. Pass it to {@link fire}. */
+  takeTimer(untilMs: number): ScheduledTimer<Timer> | undefined {
+    const atMs = this.nextTimerMs;
+    if (atMs > untilMs) return undefined;
+    const [key, next] = [...this.#timers].find(([, timer]) => timer.atMs === atMs)!;
+    this.#timers.delete(key);
+    this.nowMs = Math.max(this.nowMs, atMs);
+    return next;
+  }
+
   /** Delivers a message from `from`, and returns the messages sent in response. */
   receive(from: NodeId, message: Message): SentMessage<Message>[] {
     const copy = this.#copyMessage(message);
@@ -149,28 +129,26 @@ export class NodeHarness<Message, Timer = never> {
     const untilMs = this.nowMs + ms;
     const sent: SentMessage<Message>[] = [];
     for (let firedCount = 0; ; firedCount++) {
-      let next: [key: string, ScheduledTimer<Timer>] | undefined;
-      for (const entry of this.#timers) if (!next || entry[1].atMs < next[1].atMs) next = entry;
-      if (!next || next[1].atMs > untilMs) break;
+      const next = this.takeTimer(untilMs);
+      if (!next) break;
       if (firedCount > 10_000) {
-        const name = describeTimer(next[1].timer);
         throw new MisuseError(
-          `${this.self} fired 10,000 timers within ${ms} ms, and ${name} is due again: check for a timer that keeps setting itself`,
+          `${this.self} fired 10,000 timers within ${ms} ms, and ${describeTimer(next.timer)} is due again: check for a timer that keeps setting itself`,
         );
       }
-      this.#timers.delete(next[0]);
-      this.nowMs = Math.max(this.nowMs, next[1].atMs);
-      sent.push(...this.fire(next[1].timer));
+      sent.push(...this.fire(next.timer));
     }
     this.nowMs = untilMs;
     return sent;
   }
 
-  /** Crashes the node. It loses its memory, its timers and, by default, all unsynced writes. */
-  crash(survivingWrites: SurvivingWrites = "none"): void {
-    this.#disk.crash(survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites);
+  /** Crashes the node. It loses its memory, its timers and, by default, all unsynced writes. Returns how many. */
+  crash(survivingWrites: SurvivingWrites = "none"): number {
     this.#timers.clear();
     this.#node = undefined;
+    return this.#disk.crash(
+      survivingWrites === "none" ? 0 : survivingWrites === "all" ? -1 : survivingWrites,
+    );
   }
 
   /** Delivers a message, applies the handler's first `effectCount` effects, and crashes the node. */
@@ -250,7 +228,8 @@ export class NodeHarness<Message, Timer = never> {
         `A handler of ${this.self} returned a promise: handlers can't be async. Continue in the handler for the response`,
       );
     }
-    if (effectCount !== undefined) this.effects = this.effects.slice(0, effectCount);
+    const appliedCount = effectCount ?? this.#options.decideCrash?.(this.effects);
+    if (appliedCount !== undefined) this.effects = this.effects.slice(0, appliedCount);
     const previousCount = this.sent.length;
     for (const effect of this.effects) this.#perform(effect);
     return this.sent.slice(previousCount);

@@ -20,6 +20,12 @@ export interface FormatTraceOptions {
   readonly pastOnly?: boolean;
   /** Shows only the fields with these names, at any depth, in messages, timers and disk writes. */
   readonly show?: readonly string[];
+  /**
+   * The length beyond which a value in a message or timer is truncated.
+   *
+   * @default 80
+   */
+  readonly maxValueLength?: number;
 }
 
 /** One line of a formatted trace, split into its columns. */
@@ -79,7 +85,7 @@ function selectLines(trace: Trace, options: FormatTraceOptions): SelectedLines {
   const counts = new Map<string, number>();
   let number = 0;
   let idleCount = 0;
-  for (const line of buildLines(trace)) {
+  for (const line of buildLines(trace, options.maxValueLength)) {
     const { row, who, what } = line;
     if (!isAbout(row, options.about)) continue;
     number++;

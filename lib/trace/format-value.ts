@@ -1,20 +1,25 @@
 /**
  * Formats a message as its `type` followed by its other fields. Other values are formatted by {@link formatValue}.
  *
+ * @param maxValueLength The length beyond which a field's value is truncated. Defaults to 80.
  * @example
  * formatMessage({ type: "Put", key: "x", value: 7 }); // "Put key = x, value = 7"
  */
-export function formatMessage(message: unknown): string {
-  if (typeof message !== "object" || message === null || Array.isArray(message)) return formatValue(message);
+export function formatMessage(message: unknown, maxValueLength = 80): string {
+  if (typeof message !== "object" || message === null || Array.isArray(message))
+    return formatValue(message, maxValueLength);
   const { type, ...fields } = message as { type?: unknown };
-  const text = formatFields(fields);
+  const text = formatFields(fields, maxValueLength);
   return typeof type === "string" ? `${type} ${text}`.trim() : `{ ${text} }`;
 }
 
 /** Formats fields as `a = 1, b = 2`. Strings get a higher length limit, because they may be SQL that a person wrote. */
-export function formatFields(fields: object): string {
+export function formatFields(fields: object, maxValueLength = 80): string {
   return Object.entries(fields)
-    .map(([name, value]) => `${name} = ${formatValue(value, typeof value === "string" ? 240 : 80)}`)
+    .map(
+      ([name, value]) =>
+        `${name} = ${formatValue(value, typeof value === "string" ? Math.max(240, maxValueLength) : maxValueLength)}`,
+    )
     .join(", ");
 }
 

@@ -14,12 +14,12 @@ export interface EventLine {
 }
 
 /** Groups a trace's rows into lines. A message gets its line when it is delivered or lost, not when it is sent. */
-export function buildLines(trace: Trace): EventLine[] {
+export function buildLines(trace: Trace, maxValueLength?: number): EventLine[] {
   const lines: EventLine[] = [];
   const byEvent = new Map<number, EventLine>();
   const deliveries = countDeliveries(trace);
   for (const row of trace.rows()) {
-    const columns = describeRow(row, deliveries);
+    const columns = describeRow(row, deliveries, maxValueLength);
     if (columns) {
       const line: EventLine = { row, deliveryNote: "", effects: [], ...columns };
       lines.push(line);
@@ -58,6 +58,7 @@ function countDeliveries(trace: Trace): Map<number, DeliveryCounts> {
 function describeRow(
   row: TraceRow,
   deliveries: ReadonlyMap<number, DeliveryCounts>,
+  maxValueLength: number | undefined,
 ): Pick<EventLine, "who" | "what"> | Pick<EventLine, "who" | "what" | "deliveryNote"> | undefined {
   const { actor } = row;
   switch (row.kind) {
@@ -65,29 +66,35 @@ function describeRow(
       if ((deliveries.get(row.number)?.endCount ?? 0) > 0) return undefined;
       return {
         who: `${actor} ⇢ ${row.peer}`,
-        what: formatMessage(row.payload),
+        what: formatMessage(row.payload, maxValueLength),
         deliveryNote: "still in flight",
       };
     }
     case "message": {
       const sent = deliveries.get(row.cause);
       const mark = sent && sent.shownCount++ > 0 ? duplicateMark : "";
-      return { who: `${row.peer} → ${actor}`, what: `${formatMessage(row.payload)} ${mark}`.trim() };
+      return {
+        who: `${row.peer} → ${actor}`,
+        what: `${formatMessage(row.payload, maxValueLength)} ${mark}`.trim(),
+      };
     }
     case "lost":
       return {
         who: `${row.peer} ⇢ ${actor}`,
-        what: formatMessage(row.payload),
+        what: formatMessage(row.payload, maxValueLength),
         deliveryNote: `✗ ${row.note}`,
       };
     case "timer":
-      return { who: actor, what: `timer ${formatMessage(row.payload)}` };
+      return { who: actor, what: `timer ${formatMessage(row.payload, maxValueLength)}` };
     case "crash":
       return { who: actor, what: `✗ crashes ${row.note ?? ""}`.trim() };
     case "restart":
       return { who: actor, what: "restarts" };
     case "fault":
       return { who: actor, what: `✗ ${row.note}` };
+    case "log":
+      // A log row that no handler caused is a test's remark about something that happened out of the node's sight.
+      return row.cause < 0 ? { who: actor, what: row.note ?? "" } : undefined;
     case "violation":
       return { who: "", what: `✗ ${row.note}` };
     default:

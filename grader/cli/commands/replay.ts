@@ -5,6 +5,7 @@ import { findTarget, UsageError } from "../../course/chapters.ts";
 import { chaptersRoot } from "../../course/paths.ts";
 import { replay } from "../../replay/replay.ts";
 import { Grader } from "../../runner/grader.ts";
+import { parseTestReplay } from "../../runner/test-replay.ts";
 import { parseArguments } from "../args.ts";
 import { onTerminationSignal } from "../on-signal.ts";
 
@@ -20,8 +21,11 @@ export async function command(args: string[]): Promise<number> {
   const [replayString] = positionals;
   if (replayString === undefined)
     throw new UsageError("Specify a replay string: npm run replay -- '01/retry:7'.");
-  const scenario = parseExplorationReplay(replayString) ?? parseReplay(replayString).scenario;
-  const { slug } = findTarget(chaptersRoot, scenario.slice(0, 2));
+  const name =
+    parseTestReplay(replayString)?.part ??
+    parseExplorationReplay(replayString) ??
+    parseReplay(replayString).scenario;
+  const { slug } = findTarget(chaptersRoot, name.slice(0, 2));
   const overlay = resolveOverlay(chaptersRoot, slug, values.against);
   const grader = await Grader.open({ root: chaptersRoot });
   const release = onTerminationSignal(() => grader.killWorkers());

@@ -4,7 +4,7 @@ import { type RunResult, run, type Scenario } from "#lib/nemesis";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { loadInProcess, loadScenarios } from "../../runner/load-in-process.ts";
-import { listSeeds } from "../../testkit/fuzz.ts";
+import { listSeeds } from "../../runner/worker/settings.ts";
 
 const seeds = listSeeds(0, inject("thorough") ? 200 : 8);
 

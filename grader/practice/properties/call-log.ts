@@ -53,10 +53,10 @@ export class CallLog {
         logSent(this);
         return sent;
       }
-      override crash(survive?: SurvivingWrites): void {
+      override crash(survive?: SurvivingWrites): number {
         logSent(this);
         log(this.nowMs, this.self, "crashes");
-        super.crash(survive);
+        return super.crash(survive);
       }
       override restart(node: Node<Message, Timer>): SentBy<Message, Timer> {
         if (loggedCounts.has(this)) log(this.nowMs, this.self, "restarts");

@@ -17,12 +17,21 @@ export interface QuestionsModule {
   readonly templates: readonly QuestionTemplate<unknown>[];
 }
 
-let load: (id: string) => Promise<unknown> = async (id) => {
+/** A test that a suite has declared. */
+export interface SuiteTest {
+  readonly name: string;
+  run(): unknown;
+}
+
+/** Loads a module by ID. With `submission`, the ID is a part, and the result is its tests. */
+type ModuleLoader = (id: string, submission?: object) => Promise<unknown>;
+
+let load: ModuleLoader = async (id) => {
   throw new Error(`${id} was imported before the worker had loaded a chapter`);
 };
 
 /** Sets the function that resolves the imports below. The worker calls this for each request. */
-export function setModuleLoader(loader: (id: string) => Promise<unknown>): void {
+export function setModuleLoader(loader: ModuleLoader): void {
   load = loader;
 }
 
@@ -39,6 +48,15 @@ export async function importModules(ids: readonly string[]): Promise<{ [id: stri
 /** Returns the chapter's scenarios. Only the browser's version of this function needs the slug. */
 export async function importScenarios(_slug: string): Promise<ScenariosModule> {
   return ((await load("scenarios")) ?? { scenarios: {} }) as ScenariosModule;
+}
+
+/** Returns the tests of a part, such as "05.2", set up to run on the given exports instead of the submission's. */
+export async function importTests(
+  _slug: string,
+  part: string,
+  submission: object,
+): Promise<readonly SuiteTest[]> {
+  return (await load(part, submission)) as SuiteTest[];
 }
 
 /** Returns the chapter's question templates. */

@@ -9,6 +9,7 @@ export interface SerializedError {
   readonly stack?: string | undefined;
   readonly invariant?: unknown;
   readonly replay?: unknown;
+  readonly runSeed?: unknown;
   readonly error?: unknown;
   readonly cause?: unknown;
 }
@@ -30,6 +31,8 @@ export function explainError(thrown: SerializedError): TestOutcome {
     kind: name,
     message: text,
     ...getLocationField(text, where),
+    // A load error occurs in every run, so there is nothing to replay.
+    ...(typeof thrown.runSeed === "number" && name !== "ModuleLoadError" ? { runSeed: thrown.runSeed } : {}),
   });
 
   if (name === "NotImplemented") return { status: "not-started", kind: name, message };

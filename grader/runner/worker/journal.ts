@@ -21,6 +21,8 @@ export interface TestOutcome {
   readonly where?: string;
   /** The replay string that reproduces the failing run. */
   readonly replay?: string;
+  /** The seed of the generated run that failed. Scoring turns it into a replay string. */
+  readonly runSeed?: number;
   /** The path of the run's trace viewer page. */
   readonly viewer?: string;
 }

@@ -10,7 +10,7 @@ import * as sim from "#lib/sim";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
 import type { TaskJob } from "../pool.ts";
 import type { WorkerTask } from "../task.ts";
-import { setModuleLoader } from "./chapter-modules.ts";
+import { type SuiteTest, setModuleLoader } from "./chapter-modules.ts";
 import { countOmittedLines, resetOutput, setOutputListener } from "./console.ts";
 import type { SerializedError } from "./explain-error.ts";
 import { startHeartbeat } from "./heartbeat.ts";
@@ -60,10 +60,6 @@ export type WorkerMessage =
   | { readonly response: WorkerResponse }
   | { readonly uncaughtError: SerializedError };
 
-interface Test {
-  readonly name: string;
-  run(): unknown;
-}
 type Modules = { readonly [id: string]: unknown };
 type SuitesBundle = { readonly files: { readonly [name: string]: () => Promise<unknown> } };
 
@@ -72,11 +68,11 @@ const nodeRequire = createRequire(import.meta.url);
 async function runSuite(request: WorkerRequest): Promise<Omit<WorkerResponse, "isTainted">> {
   const { suite } = request;
   const journal = beginSuite(request);
-  const tests: Test[] = [];
+  let tests: SuiteTest[] = [];
   const errors: SerializedError[] = [];
   const usedExports = new Set<string>();
   try {
-    await loadSuite(request, tests, usedExports);
+    tests = await loadSuite(request, usedExports);
   } catch (error) {
     errors.push(serializeError(error));
   }
@@ -111,6 +107,7 @@ async function runSuite(request: WorkerRequest): Promise<Omit<WorkerResponse, "i
 function beginSuite({ suite, settings }: WorkerRequest): JournalWriter {
   const { journalFolder = "" } = settings;
   setSettings(settings);
+  sharedModules.setInstanceWrapper((instance) => instance);
   exercise.resetStepBudget();
   beginJournal();
   const journal = new JournalWriter(journalFolder);
@@ -123,18 +120,17 @@ function beginSuite({ suite, settings }: WorkerRequest): JournalWriter {
   return journal;
 }
 
-/** Loads the submission and then the suite or task, and appends to `tests` what there is to run. */
+/** Loads the submission and then the suite or task, and returns what there is to run. */
 async function loadSuite(
   { suite, submission, task, bundles, sandbox }: WorkerRequest,
-  tests: Test[],
   usedExports: Set<string>,
-): Promise<void> {
+): Promise<SuiteTest[]> {
   const { slug } = submission;
   const modules: { [id: string]: unknown } = {
     ...libModules,
     "workbook:worker": sharedModules,
-    // Suites are ordinary vitest files, but `test` is all that they use.
-    vitest: { test: (name: string, run: () => unknown) => tests.push({ name, run }) },
+    // Suites are ordinary vitest files, but `test` is all that they use. `loadTests` supplies it.
+    vitest: {},
   };
   const require = (id: string) => (id in modules ? modules[id] : nodeRequire(id));
   modules[`#protocol/${slug}`] = loadBundle(bundles.protocol, require);
@@ -142,16 +138,25 @@ async function loadSuite(
   const exports = sandbox
     ? await registerSubmission(slug, await createSandboxProxy(submission, bundles.protocol, sandbox))
     : await loadSubmission(submission, libraries);
-  modules[`#work/${slug}`] = trackAccess(exports, usedExports);
-  const loadSuiteFiles = () => (loadBundle(bundles.suites, require) as SuitesBundle).files;
-  setModuleLoader(async (id) => (id in modules ? modules[id] : await loadSuiteFiles()[id]?.()));
-  if (task) {
-    tests.push(...loadTask(task, slug, require));
-    return;
-  }
-  const importTestFile = loadSuiteFiles()[suite.slice(suite.indexOf(".") + 1)];
-  if (!importTestFile) throw new Error(`there is no suite ${suite}`);
-  await importTestFile();
+  const tracked = trackAccess(exports, usedExports);
+  modules[`#work/${slug}`] = tracked;
+  const loadSuiteFiles = (overrides: Modules = {}) =>
+    (loadBundle(bundles.suites, (id) => overrides[id] ?? require(id)) as SuitesBundle).files;
+  const loadTests = async (part: string, work: object) => {
+    const tests: SuiteTest[] = [];
+    const vitest = { test: (name: string, run: () => unknown) => tests.push({ name, run }) };
+    const importTestFile = loadSuiteFiles({ vitest, [`#work/${slug}`]: work })[
+      part.slice(part.indexOf(".") + 1)
+    ];
+    if (!importTestFile) throw new Error(`there is no suite ${part}`);
+    await importTestFile();
+    return tests;
+  };
+  setModuleLoader(async (id, work) => {
+    if (work) return await loadTests(id, work);
+    return id in modules ? modules[id] : await loadSuiteFiles()[id]?.();
+  });
+  return task ? loadTask(task, slug, require) : await loadTests(suite, tracked);
 }
 
 /** Returns one call of the task per input, named by its index, so that each is supervised like a test. */
@@ -159,7 +164,7 @@ function loadTask(
   { bundle, inputs, outputFolder }: TaskJob,
   chapter: string,
   require: (id: string) => unknown,
-): Test[] {
+): SuiteTest[] {
   const exports: WorkerTask<unknown, unknown>[] = Object.values(loadBundle(bundle, require));
   const task = exports.find((value) => typeof value?.run === "function");
   if (!task) throw new Error("the task's module must export the result of defineTask");

@@ -1,11 +1,18 @@
 import { instantiateSubmission } from "./module-loader.ts";
 
+let wrapInstance = (instance: object): object => instance;
+
+/** Sets a function to apply to every instance. A task that tests a wrapped submission must wrap these in the same way. */
+export function setInstanceWrapper(wrap: (instance: object) => object): void {
+  wrapInstance = wrap;
+}
+
 /**
  * Loads `count` instances of the submission, each with its own module variables. Giving every node its own instance
  * exposes submissions whose nodes share state through a module variable.
  */
 export async function loadModuleInstances(slug: string, count: number): Promise<unknown[]> {
   const instances: unknown[] = [];
-  for (let i = 0; i < count; i++) instances.push(await instantiateSubmission(slug));
+  for (let i = 0; i < count; i++) instances.push(wrapInstance((await instantiateSubmission(slug)) as object));
   return instances;
 }

@@ -19,6 +19,14 @@ export const defaultSeed = 0;
 /** The number of seeds per fuzz run that is used without `--runs`. */
 export const defaultRuns = 200;
 
+/** The number of run seeds that belong to each base seed. */
+export const seedsPerBase = 1_000_000;
+
+/** Returns the seeds of a test's runs: 1, 2, 3, … for base seed 0, and 3000001, 3000002, … for base seed 3. */
+export function listSeeds(base: number, count: number): number[] {
+  return Array.from({ length: count }, (_, i) => base * seedsPerBase + i + 1);
+}
+
 let current: RunSettings = { seed: defaultSeed, runs: defaultRuns };
 
 /** Returns the settings of the current run, or the defaults outside a worker. */

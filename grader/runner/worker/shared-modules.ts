@@ -7,8 +7,10 @@
  */
 export * from "./chapter-modules.ts";
 export * from "./explain-error.ts";
+export * from "./generated-tests.ts";
 export * from "./module-instances.ts";
 export * from "./module-loader.ts";
 export * from "./progress.ts";
 export * from "./settings.ts";
 export * from "./test-notes.ts";
+export * from "./test-outcome.ts";

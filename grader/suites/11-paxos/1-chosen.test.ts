@@ -3,29 +3,21 @@ import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Acceptance, Ballot, Exercise, PromiseReply } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
-import { formatBallot } from "./cluster/invariants.ts";
+import { assertEqual, assertThat, checkProperty, drawNodeIds } from "../../testkit/index.ts";
+import { formatBallot, isHigher } from "./cluster/invariants.ts";
 import { ballot } from "./unit/ballots.ts";
 
 const exercise: Exercise = work;
 
-test("ballots are ordered by round, then by proposer ID", () => {
-  const { isHigher } = exercise;
-  const descending = [
-    ballot(10, "p2"),
-    ballot(10, "p10"),
+test("ballots are ordered by round, then by proposer ID", () =>
+  checkProperty((random) => {
     // `>` sorts capitals first. Locale order doesn't, and it varies between machines.
-    ballot(10, "P3"),
-    ballot(9, "p3"),
-    ballot(2, "p1"),
-    ballot(1, "p9"),
-  ];
-  for (const [i, a] of descending.entries()) {
-    for (const [j, b] of descending.entries()) {
-      assertEqual(isHigher(a, b), i < j, `isHigher(${formatBallot(a)}, ${formatBallot(b)})`);
-    }
-  }
-});
+    const proposers = [...drawNodeIds(random, 3, "p"), "P3"];
+    const base = random.size(1, 1_000_000);
+    const drawBallot = () => ballot(base + random.size(0, 12), random.pick(proposers));
+    const [a, b] = [drawBallot(), drawBallot()];
+    assertEqual(exercise.isHigher(a, b), isHigher(a, b), `isHigher(${formatBallot(a)}, ${formatBallot(b)})`);
+  }));
 
 function createAcceptance(acceptor: NodeId, proposalBallot: Ballot, value: Json): Acceptance {
   return { acceptor, slot: 1, ballot: proposalBallot, value };

@@ -3,8 +3,9 @@ import type { Json, NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { AcceptorMessage, Ballot, Exercise, PromiseReply } from "#protocol/11-paxos";
 import * as work from "#work/11-paxos";
-import { assertEqual, assertThat, RestartableHarness } from "../../testkit/index.ts";
+import { assertEqual, assertThat, checkNode, RestartableHarness } from "../../testkit/index.ts";
 import { formatBallot } from "./cluster/invariants.ts";
+import { AcceptorModel } from "./model/acceptor.ts";
 import { ballot } from "./unit/ballots.ts";
 
 const { Acceptor }: Exercise = work;
@@ -55,6 +56,9 @@ function describeReply(reply: AcceptorMessage): string {
   );
   return `PromiseReply reporting ${accepted.join(", ") || "no proposals"}`;
 }
+
+test("an acceptor follows its contract through any sequence of requests and crashes (invariants 4 and 5)", () =>
+  checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node)));
 
 test("an acceptor grants a Prepare unless it has promised a higher ballot (invariant 4)", () => {
   const a1 = new AcceptorHarness(Acceptor);

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "11-paxos",
   title: "Consensus: Paxos",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 7],
   parts: [
     {
       part: "11.1",

@@ -1,15 +1,20 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { formatViolation, pluralize } from "#lib/trace";
 import type { FailureReport } from "../../replay/failure-report.ts";
-import { formatPoints, formatTestHeading, type PartVerdict, type TestVerdict } from "../../runner/score.ts";
+import {
+  formatCap,
+  formatPoints,
+  formatTestHeading,
+  type PartVerdict,
+  type TestVerdict,
+} from "../../runner/score.ts";
 import type { TestOutcome } from "../../runner/worker/journal.ts";
 import { isLocalServer } from "../client/local-api.ts";
-import { addTracePlayers } from "../client/trace-player.ts";
-import { renderTraceTable } from "../pages/trace-table.ts";
 import type { LineDiagnostic } from "./code-mirror.ts";
 import { takeCrashedTests } from "./crash-marker.ts";
 import type { GradingResult, PartProgress } from "./runner.ts";
 import { createShareLink, type SharedRun } from "./share-link.ts";
+import { TraceFigure } from "./trace-figure.tsx";
 import { ViewerButton } from "./viewer-frame.tsx";
 import type { WorkspaceFiles } from "./workspace-files.ts";
 
@@ -152,6 +157,7 @@ function PartResult({ part, reports, onGoTo, workspace, isOnlyPart }: PartProps)
         </span>
       </h3>
       <TestDots tests={tests.map((test) => [test.name, test, false])} />
+      {part.cappedBy !== undefined && <p class="invariant">{formatCap(part)}</p>}
       {(!isQuiet || isOnlyPart) &&
         detailed.map((test) => (
           <FailureDetails
@@ -207,7 +213,8 @@ function FailureDetails({
           </ol>
         </details>
       )}
-      {trace.length > 0 && (
+      {trace.length > 0 && !report?.viewerData && <pre class="output">{trace.join("\n")}</pre>}
+      {report?.viewerData && (
         <>
           <TraceFigure lines={trace} replay={replay ?? ""} />
           {finalStates.map((line) => (
@@ -219,8 +226,10 @@ function FailureDetails({
       )}
       {replay && (
         <p class="run-actions">
-          {report && <ViewerButton report={report} part={formatPartTitle(part)} test={test.name} />}
-          {!isLocalServer && (
+          {report?.viewerData && (
+            <ViewerButton run={report.viewerData} part={formatPartTitle(part)} test={test.name} />
+          )}
+          {!isLocalServer && report?.viewerData && (
             <ShareButton
               run={{ texts: workspace.changed, replay, part: formatPartTitle(part), test: test.name }}
             />
@@ -279,21 +288,6 @@ function Hints({ hints }: { hints: readonly string[] }) {
       )}
     </div>
   );
-}
-
-/** Renders a failure trace as a playable diagram, like the traces in the chapters. */
-export function TraceFigure({ lines, replay }: { lines: readonly string[]; replay: string }) {
-  const container = useRef<HTMLDivElement>(null);
-  useEffect(() => {
-    if (!container.current) return;
-    const id = `trace-${replay.replace(/\W+/g, "-")}`;
-    container.current.innerHTML = renderTraceTable(
-      lines.join("\n"),
-      new Map(Object.entries({ trace: replay, id })),
-    );
-    addTracePlayers(container.current);
-  }, [lines, replay]);
-  return <div ref={container} />;
 }
 
 const formatPartTitle = ({ rubric }: PartVerdict) => `${rubric.part} ${rubric.title}`;

@@ -31,8 +31,8 @@ export function SharedRunPrompt({ run, workspace }: { run: SharedRun; workspace:
         affected.
       </p>
       <p class="run-actions">
-        {report ? (
-          <ViewerButton report={report} part={run.part} test={run.test} isOpen />
+        {report?.viewerData ? (
+          <ViewerButton run={report.viewerData} part={run.part} test={run.test} isOpen />
         ) : (
           <button type="button" class="main" onClick={replay}>
             View the trace

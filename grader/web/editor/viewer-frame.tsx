@@ -1,5 +1,5 @@
 import { useEffect, useState } from "preact/hooks";
-import type { FailureReport } from "../../replay/failure-report.ts";
+import type { RunViewerData } from "../../replay/viewer/data.ts";
 import { packViewerData } from "../../replay/viewer/serialize.ts";
 
 /** A sandboxed frame has no localStorage, but the viewer reads its theme from there. */
@@ -11,7 +11,7 @@ function showModal(dialog: HTMLDialogElement | null): void {
 }
 
 interface ViewerButtonProps {
-  readonly report: FailureReport;
+  readonly run: RunViewerData;
   readonly part: string;
   readonly test: string;
   /** Whether to open the viewer immediately. */
@@ -19,11 +19,11 @@ interface ViewerButtonProps {
 }
 
 /** Renders a button that opens the trace viewer in a sandboxed frame. */
-export function ViewerButton({ report, part, test, isOpen = false }: ViewerButtonProps) {
+export function ViewerButton({ run, part, test, isOpen = false }: ViewerButtonProps) {
   const [html, setHtml] = useState("");
   const openViewer = async () => {
     const { assets } = await import("virtual:viewer-assets");
-    const data = { part, test, ...report.viewerData };
+    const data = { part, test, ...run };
     setHtml(`<!doctype html><meta charset="utf-8"><meta name="color-scheme" content="light dark"><style>${assets.style}</style>
 <body><script>${storageStub}</script><script type="application/json" id="data">${packViewerData(data)}</script><script>${assets.script}</script>`);
   };

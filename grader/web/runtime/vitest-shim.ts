@@ -3,21 +3,17 @@
  * run.
  */
 
-/** A test that a suite has registered. */
-export interface RegisteredTest {
-  readonly title: string;
-  run(): unknown;
-}
+import type { SuiteTest } from "../../runner/worker/chapter-modules.ts";
 
-let tests: RegisteredTest[] = [];
+let tests: SuiteTest[] = [];
 
 /** Registers a test without running it. */
-export function test(title: string, run: () => unknown): void {
-  tests.push({ title, run });
+export function test(name: string, run: () => unknown): void {
+  tests.push({ name, run });
 }
 
 /** Returns the tests registered since the last call, and clears the list. */
-export function takeTests(): RegisteredTest[] {
+export function takeTests(): SuiteTest[] {
   const taken = tests;
   tests = [];
   return taken;

@@ -13,10 +13,9 @@ import { loadSubmission, setLoadingListener } from "../../runner/worker/module-l
 import { setProgressListener } from "../../runner/worker/progress.ts";
 import { type RunSettings, setSettings } from "../../runner/worker/settings.ts";
 import { beginTest, endTest } from "../../runner/worker/test-outcome.ts";
-import { loadSuite } from "./chapter-modules.ts";
+import { importTests } from "./chapter-modules.ts";
 import type { LocationEvent } from "./last-location.ts";
-import { setSubmission } from "./submission.ts";
-import { takeTests } from "./vitest-shim.ts";
+import { getSubmission, setSubmission } from "./submission.ts";
 
 /** A request from the page. The first one must be "load". */
 export type BrowserWorkerRequest =
@@ -85,8 +84,7 @@ function toLibraryPath(name: string): string {
 }
 
 async function gradePart(part: string, finished: ReadonlySet<string>): Promise<void> {
-  await loadSuite(slug, part);
-  for (const { title, run } of takeTests()) {
+  for (const { name: title, run } of await importTests(slug, part, getSubmission())) {
     if (finished.has(title)) continue;
     post({ event: "start", test: title });
     beginTest();

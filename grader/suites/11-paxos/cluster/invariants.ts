@@ -7,7 +7,7 @@ export function formatBallot({ round, proposer }: Ballot): string {
   return `${round}.${proposer}`;
 }
 
-function isHigher(a: Ballot, b: Ballot): boolean {
+export function isHigher(a: Ballot, b: Ballot): boolean {
   return a.round !== b.round ? a.round > b.round : a.proposer > b.proposer;
 }
 

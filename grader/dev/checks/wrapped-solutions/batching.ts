@@ -1,0 +1,109 @@
+/*
+ * Turns any correct solution into one that batches its work. The results are correct too, because a delayed message
+ * looks like a slow network, so a suite that rejects them expects an action in one particular handler.
+ */
+
+import { copyAndFreeze, type Node, type NodeId } from "#lib/sim";
+import {
+  type AnyContext,
+  type EffectCall,
+  interceptEffects,
+  isNodeClass,
+  performEffect,
+} from "./intercept-effects.ts";
+
+type AnyNode = Node<unknown, unknown>;
+
+const batchMs = 2;
+const batchTimer = "batch";
+
+/** Holds back a node's syncs and messages, and releases them together from a timer. */
+class GroupCommitNode implements AnyNode {
+  // The fields are public because the model checker compares states, and only compiled submissions expose private ones.
+  readonly inner: AnyNode;
+  outbox: EffectCall[] = [];
+  needsSync = false;
+
+  constructor(inner: AnyNode) {
+    this.inner = inner;
+  }
+
+  onStart(ctx: AnyContext): void {
+    this.inner.onStart?.(this.#intercept(ctx));
+  }
+
+  onMessage(ctx: AnyContext, from: NodeId, message: unknown): void {
+    this.inner.onMessage(this.#intercept(ctx), from, message);
+  }
+
+  onTimer(ctx: AnyContext, timer: unknown): void {
+    if (timer !== batchTimer) return this.inner.onTimer?.(this.#intercept(ctx), timer);
+    this.#sync(ctx);
+    for (const call of this.outbox.splice(0)) performEffect(ctx, call);
+  }
+
+  #intercept(ctx: AnyContext): AnyContext {
+    return interceptEffects(ctx, ([path, args]) => {
+      if (path !== "send" && path !== "disk.sync") {
+        // The node may rely on a sync to order its writes, so a later write can't overtake it.
+        if (path.startsWith("disk.")) this.#sync(ctx);
+        return performEffect(ctx, [path, args]);
+      }
+      if (this.outbox.length === 0 && !this.needsSync) ctx.setTimer(batchTimer, batchMs);
+      if (path === "send") this.outbox.push([path, copyAndFreeze(args, "The node sent", () => "in a batch")]);
+      else this.needsSync = true;
+    });
+  }
+
+  #sync(ctx: AnyContext): void {
+    if (this.needsSync) ctx.disk.sync();
+    this.needsSync = false;
+  }
+}
+
+/** Queues a node's incoming messages, and handles them together from a timer. */
+class QueueingNode implements AnyNode {
+  readonly inner: AnyNode;
+  inbox: [from: NodeId, message: unknown][] = [];
+
+  constructor(inner: AnyNode) {
+    this.inner = inner;
+  }
+
+  onStart(ctx: AnyContext): void {
+    this.inner.onStart?.(ctx);
+  }
+
+  onMessage(ctx: AnyContext, from: NodeId, message: unknown): void {
+    if (this.inbox.push([from, message]) === 1) ctx.setTimer(batchTimer, batchMs);
+  }
+
+  onTimer(ctx: AnyContext, timer: unknown): void {
+    if (timer !== batchTimer) return this.inner.onTimer?.(ctx, timer);
+    for (const [from, message] of this.inbox.splice(0)) this.inner.onMessage(ctx, from, message);
+  }
+}
+
+/** The ways to batch. */
+export const batchingStyles = { "group commit": GroupCommitNode, "queued input": QueueingNode };
+
+/** Returns a submission in which every node class, apart from the `exempt` ones, batches in the given style. */
+export function addBatching(
+  submission: object,
+  style: keyof typeof batchingStyles,
+  exempt: readonly string[],
+): object {
+  const BatchingNode = batchingStyles[style];
+  const wrap = (nodeClass: new (...args: unknown[]) => AnyNode) =>
+    class extends BatchingNode {
+      constructor(...args: unknown[]) {
+        super(new nodeClass(...args));
+      }
+    };
+  return Object.fromEntries(
+    Object.entries(submission).map(([name, value]) => [
+      name,
+      isNodeClass(value) && !exempt.includes(name) ? wrap(value) : value,
+    ]),
+  );
+}

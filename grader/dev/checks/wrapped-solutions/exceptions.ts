@@ -1,0 +1,5 @@
+/** The node classes that may not batch, as "NN ClassName", each with the words of its stub that rule it out. */
+export const exactTimingNodes: { readonly [node: string]: string } = {};
+
+/** The parts whose correct answer is itself a fixed table, each with the reason. */
+export const fixedTableParts: { readonly [part: string]: string } = {};

@@ -1,0 +1,53 @@
+import { defineTask } from "../../../runner/task.ts";
+import { importSubmission, importTests } from "../../../runner/worker/chapter-modules.ts";
+import type { SerializedError } from "../../../runner/worker/explain-error.ts";
+import type { TestOutcome } from "../../../runner/worker/journal.ts";
+import { setInstanceWrapper } from "../../../runner/worker/module-instances.ts";
+import { reportProgress } from "../../../runner/worker/progress.ts";
+import { defaultSeed, setSettings } from "../../../runner/worker/settings.ts";
+import { beginTest, endTest } from "../../../runner/worker/test-outcome.ts";
+import { addBatching, type batchingStyles } from "./batching.ts";
+import { LookupTable } from "./lookup-table.ts";
+
+/** A request to run one part's tests on a wrapped version of the solution. */
+export interface WrappedRun {
+  readonly part: string;
+  readonly wrapper: keyof typeof batchingStyles | "lookup table";
+  readonly seed: number;
+  readonly runs: number;
+  /** The node classes that a batching wrapper leaves alone. */
+  readonly exempt: readonly string[];
+}
+
+type Outcomes = [title: string, outcome: TestOutcome][];
+
+/** Runs a part's tests on a wrapped solution. A lookup table is first recorded with the default seed. */
+export const wrappedSolutionTask = defineTask<WrappedRun, Outcomes>(
+  import.meta.filename,
+  async ({ part, wrapper, seed, runs, exempt }, { chapter }) => {
+    const solution = (await importSubmission(chapter)) as object;
+    const runTests = async (wrap: (submission: object) => object, baseSeed: number) => {
+      setInstanceWrapper(wrap);
+      setSettings({ seed: baseSeed, runs });
+      const outcomes: Outcomes = [];
+      for (const { name, run } of await importTests(chapter, part, wrap(solution))) {
+        reportProgress(`"${name}" was running`);
+        const errors: SerializedError[] = [];
+        beginTest();
+        try {
+          await run();
+        } catch (error) {
+          errors.push(error as SerializedError);
+        }
+        outcomes.push([name, endTest(errors).outcome]);
+      }
+      return outcomes;
+    };
+    if (wrapper !== "lookup table")
+      return await runTests((exports) => addBatching(exports, wrapper, exempt), seed);
+    const table = new LookupTable();
+    await runTests((exports) => table.wrap(exports), defaultSeed);
+    table.isRecording = false;
+    return await runTests((exports) => table.wrap(exports), seed);
+  },
+);

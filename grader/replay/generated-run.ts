@@ -1,0 +1,148 @@
+import { getStepCount, resetStepBudget } from "#lib/exercise";
+import { MisuseError } from "#lib/sim";
+import { formatTraceLines, pluralize, Trace, type TraceLine } from "#lib/trace";
+import { findCitedInvariants } from "../course/rubric.ts";
+import { formatTestReplay, type TestReplay } from "../runner/test-replay.ts";
+import { importSubmission, importTests } from "../runner/worker/chapter-modules.ts";
+import { explainError } from "../runner/worker/explain-error.ts";
+import { setCheckInterceptor } from "../runner/worker/generated-tests.ts";
+import type { TestOutcome } from "../runner/worker/journal.ts";
+import { getSettings, seedsPerBase, setSettings } from "../runner/worker/settings.ts";
+import { type Choice, Choices } from "../testkit/choices.ts";
+import type { GeneratedCheck } from "../testkit/generated.ts";
+import { observeCalls, recordCalls } from "./call-log.ts";
+import type { FailureReport } from "./failure-report.ts";
+import { shrinkChoices } from "./shrink-choices.ts";
+import { formatTraceText, wrapLine } from "./trace-text.ts";
+import { buildViewerData } from "./viewer/from-run.ts";
+
+/** Shrinking one run stops at either limit, which takes about a second. Neither depends on the machine. */
+const maxAttempts = 1500;
+const maxShrinkSteps = 30_000_000;
+/** The most events or calls in a report. The replay shows them all. */
+const maxReportLines = 30;
+
+interface GeneratedRun {
+  readonly check: GeneratedCheck;
+  readonly choices: readonly Choice[];
+  readonly failure: TestOutcome | undefined;
+}
+
+/** Yields a report of a failing generated run, and then one of the simplest version that can be found. */
+export async function* minimizeGeneratedRun(replay: TestReplay, slug: string): AsyncGenerator<FailureReport> {
+  const run = await rerunTest(replay, slug);
+  if (!run.failure) return;
+  yield buildReport(run, replay, maxReportLines);
+  yield buildReport(shrinkRun(run), replay, maxReportLines);
+}
+
+/** Reruns a generated run, shrinks it if it fails, and returns its whole trace and its verdict as text. */
+export async function formatGeneratedRun(
+  replay: TestReplay,
+  slug: string,
+): Promise<{ lines: string[]; isViolated: boolean }> {
+  const run = await rerunTest(replay, slug);
+  const { trace, message, where } = buildReport(shrinkRun(run), replay, Number.POSITIVE_INFINITY);
+  const verdict = run.failure
+    ? [`✗ ${message}`, ...(where ? [`  where ${where}`] : [])]
+    : ["✓ This run passes."];
+  return { lines: [...trace, "", ...verdict], isViolated: run.failure !== undefined };
+}
+
+/** Runs each of a test's checks with the seed, and returns the first run that fails, or else the first run. */
+async function rerunTest({ part, index, seed }: TestReplay, slug: string): Promise<GeneratedRun> {
+  setSettings({ ...getSettings(), seed: Math.floor(seed / seedsPerBase) });
+  const tests = await importTests(slug, part, observeCalls((await importSubmission(slug)) as object));
+  const test = tests[index];
+  if (!test)
+    throw new MisuseError(`There is no test ${index + 1}: ${part} has ${pluralize(tests.length, "test")}.`);
+  const checks: GeneratedCheck[] = [];
+  setCheckInterceptor((check) => checks.push(check as GeneratedCheck));
+  try {
+    await test.run();
+  } catch (error) {
+    // Scripted checks may follow the generated ones, and their failures aren't part of this run.
+    if (checks.length === 0) throw error;
+  } finally {
+    setCheckInterceptor(undefined);
+  }
+  const runs = checks.map((check) => execute(check, seed));
+  const run = runs.find(({ failure }) => failure) ?? runs[0];
+  if (!run)
+    throw new MisuseError(`Test ${index + 1} of ${part}, "${test.name}", has no generated runs to replay.`);
+  return run;
+}
+
+function execute(check: GeneratedCheck, source: number | readonly Choice[], trace?: Trace): GeneratedRun {
+  const random = new Choices(source);
+  resetStepBudget();
+  try {
+    check(random, trace);
+    return { check, choices: random.recorded, failure: undefined };
+  } catch (error) {
+    const failure = explainError(error instanceof Error ? error : new Error(String(error)));
+    return { check, choices: random.recorded, failure };
+  }
+}
+
+function shrinkRun(run: GeneratedRun): GeneratedRun {
+  const { check, failure } = run;
+  if (!failure) return run;
+  // The score may depend on which invariant was violated, so the report must be about the same one.
+  const classify = ({ kind, where, message }: TestOutcome) =>
+    [kind, where, findCitedInvariants(message)].join();
+  const stepLimit = getStepCount() + maxShrinkSteps;
+  let attempts = 0;
+  const choices = shrinkChoices(run.choices, (candidate) => {
+    if (++attempts > maxAttempts || getStepCount() > stepLimit) return undefined;
+    const result = execute(check, candidate);
+    return result.failure && classify(result.failure) === classify(failure) ? result.choices : undefined;
+  });
+  return { check, choices, failure };
+}
+
+function buildReport(
+  { check, choices, failure: original }: GeneratedRun,
+  id: TestReplay,
+  maxLines: number,
+): FailureReport {
+  const trace = new Trace();
+  let failure: TestOutcome | undefined;
+  const calls = recordCalls(() => {
+    failure = execute(check, choices, trace).failure;
+  });
+  // A submission with hidden state may pass the second time. The original message is still the best that we have.
+  const { message = "", where } = failure ?? original ?? {};
+  const replay = formatTestReplay(id);
+  const report = { message, ...(where === undefined ? {} : { where }), faults: [], finalStates: [], replay };
+  if (trace.length === 0) return { ...report, trace: formatCalls(calls, maxLines) };
+  const lines = formatEvents(formatTraceLines(trace, { maxValueLength: 600 }), maxLines);
+  const viewerData = buildViewerData({
+    trace,
+    result: { nodes: [trace.row(0).actor] },
+    failure: { kind: "invariant", invariant: "the node follows its contract", message, eventIndex: 0, ms: 0 },
+    failureTrace: { faults: [], lines, finalStates: [] },
+    replay,
+  });
+  return { ...report, trace: lines, viewerData };
+}
+
+function formatCalls(calls: readonly string[], maxLines: number): string[] {
+  const omittedCount = Math.max(0, calls.length - maxLines);
+  const lines = calls.flatMap((call, i) =>
+    i < omittedCount ? [] : wrapLine(`${String(i + 1).padStart(3)}  `, call),
+  );
+  return omittedCount > 0 ? [`     … ${omittedCount} of ${calls.length} calls omitted`, ...lines] : lines;
+}
+
+/** Formats a node's events. If there are too many, it first omits repetitions such as retries, and then the oldest. */
+function formatEvents(lines: readonly TraceLine[], maxLines: number): string[] {
+  const texts = lines.map(({ who, what, note }) => who + what + note);
+  const isRepetition = (_: unknown, i: number) =>
+    texts.indexOf(texts[i] as string) < i && texts.lastIndexOf(texts[i] as string) > i;
+  const kept =
+    lines.length <= maxLines ? lines : lines.filter((line, i) => !isRepetition(line, i)).slice(-maxLines);
+  const omittedCount = lines.length - kept.length;
+  const header = omittedCount > 0 ? [`     … ${omittedCount} of ${lines.length} lines omitted`] : [];
+  return [...header, ...formatTraceText(kept)];
+}

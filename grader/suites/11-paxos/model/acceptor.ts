@@ -1,0 +1,190 @@
+import { canonical, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Accept,
+  AcceptorMessage,
+  Ballot,
+  Exercise,
+  Nack,
+  Prepare,
+  PromiseReply,
+  Proposal,
+} from "#protocol/11-paxos";
+import {
+  assertThat,
+  type Choices,
+  drawJson,
+  drawNodeIds,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { formatBallot, isHigher } from "../cluster/invariants.ts";
+
+/** A request that the acceptor has received and not yet answered. */
+interface OpenRequest {
+  readonly from: NodeId;
+  readonly request: Prepare | Accept;
+}
+
+/**
+ * The contract of an acceptor.
+ *
+ * Its replies commit it to a promise and to one proposal per slot. A request that it hasn't answered may or may not
+ * have taken effect, because of batching or a crash, so the model allows both until a reply shows which.
+ */
+export class AcceptorModel implements NodeModel<AcceptorMessage> {
+  readonly self = "a1";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs = 100;
+  readonly events = {
+    prepare: { weight: 2, run: () => this.#sendRequest("Prepare") },
+    accept: { weight: 3, run: () => this.#sendRequest("Accept") },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<AcceptorMessage>;
+  readonly #firstSlot: number;
+  #round: number;
+  /** The value that each ballot proposes for each slot. Correct proposers never change it. */
+  readonly #values = new Map<string, Json>();
+  readonly #received: (Prepare | Accept)[] = [];
+  #open: OpenRequest[] = [];
+  /** The highest ballot that a reply has committed the acceptor to. */
+  #promised: Ballot | undefined;
+  /** The latest proposal for each slot that a reply has committed the acceptor to. */
+  readonly #accepted = new Map<number, Proposal>();
+  readonly #nacked = new Set<Prepare | Accept>();
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<AcceptorMessage>) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.peers = drawNodeIds(random, 2, "p");
+    // Some runs cross from 9 to 10, where numbers and strings sort differently.
+    this.#firstSlot = random.pick([1, 8]);
+    this.#round = random.pick([1, 8, 98]);
+  }
+
+  createNode() {
+    return new this.#work.Acceptor();
+  }
+
+  #sendRequest(type: "Prepare" | "Accept"): void {
+    const random = this.#random;
+    if (random.chance(0.3)) this.#round++;
+    const ballot = { round: Math.max(1, this.#round - random.int(2)), proposer: random.pick(this.peers) };
+    const slot = this.#firstSlot + random.int(3);
+    this.#node.deliver(
+      ballot.proposer,
+      type === "Prepare"
+        ? { type, ballot, fromSlot: slot }
+        : { type, ballot, slot, value: this.#getValue(ballot, slot) },
+    );
+  }
+
+  #getValue(ballot: Ballot, slot: number): Json {
+    const key = `${formatBallot(ballot)} ${slot}`;
+    if (!this.#values.has(key)) this.#values.set(key, drawJson(this.#random));
+    return this.#values.get(key) as Json;
+  }
+
+  onDeliver(from: NodeId, message: AcceptorMessage): void {
+    const open = { from, request: { ...message } as Prepare | Accept };
+    this.#received.push(open.request);
+    this.#open.push(open);
+    this.#node.expectWithin(
+      0,
+      () => !this.#open.includes(open),
+      () => `a1 got ${describeRequest(open.request)}. Expected a reply, got none (invariant 8)`,
+    );
+  }
+
+  onCrash(): void {
+    this.#open = [];
+  }
+
+  onSend(to: NodeId, reply: AcceptorMessage): void {
+    const open = this.#open.find(({ from, request }) => from === to && isReplyTo(reply, request));
+    assertThat(
+      open !== undefined,
+      `a1 sent ${to} ${reply.type} for ballot ${formatBallot(reply.ballot)}, but has no such request to answer. Expected exactly one reply per request`,
+    );
+    this.#open.splice(this.#open.indexOf(open), 1);
+    const { request } = open;
+    if (reply.type === "Nack") return this.#checkNack(request, reply);
+    const promised = this.#promised;
+    assertThat(
+      !promised || !isHigher(promised, request.ballot),
+      `Broken promise: a1's earlier replies promised ballot ${promised && formatBallot(promised)}. For ${describeRequest(request)}, expected Nack, got ${reply.type} (invariant 4)`,
+    );
+    this.#promised = request.ballot;
+    if (request.type === "Accept")
+      this.#accepted.set(request.slot, { slot: request.slot, ballot: request.ballot, value: request.value });
+    else this.#checkPromise(request, reply as PromiseReply);
+  }
+
+  #checkNack(request: Prepare | Accept, { promised }: Nack): void {
+    const summary = `a1 answered ${describeRequest(request)} with a Nack that reports ballot ${formatValue(promised && formatBallot(promised))}`;
+    const isKnown = this.#received.some(({ ballot }) => canonical(ballot) === canonical(promised));
+    assertThat(
+      isKnown && isHigher(promised, request.ballot),
+      `${summary}. Expected it to reject a request only for a higher ballot that it has promised (invariant 8)`,
+    );
+    assertThat(
+      !this.#promised || !isHigher(this.#promised, promised),
+      `${summary}. Expected its promised ballot, which is at least ${this.#promised && formatBallot(this.#promised)} (invariant 4)`,
+    );
+    this.#promised = promised;
+    this.#nacked.add(request);
+  }
+
+  #checkPromise({ ballot, fromSlot }: Prepare, { accepted }: PromiseReply): void {
+    const summary = `a1's promise for ballot ${formatBallot(ballot)}`;
+    for (const [slot, expected] of this.#accepted) {
+      const reported = accepted.find((proposal) => proposal.slot === slot);
+      assertThat(
+        slot < fromSlot || (reported !== undefined && !isHigher(expected.ballot, reported.ballot)),
+        `Lost acceptance: a1 accepted ${describeProposal(expected)}. Expected ${summary} to report it, got ${reported ? describeProposal(reported) : "nothing for that slot"} (invariant 5)`,
+      );
+    }
+    for (const { slot, ballot: acceptedBallot, value } of accepted) {
+      const proposal = { slot, ballot: acceptedBallot, value };
+      const isOnly = accepted.filter((other) => other.slot === slot).length === 1;
+      assertThat(
+        slot >= fromSlot && isOnly,
+        `${summary} reports slots ${formatValue(accepted.map((other) => other.slot))}. Expected at most one proposal per slot, from slot ${fromSlot} on`,
+      );
+      const expected = canonical({ type: "Accept", ...proposal });
+      assertThat(
+        this.#received.some((request) => !this.#nacked.has(request) && canonical(request) === expected),
+        `${summary} reports ${describeProposal(proposal)}, which it never accepted (invariant 1)`,
+      );
+      this.#accepted.set(slot, proposal);
+    }
+  }
+
+  /** Checks that everything is durable, by crashing the acceptor and asking for all of its proposals. */
+  finish(): void {
+    const [proposer] = this.peers as [NodeId];
+    this.#node.crash();
+    this.#node.deliver(proposer, {
+      type: "Prepare",
+      ballot: { round: this.#round + 1, proposer },
+      fromSlot: 1,
+    });
+  }
+}
+
+function isReplyTo(reply: AcceptorMessage, request: Prepare | Accept): boolean {
+  if (canonical(reply.ballot) !== canonical(request.ballot)) return false;
+  if (reply.type === "Accepted") return request.type === "Accept" && request.slot === reply.slot;
+  return reply.type === "Nack" || (reply.type === "PromiseReply" && request.type === "Prepare");
+}
+
+function describeRequest(request: Prepare | Accept): string {
+  return request.type === "Prepare"
+    ? `Prepare for ballot ${formatBallot(request.ballot)}`
+    : `Accept for ${describeProposal(request)}`;
+}
+
+function describeProposal({ slot, ballot, value }: Proposal): string {
+  return `${formatValue(value)} in slot ${slot} with ballot ${formatBallot(ballot)}`;
+}

@@ -1,0 +1,106 @@
+import { assertThat } from "./assert.ts";
+import type { Choices } from "./choices.ts";
+import { checkProperty, type ModelEvent, type ModelOptions, runEvents } from "./generated.ts";
+import { NodeDriver } from "./node-driver.ts";
+import { defaultFaultWeights, maxBatchMs, type NodeModel } from "./node-model.ts";
+
+const dayMs = 86_400_000;
+
+/**
+ * Tests one node with generated sequences of events, and checks its contract after each one.
+ *
+ * `createModel` is called at the start of every run, and should draw the configuration as well. The model's own events
+ * are mixed with the faults in {@link defaultFaultWeights}. Most events are followed by enough time for the node to
+ * finish a batch, but some arrive in bursts.
+ *
+ * @example
+ * test("the acceptor follows its contract", () =>
+ *   checkNode<AcceptorMessage>((random, node) => new AcceptorModel(work, random, node)));
+ */
+export function checkNode<Message>(
+  createModel: (random: Choices, node: NodeDriver<Message>) => NodeModel<Message>,
+  options: ModelOptions = {},
+): void {
+  checkProperty((random, trace) => {
+    const node = new NodeDriver<Message>();
+    const model = createModel(random, node);
+    node.start(model, random.int(1_000_000), trace);
+    const burstProbability = random.pickBias([0.01, 0.2, 0.7]);
+    runEvents(random, { ...model.events, ...createFaults(random, node, model) }, options, () => {
+      if (!random.chance(burstProbability)) node.settle();
+      model.check?.();
+    });
+    node.plannedCrash = undefined;
+    node.settle();
+    model.finish?.();
+    node.settle();
+  }, options);
+}
+
+type FaultEvents = { readonly [name in keyof typeof defaultFaultWeights]: Omit<ModelEvent, "weight"> };
+
+function createFaults<Message>(
+  random: Choices,
+  node: NodeDriver<Message>,
+  model: NodeModel<Message>,
+): { [name: string]: ModelEvent } {
+  const { network } = node;
+  const { timeScaleMs } = model;
+  const hasMessages = () => network.inFlight.length > 0;
+  const transmit = (envelope: ReturnType<typeof network.take>) => envelope && node.transmit(envelope);
+  const drawSurvivingWrites = () => random.pick([0, 0, -1, random.int(2 ** 30)]);
+  const drawDownMs = () => (random.chance(0.3) ? random.size(0, 30 * timeScaleMs) : 0);
+  const faults: FaultEvents = {
+    deliver: { isEnabled: hasMessages, run: () => transmit(network.take(random)) },
+    drop: { isEnabled: hasMessages, run: () => network.take(random) },
+    duplicate: {
+      isEnabled: () => network.delivered.length > 0,
+      run: () => transmit(network.pickDelivered(random)),
+    },
+    wait: { run: () => node.advance(random.between(1, 3 * timeScaleMs)) },
+    healthyPeriod: {
+      run: () => node.runHealthy(random.size(4 * maxBatchMs, 4 * maxBatchMs + 3 * timeScaleMs)),
+    },
+    outage: { run: () => runOutage(node, model, timeScaleMs * random.size(3, 300)) },
+    clockJump: {
+      run: () =>
+        node.jumpClock(random.pick([1, -1]) * random.size(1, Math.ceil(dayMs / timeScaleMs)) * timeScaleMs),
+    },
+    crash: { run: () => node.crash(drawSurvivingWrites(), drawDownMs()) },
+    crashInHandler: {
+      run() {
+        // Waiting for a handler with several writes aims the crash at rare ones, such as a compaction.
+        const [minWrites, position] = [random.pick([0, 1, 1, 2, 3]), random.int(5040)];
+        node.plannedCrash = {
+          minWrites,
+          position,
+          survivingWrites: drawSurvivingWrites(),
+          downMs: drawDownMs(),
+        };
+      },
+    },
+  };
+  const totalWeight = Object.values(model.events).reduce((total, { weight }) => total + weight, 0) || 1;
+  const percentages = { ...defaultFaultWeights, ...model.faultWeights };
+  return Object.fromEntries(
+    Object.entries(faults).map(([name, event]) => {
+      const weight = (totalWeight * percentages[name as keyof FaultEvents]) / 100;
+      return [`fault:${name}`, { ...event, weight }];
+    }),
+  );
+}
+
+function runOutage<Message>(
+  node: NodeDriver<Message>,
+  { self, retries }: NodeModel<Message>,
+  ms: number,
+): void {
+  node.runOutage(ms);
+  const work = retries?.describeWork();
+  if (!retries || work === undefined) return;
+  const silentMs = Math.min(ms, node.nowMs - node.lastSendMs);
+  assertThat(
+    silentMs <= retries.withinMs + maxBatchMs,
+    `${self} stopped retrying: it hasn't finished ${work}, but it sent nothing in the last ${silentMs} ms of a ${ms} ms outage. Expected a retry at least every ${retries.withinMs} ms (invariant ${retries.invariant})`,
+  );
+}

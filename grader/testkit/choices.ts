@@ -1,0 +1,165 @@
+import { type Random, Stream } from "#lib/random";
+
+/**
+ * One recorded decision: an integer, the label of a picked item, or a list in which each element has decisions of its
+ * own. Smaller integers and shorter lists describe simpler runs.
+ */
+export type Choice = number | string | readonly (readonly Choice[])[];
+
+/**
+ * The source of every decision in a generated run.
+ *
+ * It draws decisions from a seed and records them, or it replays a recording. Because a generator is ordinary code that
+ * calls these methods, the shrinker can simplify any run by editing its recording, and the result is still something
+ * that the generator could have produced. The technique comes from Hypothesis (MacIver and Donaldson, "Test-Case
+ * Reduction via Test-Case Generation", ECOOP 2020).
+ *
+ * Every method shrinks toward its simplest result: the minimum, the first item, `false`, or the shortest list.
+ */
+export class Choices implements Random {
+  /** The decisions made so far, at the current level of nesting. */
+  recorded: Choice[] = [];
+  readonly #stream: Stream | undefined;
+  #script: readonly Choice[] = [];
+  #position = 0;
+
+  /** Draws decisions from a seed, or replays a recording. Whatever a recording lacks gets its simplest value. */
+  constructor(source: number | readonly Choice[]) {
+    if (typeof source === "number") this.#stream = new Stream(source, "choices");
+    else this.#script = source;
+  }
+
+  int(bound: number): number {
+    return this.biasedInt(bound, (random) => random.int(bound));
+  }
+
+  /** Returns an integer in [0, bound) that `draw` produces with a distribution of its own. It is shrunk as one value. */
+  biasedInt(bound: number, draw: (random: Random) => number): number {
+    if (!(bound >= 1)) throw new RangeError(`Cannot choose from ${bound} values. This is a bug in the test`);
+    const scripted = this.#script[this.#position++];
+    const replayed = typeof scripted === "number" ? Math.min(scripted, bound - 1) : 0;
+    const value = this.#stream ? draw(this.#stream) : replayed;
+    this.recorded.push(value);
+    return value;
+  }
+
+  next(): number {
+    return this.int(2 ** 32) / 2 ** 32;
+  }
+
+  between(min: number, max: number): number {
+    return min + this.int(max - min + 1);
+  }
+
+  chance(probability: number): boolean {
+    // Impossible outcomes must stay impossible when a recording is edited.
+    if (probability <= 0 || probability >= 1) return probability >= 1;
+    return this.biasedInt(2, (random) => Number(random.chance(probability))) === 1;
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[this.int(items.length)] as T;
+  }
+
+  shuffle<T>(items: readonly T[]): T[] {
+    const remaining = [...items];
+    return items.map(() => remaining.splice(this.int(remaining.length), 1)[0] as T);
+  }
+
+  /**
+   * Returns an integer from `min` to `max`, with each order of magnitude about equally likely. Use it for sizes and
+   * durations, so that most are small and cheap but some are large.
+   */
+  size(min: number, max: number): number {
+    return min + this.biasedInt(max - min + 1, (random) => drawLogUniform(random, max - min));
+  }
+
+  /**
+   * Calls `generate` from `min` to `max` times, and returns the results. The shrinker can remove any element, which it
+   * can't do with a hand-written loop.
+   *
+   * @param lengths With "logarithmic", the length is distributed as in {@link size}.
+   * @example
+   * const latencies = random.list(1, 1000, () => random.size(0, 60_000), "logarithmic");
+   */
+  list<T>(
+    min: number,
+    max: number,
+    generate: (index: number) => T,
+    lengths: "uniform" | "logarithmic" = "uniform",
+  ): T[] {
+    const scripted = this.#script[this.#position++];
+    const scripts = typeof scripted === "object" ? scripted : [];
+    const draw = (random: Random) =>
+      lengths === "uniform" ? random.between(min, max) : min + drawLogUniform(random, max - min);
+    const length = this.#stream ? draw(this.#stream) : Math.min(max, Math.max(min, scripts.length));
+    const [outerRecorded, outerScript, outerPosition] = [this.recorded, this.#script, this.#position];
+    const elements: Choice[][] = [];
+    outerRecorded.push(elements);
+    const results: T[] = [];
+    try {
+      for (let index = 0; index < length; index++) {
+        this.recorded = [];
+        this.#script = scripts[index] ?? [];
+        this.#position = 0;
+        elements.push(this.recorded);
+        results.push(generate(index));
+      }
+    } finally {
+      [this.recorded, this.#script, this.#position] = [outerRecorded, outerScript, outerPosition];
+    }
+    return results;
+  }
+
+  /**
+   * Like {@link list}, for a sequence of events. The shrinker may remove all of them, although a fresh run has at least
+   * a quarter of `max`.
+   */
+  sequence(max: number, step: () => void): void {
+    this.list(this.#stream ? Math.ceil(max / 4) : 0, max, step);
+  }
+
+  /**
+   * Picks an item with probability proportional to its weight, and records its label instead of its position. The
+   * decision then keeps its meaning when the shrinker removes earlier events and `items` changes.
+   *
+   * @returns undefined if no item has a positive weight or, in a replay, the recorded label.
+   */
+  pickLabeled<T extends { readonly label: string }>(
+    items: readonly T[],
+    getWeight: (item: T, index: number) => number,
+  ): T | undefined {
+    const weights = items.map(getWeight);
+    const label = this.#script[this.#position++];
+    const index = this.#stream
+      ? drawWeighted(this.#stream, weights)
+      : items.findLastIndex((item, i) => item.label === label && (weights[i] as number) > 0);
+    this.recorded.push(items[index]?.label ?? "");
+    return items[index];
+  }
+
+  /**
+   * Picks a tuning parameter that affects only the probabilities of later decisions. It isn't recorded, and a replay
+   * gets the last item.
+   */
+  pickBias(items: readonly number[]): number {
+    return this.#stream ? this.#stream.pick(items) : (items.at(-1) as number);
+  }
+}
+
+/** Draws the number of bits first. This avoids `Math.log`, whose result differs between JavaScript engines. */
+function drawLogUniform(random: Random, max: number): number {
+  let bitCount = 0;
+  while (2 ** bitCount <= max) bitCount++;
+  const bits = random.int(bitCount + 1);
+  return bits === 0 ? 0 : random.between(2 ** (bits - 1), Math.min(max, 2 ** bits - 1));
+}
+
+function drawWeighted(random: Random, weights: readonly number[]): number {
+  let remaining = random.next() * weights.reduce((total, weight) => total + weight, 0);
+  for (const [index, weight] of weights.entries()) {
+    remaining -= weight;
+    if (remaining < 0) return index;
+  }
+  return -1;
+}

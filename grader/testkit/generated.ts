@@ -1,0 +1,124 @@
+import { resetStepBudget } from "#lib/exercise";
+import { pluralize, type Trace } from "#lib/trace";
+import { interceptCheck } from "../runner/worker/generated-tests.ts";
+import { reportProgress } from "../runner/worker/progress.ts";
+import { defaultRuns, getSettings, listSeeds } from "../runner/worker/settings.ts";
+import { addTestNote } from "../runner/worker/test-notes.ts";
+import { Choices } from "./choices.ts";
+
+/** One run of a generated test. It throws if the submission fails, and records a node's events in `trace`. */
+export type GeneratedCheck = (random: Choices, trace?: Trace) => void;
+
+/** Options for {@link checkProperty}. */
+export interface PropertyOptions {
+  /**
+   * The number of runs. The grader's `--runs` option scales it, as it does the number of fuzz runs.
+   *
+   * @default 200
+   */
+  readonly runs?: number;
+}
+
+/** Options for {@link checkModel} and `checkNode`. */
+export interface ModelOptions extends PropertyOptions {
+  /**
+   * The maximum number of events in a run.
+   *
+   * @default 40
+   */
+  readonly steps?: number;
+}
+
+/**
+ * Calls `property` once per seed, and fails the test at the first run that throws. The failure carries its seed, so
+ * that `grader/replay` can shrink it and list the calls that it made to the submission.
+ *
+ * A run must depend only on `random`, and so must create all of its state itself.
+ *
+ * @example
+ * test("max returns the largest number", () =>
+ *   checkProperty((random) => {
+ *     const numbers = random.list(1, 20, () => random.size(0, 1000));
+ *     assertEqual(max(numbers), Math.max(...numbers), `max(${formatValue(numbers)})`);
+ *   }));
+ */
+export function checkProperty(property: GeneratedCheck, { runs = defaultRuns }: PropertyOptions = {}): void {
+  if (interceptCheck(property)) return;
+  const settings = getSettings();
+  const seeds = listSeeds(settings.seed, Math.ceil((runs * settings.runs) / defaultRuns));
+  for (const [i, seed] of seeds.entries()) {
+    if (i % Math.ceil(seeds.length / 10) === 0) reportProgress(`${i} of ${seeds.length} runs were done`);
+    resetStepBudget();
+    try {
+      property(new Choices(seed));
+    } catch (thrown) {
+      const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+      throw Object.assign(error, { runSeed: seed });
+    }
+  }
+  addTestNote(pluralize(seeds.length, "generated run"));
+}
+
+/** Something that can happen in a model-based test. */
+export interface ModelEvent {
+  /** The event's frequency relative to the others. Each run multiplies it by a factor of its own. */
+  readonly weight: number;
+  /** Returns whether the event is possible in the current state. By default, it always is. */
+  isEnabled?(): boolean;
+  /** Performs the event on the submission and on the model, and asserts that the contract allows the outcome. */
+  run(): void;
+}
+
+/** The contract of a stateful object, as events that check their own outcomes. */
+export interface ObjectModel {
+  readonly events: { readonly [name: string]: ModelEvent };
+  /** Runs after every event. */
+  check?(): void;
+  /** Runs after the last event. */
+  finish?(): void;
+}
+
+/**
+ * Tests a stateful object with generated sequences of events. `createModel` is called at the start of every run, and
+ * should draw the configuration as well.
+ *
+ * @example
+ * checkModel((random) => {
+ *   const [counter, model] = [createCounter(), { total: 0 }];
+ *   const add = (amount: number) => [counter.add(amount), (model.total += amount)];
+ *   return {
+ *     events: { add: { weight: 1, run: () => add(random.size(0, 100)) } },
+ *     check: () => assertEqual(counter.read(), model.total, "The counter's value"),
+ *   };
+ * });
+ */
+export function checkModel(createModel: (random: Choices) => ObjectModel, options: ModelOptions = {}): void {
+  checkProperty((random) => {
+    const model = createModel(random);
+    runEvents(random, model.events, options, () => model.check?.());
+    model.finish?.();
+  }, options);
+}
+
+/**
+ * Runs a random sequence of events. Each run has its own mix, because some bugs need many events of one kind and few
+ * of another (Groce et al., "Swarm Testing", ISSTA 2012).
+ */
+export function runEvents(
+  random: Choices,
+  events: ObjectModel["events"],
+  { steps = 40 }: ModelOptions,
+  afterEvent: () => void,
+): void {
+  const mix = Object.entries(events).map(([label, event]) => {
+    return { label, event, weight: event.weight * random.pickBias([0.1, 1, 1, 3]) };
+  });
+  random.sequence(steps, () => {
+    const picked = random.pickLabeled(mix, ({ event, weight }) =>
+      weight > 0 && (event.isEnabled?.() ?? true) ? weight : 0,
+    );
+    if (!picked) return;
+    picked.event.run();
+    afterEvent();
+  });
+}

@@ -1,0 +1,243 @@
+import { app, type Effect, MisuseError, NodeHarness, type NodeId } from "#lib/sim";
+import { formatMessage, pluralize, type Trace } from "#lib/trace";
+import { AssertionFailure } from "./assert.ts";
+import { Deadlines } from "./deadlines.ts";
+import { type Envelope, ModelNetwork } from "./model-network.ts";
+import { maxBatchMs, type NodeModel } from "./node-model.ts";
+import { NodeRecorder } from "./node-recorder.ts";
+
+/** A crash, which may wait for a suitable handler to interrupt. */
+export interface PlannedCrash {
+  /** The number of disk writes that the interrupted handler must have. */
+  readonly minWrites: number;
+  /** Selects the number of effects that are applied, modulo the number of possibilities. */
+  readonly position: number;
+  /** A bit mask of the unsynced writes that survive. */
+  readonly survivingWrites: number;
+  readonly downMs: number;
+}
+
+const maxTimersPerMs = 1000;
+const maxMessagesPerMs = 20_000;
+
+/**
+ * Runs the node of a model-based test, and reports everything that happens to its {@link NodeModel}.
+ *
+ * The node may crash and restart inside any method that runs a handler. A model should therefore update its state in
+ * its `on…` methods, and not assume anything about the node after calling `deliver` or `advance`.
+ */
+export class NodeDriver<Message> {
+  readonly network = new ModelNetwork<Message>();
+  /** The number of times that the node has started. */
+  incarnation = 0;
+  /** The crash that will interrupt the next suitable handler. */
+  plannedCrash: PlannedCrash | undefined;
+  /** The last time at which the node sent a message to another node. */
+  lastSendMs = 0;
+  readonly #deadlines = new Deadlines();
+  #model!: NodeModel<Message>;
+  #harness: NodeHarness<Message, unknown> | undefined;
+  #recorder: NodeRecorder | undefined;
+  #interruption: { readonly crash: PlannedCrash; readonly text: string } | undefined;
+  #isOutage = false;
+  #isInHook = false;
+
+  /** The true time in ms, which starts at 0. The node's own clock may differ. */
+  get nowMs(): number {
+    return this.#harness?.nowMs ?? 0;
+  }
+
+  /** The underlying harness, for reading the disk and setting the clock's error. Don't run handlers through it. */
+  get harness(): NodeHarness<Message, unknown> {
+    if (!this.#harness) throw new Error("The model used its node before the node had started");
+    return this.#harness;
+  }
+
+  /** Starts the node. `checkNode` calls this. */
+  start(model: NodeModel<Message>, seed: number, trace?: Trace): void {
+    const { self, peers } = model;
+    this.#model = model;
+    this.#recorder = trace && new NodeRecorder(trace, self, () => this.nowMs);
+    const decideCrash = (effects: readonly Effect[]) => this.#decideCrash(effects);
+    this.#harness = new NodeHarness({ onMessage() {} }, { self, peers, seed, startsDown: true, decideCrash });
+    this.#startIncarnation();
+  }
+
+  /** Delivers a message immediately. Unless it comes from `app`, it may be delivered again later. */
+  deliver(from: NodeId, message: Message): void {
+    this.transmit(this.network.createEnvelope(from, this.#model.self, message));
+  }
+
+  /** Puts a message to the node in flight, where it may be delayed, reordered, duplicated or lost. */
+  enqueue(from: NodeId, message: Message): void {
+    this.network.add(from, this.#model.self, message);
+  }
+
+  /** Adds a line to the trace about something that the node can't see, such as "takes over with ballot 41". */
+  note(actor: NodeId, text: string): void {
+    this.#recorder?.addNote(actor, text);
+  }
+
+  /**
+   * Requires `isMet` to become true within `ms`, plus the allowance for batching. A crash cancels the requirement.
+   * `describe` returns the failure message.
+   */
+  expectWithin(ms: number, isMet: () => boolean, describe: () => string): void {
+    this.#deadlines.add({ atMs: this.nowMs + ms + maxBatchMs, isMet, describe });
+  }
+
+  /** Lets time pass and fires timers. No message arrives, but those in flight stay in flight. */
+  advance(ms: number): void {
+    const untilMs = this.nowMs + ms;
+    for (let count = 0, lastMs = -1; this.#step(untilMs); lastMs = this.nowMs) {
+      count = this.nowMs === lastMs ? count + 1 : 0;
+      if (count > maxTimersPerMs) throw this.#createFloodError(`fired ${pluralize(maxTimersPerMs, "timer")}`);
+    }
+  }
+
+  /** Waits for the node to finish whatever it is batching. */
+  settle(): void {
+    this.advance(maxBatchMs);
+  }
+
+  /** Delivers every message promptly and in order until `isDone` holds or `ms` has passed. Returns whether it holds. */
+  runHealthy(ms: number, isDone: () => boolean = () => false): boolean {
+    const untilMs = this.nowMs + ms;
+    for (let count = 0, lastMs = this.nowMs; !isDone(); lastMs = this.nowMs) {
+      const envelope = this.network.inFlight.shift();
+      if (envelope) this.transmit(envelope);
+      else if (!this.#step(untilMs)) return isDone();
+      count = this.nowMs === lastMs ? count + 1 : 0;
+      if (count > maxMessagesPerMs)
+        throw this.#createFloodError(`exchanged ${pluralize(maxMessagesPerMs, "message")}`);
+    }
+    return true;
+  }
+
+  /** Cuts the node off from the network for `ms`. */
+  runOutage(ms: number): void {
+    this.#recorder?.addEvent("fault", undefined, `is cut off from the network for ${ms} ms`);
+    this.#isOutage = true;
+    this.advance(ms);
+    this.#isOutage = false;
+  }
+
+  /** Changes the node's clock by `ms`, though never to before 0. */
+  jumpClock(ms: number): void {
+    const jumpMs = Math.max(ms, -this.nowMs - this.harness.clockErrorMs);
+    this.harness.clockErrorMs += jumpMs;
+    const text = `clock jumps ${jumpMs < 0 ? "back" : "forward"} by ${Math.abs(jumpMs)} ms`;
+    if (jumpMs !== 0) this.#recorder?.addEvent("fault", undefined, text);
+  }
+
+  /** Crashes the node between handlers, and restarts it after `downMs`. By default, it loses all unsynced writes. */
+  crash(survivingWrites = 0, downMs = 0): void {
+    this.#crash({ survivingWrites, downMs }, "");
+  }
+
+  /** Hands a message to its recipient, which is either the node or one of the model's peers. */
+  transmit(envelope: Envelope<Message>): void {
+    const { from, to, message } = envelope;
+    const model = this.#model;
+    if (from !== app) this.network.remember(envelope);
+    if (to !== model.self) {
+      this.#callHook(() => model.onPeerReceive?.(to, message));
+      return;
+    }
+    const isRepeatedReply =
+      envelope.handledBy?.incarnation === this.incarnation &&
+      envelope.handledBy.atMs + maxBatchMs <= this.nowMs &&
+      model.replyTypes?.includes((message as { type: string }).type);
+    envelope.handledBy = { incarnation: this.incarnation, atMs: this.nowMs };
+    envelope.sendRow = this.#recorder?.addDelivery(from, message, envelope.sendRow);
+    this.#callHook(() => model.onDeliver?.(from, message));
+    this.#runHandler(() => this.harness.receive(from, message), isRepeatedReply ? envelope : undefined);
+  }
+
+  /** Fires the next timer and returns true, or returns false after advancing to `untilMs` if none is due by then. */
+  #step(untilMs: number): boolean {
+    const { harness } = this;
+    const nextMs = Math.min(untilMs, harness.nextTimerMs);
+    const missed = this.#deadlines.findMissed(nextMs, harness.nextTimerMs > untilMs);
+    harness.nowMs = Math.max(harness.nowMs, missed?.atMs ?? nextMs);
+    if (missed) throw new AssertionFailure(missed.describe());
+    const due = harness.takeTimer(untilMs);
+    if (!due) return false;
+    this.#recorder?.addEvent("timer", due.timer);
+    this.#runHandler(() => harness.fire(due.timer));
+    return true;
+  }
+
+  #startIncarnation(): void {
+    this.#recorder?.addEvent(this.incarnation++ === 0 ? "start" : "restart");
+    this.lastSendMs = this.nowMs;
+    this.#callHook(() => this.#model.onStart?.());
+    this.#runHandler(() => this.harness.restart(this.#model.createNode()));
+  }
+
+  #runHandler(run: () => unknown, repeatedReply?: Envelope<Message>): void {
+    if (this.#isInHook) throw new Error("A model's hook must not run the node. Use enqueue instead");
+    run();
+    this.harness.clearSent();
+    for (const effect of this.harness.effects) {
+      this.#recorder?.addEffect(effect, this.#isOutage);
+      if (effect.effect === "send") this.#onSend(effect.to, effect.message as Message, repeatedReply);
+    }
+    this.#deadlines.removeMet();
+    const interruption = this.#interruption;
+    this.#interruption = undefined;
+    if (interruption) this.#crash(interruption.crash, interruption.text);
+  }
+
+  #onSend(to: NodeId, message: Message, repeatedReply: Envelope<Message> | undefined): void {
+    const model = this.#model;
+    this.#callHook(() => model.onSend(to, message));
+    if (to === app && repeatedReply) {
+      throw new AssertionFailure(
+        `Duplicate reply: ${model.self} had already received ${formatMessage(repeatedReply.message)} from ${repeatedReply.from}. Expected the duplicate to change nothing, but ${model.self} sent its application ${formatMessage(message)}`,
+      );
+    }
+    if (to === app) return;
+    this.lastSendMs = this.nowMs;
+    if (!this.#isOutage && (to === model.self || model.onPeerReceive))
+      this.network.add(model.self, to, message);
+  }
+
+  #callHook(hook: () => void): void {
+    this.#isInHook = true;
+    hook();
+    this.#isInHook = false;
+  }
+
+  /** Returns the number of effects to apply if the planned crash interrupts this handler. */
+  #decideCrash(effects: readonly Effect[]): number | undefined {
+    const crash = this.plannedCrash;
+    if (!crash) return undefined;
+    // Timers don't survive a crash, so only a cut next to one of the other effects makes a difference.
+    const cuts = effects.flatMap(({ effect }, i) => (["write", "sync", "send"].includes(effect) ? [i] : []));
+    const writeCount = effects.filter(({ effect }) => effect === "write").length;
+    if (cuts.length === 0 || writeCount < crash.minWrites) return undefined;
+    const count = crash.position % cuts.length;
+    this.plannedCrash = undefined;
+    this.#interruption = { crash, text: `after ${count} of ${pluralize(cuts.length, "effect")}` };
+    return cuts[count];
+  }
+
+  #crash({ survivingWrites, downMs }: Pick<PlannedCrash, "survivingWrites" | "downMs">, text: string): void {
+    const { harness } = this;
+    const { unsyncedCount } = harness;
+    const lostCount = harness.crash(survivingWrites);
+    const loss = lostCount > 0 ? `losing ${lostCount} of ${pluralize(unsyncedCount, "unsynced write")}` : "";
+    this.#recorder?.addEvent("crash", undefined, [text, loss].filter(Boolean).join(", "));
+    this.#deadlines.clear();
+    this.#callHook(() => this.#model.onCrash?.());
+    harness.nowMs += downMs;
+    this.#startIncarnation();
+  }
+
+  #createFloodError(activity: string): Error {
+    return new MisuseError(
+      `${this.#model.self} ${activity} without any time passing. Look for a timer or a reply that triggers itself`,
+    );
+  }
+}
