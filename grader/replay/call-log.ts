@@ -4,18 +4,24 @@ const maxValueLength = 600;
 
 /** The calls recorded so far, or undefined while recording is off. */
 let calls: string[] | undefined;
-let objectCount = 0;
+/** The number of objects that have been given each name. */
+const nameCounts = new Map<string, number>();
 
-/** Runs `action`, and returns a line for each call that it made through {@link observeCalls}. */
-export function recordCalls(action: () => void): string[] {
+/** Runs `action`, and returns its result and a line for each call that it made through {@link observeCalls}. */
+export function recordCalls<T>(action: () => T): { result: T; calls: string[] } {
   const recorded: string[] = [];
-  [calls, objectCount] = [recorded, 0];
+  calls = recorded;
+  nameCounts.clear();
   try {
-    action();
+    return { result: action(), calls: recorded };
   } finally {
     calls = undefined;
   }
-  return recorded;
+}
+
+/** Adds a line to the recording, if there is one. */
+export function recordLine(line: string): void {
+  calls?.push(line);
 }
 
 /** Wraps a submission's exports, so that {@link recordCalls} sees calls of its functions and its objects' methods. */
@@ -44,17 +50,18 @@ function observeFunction(name: string, callee: Callable, receiver: unknown): Cal
 }
 
 function recordCall(name: string, args: readonly unknown[], call: () => unknown): unknown {
-  if (!calls) return call();
+  const lines = calls ?? [];
   // Format the arguments first, because the call may modify them or throw.
-  const text = `${name}(${args.map((arg) => formatValue(arg, maxValueLength)).join(", ")})`;
-  const index = calls.push(`${text} threw`) - 1;
+  const format = (value: unknown) => (calls ? formatValue(value, maxValueLength) : "");
+  const text = `${name}(${args.map(format).join(", ")})`;
+  const index = lines.push(`${text} threw`) - 1;
   const result = call();
   if (!hasMethods(result)) {
-    calls[index] = result === undefined ? text : `${text} returned ${formatValue(result, maxValueLength)}`;
+    lines[index] = result === undefined ? text : `${text} = ${format(result)}`;
     return result;
   }
-  const objectName = `object${++objectCount}`;
-  calls[index] = `${objectName} = ${text}`;
+  const objectName = nameObject(name);
+  lines[index] = `${objectName} = ${text}`;
   return new Proxy(
     {},
     {
@@ -66,6 +73,16 @@ function recordCall(name: string, args: readonly unknown[], call: () => unknown)
       },
     },
   );
+}
+
+/** Names an object after its factory, so that the results of `createRing` are `ring`, `ring2` and so on. */
+function nameObject(factory: string): string {
+  const name = factory
+    .replace(/^.*\.|^(create|new ?)(?=[A-Z])/, "")
+    .replace(/^./, (letter) => letter.toLowerCase());
+  const count = (nameCounts.get(name) ?? 0) + 1;
+  nameCounts.set(name, count);
+  return count === 1 ? name : `${name}${count}`;
 }
 
 /** Distinguishes a stateful object from plain data. */

@@ -107,10 +107,7 @@ function buildReport(
   maxLines: number,
 ): FailureReport {
   const trace = new Trace();
-  let failure: TestOutcome | undefined;
-  const calls = recordCalls(() => {
-    failure = execute(check, choices, trace).failure;
-  });
+  const { result: failure, calls } = recordCalls(() => execute(check, choices, trace).failure);
   // A submission with hidden state may pass the second time. The original message is still the best that we have.
   const { message = "", where } = failure ?? original ?? {};
   const replay = formatTestReplay(id);

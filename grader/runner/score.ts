@@ -105,7 +105,7 @@ function findSafetyViolation(
 }
 
 /** Explains why a part's score is capped, or returns undefined if it isn't. */
-export function formatCap({ cappedBy }: PartVerdict): string | undefined {
+export function formatCap({ cappedBy }: Pick<PartVerdict, "cappedBy">): string | undefined {
   if (cappedBy === undefined) return undefined;
   return `This part is capped at half of its points, because it violates safety invariant ${cappedBy}.`;
 }

@@ -3,6 +3,7 @@ import type { Choices } from "./choices.ts";
 import { checkProperty, type ModelEvent, type ModelOptions, runEvents } from "./generated.ts";
 import { NodeDriver } from "./node-driver.ts";
 import { defaultFaultWeights, maxBatchMs, type NodeModel } from "./node-model.ts";
+import { drawTime } from "./values.ts";
 
 const dayMs = 86_400_000;
 
@@ -24,7 +25,9 @@ export function checkNode<Message>(
   checkProperty((random, trace) => {
     const node = new NodeDriver<Message>();
     const model = createModel(random, node);
-    node.start(model, random.int(1_000_000), trace);
+    // A clock that starts at 0 has no room to jump back.
+    const clockMs = model.faultWeights?.clockJump === 0 ? 0 : drawTime(random);
+    node.start(model, { seed: random.int(1_000_000), clockMs }, trace);
     const burstProbability = random.pickBias([0.01, 0.2, 0.7]);
     runEvents(random, { ...model.events, ...createFaults(random, node, model) }, options, () => {
       if (!random.chance(burstProbability)) node.settle();
@@ -50,6 +53,8 @@ function createFaults<Message>(
   const transmit = (envelope: ReturnType<typeof network.take>) => envelope && node.transmit(envelope);
   const drawSurvivingWrites = () => random.pick([0, 0, -1, random.int(2 ** 30)]);
   const drawDownMs = () => (random.chance(0.3) ? random.size(0, 30 * timeScaleMs) : 0);
+  const jumpClock = () =>
+    node.jumpClock(random.pick([1, -1]) * timeScaleMs * random.size(1, Math.ceil(dayMs / timeScaleMs)));
   const faults: FaultEvents = {
     deliver: { isEnabled: hasMessages, run: () => transmit(network.take(random)) },
     drop: { isEnabled: hasMessages, run: () => network.take(random) },
@@ -61,11 +66,14 @@ function createFaults<Message>(
     healthyPeriod: {
       run: () => node.runHealthy(random.size(4 * maxBatchMs, 4 * maxBatchMs + 3 * timeScaleMs)),
     },
-    outage: { run: () => runOutage(node, model, timeScaleMs * random.size(3, 300)) },
-    clockJump: {
-      run: () =>
-        node.jumpClock(random.pick([1, -1]) * random.size(1, Math.ceil(dayMs / timeScaleMs)) * timeScaleMs),
+    outage: {
+      run() {
+        // A jump matters most while the node is waiting for something.
+        if (model.faultWeights?.clockJump !== 0 && random.chance(0.3)) jumpClock();
+        runOutage(node, model, timeScaleMs * random.size(3, 300));
+      },
     },
+    clockJump: { run: jumpClock },
     crash: { run: () => node.crash(drawSurvivingWrites(), drawDownMs()) },
     crashInHandler: {
       run() {

@@ -53,13 +53,18 @@ export class NodeDriver<Message> {
     return this.#harness;
   }
 
-  /** Starts the node. `checkNode` calls this. */
-  start(model: NodeModel<Message>, seed: number, trace?: Trace): void {
+  /** Starts the node, with the seed of its `ctx.random` and the reading of its clock. `checkNode` calls this. */
+  start(
+    model: NodeModel<Message>,
+    { seed, clockMs }: { seed: number; clockMs: number },
+    trace?: Trace,
+  ): void {
     const { self, peers } = model;
     this.#model = model;
     this.#recorder = trace && new NodeRecorder(trace, self, () => this.nowMs);
     const decideCrash = (effects: readonly Effect[]) => this.#decideCrash(effects);
     this.#harness = new NodeHarness({ onMessage() {} }, { self, peers, seed, startsDown: true, decideCrash });
+    this.#harness.clockErrorMs = clockMs;
     this.#startIncarnation();
   }
 

@@ -7,6 +7,8 @@ export interface FailureMentions {
   readonly texts: ReadonlySet<string>;
   /** The lines that the message refers to. */
   readonly lines: ReadonlySet<EventLine>;
+  /** The lines that mention the rarest of the message's frequent words, which is usually a key or a transaction. */
+  readonly subjectLines: ReadonlySet<EventLine>;
 }
 
 /** A word that occurs in more lines than this is too common to single any of them out. */
@@ -31,7 +33,9 @@ export function findMentions(message: string, lines: readonly EventLine[]): Fail
   }
   const mentioned = [...found].flatMap(([word, matches]) => (matches ? [{ word, matches }] : []));
   const distinctive = mentioned.flatMap(({ matches }) => (matches.length <= maxMatchingLines ? matches : []));
+  const frequent = mentioned.map(({ matches }) => matches).filter(({ length }) => length > maxMatchingLines);
   return {
+    subjectLines: new Set(frequent.sort((a, b) => a.length - b.length)[0]),
     texts: new Set(mentioned.map(({ word }) => word)),
     lines: new Set([...distinctive, ...lines.filter(({ row }) => times.has(row.ms))]),
   };

@@ -98,6 +98,7 @@ export function buildFailureTrace(trace: Trace, options: FailureTraceOptions = {
     // A run that didn't shrink well has many faults, most of them irrelevant, so limit their share.
     { share: 1 / 3, matches: ({ row }) => faultRows.has(row.number) },
     { share: 2 / 3, matches: (line) => mentioned.lines.has(line) },
+    { share: 3 / 4, matches: (line) => mentioned.subjectLines.has(line) },
   ]);
   const actors = new Set(chosen.flatMap(({ row }) => [row.actor, row.peer ?? row.actor]));
   const omittedCount = relevant.length - chosen.length;

@@ -10,6 +10,8 @@ interface RankedField {
   readonly value: unknown;
   readonly text: string;
   readonly priority: number;
+  /** The parts of a nested value that the failure is about. No truncation makes `text` shorter than this. */
+  readonly excerpt?: string;
 }
 
 /**
@@ -91,8 +93,9 @@ function truncateFields(
 }
 
 /** Shortens a field's value, starting with the parts that its name repeats: "row/s1/k1 = { version: 2, … }". */
-function shortenValue({ name, value, text }: RankedField, maxLength: number): string {
+function shortenValue({ name, value, text, excerpt }: RankedField, maxLength: number): string {
   if (maxLength === 0) return "";
+  if (excerpt !== undefined && text.length > maxLength) return excerpt;
   if (text.length <= maxLength || typeof value !== "object" || value === null || Array.isArray(value)) {
     return formatValue(value, maxLength);
   }
@@ -112,7 +115,30 @@ function rankField(
     containsSubject(value, about) ||
     [...about].some((subject) => containsWord(name, subject));
   const isRedundant = value === null || redundant.has(text) || redundant.has(`${name}=${text}`);
-  return { name, value, text, priority: isSubject ? 2 : isRedundant ? 0 : 1 };
+  const priority = isSubject ? 2 : isRedundant ? 0 : 1;
+  if (!isNested(value) || !containsSubject(value, about)) return { name, value, text, priority };
+  const excerpt = formatExcerpt(value, about).replace(/^(.{119}).{2,}$/, "$1…");
+  return { name, value, text: text.endsWith("…") ? excerpt : text, priority, excerpt };
+}
+
+/** Formats a value, leaving out the elements of its collections that mention no subject: "[…, { key: x, value: 7 }]". */
+function formatExcerpt(value: unknown, about: TraceSubjects): string {
+  if (!isNested(value) || !containsSubject(value, about)) return formatValue(value);
+  const texts = Object.entries(value).map(([name, item]) => {
+    const isRelevant = about.has(name) || containsSubject(item, about);
+    if (Array.isArray(value)) return isRelevant ? formatExcerpt(item, about) : "…";
+    return isRelevant || !isContainer(item) ? `${name}: ${formatExcerpt(item, about)}` : "…";
+  });
+  const joined = texts.filter((text, i) => text !== "…" || texts[i - 1] !== "…").join(", ");
+  return Array.isArray(value) ? `[${joined}]` : `{ ${joined} }`;
+}
+
+function isContainer(value: unknown): value is object {
+  return typeof value === "object" && value !== null;
+}
+
+function isNested(value: unknown): value is object {
+  return isContainer(value) && (Array.isArray(value) || Object.values(value).some(isContainer));
 }
 
 /** Reports whether a write mentions one of the subjects, in a key or in a value. */

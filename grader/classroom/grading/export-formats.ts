@@ -1,6 +1,7 @@
 import { pluralize } from "#lib/trace";
 import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport, TestReport } from "../../report/json.ts";
+import { formatCap } from "../../runner/score.ts";
 import type { AdjustedRecord } from "./policy.ts";
 
 /**
@@ -39,13 +40,13 @@ function toJUnitSuite(learner: string, { part, title, points, maxPoints, tests }
 /** Lists a submission's parts for Gradescope and PrairieLearn. Stretch parts are shown but are worth no points. */
 const summarizeParts = ({ report }: AdjustedRecord) =>
   (report?.chapters ?? []).flatMap(({ parts }) =>
-    parts.map(({ part, title, points, maxPoints, stretch, tests }) => ({
+    parts.map(({ part, title, points, maxPoints, stretch, tests, ...rest }) => ({
       part,
       name: `${part} ${title}${stretch ? " (stretch)" : ""}`,
       points: stretch ? 0 : points,
       maxPoints: stretch ? 0 : maxPoints,
       isPassed: tests.every(({ status }) => status === "passed"),
-      output: tests.flatMap(describeFailure).join("\n\n"),
+      output: [formatCap(rest) ?? [], tests.flatMap(describeFailure)].flat().join("\n\n"),
     })),
   );
 

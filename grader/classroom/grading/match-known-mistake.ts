@@ -9,7 +9,8 @@ const minSimilarity = 0.8;
  * Returns the name of the wrong answer whose expected failure message best matches the failures in `tests`.
  *
  * The first failure that contains an expected message verbatim decides, because a wrong answer records only its own
- * first failure. If there is no such failure, the most similar line decides, provided that it is similar enough.
+ * first failure. If there is no such failure, the most similar line decides, provided that it is similar enough. Different
+ * mistakes can have the same symptom, so the result names every wrong answer that expects the winning message.
  */
 export function findClosestWrongAnswer(
   tests: readonly TestReport[],
@@ -19,13 +20,19 @@ export function findClosestWrongAnswer(
   for (const message of messages) {
     const exactMatches = wrong.filter(({ expect }) => expect && message.includes(expect.message));
     const longest = findHighestScoring(exactMatches, ({ expect }) => expect?.message.length ?? 0);
-    if (longest) return longest.answer.name;
+    if (longest) return joinNames(longest.answer, wrong);
   }
   const lines = messages.flatMap((message) => message.split("\n"));
   const closest = findHighestScoring(wrong, ({ expect }) =>
     Math.max(0, ...lines.map((line) => diceSimilarity(expect?.message ?? "", line))),
   );
-  return closest && closest.score >= minSimilarity ? closest.answer.name : undefined;
+  return closest && closest.score >= minSimilarity ? joinNames(closest.answer, wrong) : undefined;
+}
+
+function joinNames({ expect }: Variant, wrong: readonly Variant[]): string {
+  return wrong
+    .flatMap((other) => (other.expect?.message === expect?.message ? [other.name] : []))
+    .join(" or ");
 }
 
 /** Returns the variant with the highest score. Ties go to the earlier variant. */

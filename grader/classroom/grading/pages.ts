@@ -1,5 +1,6 @@
 import { escapeHtml } from "../../course/escape-html.ts";
 import type { PartReport } from "../../report/json.ts";
+import { formatCap } from "../../runner/score.ts";
 import { describeLatePenalties } from "./export-formats.ts";
 import type { AdjustedRecord } from "./policy.ts";
 
@@ -55,7 +56,7 @@ export function renderLearnerPage(record: AdjustedRecord, solutions: ReleasedSol
   ]);
 }
 
-function renderPart({ part, title, points, maxPoints, stretch, status, tests }: PartReport): string {
+function renderPart({ part, title, points, maxPoints, stretch, status, tests, ...rest }: PartReport): string {
   const failed = tests.filter((test) => test.status !== "passed");
   const head = `${part} ${escapeHtml(title)}: ${points} of ${maxPoints}${stretch ? " (stretch)" : ""}`;
   if (failed.length === 0) return `<p>✓ ${head}</p>`;
@@ -64,5 +65,6 @@ function renderPart({ part, title, points, maxPoints, stretch, status, tests }: 
     const traceHtml = trace.length === 0 ? "" : `<pre>${escapeHtml(trace.join("\n"))}</pre>`;
     return `<li><strong>${escapeHtml(name)}</strong><br>${escapeHtml(message).replaceAll("\n", "<br>")}${traceHtml}</li>`;
   });
-  return `<details open><summary>✗ ${head}</summary><ul>${items.join("")}</ul></details>`;
+  const cap = formatCap(rest);
+  return `<details open><summary>✗ ${head}</summary>${cap ? `<p>${cap}</p>` : ""}<ul>${items.join("")}</ul></details>`;
 }

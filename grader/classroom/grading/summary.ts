@@ -7,7 +7,7 @@ import { renderPage } from "./pages.ts";
 import type { AdjustedRecord } from "./policy.ts";
 
 /**
- * Renders the instructor's overview: scores by part, the maxPoints commonly failed tests, the known mistakes that those
+ * Renders the instructor's overview: scores by part, the most commonly failed tests, the known mistakes that those
  * failures resemble, and each learner's total.
  */
 export function renderSummaryPage(records: readonly AdjustedRecord[], wrong: readonly Variant[]): string {

@@ -6,7 +6,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, inject, test } from "vitest";
-import { listChapters, readPristineStubs } from "../../course/chapters.ts";
+import { listChapters, loadRubric, readPristineStubs } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
 import { withTempFolder } from "../../runner/load-in-process.ts";
@@ -50,6 +50,30 @@ test.each(chapters)("the solution of %s has full marks", async (slug) => {
   expect(failures).toEqual([]);
   expect([verdict.points, verdict.stretchPoints]).toEqual([verdict.maxPoints, verdict.maxStretchPoints]);
 });
+
+test.each(inject("thorough") ? chapters : ["04-quorum-store"])(
+  "no part of %s needs a stretch part",
+  async (slug) => {
+    const { parts } = await loadRubric(projectRoot, slug);
+    for (const { part: skipped } of parts.filter(({ stretch }) => stretch)) {
+      const verdict = await withTempFolder(async (folder) => {
+        // Restore the stubs that belong to the stretch part alone.
+        for (const [file, text] of Object.entries(readPristineStubs(projectRoot, slug))) {
+          const todos = findTodos(text);
+          if (todos.length > 0 && todos.every((part) => part === skipped))
+            writeFileSync(join(folder, file), text);
+        }
+        const others = parts.map(({ part }) => part).filter((part) => part !== skipped);
+        const overlay = [folder, join(projectRoot, "solutions", slug)];
+        return await grader.grade({ chapter: slug, overlay, parts: others, runs: 10 });
+      });
+      const failing = verdict.parts
+        .filter(({ status }) => status !== "passed")
+        .map(({ rubric }) => rubric.part);
+      expect(failing, `the parts that need ${skipped}`).toEqual([]);
+    }
+  },
+);
 
 test("a correct submission passes even if its few runs complete few operations", async () => {
   const overlay = [join(projectRoot, "solutions/12-raft")];

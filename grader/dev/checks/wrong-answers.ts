@@ -1,9 +1,10 @@
 /*
- * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader and
- * one base seed, and grade only that part, up to its first failure.
+ * Every wrong answer must fail its part with the expected message. To keep this fast, the tests share one grader, and
+ * grade only that part, up to its first failure. The full run repeats this under two more base seeds, because a bug that
+ * is caught by luck passes at home and fails in class.
  */
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, inject, test } from "vitest";
 import { listChapters } from "../../course/chapters.ts";
 import { projectRoot } from "../../course/paths.ts";
 import { Grader } from "../../runner/grader.ts";
@@ -11,6 +12,7 @@ import { defaultSeed } from "../../runner/worker/settings.ts";
 import { listVariants } from "../../variants/variants.ts";
 import { checkVariant } from "../check-variant.ts";
 
+const shortRuns = 30;
 const chapters = listChapters(projectRoot);
 const wrongAnswers = chapters
   .flatMap((slug) => listVariants(projectRoot, slug))
@@ -27,8 +29,12 @@ export function testWrongAnswers(parity: 0 | 1): void {
   test.each(wrongAnswers.filter((_, i) => i % 2 === parity))(
     "$slug/wrong/$name fails $expect.part",
     async (variant) => {
-      const { isAsExpected, problem, failedTest, message } = await checkVariant(grader, variant, defaultSeed);
-      if (!isAsExpected) expect.fail(`${problem}\n\n${failedTest}\n${message}`);
+      for (const seed of inject("thorough") ? [defaultSeed, 1, 2] : [defaultSeed]) {
+        // A short grading tries a subset of the seeds of a normal one, so whatever it catches is caught by both.
+        if ((await checkVariant(grader, variant, seed, shortRuns)).isAsExpected) continue;
+        const { isAsExpected, problem, failedTest, message } = await checkVariant(grader, variant, seed);
+        if (!isAsExpected) expect.fail(`With base seed ${seed}, ${problem}\n\n${failedTest}\n${message}`);
+      }
     },
   );
 }

@@ -3,12 +3,13 @@ import { resetStepBudget, takeRunawayLocation } from "#lib/exercise";
 import { MisuseError } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { CompiledSubmission } from "../../compiler/compile-files.ts";
+import { observeCalls, recordCalls } from "../../replay/call-log.ts";
 import { defineTask } from "../../runner/task.ts";
 import { importModules, importScenarios } from "../../runner/worker/chapter-modules.ts";
 import { explainError } from "../../runner/worker/explain-error.ts";
 import { loadSubmission } from "../../runner/worker/module-loader.ts";
-import { CallLog } from "./call-log.ts";
 import { checkSafetyProperties, type ScenarioSelection } from "./check-runs.ts";
+import { createLoggingHarness } from "./logging-harness.ts";
 import type { PropertyResult } from "./result.ts";
 
 /** The input of the task: the learner's properties, and one variant to check them on. */
@@ -25,7 +26,6 @@ export interface VariantCheck {
   readonly isCorrect: boolean;
 }
 
-const callLog = new CallLog();
 /** The properties that failed on a correct variant. One counterexample is enough, so they aren't checked again. */
 const rejected = new Set<string>();
 
@@ -57,9 +57,9 @@ async function checkOnVariant({ code, file, selection, names, isCorrect }: Varia
 async function loadProperties(impl: object, file: CompiledSubmission): Promise<PropertyList> {
   const libraries = await importModules(file.libraries);
   const sim = libraries["#lib/sim"];
-  if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: callLog.createHarnessClass() };
+  if (sim) libraries["#lib/sim"] = { ...sim, NodeHarness: createLoggingHarness() };
   const { properties: exported } = await loadSubmission(file, libraries);
-  const properties: unknown = typeof exported === "function" ? exported(callLog.wrapExports(impl)) : exported;
+  const properties: unknown = typeof exported === "function" ? exported(observeCalls(impl)) : exported;
   const path = file.files[0]?.path;
   if (!Array.isArray(properties))
     throw new MisuseError(
@@ -79,21 +79,18 @@ async function loadProperties(impl: object, file: CompiledSubmission): Promise<P
 }
 
 function checkExample({ name, holds }: ExampleProperty, file: CompiledSubmission): Result {
-  callLog.lines = [];
   resetStepBudget();
-  const result = (outcome: Result["outcome"], message = ""): Result => {
-    return { property: name, outcome, message, trace: callLog.lines };
-  };
-  try {
-    const value: unknown = holds();
-    if (typeof value === "boolean") return result(value ? "holds" : "fails");
-    return result(
-      "throws",
-      `The property must return true or false, but it returned ${formatValue(value)}. Is a \`return\` missing?`,
-    );
-  } catch (error) {
-    return result("throws", describeError(error as Error, file.files[0]?.path ?? ""));
-  }
+  const { result, calls } = recordCalls((): Pick<Result, "outcome" | "message"> => {
+    try {
+      const value: unknown = holds();
+      if (typeof value === "boolean") return { outcome: value ? "holds" : "fails", message: "" };
+      const message = `The property must return true or false, but it returned ${formatValue(value)}. Is a \`return\` missing?`;
+      return { outcome: "throws", message };
+    } catch (error) {
+      return { outcome: "throws", message: describeError(error as Error, file.files[0]?.path ?? "") };
+    }
+  });
+  return { property: name, ...result, trace: calls };
 }
 
 /** Describes an exception. Locations outside the learner's file are omitted, as they would reveal the solution. */
