@@ -80,7 +80,7 @@ export interface ObjectModel {
 
 /**
  * Tests a stateful object with generated sequences of events. `createModel` is called at the start of every run, and
- * should draw the configuration as well.
+ * should draw the configuration as well. A model that runs several nodes passes `trace` to each one's `NodeDriver`.
  *
  * @example
  * checkModel((random) => {
@@ -92,9 +92,12 @@ export interface ObjectModel {
  *   };
  * });
  */
-export function checkModel(createModel: (random: Choices) => ObjectModel, options: ModelOptions = {}): void {
-  checkProperty((random) => {
-    const model = createModel(random);
+export function checkModel(
+  createModel: (random: Choices, trace?: Trace) => ObjectModel,
+  options: ModelOptions = {},
+): void {
+  checkProperty((random, trace) => {
+    const model = createModel(random, trace);
     runEvents(random, model.events, options, () => model.check?.());
     model.finish?.();
   }, options);

@@ -12,7 +12,7 @@ export { type CrashPoint, crashPoints } from "./crash-points.ts";
 export { type FuzzOptions, type FuzzResult, fuzz, runScenario } from "./fuzz.ts";
 export { checkModel, checkProperty, type ModelEvent, type ObjectModel } from "./generated.ts";
 export { modelCheck } from "./model-check.ts";
-export type { NodeDriver } from "./node-driver.ts";
+export { NodeDriver } from "./node-driver.ts";
 export { maxBatchMs, type NodeModel } from "./node-model.ts";
 export { RestartableHarness, receiveAndSettle } from "./restartable-harness.ts";
 export { countSteps } from "./step-count.ts";
