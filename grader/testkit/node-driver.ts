@@ -174,7 +174,8 @@ export class NodeDriver<Message> {
   }
 
   #startIncarnation(): void {
-    this.#recorder?.addEvent(this.incarnation++ === 0 ? "start" : "restart");
+    this.incarnation++;
+    this.#recorder?.addEvent(this.incarnation === 1 ? "start" : "restart");
     this.lastSendMs = this.nowMs;
     this.#callHook(() => this.#model.onStart?.());
     this.#runHandler(() => this.harness.restart(this.#model.createNode()));
