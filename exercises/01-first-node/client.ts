@@ -21,20 +21,24 @@ export type ClientTimer =
  *   sent. A crash abandons all calls in flight, and they need no `Done`.
  *
  * Backoff, which is independent for each call:
- * - Delays are drawn from `ctx.random`, and lie between 1 ms and `capMs`. The
- *   first is at most 3 × `baseMs`.
+ * - Delays are drawn from `ctx.random`, and lie between 1 ms and `capMs`,
+ *   jitter included. The first is at most 3 × `baseMs`.
  * - The mean delay grows by a factor of at least 1.5 per attempt until it
  *   nears `capMs`, and then stays at or above `capMs` / 4.
- * - Delays are well spread. With `baseMs` 10, 40 clients must choose at least
- *   6 distinct first delays, and 15 distinct third delays.
- * - The chapter's "full jitter" rule meets these bounds.
+ * - Delays are spread out. Among 40 clients with `baseMs` 100 and a high cap,
+ *   each of the first three delays takes at least 6 distinct values, and the
+ *   longest is at least 10% above the shortest.
+ * - The chapter's "full jitter" meets these bounds, and so does doubling with
+ *   ±20% jitter, as long as you apply the cap last.
  *
  * Completion (invariants 1, 4 and 5):
  * - Each call gets exactly one `Done`, sent to `app`: "ok" with the value for
- *   `Ok`, "fail" for `Rejected`, or "unknown" exactly `timeoutMs` after the
- *   `Call` if no reply has arrived.
+ *   `Ok`, "fail" for `Rejected`, or "unknown" as soon as `timeoutMs` has
+ *   passed without a reply.
  * - A finished call is never retried. A reply or timer that belongs to no
  *   call in flight has no effect.
+ *
+ * Measure time with timers, because `ctx.now` can jump.
  */
 export class Client implements Node<ClientMessage, ClientTimer> {
   readonly config: ClientConfig;

@@ -27,7 +27,8 @@ import type { ServerMessage } from "#protocol/01-first-node";
  * - Replies below the mark are discarded. All others are kept, however old or
  *   numerous they are.
  * - The disk, as JSON, may hold 2,000 characters, plus 200 for each counter,
- *   each client and each reply that is still needed.
+ *   each client and each reply that is still needed. It may take up to 20
+ *   further `Add`s to shrink to that size.
  */
 export class IdempotentServer implements Node<ServerMessage> {
   onMessage(ctx: Context<ServerMessage>, from: NodeId, message: ServerMessage): void {

@@ -20,8 +20,8 @@ export type ProxyTimer = { readonly type: "Expired"; readonly client: NodeId; re
  *
  * Responding (invariants 1, 4 and 5):
  * - A pending request gets exactly one `Response`, sent to its `client`: the
- *   backend's, unchanged, or else "unknown" with a null value at the moment
- *   the budget runs out. If the budget is 0 or less, that is immediately.
+ *   backend's, unchanged, or else "unknown" with a null value as soon as the
+ *   budget runs out. If the budget is 0 or less, that is immediately.
  * - A retry of a pending request doesn't earn a second response. You may time
  *   the budget from either the first attempt or the latest, so a retry with
  *   no budget may either end the wait with "unknown" or be ignored.

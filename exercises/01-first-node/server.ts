@@ -3,11 +3,11 @@ import type { Context, Node, NodeId } from "#lib/sim";
 import type { ServerMessage } from "#protocol/01-first-node";
 
 /**
- * An RPC server for named counters. Any string is a valid name, and every
- * counter starts at 0.
+ * An RPC server for named counters. Every counter starts at 0. Any string is a
+ * valid name, even "", "constructor" or "__proto__".
  *
  * Each request gets exactly one reply, addressed to its sender and carrying
- * its `requestId`:
+ * its `requestId` (invariants 1 and 11):
  *
  * - `Read` returns `Ok` with the counter's value.
  * - `Add` returns `Ok` with the new value. If that value would be negative,

@@ -1,5 +1,4 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
 import {
   type CounterHistory,
   type Exercise,
@@ -8,27 +7,35 @@ import {
   type RecordedOperation,
 } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertThat } from "../../testkit/index.ts";
+import { AssertionFailure, assertThat, checkProperty, vary } from "../../testkit/index.ts";
+import { drawCandidate, drawHistory } from "./model/histories.ts";
 import {
   enumerateOrders,
   eraseResult,
   findLinearization,
   findViolation,
   formatInline,
-  formatLines,
+  formatOperations,
 } from "./unit/linearizations.ts";
 
 const exercise: Exercise = work;
 
 /** Compares `isLinearization` with the reference checker on one order. */
-function checkOrder(history: CounterHistory, order: readonly string[]): void {
+function compareCheckers(history: CounterHistory, order: readonly string[]): void {
   const violation = findViolation(history, order);
   const result: unknown = exercise.isLinearization(history, order);
-  const text = `isLinearization(history, [${order.join(", ")}])`;
+  if (result === (violation === undefined)) return;
   const reason = violation ?? "the order respects real time and reproduces every result";
-  assertThat(
-    result === (violation === undefined),
-    `${text}: ${reason}. Expected ${violation === undefined}, got ${JSON.stringify(result)}.\n${formatLines(history)}`,
+  throw new AssertionFailure(
+    `isLinearization(history, [${order.join(", ")}]): ${reason}. Expected ${violation === undefined}, got ${JSON.stringify(result)}.\n${formatOperations(history).join("\n")}`,
+  );
+}
+
+/** Checks an example, with names that depend on the base seed. */
+function checkOrder(history: CounterHistory, order: readonly string[]): void {
+  compareCheckers(
+    history.map((operation) => ({ ...operation, name: vary(operation.name) })),
+    order.map(vary),
   );
 }
 
@@ -77,6 +84,8 @@ test("a linearization reproduces every result", () => {
 test("a linearization respects real-time order", () => {
   checkOrder(histories.stale, ["b", "a"]);
   checkOrder(histories.oneThenZero, ["c", "a", "b"]);
+  const [a, b] = histories.stale as [RecordedOperation, RecordedOperation];
+  checkOrder([{ ...a, invokedMs: -10, returnedMs: 0 }, b], ["b", "a"]);
 });
 
 test("concurrent operations can take effect in either order", () => {
@@ -90,21 +99,11 @@ test("concurrent operations can take effect in either order", () => {
   checkOrder(touching, ["b", "a"]);
 });
 
-test("a linearization includes every completed operation", () => {
+test("a linearization includes every completed operation exactly once, and no others", () => {
+  checkOrder(histories.simple, ["a", "b"]);
   checkOrder(histories.simple, ["a"]);
-  checkOrder(histories.overlap, ["b"]);
-  checkOrder(histories.simple, []);
-});
-
-test("a linearization has no repeated or invented operations", () => {
-  const oneAdd = histories.simple.slice(0, 1);
-  checkOrder(oneAdd, ["a"]);
-  checkOrder(oneAdd, ["a", "z"]);
-  checkOrder(oneAdd, ["a", "constructor"]);
-  checkOrder(
-    [{ name: "r", client: "c1", op: "read", amount: 0, invokedMs: 0, returnedMs: 5, result: 0 }],
-    ["r", "r"],
-  );
+  checkOrder(histories.simple, ["a", "b", "b"]);
+  checkOrder(histories.simple, ["a", "b", "z"]);
 });
 
 test("an operation with an unknown outcome can take effect any time after its invocation, or never", () => {
@@ -120,32 +119,24 @@ test("an operation with an unknown outcome can take effect any time after its in
   checkOrder(late, ["b", "a"]);
 });
 
-test("isLinearization is correct for every order of 150 random histories", () => {
-  for (let seed = 0; seed < 150; seed++) {
-    const history = generateHistory(new Stream(seed, "history"));
-    for (const order of enumerateOrders(history.map((operation) => operation.name)))
-      checkOrder(history, order);
-  }
-});
+test("isLinearization is correct for every order of a short history", () =>
+  checkProperty(
+    (random) => {
+      const { history } = drawHistory(random, 3);
+      for (const order of enumerateOrders(history.map(({ name }) => name))) compareCheckers(history, order);
+    },
+    { runs: 200 },
+  ));
 
-/** Generates three operations with results from a random serial order, and occasionally corrupts a result. */
-function generateHistory(random: Stream): CounterHistory {
-  let value = 0;
-  const names = random.shuffle(["a", "b", "c"]);
-  const operations = names.map((name): RecordedOperation => {
-    const isAdd = random.chance(0.6);
-    const amount = isAdd ? random.between(1, 3) : 0;
-    value += amount;
-    const invokedMs = random.between(-2, 4) * 5;
-    // A client can have several operations in flight.
-    const client = random.pick(["c1", "c2"]);
-    const isUnknown = isAdd && random.chance(0.3);
-    const result = isUnknown ? null : value + (random.chance(0.15) ? 1 : 0);
-    const returnedMs = isUnknown ? null : invokedMs + random.between(1, 5) * 5;
-    return { name, client, op: isAdd ? "add" : "read", amount, invokedMs, returnedMs, result };
-  });
-  return operations.sort((a, b) => (a.name < b.name ? -1 : 1));
-}
+test("isLinearization is correct for orders that are almost right", () =>
+  checkProperty(
+    (random) => {
+      const { history, order } = drawHistory(random, random.chance(0.1) ? 100 : 8);
+      compareCheckers(history, order);
+      random.list(1, 4, () => compareCheckers(history, drawCandidate(random, history, order)));
+    },
+    { runs: 300 },
+  ));
 
 test("the verdict on simple", () => checkVerdict("simple"));
 test("the verdict on stale", () => checkVerdict("stale"));

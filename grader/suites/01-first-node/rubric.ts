@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "01-first-node",
   title: "RPC, retries and idempotence",
+  safetyInvariants: [1, 2, 3, 4, 6, 9, 11],
   parts: [
     {
       part: "01.1",

@@ -6,7 +6,7 @@ import { createClientInvariants } from "./cluster/client-invariants.ts";
 import { CallingApp, type ClientRequest, NetworkClient, type Pace, serverCodec } from "./cluster/clients.ts";
 import { buildProxyCluster, clientConfig, requireCompletion, requireLastReply } from "./cluster/clusters.ts";
 import { figureScenarios } from "./cluster/figure-scenarios.ts";
-import { between, copies, dead, hidden, late, lost, slow, twice } from "./cluster/scripted-scenarios.ts";
+import { between, dead, hidden, slow, twice } from "./cluster/scripted-scenarios.ts";
 import { createServerInvariants, getUniqueAmount } from "./cluster/server-invariants.ts";
 import { TrustedServer } from "./cluster/servers.ts";
 
@@ -141,13 +141,10 @@ export const scenarios = {
   twice,
   slow,
   dead,
-  lost,
   retry,
-  copies,
   between,
   once,
   hidden,
-  late,
   chain,
   ...figureScenarios,
 };

@@ -1,126 +1,90 @@
 import { test } from "vitest";
-import type { Exercise, ServerRequest } from "#protocol/01-first-node";
+import type { Exercise } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { assertEqual, assertThat } from "../../../testkit/index.ts";
-import { createAdd, formatSent, ServerHarness } from "../unit/server-harness.ts";
+import { assertReply, crashEverywhere, ServerHarness } from "../unit/server-harness.ts";
 
 const exercise: Exercise = work;
 
-const createServer = () => new exercise.IdempotentServer();
-
-function createHarness(): ServerHarness {
-  return new ServerHarness(createServer);
+/** Returns a server on which c1's request 11 has put five seats on sale. */
+function createStockedServer(): ServerHarness {
+  const s1 = new ServerHarness(() => new exercise.IdempotentServer());
+  assertReply(s1.add("c1", 11, 5), "Ok 5", `c1 added 5 to ${s1.seats}, which was 0.`, 11);
+  return s1;
 }
 
-test("a new Add is executed and gets a reply", () => {
-  const server = createHarness();
-  const first = server.add("c1", 1, "seats", 5);
-  assertEqual(formatSent(first), "Ok 5 to c1 (request 1)", "The reply to adding 5 to seats, which was 0");
-  const second = server.add("c1", 2, "seats", -7);
-  assertEqual(
-    formatSent(second),
-    "Rejected to c1 (request 2)",
-    "The reply to adding -7 to seats, which was 5",
-  );
-  assertEqual(server.readValue("seats"), 5, "The value of seats after the Add of -7 was rejected");
-  const third = server.add("c1", 3, "seats", -5);
-  assertEqual(formatSent(third), "Ok 0 to c1 (request 3)", "The reply to adding -5 to seats, which was 5");
-});
-
 test("a duplicate changes nothing and gets the original reply (invariant 6)", () => {
-  const server = createHarness();
-  const first = server.add("c1", 1, "seats", 5);
-  server.add("c2", 9, "seats", 10, 1);
-  const retry = server.add("c1", 1, "seats", 5);
-  const value = server.readValue("seats");
-  assertThat(
-    value === 15,
-    `c1 added 5, c2 added 10, and a duplicate of c1's request arrived. Expected seats to be 15, got ${value}.`,
+  const s1 = createStockedServer();
+  assertReply(
+    s1.add("c11", 1, 10),
+    "Ok 15",
+    "c1's request 11 added 5, and then c11's request 1 added 10.",
+    11,
   );
-  assertEqual(
-    formatSent(retry),
-    formatSent(first),
-    "The reply to a duplicate of request 1, after c2 added 10",
+  const situation = "c1 added 5, c11 added 10, and a duplicate of c1's request arrived.";
+  assertReply(s1.add("c1", 11, 5), "Ok 5", situation, 6);
+  s1.crashAndRestart();
+  assertReply(s1.add("c1", 11, 5), "Ok 5", `${situation} Then s1 crashed, and another duplicate arrived.`, 6);
+  assertReply(s1.read(), "Ok 15", `${situation} Then s1 crashed, and a client read ${s1.seats}.`, 9);
+  s1.add("c1", 12, 1);
+  assertReply(
+    s1.add("c11", 1, 10),
+    "Ok 15",
+    "c1 raised its low-water mark to 12, and then c11 retried request 1.",
+    6,
   );
 });
 
 test("a rejected Add stays rejected (invariants 4 and 6)", () => {
-  const server = createHarness();
-  server.add("c1", 1, "seats", -3);
-  server.add("c2", 9, "seats", 10, 1);
-  const retry = server.add("c1", 1, "seats", -3);
-  assertThat(
-    retry[0]?.message.type === "Rejected" && server.readValue("seats") === 10,
-    `Rejection wasn't final: s1 rejected c1's Add of -3, then c2 added 10, and a duplicate of the Add arrived. Expected Rejected with seats at 10, got ${formatSent(retry)} with seats at ${server.readValue("seats")}.`,
-  );
+  const s1 = createStockedServer();
+  assertReply(s1.add("c1", 12, -8), "Rejected", `c1 added -8 to ${s1.seats}, which was 5.`, 11);
+  s1.add("c2", 1, 10);
+  const situation =
+    "Rejection wasn't final: s1 rejected c1's Add of -8, then c2 added 10, and a duplicate of the Add arrived.";
+  assertReply(s1.add("c1", 12, -8), "Rejected", situation, 6);
 });
 
-test("a successful Add stays successful (invariant 6)", () => {
-  const server = createHarness();
-  server.add("c1", 1, "seats", 10);
-  const first = server.add("c1", 2, "seats", -10, 1);
-  assertEqual(formatSent(first), "Ok 0 to c1 (request 2)", "The reply to request 2, which sold all 10 seats");
-  const retry = server.add("c1", 2, "seats", -10, 1);
-  assertEqual(formatSent(retry), formatSent(first), "The reply to a duplicate of request 2");
-  server.add("c2", 9, "seats", 25, 1);
-  const late = server.add("c1", 2, "seats", -10, 1);
-  const value = server.readValue("seats");
-  assertThat(
-    value === 25 && formatSent(late) === formatSent(first),
-    `c1's request 2 sold all 10 seats. Then c2 added 25, and a duplicate of request 2 arrived. Expected Ok 0 with seats at 25, got ${formatSent(late)} with seats at ${value}.`,
-  );
-});
-
-test("a client's concurrent requests are deduplicated separately (invariant 6)", () => {
-  const server = createHarness();
-  const first = server.add("c1", 1, "seats", 1);
-  const second = server.add("c1", 2, "seats", 2, 1);
-  const third = server.add("c1", 3, "seats", 4, 1);
-  assertEqual(
-    formatSent(third),
-    "Ok 7 to c1 (request 3)",
-    "The reply to c1's request 3, with request 1 still in flight",
-  );
-  const retries = [createAdd(1, "seats", 1), createAdd(2, "seats", 2, 1), createAdd(3, "seats", 4, 1)].map(
-    (duplicate) => server.node.receive("c1", duplicate),
-  );
-  const value = server.readValue("seats");
-  assertThat(
-    value === 7,
-    `c1's requests 1, 2 and 3 added 1, 2 and 4, and all three were retried. Expected seats to be 7, got ${value}.`,
-  );
-  for (const [i, reply] of [first, second, third].entries()) {
-    assertEqual(
-      formatSent(retries[i] ?? []),
-      formatSent(reply),
-      `The reply to a duplicate of request ${i + 1}, which is still in flight`,
-    );
+test("a request below the low-water mark is ignored, and the mark never moves backward (invariant 6)", () => {
+  const s1 = createStockedServer();
+  for (const [requestId, firstIncomplete] of [
+    [12, 12],
+    [13, 11],
+  ] as const) {
+    s1.add("c1", requestId, 0, firstIncomplete);
+    const anomaly =
+      requestId === 12
+        ? "Stale request:"
+        : "The low-water mark moved backward: after request 12, a delayed request 13 had firstIncomplete 11.";
+    const situation = `${anomaly} c1's request 11 added 5, and its request 12 had firstIncomplete 12. Then a duplicate of request 11 arrived.`;
+    const reply = s1.add("c1", 11, 5);
+    assertReply(reply, "no reply", situation, reply === "Ok 5" ? undefined : 6);
   }
 });
 
-test("request IDs are scoped to their client (invariant 6)", () => {
-  const server = createHarness();
-  server.add("c1", 1, "seats", 5);
-  const other = server.add("c2", 1, "seats", 2);
-  assertEqual(
-    formatSent(other),
-    "Ok 7 to c2 (request 1)",
-    "The reply to c2's request 1, which adds 2, after c1's request 1 added 5",
-  );
-  const retry = server.add("c1", 1, "seats", 5);
-  assertEqual(formatSent(retry), "Ok 5 to c1 (request 1)", "The reply to a duplicate of c1's request 1");
-});
-
-test("a Read returns the current value and changes nothing", () => {
-  const server = createHarness();
-  server.add("c1", 1, "seats", 5);
-  const read: ServerRequest = { type: "Read", requestId: 2, firstIncomplete: 2, counter: "seats" };
-  assertEqual(
-    formatSent(server.node.receive("c1", read)),
-    "Ok 5 to c1 (request 2)",
-    "The reply to a Read of seats, which is 5",
-  );
-  server.add("c2", 1, "seats", 1);
-  const sent = server.read("c2", 2, "seats");
-  assertEqual(formatSent(sent), "Ok 6 to c2 (request 2)", "The reply to a Read of seats, which is now 6");
+test("an update, its saved reply and the low-water mark survive a crash together (invariants 2 and 6)", () => {
+  const sell = (s1: ServerHarness) => s1.add("c1", 12, -2);
+  for (const { harness: s1, reply, crash } of crashEverywhere(createStockedServer, sell)) {
+    const history = `c1 sold 2 of 5 seats and got ${reply}; ${crash}.`;
+    const recovered = s1.read();
+    if (reply !== "no reply" || recovered !== "Ok 5")
+      assertReply(recovered, "Ok 3", `Lost write: ${history} Then a client read ${s1.seats}.`, 2);
+    s1.add("c1", 11, 5);
+    assertReply(
+      s1.read(),
+      recovered,
+      `Duplicate execution: neither an earlier reply nor a low-water mark above it was durable. ${history} Then a duplicate of the earlier Add of 5 arrived, and a client read ${s1.seats}.`,
+      6,
+    );
+    const retry = sell(s1);
+    const anomaly =
+      recovered === "Ok 3"
+        ? "Duplicate execution: the update survived without its saved reply"
+        : "Lost write: the saved reply survived without its update";
+    assertReply(
+      s1.read(),
+      "Ok 3",
+      `${anomaly}. ${history} The retry got ${retry}, and then a client read ${s1.seats}.`,
+      recovered === "Ok 3" ? 6 : 2,
+    );
+    assertReply(retry, "Ok 3", `${history} Then c1 retried.`, 6);
+  }
 });

@@ -1,18 +1,21 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/01-first-node";
+import type { Exercise, ServerMessage } from "#protocol/01-first-node";
 import * as work from "#work/01-first-node";
-import { fuzz, runScenario } from "../../../testkit/index.ts";
+import { checkNode, fuzz } from "../../../testkit/index.ts";
+import { ServerModel } from "../model/server.ts";
 import { scenarios } from "../scenarios.ts";
 
 const exercise: Exercise = work;
 
-test("a retry after a lost reply isn't executed twice", () => {
-  runScenario(scenarios.copies, exercise);
-});
+function checkServer(hasCrashes: boolean, runs: number): void {
+  const options = { createServer: () => new exercise.IdempotentServer(), isIdempotent: true, hasCrashes };
+  checkNode<ServerMessage>((random, node) => new ServerModel(options, random, node), { runs });
+}
 
-test("a retry after a lost reply and a crash isn't executed twice", () => {
-  runScenario(scenarios.between, exercise);
-});
+test("the server follows its contract when requests are duplicated and reordered", () =>
+  checkServer(false, 50));
+
+test("the server follows its contract despite crashes", () => checkServer(true, 120));
 
 test("every Add executes at most once, and every reply is correct, under random faults", async () => {
   await fuzz(scenarios.once, exercise);

@@ -1,5 +1,6 @@
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
 import type { Call, ClientMessage, Done, Reply, ServerRequest } from "#protocol/01-first-node";
+import { batchAllowanceMs } from "./pending-request.ts";
 
 /*
  * Invariants for the learner's client, checked from its messages alone. Every call in these runs uses a different
@@ -10,6 +11,8 @@ interface InFlightCall {
   readonly call: Call;
   readonly startedMs: number;
   requestId: number | undefined;
+  /** Whether a reply has arrived, although a batch may still hold the Done. */
+  hasReply?: boolean;
 }
 
 /** The invariants' observations of one client. */
@@ -92,9 +95,14 @@ function checkIds(state: ClientState, event: SimEvent): string | undefined {
 }
 
 function checkFirstIncomplete(state: ClientState, event: SimEvent): string | undefined {
+  const reply = event.kind === "message" && event.from !== "app" ? (event.message as Reply) : undefined;
+  for (const entry of reply ? state.inFlight.values() : [])
+    entry.hasReply ||= entry.requestId === reply?.requestId;
   for (const { requestId, firstIncomplete } of listRequests(event)) {
-    const ids = [...state.inFlight.values()].flatMap((entry) => entry.requestId ?? []);
-    const lowest = Math.min(requestId, ...ids);
+    const ids = [...state.inFlight.values()]
+      .filter(({ hasReply, startedMs, call }) => !hasReply && event.ms < startedMs + call.timeoutMs)
+      .flatMap((entry) => entry.requestId ?? []);
+    const lowest = Math.min(...ids);
     if (firstIncomplete > lowest) {
       return `${event.node} sent request ${requestId} while request ${lowest} was in flight. Expected firstIncomplete to be at most ${lowest}, got ${firstIncomplete}`;
     }
@@ -144,7 +152,7 @@ function checkCompletions(state: ClientState, event: SimEvent): string | undefin
   }
   for (const [name, entry] of inFlight) {
     const lateMs = event.ms - entry.startedMs - entry.call.timeoutMs;
-    if (lateMs > 0)
+    if (lateMs > batchAllowanceMs)
       return `Missed deadline: ${name} had a timeout of ${entry.call.timeoutMs} ms, and ${event.node} still hadn't sent Done ${lateMs} ms after it expired`;
   }
   return undefined;

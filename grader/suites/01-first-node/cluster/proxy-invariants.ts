@@ -1,13 +1,8 @@
 import type { Invariant, NodeId, SimEvent } from "#lib/sim";
 import type { ProxyMessage, Request, Response } from "#protocol/01-first-node";
+import { batchAllowanceMs, PendingRequest } from "./pending-request.ts";
 
 /* Invariants for the learner's proxy, checked from its messages alone. */
-
-interface PendingRequest {
-  /** The earliest and latest deadlines among the request's attempts. A response may follow either. */
-  firstDueMs: number;
-  lastDueMs: number;
-}
 
 export interface ProxySetup {
   readonly proxy: NodeId;
@@ -19,6 +14,7 @@ export function createProxyInvariants(setup: ProxySetup): Invariant[] {
   const { proxy, backend, marginMs } = setup;
   const pending = new Map<string, PendingRequest>();
   const backendResponses = new Map<string, Response>();
+  const budgets = new Map<string, number[]>();
   const isAtProxy = (event: SimEvent) => event.node === proxy;
   return [
     {
@@ -32,7 +28,7 @@ export function createProxyInvariants(setup: ProxySetup): Invariant[] {
     },
     {
       name: "a forwarded timeout fits within the budget (invariant 8)",
-      onEvent: (event) => (isAtProxy(event) ? checkForwarding(event, setup) : undefined),
+      onEvent: (event) => (isAtProxy(event) ? checkForwarding(event, budgets, setup) : undefined),
     },
     {
       name: "a pending request gets one response, on time (invariant 5)",
@@ -41,7 +37,8 @@ export function createProxyInvariants(setup: ProxySetup): Invariant[] {
   ];
 }
 
-function describeRequest({ client, requestId }: Request | Response): string {
+/** Names a request, in a way that also identifies it. */
+export function describeRequest({ client, requestId }: Request | Response): string {
   return `${client}'s request ${requestId}`;
 }
 
@@ -72,21 +69,26 @@ function checkOutcome(
   return undefined;
 }
 
-function checkForwarding(event: SimEvent, { backend, marginMs }: ProxySetup): string | undefined {
-  const forwarded = event.effects.flatMap((effect) =>
-    effect.effect === "send" && effect.to === backend ? [effect.message as Request] : [],
-  );
-  if (forwarded.length === 0) return undefined;
+/** `budgets` holds the budgets of the attempts that the proxy has received but not forwarded. */
+function checkForwarding(
+  event: SimEvent,
+  budgets: Map<string, number[]>,
+  { backend, marginMs }: ProxySetup,
+): string | undefined {
   const received = event.kind === "message" ? (event.message as ProxyMessage) : undefined;
-  if (received?.type !== "Request") {
-    return `Retry amplification: ${event.node} sent ${backend} a Request without having just received one`;
+  if (received?.type === "Request" && received.timeoutMs > marginMs) {
+    const name = describeRequest(received);
+    budgets.set(name, [...(budgets.get(name) ?? []), received.timeoutMs - marginMs]);
   }
-  if (forwarded.length > 1)
-    return `Retry amplification: ${event.node} received one Request and sent ${backend} ${forwarded.length}`;
-  const [request] = forwarded as [Request];
-  const budgetMs = received.timeoutMs - marginMs;
-  if (request.timeoutMs > budgetMs || request.timeoutMs <= 0) {
-    return `${describeRequest(received)} had a timeout of ${received.timeoutMs} ms, and the margin is ${marginMs} ms. Expected ${event.node} to forward a positive timeout of at most ${budgetMs} ms, got ${request.timeoutMs} ms`;
+  for (const effect of event.effects) {
+    if (effect.effect !== "send" || effect.to !== backend) continue;
+    const request = effect.message as Request;
+    const unused = budgets.get(describeRequest(request)) ?? [];
+    if (unused.length === 0)
+      return `${event.node} sent ${backend} ${describeRequest(request)}, although no new attempt with a positive budget had arrived`;
+    if (!unused.includes(request.timeoutMs))
+      return `${event.node} forwarded ${describeRequest(request)}. With a margin of ${marginMs} ms, expected a timeout of ${unused.at(-1)} ms, got ${request.timeoutMs} ms`;
+    unused.splice(unused.indexOf(request.timeoutMs), 1);
   }
   return undefined;
 }
@@ -96,31 +98,26 @@ function checkResponses(
   pending: Map<string, PendingRequest>,
   marginMs: number,
 ): string | undefined {
-  if (event.kind === "crash") {
-    pending.clear();
-    return undefined;
-  }
-  for (const [name, { lastDueMs }] of pending) {
-    if (event.ms > lastDueMs)
-      return `Missed deadline: ${event.node}'s response to ${name} is ${event.ms - lastDueMs} ms overdue`;
+  for (const [name, request] of pending) {
+    if (event.kind === "crash") request.release();
+    if (request.isOwed && event.ms > request.lastDueMs + batchAllowanceMs)
+      return `Missed deadline: ${event.node}'s response to ${name} is ${event.ms - request.lastDueMs} ms overdue`;
   }
   const message = event.message as ProxyMessage | undefined;
   if (event.kind === "message" && message?.type === "Request") {
-    const dueMs = event.ms + Math.max(0, message.timeoutMs - marginMs);
-    const before = pending.get(describeRequest(message));
-    pending.set(describeRequest(message), {
-      firstDueMs: Math.min(dueMs, before?.firstDueMs ?? dueMs),
-      lastDueMs: Math.max(dueMs, before?.lastDueMs ?? dueMs),
-    });
+    const request = pending.get(describeRequest(message)) ?? new PendingRequest();
+    pending.set(describeRequest(message), request);
+    request.addAttempt(event.ms, message.timeoutMs - marginMs);
   }
   for (const { to, message: response } of listResponses(event)) {
-    const due = pending.get(describeRequest(response));
-    if (!due)
+    const name = describeRequest(response);
+    const request = pending.get(name);
+    if (!request)
       return `${event.node} sent ${to} "${response.outcome}" for request ${response.requestId}, which was no longer pending`;
-    if (response.outcome === "unknown" && event.ms < due.firstDueMs) {
-      return `${event.node} gave up on ${describeRequest(response)} with ${due.firstDueMs - event.ms} ms of its budget left`;
-    }
-    pending.delete(describeRequest(response));
+    if (response.outcome === "unknown" && event.ms < request.firstDueMs)
+      return `${event.node} gave up on ${name} with ${request.firstDueMs - event.ms} ms of its budget left`;
+    request.recordResponse(event.ms);
+    if (request.attempts.length === 0) pending.delete(name);
   }
   return undefined;
 }

@@ -1,28 +1,13 @@
-import { app } from "#lib/sim";
-import type {
-  ClientConfig,
-  ClientMessage,
-  Done,
-  Exercise,
-  Operation,
-  ServerRequest,
-} from "#protocol/01-first-node";
-import { assertThat, RestartableHarness } from "../../../testkit/index.ts";
-import { describeCrashPoint } from "./crash-point-text.ts";
-
-/** The operation that most tests call. */
-export const sellTwo: Operation = { type: "Add", counter: "seats", amount: -2 };
-
-/** One transmission of a request to the server. */
-export interface Attempt {
-  readonly ms: number;
-  readonly message: ServerRequest;
-}
+import { app, NodeHarness } from "#lib/sim";
+import type { ClientConfig, ClientMessage, Done, Exercise, Reply } from "#protocol/01-first-node";
+import { assertThat, maxBatchMs, vary } from "../../../testkit/index.ts";
 
 /** Runs one client, with the test playing both its application and the server, s1. */
-export class ClientHarness extends RestartableHarness<ClientMessage, never> {
-  readonly attempts: Attempt[] = [];
-  readonly done: (Done & { readonly ms: number })[] = [];
+export class ClientHarness {
+  readonly node: NodeHarness<ClientMessage, never>;
+  /** The times at which each request was sent, by request ID. */
+  readonly attempts = new Map<number, number[]>();
+  readonly done: Done[] = [];
   #callCount = 0;
 
   constructor(
@@ -30,89 +15,57 @@ export class ClientHarness extends RestartableHarness<ClientMessage, never> {
     seed = 1,
     config: ClientConfig = { server: "s1", baseMs: 50, capMs: 800 },
   ) {
-    super(() => new Client(config), { self: "c1", peers: ["s1"], seed });
-    this.#collectSent();
+    this.node = new NodeHarness(new Client(config), { self: "c1", peers: ["s1"], seed });
   }
 
-  protected override onRestart(): void {
-    this.#collectSent();
-  }
-
-  /** Sends the client a `Call`, and returns its `callId`. */
-  call(operation: Operation = { type: "Add", counter: "seats", amount: 1 }, timeoutMs = 2000): string {
+  /** Makes a call, which is named "call-1" if it is the first. Returns the ID of its request. */
+  call(timeoutMs: number): number {
     const callId = `call-${++this.#callCount}`;
+    const knownCount = this.attempts.size;
+    const operation = { type: "Add", counter: vary("seats"), amount: -2 } as const;
     this.node.receive(app, { type: "Call", callId, operation, timeoutMs });
-    this.#collectSent();
-    return callId;
-  }
-
-  replyOk(requestId: number, value: number): void {
-    this.node.receive("s1", { type: "Ok", requestId, value });
-    this.#collectSent();
-  }
-
-  replyRejected(requestId: number): void {
-    this.node.receive("s1", { type: "Rejected", requestId });
-    this.#collectSent();
-  }
-
-  /** Advances the clock one timer at a time, so that each message is recorded with its exact send time. */
-  advance(ms: number): void {
-    const untilMs = this.node.nowMs + ms;
-    for (;;) {
-      const next = this.node.timers[0];
-      if (next === undefined || next.atMs > untilMs) break;
-      this.node.advance(Math.max(0, next.atMs - this.node.nowMs));
-      this.#collectSent();
-    }
-    this.node.advance(untilMs - this.node.nowMs);
-    this.#collectSent();
-  }
-
-  /** Sends a `Call`, and crashes after `effectCount` effects. `isComplete` means that none was skipped. */
-  callAndCrash(effectCount: number, survive: "none" | "all"): { isComplete: boolean; when: string } {
-    const operation = { type: "Add", counter: "seats", amount: 1 } as const;
-    this.node.receiveAndCrash(
-      app,
-      { type: "Call", callId: "interrupted", operation, timeoutMs: 2000 },
-      effectCount,
-      survive,
+    this.advance(maxBatchMs);
+    const requestId = [...this.attempts.keys()][knownCount];
+    assertThat(
+      requestId !== undefined,
+      `The application made ${callId}. Expected a request to s1 with a new ID, got none`,
     );
-    const isComplete = this.node.effects.length < effectCount;
-    this.#collectSent();
-    this.restart();
-    return { isComplete, when: describeCrashPoint(effectCount, isComplete) };
+    return requestId;
   }
 
-  /** Fires a timer, even if the client has canceled it. */
-  fire(timer: never): void {
-    this.node.fire(timer);
-    this.#collectSent();
+  reply(reply: Reply): void {
+    this.node.receive("s1", reply);
+    this.advance(maxBatchMs);
   }
 
-  /** The ID of the most recently sent request. */
-  get lastId(): number {
-    return this.attempts.at(-1)?.message.requestId ?? -1;
+  /** Fires timers one at a time, so that each attempt gets its exact time, until `ms` has passed or `isDone` holds. */
+  advance(ms: number, isDone = () => false): void {
+    const { node } = this;
+    const untilMs = node.nowMs + ms;
+    for (this.#collectSent(); !isDone(); this.#collectSent()) {
+      if (node.nextTimerMs > untilMs) {
+        node.nowMs = untilMs;
+        return;
+      }
+      node.advance(node.nextTimerMs - node.nowMs);
+    }
+  }
+
+  /** Returns the delays between the attempts at a request. */
+  listDelays(requestId: number): number[] {
+    const times = this.attempts.get(requestId) ?? [];
+    return times.slice(1).map((ms, i) => ms - (times[i] as number));
   }
 
   #collectSent(): void {
     for (const { to, message } of this.node.sent) {
-      if (message.type === "Done") {
-        assertThat(
-          to === app,
-          `c1 sent the Done for ${message.callId} to the wrong node. Expected \`app\`, the local application, got ${to}.`,
-        );
-        this.done.push({ ...message, ms: this.node.nowMs });
-      } else if (to === "s1") this.attempts.push({ ms: this.node.nowMs, message: message as ServerRequest });
+      if (to === app) this.done.push(message as Done);
+      else if (message?.type === "Add")
+        this.attempts.set(message.requestId, [
+          ...(this.attempts.get(message.requestId) ?? []),
+          this.node.nowMs,
+        ]);
     }
     this.node.clearSent();
   }
-}
-
-export function formatTimes(attempts: readonly Attempt[]): string {
-  return attempts.length === 0 ? "never" : `at ${attempts.map(({ ms }) => ms).join(", ")} ms`;
-}
-
-export function listOutcomes(client: ClientHarness) {
-  return client.done.map(({ callId, outcome, value }) => ({ callId, outcome, value }));
 }

@@ -62,12 +62,8 @@ export function formatInline(history: CounterHistory): string {
   return formatOperations(history).join("; ");
 }
 
-/** Formats a history with one operation per line. */
-export function formatLines(history: CounterHistory): string {
-  return formatOperations(history).join("\n");
-}
-
-function formatOperations(history: CounterHistory): string[] {
+/** Formats each operation of a history. */
+export function formatOperations(history: CounterHistory): string[] {
   return history.map(({ name, op, amount, invokedMs, returnedMs, result }) => {
     const action = op === "add" ? `add ${amount}` : "read";
     return returnedMs === null

@@ -1,73 +1,95 @@
-import type { NodeHarness, NodeId } from "#lib/sim";
-import type { Add, Exercise, Ok, ServerMessage, ServerRequest } from "#protocol/01-first-node";
-import { RestartableHarness } from "../../../testkit/index.ts";
-import { describeCrashPoint } from "./crash-point-text.ts";
-import { clientNames } from "./names.ts";
-
-/* Drives a single server, with shorthands for sending it requests and describing its replies. */
-
-/** The unsynced writes that survive a crash: none, all, or a bitmask of them that skips the first. */
-export const survivorSets: readonly Survivors[] = ["none", "all", 0b10, 0b100, 0b110];
-
-/** The unsynced writes that survive a crash, in the form that `NodeHarness` accepts. */
-type Survivors = NonNullable<Parameters<NodeHarness<ServerMessage>["crash"]>[0]>;
-
-export type ServerFactory = () => InstanceType<Exercise["Server"]>;
+import type { Effect, Node, NodeId, SentMessage } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Add, ServerMessage } from "#protocol/01-first-node";
+import { AssertionFailure, crashPoints, RestartableHarness, vary } from "../../../testkit/index.ts";
 
 /** Enough clients to expose a server that caps how many it remembers. */
 export const manyClients = Array.from({ length: 150 }, (_, i) => `guest-${i + 1}`);
 
-/** Runs one server, with the test playing all its clients. */
+/** Runs one server, with the test playing all its clients. Its methods return replies as strings, such as "Ok 7". */
 export class ServerHarness extends RestartableHarness<ServerMessage> {
+  /** The counter that the examples use. */
+  readonly seats = vary("seats");
+  /** The effects since the last reset, and the number of them after which the server stops having any. */
+  readonly effectLog: { effects: Effect[]; limit: number };
   #readCount = 0;
 
-  constructor(createServer: ServerFactory) {
-    const peers = ["c2", "c3", "observer", ...clientNames, ...manyClients];
-    super(createServer, { self: "s1", peers });
-  }
-
-  add(from: NodeId, requestId: number, counter: string, amount: number, firstIncomplete = requestId) {
-    return this.node.receive(from, createAdd(requestId, counter, amount, firstIncomplete));
-  }
-
-  read(from: NodeId, requestId: number, counter: string) {
-    return this.node.receive(from, { type: "Read", requestId, firstIncomplete: requestId, counter });
-  }
-
-  /** Reads a counter through a separate client, so that the other clients' request IDs are unaffected. */
-  readValue(counter: string): unknown {
-    const [sent] = this.read("observer", ++this.#readCount, counter);
-    return sent?.message.type === "Ok" ? sent.message.value : undefined;
-  }
-
-  addAndCrash(from: NodeId, add: ServerRequest, effectCount: number, survive: Survivors) {
-    const sent = this.node.receiveAndCrash(from, add, effectCount, survive);
-    const isComplete = this.node.effects.length < effectCount;
-    this.restart();
-    return { sent, isComplete, when: describeCrashPoint(effectCount, isComplete) };
-  }
-}
-
-export function createAdd(
-  requestId: number,
-  counter: string,
-  amount: number,
-  firstIncomplete = requestId,
-): ServerRequest {
-  return { type: "Add", requestId, firstIncomplete, counter, amount };
-}
-
-/** Formats a server's messages, as in `Ok 7 to c1 (request 3)`. */
-export function formatSent(sent: readonly { to: NodeId; message: unknown }[]): string {
-  if (sent.length === 0) return "nothing";
-  const lines = sent.map(({ to, message }) => {
-    const { type, requestId, value, amount } = message as Partial<Omit<Ok, "type"> & Omit<Add, "type">> & {
-      type?: string;
+  constructor(createServer: () => Node<ServerMessage>) {
+    const log = { effects: [] as Effect[], limit: Number.POSITIVE_INFINITY };
+    const decideCrash = (effects: readonly Effect[]) => {
+      const remaining = Math.max(0, log.limit - log.effects.length);
+      log.effects.push(...effects);
+      return Math.min(remaining, effects.length);
     };
-    const quantity = value ?? amount;
-    // Anything that isn't a protocol message is shown as JSON.
-    if (typeof type !== "string") return `${JSON.stringify(message)} to ${to}`;
-    return `${type}${quantity === undefined ? "" : ` ${JSON.stringify(quantity)}`} to ${to}${requestId === undefined ? "" : ` (request ${requestId})`}`;
+    super(createServer, { self: "s1", peers: ["c1", "c11", "c2", "reader", ...manyClients], decideCrash });
+    this.effectLog = log;
+  }
+
+  add(
+    from: NodeId,
+    requestId: number,
+    amount: number,
+    firstIncomplete = requestId,
+    counter = this.seats,
+  ): string {
+    const add: Add = { type: "Add", requestId, firstIncomplete, counter, amount };
+    return formatReplies(this.receiveAndSettle(from, add), from, requestId);
+  }
+
+  /** Reads through a separate client, so that the other clients' request IDs are unaffected. */
+  read(counter = this.seats): string {
+    const requestId = ++this.#readCount;
+    const sent = this.receiveAndSettle("reader", {
+      type: "Read",
+      requestId,
+      firstIncomplete: requestId,
+      counter,
+    });
+    return formatReplies(sent, "reader", requestId);
+  }
+}
+
+/** Yields a restarted server for every way of crashing during `request`, which may span a handler and a batch timer. */
+export function* crashEverywhere(create: () => ServerHarness, request: (harness: ServerHarness) => string) {
+  const runUpTo = (limit: number) => {
+    const harness = create();
+    // This leaves no earlier writes unsynced, so the crash points describe all that can be lost.
+    harness.crashAndRestart("all");
+    Object.assign(harness.effectLog, { effects: [], limit });
+    const reply = request(harness);
+    harness.effectLog.limit = Number.POSITIVE_INFINITY;
+    return { harness, reply };
+  };
+  for (const { count, kept, text } of crashPoints(
+    "s1",
+    runUpTo(Number.POSITIVE_INFINITY).harness.effectLog.effects,
+  )) {
+    const { harness, reply } = runUpTo(count);
+    harness.crashAndRestart(kept);
+    yield { harness, reply, crash: text };
+  }
+}
+
+/** Formats the replies to a request, with their recipients and IDs only where those are wrong. */
+function formatReplies(
+  sent: readonly SentMessage<ServerMessage>[],
+  client: NodeId,
+  requestId: number,
+): string {
+  const replies = sent.map(({ to, message }) => {
+    if (to !== client || message?.requestId !== requestId)
+      return `${formatMessage(message)} sent to ${to} (the request was ${client}'s request ${requestId})`;
+    return message.type === "Ok" ? `Ok ${JSON.stringify(message.value)}` : message.type;
   });
-  return lines.join(", ");
+  return replies.join(" and ") || "no reply";
+}
+
+/**
+ * Checks a reply from a `ServerHarness`. `situation` says what happened, in full sentences. The invariant is cited only
+ * for a well-formed reply with the wrong contents, because silence breaks no safety rule.
+ */
+export function assertReply(actual: string, expected: string, situation: string, invariant?: number): void {
+  if (actual === expected) return;
+  const citation = invariant && /^(Ok \S+|Rejected)$/.test(actual) ? ` (invariant ${invariant})` : "";
+  throw new AssertionFailure(`${situation} Expected ${expected}, got ${actual}${citation}`);
 }

@@ -1,0 +1,72 @@
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Call, Done, Reply, ServerRequest } from "#protocol/01-first-node";
+import { AssertionFailure } from "../../../testkit/index.ts";
+
+/** What the model has seen of one call. */
+export interface TrackedCall {
+  readonly call: Call;
+  /** The operation, as canonical JSON. */
+  readonly operation: string;
+  readonly deadlineMs: number;
+  /** The highest ID that the client had sent before this call was made. */
+  readonly previousId: number;
+  /** The replies that have reached the client. */
+  readonly replies: Reply[];
+  requestId?: number;
+  attemptCount: number;
+  /** The time of the latest attempt, and the effects of the handler that sent it. */
+  lastAttempt?: { readonly ms: number; readonly effects: unknown };
+  doneMs?: number;
+  isAbandoned: boolean;
+}
+
+/** Checks `firstIncomplete`, given the calls that may be in flight. */
+export function checkFirstIncomplete(
+  { requestId, firstIncomplete }: ServerRequest,
+  active: readonly TrackedCall[],
+  nowMs: number,
+): void {
+  const waiting = active.filter(({ replies, deadlineMs }) => replies.length === 0 && nowMs < deadlineMs);
+  const max = Math.min(...waiting.flatMap((call) => call.requestId ?? []));
+  const min = Math.min(...active.map((call) => call.requestId ?? call.previousId + 1));
+  if (firstIncomplete >= min && firstIncomplete <= max) return;
+  throw new AssertionFailure(
+    `Wrong firstIncomplete in request ${requestId}: expected the lowest ID in flight, ${Math.min(max, requestId)}, got ${formatValue(firstIncomplete)} (invariant 7)`,
+  );
+}
+
+/** Finishes the call that a `Done` names, and checks its outcome. */
+export function finishCall(
+  { callId, outcome, value }: Done,
+  tracked: TrackedCall | undefined,
+  nowMs: number,
+): void {
+  if (!tracked || tracked.doneMs !== undefined) {
+    const state = tracked ? `had already finished at ${tracked.doneMs} ms` : "the application never made";
+    throw new AssertionFailure(
+      `Extra Done: c1 reported "${outcome}" for ${callId}, which ${state}. Expected exactly one Done per call (invariant 5)`,
+    );
+  }
+  tracked.doneMs = nowMs;
+  const allowed = tracked.replies.map((reply) =>
+    reply.type === "Ok" ? formatOutcome("ok", reply.value) : formatOutcome("fail", null),
+  );
+  const timeout = formatOutcome("unknown", null);
+  if (nowMs >= tracked.deadlineMs || tracked.isAbandoned) allowed.push(timeout);
+  const actual = formatOutcome(outcome, value);
+  if (allowed.includes(actual)) return;
+  const [reply] = tracked.replies;
+  const situation = reply
+    ? `got ${formatMessage(reply)}`
+    : `has had no reply, and its deadline is at ${tracked.deadlineMs} ms`;
+  // A premature "unknown" is unhelpful, but it isn't false.
+  const isFalse = outcome !== "unknown" && !(outcome === "fail" && reply?.type === "Rejected");
+  const citation = isFalse ? ` (invariant ${outcome === "ok" ? 1 : 4})` : "";
+  throw new AssertionFailure(
+    `Wrong outcome: ${callId} ${situation}. At ${nowMs} ms, expected ${allowed[0] ?? "no Done yet"}, got ${actual}${citation}`,
+  );
+}
+
+function formatOutcome(outcome: string, value: unknown): string {
+  return `"${outcome}" with value ${JSON.stringify(value)}`;
+}
