@@ -39,6 +39,9 @@ export class NodeDriver<Message> {
   #harness: NodeHarness<Message, unknown> | undefined;
   #recorder: NodeRecorder | undefined;
   #interruption: { readonly crash: PlannedCrash; readonly text: string } | undefined;
+  /** The node's messages to itself that are waiting for the current handler to end. */
+  readonly #loopback: Message[] = [];
+  #isDrainingLoopback = false;
   #isOutage = false;
   #isInHook = false;
 
@@ -193,6 +196,21 @@ export class NodeDriver<Message> {
     const interruption = this.#interruption;
     this.#interruption = undefined;
     if (interruption) this.#crash(interruption.crash, interruption.text);
+    if (!this.#isDrainingLoopback) this.#drainLoopback();
+  }
+
+  #drainLoopback(): void {
+    const { self } = this.#model;
+    this.#isDrainingLoopback = true;
+    for (let count = 0; this.#loopback.length > 0; count++) {
+      if (count > maxMessagesPerMs)
+        throw this.#createFloodError(`sent itself ${pluralize(maxMessagesPerMs, "message")}`);
+      const message = this.#loopback.shift() as Message;
+      this.#recorder?.addDelivery(self, message);
+      this.#callHook(() => this.#model.onDeliver?.(self, message));
+      this.#runHandler(() => this.harness.receive(self, message));
+    }
+    this.#isDrainingLoopback = false;
   }
 
   #onSend(to: NodeId, message: Message, repeatedReply: Envelope<Message> | undefined): void {
@@ -204,6 +222,10 @@ export class NodeDriver<Message> {
       );
     }
     if (to === app) return;
+    if (to === model.self && model.hasReliableLoopback) {
+      this.#loopback.push(message);
+      return;
+    }
     this.lastSendMs = this.nowMs;
     if (!this.#isOutage && (to === model.self || model.onPeerReceive))
       this.network.add(model.self, to, message);
@@ -236,6 +258,7 @@ export class NodeDriver<Message> {
     const loss = lostCount > 0 ? `losing ${lostCount} of ${pluralize(unsyncedCount, "unsynced write")}` : "";
     this.#recorder?.addEvent("crash", undefined, [text, loss].filter(Boolean).join(", "));
     this.#deadlines.clear();
+    this.#loopback.length = 0;
     this.#callHook(() => this.#model.onCrash?.());
     harness.nowMs += downMs;
     this.#startIncarnation();
