@@ -191,6 +191,8 @@ export class NodeDriver<Message> {
     for (const effect of this.harness.effects) {
       this.#recorder?.addEffect(effect, this.#isOutage);
       if (effect.effect === "send") this.#onSend(effect.to, effect.message as Message, repeatedReply);
+      else if (effect.effect === "write" || effect.effect === "sync")
+        this.#callHook(() => this.#model.onDiskEffect?.(effect));
     }
     this.#deadlines.removeMet();
     const interruption = this.#interruption;

@@ -1,4 +1,4 @@
-import type { Node, NodeId } from "#lib/sim";
+import type { Effect, Node, NodeId } from "#lib/sim";
 import type { ModelEvent } from "./generated.ts";
 
 /** The longest that a node may postpone an action in order to batch it. "How a node works" states this bound. */
@@ -66,6 +66,8 @@ export interface NodeModel<Message> {
   onDeliver?(from: NodeId, message: Message): void;
   /** Runs for each message that the node sends, in order. */
   onSend(to: NodeId, message: Message): void;
+  /** Runs for each disk write and sync, in order with `onSend`. Use it only for a layout that the stub fixes. */
+  onDiskEffect?(effect: Extract<Effect, { effect: "write" | "sync" }>): void;
   /** Runs when one of the node's messages reaches a peer, which may be late, twice or never. Reply with `enqueue`. */
   onPeerReceive?(peer: NodeId, message: Message): void;
   /** Runs after a crash. The node may have applied any prefix of its last handler's effects. */
