@@ -2,7 +2,7 @@ import { formatMessage, formatValue } from "#lib/trace";
 import type { Call, Done, Reply, ServerRequest } from "#protocol/01-first-node";
 import { AssertionFailure } from "../../../testkit/index.ts";
 
-/** What the model has seen of one call. */
+/** The state of one call, as the model has observed it. */
 export interface TrackedCall {
   readonly call: Call;
   /** The operation, as canonical JSON. */

@@ -47,7 +47,7 @@ export class CounterStates {
     return [...new Set(this.pastValues.slice(length))];
   }
 
-  /** Stops the server from executing an operation, until it begins again. */
+  /** Stops the server from executing an operation, until its next delivery. */
   suspend(operation: number): void {
     this.#pending.delete(operation);
   }
