@@ -85,9 +85,9 @@ export class Coordinator implements Node<CoordinatorMessage, CoordinatorTimer> {
    * missing vote. If a participant votes both ways, either vote may count.
    *
    * The transaction aborts on a no, or if a vote is still missing
-   * `voteTimeoutMs` after the Prepare. `app` then gets a SubmitResult, and
-   * every participant that hasn't voted no gets an Abort. An abort needs no
-   * sync and leaves nothing on disk.
+   * `voteTimeoutMs` after the Prepare (noticing up to `retryMs` late is fine).
+   * `app` then gets a SubmitResult, and Abort goes to exactly the participants
+   * that haven't voted no. An abort needs no sync and leaves nothing on disk.
    *
    * It commits once every participant has voted yes. The decision and the list
    * of participants must be durable, at the cost of one sync, before anyone
@@ -101,7 +101,7 @@ export class Coordinator implements Node<CoordinatorMessage, CoordinatorTimer> {
   /**
    * Records that a participant has durably committed.
    *
-   * Participants that haven't acknowledged get the Commit again every
+   * Only participants that haven't acknowledged get the Commit again, every
    * `retryMs`, for as long as it takes. After the last Ack, nothing more is
    * sent and the commit is deleted from disk, without a sync.
    */

@@ -68,21 +68,23 @@ export class Participant implements Node<ParticipantMessage, InquiryTimer> {
   }
 
   /**
-   * Replies at once with a Vote. The sender is the transaction's coordinator.
+   * Replies with a Vote, without waiting for any lock. The sender is the
+   * transaction's coordinator.
    *
    * The vote is yes if all the accounts are stored here, none is locked by
    * another in-doubt transaction, and no `add` would make a balance negative.
    * If two transactions both only read an account, either vote is allowed.
+   * Account names are arbitrary, so beware of inherited ones like "toString".
    *
    * A yes carries one result per action, and may be sent only when everything
    * needed to commit after a crash is durable. It also starts a timer of
-   * `retryMs`, for 10.4. A no changes, locks and records nothing.
+   * `retryMs`, for 10.4. A no changes and locks nothing, and takes no sync.
    *
    * A duplicate Prepare:
    * - while in doubt, gets the same vote with the same result;
    * - after a commit, changes and locks nothing, and needs no reply;
-   * - after an abort, may be treated as new, since the coordinator will answer
-   *   Abort again (but see `#onInquire`).
+   * - after an abort, gets a no or is treated as new, which is safe because the
+   *   coordinator will answer Abort again (but see `#onInquire`).
    */
   #prepare(ctx: ParticipantContext, from: NodeId, prepare: Prepare<Work>): void {
     todo("10.2");
@@ -94,10 +96,10 @@ export class Participant implements Node<ParticipantMessage, InquiryTimer> {
    * once, however often the Commit arrives and wherever a crash falls. Every
    * commit is remembered forever, even a read-only one.
    *
-   * Every Commit, including a duplicate, gets an Ack as soon as the commit is
-   * durable, in the same handler. The Ack is optional if the Commit came from
-   * another participant (10.5). A correct coordinator commits only what this
-   * participant has voted yes on, so no other case needs handling.
+   * Decided and Ack may be sent only once the commit is durable. Every Commit,
+   * including a duplicate, gets an Ack, which is optional if the Commit came
+   * from another participant (10.5). A correct coordinator commits only what
+   * this participant has voted yes on, so no other case needs handling.
    */
   #commit(ctx: ParticipantContext, from: NodeId, id: TransactionId): void {
     todo("10.2");

@@ -38,7 +38,7 @@ export interface Submit {
   readonly requestId: string;
   /**
    * Each participant's work, which is opaque to the coordinator. There is at least one
-   * participant, and its name may be any string, even "constructor".
+   * participant.
    */
   readonly work: { readonly [participant: NodeId]: Json };
 }

@@ -1,6 +1,111 @@
-// The tests of part 10.2, by topic.
-import "./2-participant/voting.test.ts";
-import "./2-participant/locking.test.ts";
-import "./2-participant/outcomes.test.ts";
-import "./2-participant/duplicate-prepares.test.ts";
-import "./2-participant/many-transactions.test.ts";
+import { test } from "vitest";
+import type { Action, ParticipantMessage } from "#protocol/10-two-phase-commit";
+import * as work from "#work/10-two-phase-commit";
+import { assertEqual, type Choices, type NodeDriver, vary } from "../../testkit/index.ts";
+import { checkParticipant, type ParticipantModel } from "./model/participant.ts";
+import { planCrash } from "./model/shared.ts";
+import { SyncCountingHarness } from "./unit/sync-counting-harness.ts";
+
+const withCrashes = { faults: "crashes", asks: "nobody" } as const;
+
+const deposit = (account: string, ref: string): Action => ({ op: "add", account, amount: 1, ref });
+
+/** Runs one transaction, with a crash during or right after its Prepare or its outcome. */
+function crashOneTransaction(
+  p1: ParticipantModel,
+  random: Choices,
+  node: NodeDriver<ParticipantMessage>,
+): void {
+  const txn = p1.create();
+  const steps = [() => p1.prepare(txn), () => p1.sendOutcome(txn, random.chance(0.1) ? "abort" : "commit")];
+  const crashStep = Number(!random.chance(0.3));
+  for (const [i, step] of steps.slice(0, crashStep + 1).entries()) {
+    const crashesInHandler = i === crashStep && random.chance(0.7);
+    if (crashesInHandler) planCrash(random, node);
+    step();
+    node.settle();
+    if (i === crashStep && !crashesInHandler) node.crash();
+  }
+  p1.sendStaleAbort(txn);
+}
+
+test("neither an abort nor a no vote takes a sync", () => {
+  const account = vary("ann");
+  const config = { accounts: { [account]: 100 }, retryMs: 200, cooperativeTermination: false };
+  const p1 = new SyncCountingHarness<ParticipantMessage>(() => new work.Participant(config), "p1", ["c"]);
+  const prepare = (id: string, amount: number, expected: string) => {
+    const actions = [{ op: "add", account, amount, ref: id }] as const;
+    const sent = p1.receiveAndSettle("c", { type: "Prepare", id, work: actions, participants: ["p1"] });
+    const [vote = "none"] = sent.flatMap(({ message }) =>
+      message.type === "Vote" ? [message.yes ? "yes" : "no"] : [],
+    );
+    assertEqual(vote, expected, `${account} holds 100. The vote on ${id} (add ${amount} to ${account})`);
+  };
+  prepare("c-1", 1, "yes");
+  const abort = () => p1.receiveAndSettle("c", { type: "Abort", id: "c-1" });
+  assertEqual(p1.countSyncs(abort), 0, "Syncs for an Abort (invariant 11)");
+  assertEqual(
+    p1.countSyncs(() => prepare("c-2", -101, "no")),
+    0,
+    "Syncs for a no vote (invariant 11)",
+  );
+});
+
+test("the participant votes, locks, commits and aborts correctly without faults", () =>
+  checkParticipant(work, { faults: "none", asks: "nobody" }, 20));
+
+test("the participant tolerates lost, delayed and duplicate messages", () =>
+  checkParticipant(work, { faults: "network", asks: "nobody" }, 40));
+
+test("a vote and an acknowledged commit survive a crash at any point", () =>
+  checkParticipant(work, { ...withCrashes, allowsRepeatedReports: true }, 80, crashOneTransaction));
+
+test("a commit is reported only once, wherever a crash falls", () =>
+  checkParticipant(work, withCrashes, 50, crashOneTransaction));
+
+test("an account is unlocked only when no in-doubt transaction uses it", () =>
+  checkParticipant(work, { ...withCrashes, accountCount: 1 }, 40, (p1, random, node) => {
+    const [account] = p1.accounts as [string];
+    const areReaders = random.chance(0.3);
+    const action: Action = areReaders ? { op: "read", account } : deposit(account, vary("r"));
+    const [first, second] = [p1.create([action]), p1.create([action])];
+    p1.prepare(first);
+    node.settle();
+    if (!areReaders) {
+      p1.sendOutcome(first, "abort");
+      node.settle();
+      // The crash keeps the second unsynced write, which may be a prepare record, and loses the abort.
+      node.plannedCrash = {
+        minWrites: 0,
+        position: random.pick([1, 1, 0, 2]),
+        survivingWrites: 2,
+        downMs: 0,
+      };
+    }
+    for (const txn of [second, first, second]) {
+      p1.prepare(txn);
+      node.settle();
+    }
+    for (const txn of random.shuffle([first, second])) {
+      p1.sendOutcome(txn, random.pick(["abort", "commit"]));
+      p1.probe([account]);
+    }
+  }));
+
+test("the participant follows its contract across crashes", () => checkParticipant(work, withCrashes, 60));
+
+test("many concurrent transactions have independent outcomes", () =>
+  checkParticipant(work, { ...withCrashes, accountCount: 120 }, 1, (p1, random, node) => {
+    const transactions = p1.accounts.map((account, i) => p1.create([deposit(account, `r${i}`)]));
+    for (const txn of transactions) p1.prepare(txn);
+    node.settle();
+    node.crash();
+    for (const txn of random.shuffle(transactions).slice(50))
+      p1.sendOutcome(txn, random.pick(["commit", "abort"]));
+    for (const account of p1.accounts) p1.probe([account]);
+  }));
+
+test("a commit is remembered forever", () =>
+  checkParticipant(work, { ...withCrashes, accountCount: 1 }, 1, (p1) => {
+    for (let i = 1; i <= 1100; i++) p1.runTransaction([deposit(p1.accounts[0] as string, `r${i}`)], "commit");
+  }));

@@ -1,73 +1,96 @@
 import { test } from "vitest";
+import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Action, Cost, Exercise, Outcome, ReadResult } from "#protocol/10-two-phase-commit";
+import type { Action, Cost, Exercise, Outcome, Placement, ReadResult } from "#protocol/10-two-phase-commit";
 import * as work from "#work/10-two-phase-commit";
-import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  drawKeys,
+  drawNodeIds,
+  fuzz,
+  runScenario,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
 import { scenarios } from "./scenarios.ts";
 import { measureCost } from "./unit/cost.ts";
 
 const { abortCost, auditWork, commitCost, sumBalances, transferWork }: Exercise = work;
 
-const placement = { ann: "p1", bob: "p2", cat: "p1", dan: "p3" };
+/** Draws the accounts of a bank, which may be empty, and places them on a few participants. */
+function drawPlacement(random: Choices, minAccounts: number): Placement {
+  const participants = drawNodeIds(random, random.size(1, 12), "p");
+  const accounts = drawKeys(random, random.size(minAccounts, 60), { allowUnusual: true });
+  return Object.fromEntries(accounts.map((account) => [account, random.pick(participants)]));
+}
 
-function checkSplitsWork(): void {
-  const postings = [
-    { account: "bob", amount: 5 },
-    { account: "cat", amount: -2 },
-    { account: "ann", amount: -3 },
-    { account: "dan", amount: 0 },
-  ];
-  const add = (account: string, amount: number): Action => ({ op: "add", account, amount, ref: "t7" });
-  assertEqual(
-    transferWork(placement, postings, "t7"),
-    { p1: [add("cat", -2), add("ann", -3)], p2: [add("bob", 5)], p3: [add("dan", 0)] },
-    `transferWork for t7 (bob +5, cat -2, ann -3, dan +0), with the placement ${formatValue(placement)}`,
+function groupActions(placement: Placement, actions: readonly Action[]): { [participant: NodeId]: Action[] } {
+  const groups = Object.values(placement).map(
+    (participant) =>
+      [participant, actions.filter(({ account }) => placement[account] === participant)] as const,
   );
-  assertEqual(transferWork(placement, [], "t8"), {}, "transferWork with no postings");
-  const audit = Object.entries(auditWork(placement)).map(([id, actions]) => [
+  return Object.fromEntries(groups.filter(([, group]) => group.length > 0));
+}
+
+test("a transfer is split by participant", () =>
+  checkProperty(
+    (random) => {
+      const placement = drawPlacement(random, 1);
+      const accounts = random.shuffle(Object.keys(placement)).slice(0, random.size(0, 60));
+      const postings = accounts.map((account) => ({
+        account,
+        amount: random.pick([5, -3, 0, -60, 2 ** 33]),
+      }));
+      const ref = random.pick([vary("t7"), ""]);
+      const actions = postings.map((posting): Action => ({ op: "add", ...posting, ref }));
+      assertEqual(
+        transferWork(placement, postings, ref),
+        groupActions(placement, actions),
+        `transferWork(${formatValue(placement)}, ${formatValue(postings)}, ${formatValue(ref)})`,
+      );
+    },
+    { runs: 60 },
+  ));
+
+test("an audit reads every account, and sumBalances adds up its results", () =>
+  checkProperty(
+    (random) => {
+      const placement = drawPlacement(random, 0);
+      const reads = Object.keys(placement).map((account): Action => ({ op: "read", account }));
+      const expected = groupActions(placement, reads);
+      assertEqual(
+        sortActions(auditWork(placement)),
+        sortActions(expected),
+        `auditWork(${formatValue(placement)})`,
+      );
+      let sum = 0;
+      const read = ({ account }: Action): ReadResult => {
+        const balance = random.pick([40, 0, 61, 2 ** 33]);
+        sum += balance;
+        return { account, balance, ref: random.pick([null, vary("t7")]) };
+      };
+      const results = Object.fromEntries(
+        Object.entries(expected).map(([id, actions]) => [id, actions.map(read)]),
+      );
+      if (random.chance(0.2)) results.p0 = [];
+      assertEqual(sumBalances(results), sum, `sumBalances(${formatValue(results)})`);
+    },
+    { runs: 60 },
+  ));
+
+/** An audit's reads may be in any order. */
+function sortActions(work: { readonly [participant: NodeId]: readonly Action[] }): unknown {
+  if (typeof work !== "object" || work === null) return work;
+  const compare = (a: Action, b: Action) => (a?.account < b?.account ? -1 : 1);
+  const sorted = Object.entries(work).map(([id, actions]) => [
     id,
-    actions.map(({ op, account }) => `${op} ${account}`).sort(),
+    Array.isArray(actions) ? actions.toSorted(compare) : actions,
   ]);
-  assertEqual(
-    Object.fromEntries(audit),
-    { p1: ["read ann", "read cat"], p2: ["read bob"], p3: ["read dan"] },
-    `auditWork with the placement ${formatValue(placement)}`,
-  );
+  return Object.fromEntries(sorted);
 }
-
-/** A participant's name may coincide with a property that every object inherits. */
-function checkInheritedName(): void {
-  const postings = [{ account: "ann", amount: -3 }];
-  const awkwardPlacement = { ann: "constructor" };
-  const call = `transferWork with the placement ${formatValue(awkwardPlacement)} and the postings ${formatValue(postings)}`;
-  let actual: unknown;
-  try {
-    actual = transferWork(awkwardPlacement, postings, "t9");
-  } catch (error) {
-    const hint = "Every object inherits `constructor`, so group the actions in a Map";
-    assertThat(false, `${call} threw "${(error as Error).message}". ${hint}`);
-  }
-  assertEqual(actual, { constructor: [{ op: "add", account: "ann", amount: -3, ref: "t9" }] }, call);
-}
-
-test("transfers and audits are split by participant", () => {
-  checkSplitsWork();
-  checkInheritedName();
-});
-
-test("sumBalances adds up an audit's results", () => {
-  const result = (account: string, balance: number): ReadResult => ({ account, balance, ref: null });
-  assertEqual(
-    sumBalances({
-      p1: [result("ann", 40), result("cat", 40)],
-      p2: [result("bob", 61), result("dan", 0)],
-      p3: [result("eve", 40)],
-    }),
-    181,
-    "The sum of ann = 40, cat = 40, bob = 61, dan = 0 and eve = 40",
-  );
-  assertEqual(sumBalances({}), 0, "The sum of no accounts");
-});
 
 const labels: { readonly [field in keyof Cost]: string } = {
   messages: "messages between nodes",
@@ -83,19 +106,22 @@ function computeMinCost(outcome: Outcome, n: number): Cost {
     : { messages: 3 * n - 1, forcedWrites: n - 1, delaysToDecision: 2, delaysToCompletion: 3 };
 }
 
-test("commitCost and abortCost give the costs of presumed abort", () => {
-  for (const n of [2, 3, 7]) {
-    for (const field of fields) {
-      const label = `.${field}, the number of ${labels[field]}`;
-      assertEqual(commitCost(n)?.[field], computeMinCost("commit", n)[field], `commitCost(${n})${label}`);
-      assertEqual(abortCost(n)?.[field], computeMinCost("abort", n)[field], `abortCost(${n})${label}`);
-    }
-  }
-});
+test("commitCost and abortCost give the costs of presumed abort", () =>
+  checkProperty(
+    (random) => {
+      const n = random.size(2, 1000);
+      for (const field of fields) {
+        const label = `.${field}, the number of ${labels[field]}`;
+        assertEqual(commitCost(n)?.[field], computeMinCost("commit", n)[field], `commitCost(${n})${label}`);
+        assertEqual(abortCost(n)?.[field], computeMinCost("abort", n)[field], `abortCost(${n})${label}`);
+      }
+    },
+    { runs: 30 },
+  ));
 
 function checkMeasuredCost(outcome: Outcome): void {
   for (const n of [1, 3, 5]) {
-    const actual = measureCost(work, n, outcome);
+    const actual = measureCost(work, n, outcome, varyNumber(1, 1, 500));
     const budget = computeMinCost(outcome, n);
     const run = `In a fault-free ${outcome} with ${n} ${n === 1 ? "participant" : "participants"}`;
     assertThat(Number.isFinite(actual.delaysToDecision), `${run}, the application was never told ${outcome}`);

@@ -14,6 +14,12 @@ const prepareDebit = (id: string, amount: number): Prepare<Work> => {
   return { type: "Prepare", id, work, participants: ["p1"] };
 };
 
+/** Delivers a message from c, and allows the 5 ms that a node may take to batch its work. */
+function deliver(p1: NodeHarness<ParticipantMessage, unknown>, message: ParticipantMessage): void {
+  p1.receive("c", message);
+  p1.advance(5);
+}
+
 export const properties = ({ findSerialOrder, Participant }: Exercise): PropertyList => [
   example("an audit that saw half of a transfer isn't serializable", () => {
     const step = (op: "read" | "write", key: string, value: number) => ({ op, key, value });
@@ -30,18 +36,18 @@ export const properties = ({ findSerialOrder, Participant }: Exercise): Property
 
   example("a participant that has voted yes keeps the account locked, even after a crash", () => {
     const p1 = new NodeHarness(new Participant(config), { self: "p1", peers: ["c"] });
-    p1.receive("c", prepareDebit("t1", 10));
+    deliver(p1, prepareDebit("t1", 10));
     p1.crash();
     p1.restart(new Participant(config));
-    p1.receive("c", prepareDebit("t2", 10));
+    deliver(p1, prepareDebit("t2", 10));
     return !p1.sent.some(({ message }) => message.type === "Vote" && message.id === "t2" && message.yes);
   }),
 
   example("a commit changes each account exactly once", () => {
     const p1 = new NodeHarness(new Participant(config), { self: "p1", peers: ["c"] });
-    p1.receive("c", prepareDebit("t1", 10));
-    for (let i = 0; i < 2; i++) p1.receive("c", { type: "Commit", id: "t1" });
-    p1.receive("c", prepareDebit("t2", 40));
+    deliver(p1, prepareDebit("t1", 10));
+    for (let i = 0; i < 2; i++) deliver(p1, { type: "Commit", id: "t1" });
+    deliver(p1, prepareDebit("t2", 40));
     const vote = p1.sent
       .map(({ message }) => message)
       .find((message) => message.type === "Vote" && message.id === "t2");

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "10-two-phase-commit",
   title: "Two-phase commit",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 8, 9],
   parts: [
     {
       part: "10.1",

@@ -1,10 +1,10 @@
-import { faultKinds, type Scenario, scenario } from "#lib/nemesis";
+import { faultKinds, type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { app, type Invariant, type NodeId, type SimEvent, type Simulation } from "#lib/sim";
 import type { Exercise } from "#protocol/10-two-phase-commit";
 import {
   accountNames,
-  type BankPlan,
   bankCluster,
+  type ClientSpec,
   finalAudit,
   randomClient,
   scriptedClient,
@@ -13,13 +13,11 @@ import {
 import { figureScenarios } from "./cluster/figure-scenarios.ts";
 import { type Message, pastTense } from "./cluster/invariants.ts";
 
-const transfer = { postings: toPostings({ ann: -60, cat: 30, eve: 30 }) };
-
-/** Returns a plan with a single transfer across all three participants, coordinated by c. */
-const oneTransfer = (requests: Parameters<typeof scriptedClient>[1] = [transfer]): BankPlan => ({
-  clients: { c: [scriptedClient("t1", requests)] },
-  cooperativeTermination: true,
-});
+/** Returns a client that moves 60 from ann at p1, and divides it between cat at p2 and eve at p3. */
+function transferClient(setting: ScenarioContext): ClientSpec {
+  const share = setting.random("transfer").between(1, 59);
+  return scriptedClient("t1", [{ postings: toPostings({ ann: -60, cat: share, eve: 60 - share }) }]);
+}
 
 /** Counts the messages of one type that a node sent in an event. */
 function countSent(event: SimEvent, type: Message["type"]): number {
@@ -56,7 +54,8 @@ function blocksWhileDown(coordinator: NodeId): Invariant {
         if (effect.effect !== "send") continue;
         const message = effect.message as Message;
         if (effect.to === app && message.type === "Decided") {
-          return `Unilateral decision: ${event.node} told its application that ${message.id} ${pastTense[message.outcome]} while ${coordinator} was down. Everyone had voted yes, so ${coordinator} could have decided either way.`;
+          const text = `Unilateral decision: ${event.node} told its application that ${message.id} ${pastTense[message.outcome]} while ${coordinator} was down. Everyone had voted yes, so ${coordinator} could have decided either way.`;
+          return { text, about: [message.id] };
         }
         if (message.type === "Vote" && message.yes && effect.to === "d") {
           return `Missing lock: ${event.node} let d read an account while in doubt about ${coordinator}'s transaction.`;
@@ -76,7 +75,7 @@ function blockingScenario(name: string, isDecided: boolean): Scenario<Exercise> 
     build(setting) {
       const cluster = bankCluster(setting, {
         clients: {
-          c: [scriptedClient("t1", [transfer])],
+          c: [transferClient(setting)],
           d: [{ ...finalAudit(1_000), next: () => ({ audit: ["ann"] }), thinkMs: 20_000 }],
         },
         cooperativeTermination: true,
@@ -117,7 +116,10 @@ function terminationScenario(
     faultsMs: 0,
     healMs: 10_000,
     build(setting) {
-      const cluster = bankCluster(setting, oneTransfer());
+      const cluster = bankCluster(setting, {
+        clients: { c: [transferClient(setting)] },
+        cooperativeTermination: true,
+      });
       const decided = new Map<NodeId, string>();
       const observer: Invariant = {
         name: "cooperative termination finds any outcome that a peer can supply (invariant 10)",

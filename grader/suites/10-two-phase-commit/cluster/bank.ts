@@ -69,7 +69,7 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
     history: history as History<unknown, unknown>,
     invariants: [
       noVotes,
-      ...toInvariants([atomicity(), unanimityPerResult()], "messages"),
+      ...toInvariants([atomicity(), unanimityPerResult()], "messages").map(focusOnTransaction),
       conservation(clients),
       completeResults(clients),
       exactlyOnce(clients),
@@ -84,6 +84,22 @@ export function bankCluster(setting: ScenarioContext, plan: BankPlan): Cluster<E
       },
     },
     completed: () => clients.reduce((sum, { committed }) => sum + committed, 0),
+  };
+}
+
+/** Makes the trace of a violation show the transactions that the offending event sent messages about. */
+function focusOnTransaction(invariant: Invariant): Invariant {
+  return {
+    name: invariant.name,
+    onEvent(event, sim) {
+      const violation = invariant.onEvent?.(event, sim);
+      if (!violation) return undefined;
+      const messages = event.effects.flatMap((effect) =>
+        effect.effect === "send" ? [effect.message as Message] : [],
+      );
+      const about = messages.flatMap((message) => ("id" in message ? [message.id] : []));
+      return typeof violation === "string" ? { text: violation, about } : { about, ...violation };
+    },
   };
 }
 

@@ -43,10 +43,7 @@ export function unanimityPerResult(): SafetyProperty {
     (action) => {
       if (action.kind !== "send" && action.kind !== "notify") return undefined;
       const { node, message } = action;
-      if (message.type === "Prepare") {
-        const { id, participants } = message;
-        return participants.map((other) => ({ key: `participants of ${id}`, value: other, text: "" }));
-      }
+
       if (message.type === "Vote" && message.yes) {
         const text = describeYesVote(node, message.id);
         return { key: text, text };

@@ -7,10 +7,14 @@ import {
   Simulation,
 } from "#lib/sim";
 import type { Cost, Exercise, Outcome, Submit, Work } from "#protocol/10-two-phase-commit";
-import { silentApplication, timeouts } from "../cluster/bank.ts";
+import { silentApplication } from "../cluster/bank.ts";
 import type { Message } from "../cluster/invariants.ts";
 
-const delayMs = 10;
+/** This is long enough that batching at every hop adds up to less than one more delay. */
+const delayMs = 100;
+
+/** These are long enough that not even a periodic timer retransmits anything during the measurement. */
+const timeouts = { retryMs: 60_000, voteTimeoutMs: 60_000 };
 
 /** When the measured transaction starts. A warm-up transaction runs first, so that amortized costs don't count. */
 const startMs = 2_000;
@@ -25,10 +29,11 @@ export function measureCost(
   { Coordinator, Participant }: Pick<Exercise, "Coordinator" | "Participant">,
   participantCount: number,
   outcome: Outcome,
+  deposit = 1,
 ): MeasuredCost {
   const participants = Array.from({ length: participantCount }, (_, i) => `p${i + 1}`);
   const work = participants.map((id, i): [NodeId, Work] => {
-    const amount = outcome === "abort" && i === participantCount - 1 ? -1_000 : 1;
+    const amount = outcome === "abort" && i === participantCount - 1 ? -1_000 : deposit;
     return [id, [{ op: "add", account: `a-${id}`, amount, ref: "t1" }]];
   });
   const warmUp = work.map(([id]) => [id, [{ op: "add", account: `a-${id}`, amount: 1, ref: "t0" }]]);
@@ -72,8 +77,8 @@ export function measureCost(
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([id, count]) => `${id} ${count}`)
       .join(", "),
-    delaysToDecision: (decisionMs - startMs) / delayMs,
-    delaysToCompletion: (lastDeliveryMs - startMs) / delayMs,
+    delaysToDecision: Math.floor((decisionMs - startMs) / delayMs),
+    delaysToCompletion: Math.floor((lastDeliveryMs - startMs) / delayMs),
   };
 }
 

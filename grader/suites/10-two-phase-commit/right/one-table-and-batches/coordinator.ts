@@ -97,7 +97,6 @@ export class Coordinator implements Node<CoordinatorMessage, "tick" | VoteTimeou
     this.#undecided = [...this.#undecided, open];
     this.#sendPrepares(ctx, open);
     ctx.setTimer({ voteTimeout: id }, this.#config.voteTimeoutMs);
-    ctx.setTimer("tick", this.#config.retryMs);
   }
 
   /** Sends Prepare to the participants that haven't voted. */
@@ -122,7 +121,6 @@ export class Coordinator implements Node<CoordinatorMessage, "tick" | VoteTimeou
     for (const to of participants) ctx.send(to, { type: "Commit", id });
     const results = Object.fromEntries(open.results.filter(([voter]) => participants.includes(voter)));
     ctx.send(app, { type: "SubmitResult", requestId, id, outcome: "commit", results });
-    ctx.setTimer("tick", this.#config.retryMs);
   }
 
   #abort(ctx: NodeContext, { id, requestId, work }: UndecidedTransaction, noVoter?: NodeId): void {

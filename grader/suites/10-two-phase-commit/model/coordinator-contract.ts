@@ -1,0 +1,267 @@
+import { app, canonical, type NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type {
+  CoordinatorConfig,
+  CoordinatorMessage,
+  Outcome,
+  Prepare,
+  Submit,
+  SubmitResult,
+  TransactionId,
+  Vote,
+} from "#protocol/10-two-phase-commit";
+import { assertEqual, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { pastTense } from "../cluster/invariants.ts";
+import {
+  type CoordinatorTransaction,
+  collectResults,
+  describeVotes,
+  Exchange,
+  listPeers,
+} from "./coordinator-state.ts";
+import { fail } from "./shared.ts";
+
+/** Judges every message of the coordinator c, and sets the deadlines for those that it owes. */
+export class CoordinatorContract {
+  readonly transactions = new Map<TransactionId, CoordinatorTransaction>();
+  /** The transactions for which c has yet to send a Prepare. No two have the same participants. */
+  unstarted: CoordinatorTransaction[] = [];
+  readonly #config: CoordinatorConfig;
+  readonly #node: NodeDriver<CoordinatorMessage>;
+  #startMs = 0;
+
+  constructor(config: CoordinatorConfig, node: NodeDriver<CoordinatorMessage>) {
+    [this.#config, this.#node] = [config, node];
+  }
+
+  onStart(): void {
+    this.#startMs = this.#node.nowMs;
+    this.unstarted = [];
+    for (const { exchanges } of this.transactions.values()) {
+      for (const exchange of exchanges.values())
+        [exchange.ackMs, exchange.lastCommitMs] = [undefined, undefined];
+    }
+  }
+
+  onDeliver(from: NodeId, message: CoordinatorMessage): void {
+    if (message.type === "Submit") return this.#onSubmit(message);
+    const txn = this.transactions.get(message.id) as CoordinatorTransaction;
+    const exchange = txn.exchanges.get(from);
+    if (!exchange) return;
+    if (message.type === "Ack") {
+      exchange.hasAcked = true;
+      exchange.ackMs ??= this.#node.nowMs;
+      return;
+    }
+    exchange.lastVoteOrInquiryMs = this.#node.nowMs;
+    const isCollectingVotes = !txn.outcome && txn.incarnation === this.#node.incarnation;
+    if (message.type === "Vote") {
+      if (isCollectingVotes) this.#onVote(txn, from, exchange, message);
+    } else if (isCollectingVotes) txn.hasInquiry = true;
+    else {
+      const { outcomeCount } = exchange;
+      const history = txn.outcome ? `which c has ${pastTense[txn.outcome]}` : "which began before c crashed";
+      this.#node.expectWithin(
+        0,
+        () => exchange.outcomeCount > outcomeCount,
+        () => `${from} inquired about ${txn.id}, ${history}. Expected an answer, got none (invariant 10)`,
+      );
+    }
+  }
+
+  #onSubmit(submit: Submit): void {
+    const { nowMs, incarnation } = this.#node;
+    const exchanges = new Map(Object.keys(submit.work).map((peer) => [peer, new Exchange()]));
+    const txn: CoordinatorTransaction = { submit, submitMs: nowMs, incarnation, exchanges };
+    this.unstarted.push(txn);
+    const listMissing = () => listPeers(txn, ({ isPrepareSent }) => !isPrepareSent);
+    this.#node.expectWithin(
+      0,
+      () => listMissing().length === 0,
+      () =>
+        `The application submitted ${formatValue(submit.requestId)} with the work ${formatValue(submit.work)}. Expected a Prepare with one new ID for every participant, got none for ${listMissing().join(", ")}`,
+    );
+    const { voteTimeoutMs, retryMs } = this.#config;
+    this.#node.expectWithin(
+      voteTimeoutMs + retryMs + maxBatchMs,
+      () => txn.outcome !== undefined,
+      () =>
+        `Missed timeout: ${describeVotes(txn)} after ${this.#node.nowMs - nowMs} ms, and voteTimeoutMs is ${voteTimeoutMs}. Expected an abort, got no decision (invariant 10)`,
+    );
+  }
+
+  #onVote(txn: CoordinatorTransaction, from: NodeId, exchange: Exchange, { yes, result }: Vote): void {
+    if (!yes) {
+      exchange.hasVotedNo = true;
+      this.#node.expectWithin(
+        0,
+        () => txn.outcome !== undefined || exchange.yes !== undefined,
+        () => `${from} voted no on ${txn.id}. Expected an abort, got no decision`,
+      );
+      return;
+    }
+    exchange.yes = { result };
+    if (listPeers(txn, (other) => !other.yes).length > 0) return;
+    txn.unanimousMs ??= this.#node.nowMs;
+    this.#node.expectWithin(
+      0,
+      () => txn.outcome !== undefined || listPeers(txn, ({ hasVotedNo }) => hasVotedNo).length > 0,
+      () =>
+        `Every participant voted yes on ${txn.id}, with the results ${formatValue(collectResults(txn))}. Expected a commit, got no decision`,
+    );
+  }
+
+  onSend(to: NodeId, message: CoordinatorMessage): void {
+    if (message?.type === "Prepare") return this.#checkPrepare(to, message);
+    const txn = this.transactions.get((message as SubmitResult | undefined)?.id as TransactionId);
+    // A crash may have come between logging the start of a transaction and sending its Prepares.
+    if (!txn && message?.type === "Abort" && to !== app && this.#node.incarnation > 1) return;
+    if (!txn) fail(`c sent ${to} ${formatMessage(message)}, but it has sent no Prepare with that ID`);
+    const exchange = txn.exchanges.get(to);
+    // An outsider that has sent a stray vote may be told the outcome too.
+    const isOutcome = message.type === "Abort" || (message.type === "Commit" && txn.outcome === "commit");
+    if (message.type === "SubmitResult" && to === app) this.#checkResult(txn, message);
+    else if (message.type === "Commit" && exchange) this.#checkCommit(txn, to, exchange);
+    else if (message.type === "Abort" && exchange) {
+      // After the last Ack, c may forget the commit and presume abort.
+      const isForgotten = listPeers(txn, ({ hasAcked }) => !hasAcked).length === 0;
+      if (!isForgotten) this.#checkOutcome(txn, "abort", `sent ${to} Abort`);
+      exchange.outcomeCount++;
+    } else if (to === app || !isOutcome)
+      fail(
+        `Misdirected message: c sent ${message.type} for ${txn.id} to ${to}. Its participants are ${listPeers(txn).join(", ")}`,
+      );
+  }
+
+  #checkPrepare(to: NodeId, { id, work, participants }: Prepare): void {
+    if (typeof id !== "string") fail(`The ID in c's Prepare: expected a string, got ${formatValue(id)}`);
+    const listed = Array.isArray(participants) ? participants.toSorted() : participants;
+    const matches = (txn: CoordinatorTransaction) => canonical(listPeers(txn).sort()) === canonical(listed);
+    let txn = this.transactions.get(id);
+    if (txn && txn.incarnation !== this.#node.incarnation)
+      fail(
+        `Reused ID: c sent a Prepare for ${id}, an ID that it had already used before a crash (invariant 9)`,
+      );
+    const isStale = txn?.decisionMs !== undefined && txn.decisionMs + maxBatchMs < this.#node.nowMs;
+    if (txn && this.unstarted.some(matches) && (isStale || !matches(txn)))
+      fail(`Reused ID: c gave a new transaction the ID ${id}, which it had already used (invariant 9)`);
+    if (isStale)
+      fail(`c sent ${to} a Prepare for ${id}, which it has already decided. Expected no more Prepares`);
+    if (!txn) {
+      txn = this.unstarted.find(matches) ?? this.unstarted[0];
+      if (!txn)
+        fail(
+          `c sent ${to} a Prepare with the new ID ${id}. Expected one ID per Submit, shared by all participants`,
+        );
+      this.unstarted.splice(this.unstarted.indexOf(txn), 1);
+      txn.id = id;
+      this.transactions.set(id, txn);
+    }
+    const exchange = txn.exchanges.get(to);
+    if (!exchange)
+      fail(`c sent a Prepare for ${id} to ${to}, but its participants are ${listPeers(txn).join(", ")}`);
+    assertEqual(listed, listPeers(txn).sort(), `The participants in c's Prepare for ${id}`);
+    assertEqual(work, txn.submit.work[to], `The work in c's Prepare for ${id} to ${to}`);
+    exchange.isPrepareSent = true;
+  }
+
+  #checkResult(txn: CoordinatorTransaction, message: SubmitResult): void {
+    const { id, outcome } = message;
+    if (outcome !== "commit" && outcome !== "abort")
+      fail(
+        `The outcome in c's SubmitResult for ${id}: expected commit or abort, got ${formatValue(outcome)}`,
+      );
+    this.#checkOutcome(txn, outcome, `reported ${outcome} to its application`);
+    if (txn.incarnation !== this.#node.incarnation)
+      fail(
+        `c sent a SubmitResult for ${id}, which was submitted before it crashed. Expected none, since the application crashed too`,
+      );
+    if (txn.isReported) fail(`c sent a second SubmitResult for ${id}. Expected exactly one`);
+    txn.isReported = true;
+    const results = outcome === "commit" ? collectResults(txn) : null;
+    const expected = { type: "SubmitResult", requestId: txn.submit.requestId, id, outcome, results };
+    assertEqual(message, expected, `The SubmitResult for ${id}`);
+  }
+
+  #checkCommit(txn: CoordinatorTransaction, to: NodeId, exchange: Exchange): void {
+    const { nowMs } = this.#node;
+    this.#checkOutcome(txn, "commit", `sent ${to} Commit`);
+    const isReply = exchange.lastVoteOrInquiryMs + maxBatchMs >= nowMs;
+    if (exchange.ackMs !== undefined && exchange.ackMs + 2 * maxBatchMs < nowMs && !isReply)
+      fail(
+        `c received ${to}'s Ack for ${txn.id} ${nowMs - exchange.ackMs} ms ago, but sent it Commit again. Expected retransmissions only to participants that haven't acknowledged`,
+      );
+    this.#checkCommitGap(txn, to, exchange);
+    exchange.lastCommitMs = nowMs;
+    exchange.outcomeCount++;
+  }
+
+  /** Checks a message that reveals an outcome. The first one fixes it, and starts the deadline for telling the rest. */
+  #checkOutcome(txn: CoordinatorTransaction, outcome: Outcome, action: string): void {
+    if (txn.outcome === outcome) return;
+    const { nowMs, incarnation } = this.#node;
+    if (txn.outcome) {
+      const missing = listPeers(txn, ({ hasAcked }) => !hasAcked).join(", ");
+      const acks = txn.outcome === "commit" && missing ? ` and has no Ack from ${missing}` : "";
+      const restart = txn.incarnation === incarnation ? "" : ", after a restart,";
+      fail(
+        `Conflicting outcomes: c has ${pastTense[txn.outcome]} ${txn.id}${acks}, but${restart} it ${action} (invariant 2)`,
+      );
+    }
+    if (outcome === "commit" && txn.unanimousMs === undefined)
+      fail(`Premature commit: ${describeVotes(txn)}, but c ${action} (invariant 3)`);
+    [txn.outcome, txn.decisionMs] = [outcome, nowMs];
+    if (txn.incarnation !== incarnation) return;
+    if (outcome === "abort") this.#checkReasonToAbort(txn, action);
+    const listUninformed = () => [
+      ...(txn.isReported ? [] : ["its application"]),
+      ...listPeers(
+        txn,
+        ({ outcomeCount, hasVotedNo }) => outcomeCount === 0 && (outcome === "commit" || !hasVotedNo),
+      ),
+    ];
+    this.#node.expectWithin(
+      0,
+      () => listUninformed().length === 0,
+      () =>
+        `c ${pastTense[outcome]} ${txn.id} when it ${action}. Expected it to tell everyone right away, but it sent nothing to ${listUninformed().join(", ")}`,
+    );
+  }
+
+  #checkReasonToAbort(txn: CoordinatorTransaction, action: string): void {
+    if (txn.hasInquiry || listPeers(txn, ({ hasVotedNo }) => hasVotedNo).length > 0) return;
+    const { voteTimeoutMs } = this.#config;
+    const waitedMs = this.#node.nowMs - txn.submitMs;
+    if (waitedMs >= voteTimeoutMs) return;
+    fail(
+      `Needless abort: nobody has voted no on ${txn.id}, and only ${waitedMs} ms of the ${voteTimeoutMs} ms timeout have passed, but c ${action}`,
+    );
+  }
+
+  /** Checks that every participant that owes an Ack is still being sent Commit. */
+  checkRetransmissions(): void {
+    for (const txn of this.transactions.values()) {
+      if (txn.outcome !== "commit") continue;
+      for (const [peer, exchange] of txn.exchanges) this.#checkCommitGap(txn, peer, exchange);
+    }
+  }
+
+  #checkCommitGap(txn: CoordinatorTransaction, peer: NodeId, { hasAcked, lastCommitMs }: Exchange): void {
+    const { nowMs, incarnation } = this.#node;
+    const { retryMs } = this.#config;
+    const hasRestarted = txn.incarnation !== incarnation;
+    const silentMs = nowMs - (lastCommitMs ?? (hasRestarted ? this.#startMs : (txn.decisionMs as number)));
+    if (hasAcked || silentMs <= retryMs + maxBatchMs) return;
+    const history = `c committed ${txn.id} and has no Ack from ${peer}, but sent it no Commit`;
+    const expected = `Expected one every ${retryMs} ms`;
+    if (!hasRestarted || lastCommitMs !== undefined)
+      fail(`${history} for ${silentMs} ms. ${expected} (invariant 10)`);
+    // The disk only selects the message. The verdict doesn't depend on its layout.
+    const { records, entries } = this.#node.harness.disk;
+    const disk = JSON.stringify([[...records], entries]);
+    const isLost = !disk.includes(txn.id as TransactionId) || !disk.includes(peer);
+    fail(
+      `${isLost ? "Lost commit: " : ""}${history} in the ${silentMs} ms since it restarted. ${expected} (${isLost ? "invariants 5 and 7" : "invariant 10"})`,
+    );
+  }
+}

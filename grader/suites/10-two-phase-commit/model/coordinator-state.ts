@@ -1,0 +1,49 @@
+import type { Json, NodeId } from "#lib/sim";
+import type { Outcome, Submit, TransactionId } from "#protocol/10-two-phase-commit";
+
+/** What the coordinator has sent to one participant of a transaction, and received from it. */
+export class Exchange {
+  isPrepareSent = false;
+  yes: { readonly result: Json } | undefined;
+  hasVotedNo = false;
+  /** The number of Commits or Aborts sent. */
+  outcomeCount = 0;
+  lastCommitMs: number | undefined;
+  lastVoteOrInquiryMs = Number.NEGATIVE_INFINITY;
+  hasAcked = false;
+  /** When the current incarnation first received an Ack. */
+  ackMs: number | undefined;
+}
+
+/** One submitted transaction. Its ID and outcome are whatever the coordinator's messages first say they are. */
+export interface CoordinatorTransaction {
+  readonly submit: Submit;
+  readonly submitMs: number;
+  readonly incarnation: number;
+  readonly exchanges: ReadonlyMap<NodeId, Exchange>;
+  id?: TransactionId;
+  unanimousMs?: number;
+  hasInquiry?: boolean;
+  outcome?: Outcome;
+  decisionMs?: number;
+  isReported?: boolean;
+}
+
+/** Lists a transaction's participants, or those whose exchange satisfies a predicate. */
+export function listPeers(
+  { exchanges }: CoordinatorTransaction,
+  predicate = (_: Exchange) => true,
+): NodeId[] {
+  const peers: NodeId[] = [];
+  for (const [peer, exchange] of exchanges) if (predicate(exchange)) peers.push(peer);
+  return peers;
+}
+
+export function collectResults({ exchanges }: CoordinatorTransaction): { [participant: NodeId]: Json } {
+  return Object.fromEntries([...exchanges].map(([peer, { yes }]) => [peer, yes?.result ?? null]));
+}
+
+export function describeVotes(txn: CoordinatorTransaction): string {
+  const missing = listPeers(txn, ({ yes }) => !yes);
+  return `${txn.id} has ${missing.length > 0 ? `no yes vote from ${missing.join(", ")}` : "all its votes"}`;
+}

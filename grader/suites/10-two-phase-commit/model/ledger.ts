@@ -1,0 +1,118 @@
+import { canonical } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Account,
+  ParticipantConfig,
+  ParticipantMessage,
+  TransactionId,
+  WorkResult,
+} from "#protocol/10-two-phase-commit";
+import { assertEqual, type NodeDriver } from "../../../testkit/index.ts";
+import type { ParticipantTransaction } from "./participant-state.ts";
+import { fail } from "./shared.ts";
+
+/** The balances and locks that the participant p1 should have, and the votes that they allow. */
+export class Ledger {
+  readonly transactions = new Map<TransactionId, ParticipantTransaction>();
+  /** The accounts after every Commit that p1 has received. Until it applies one, the locks hide the old values. */
+  readonly accounts = new Map<string, Account>();
+  readonly #node: NodeDriver<ParticipantMessage>;
+
+  constructor({ accounts }: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
+    this.#node = node;
+    for (const [name, balance] of Object.entries(accounts)) this.accounts.set(name, { balance, ref: null });
+  }
+
+  apply({ work }: ParticipantTransaction): void {
+    for (const action of work) {
+      if (action.op !== "add") continue;
+      const { balance } = this.accounts.get(action.account) as Account;
+      this.accounts.set(action.account, { balance: balance + action.amount, ref: action.ref });
+    }
+  }
+
+  checkYes(txn: ParticipantTransaction, result: WorkResult | null): void {
+    if (txn.firstYes)
+      return assertEqual(
+        result,
+        txn.firstYes.result,
+        `p1 is in doubt about ${txn.id}. The result in its repeated vote (invariant 4)`,
+      );
+    for (const holder of this.transactions.values()) {
+      // A crash can undo an abort, which leaves two transactions holding the same lock.
+      if (holder.doubt !== "yes" || (holder.hasReceivedAbort && txn.doubt === "maybe")) continue;
+      const account = txn.findSharedAccount(holder, true);
+      if (account === undefined) continue;
+      const restart = holder.firstYes?.incarnation === this.#node.incarnation ? "" : ", has restarted,";
+      fail(
+        `Missing lock on ${formatValue(account)}: p1 voted yes on ${holder.describe()}${restart} and should be in doubt about it. For ${txn.describe()}, expected a no vote, got a yes (invariant 6)`,
+      );
+    }
+    const unknown = txn.work.find(({ account }) => !this.accounts.has(account))?.account;
+    if (unknown !== undefined) {
+      const hint = unknown in {} ? `. Every object inherits ${unknown}, so check with Object.hasOwn` : "";
+      fail(
+        `p1 has no account ${formatValue(unknown)}. For ${txn.describe()}, expected a no vote, got a yes${hint}`,
+      );
+    }
+    const expected = txn.work.map(({ account }) => ({ account, ...(this.accounts.get(account) as Account) }));
+    if (canonical(result) !== canonical(expected)) {
+      const lost = [...this.transactions.values()].find(
+        (other) =>
+          other.hasReceivedCommit &&
+          other.reportCounts.commit === 0 &&
+          other.doubt === "maybe" &&
+          txn.findSharedAccount(other) !== undefined,
+      );
+      if (lost)
+        fail(
+          `p1 voted yes on ${lost.describe()}, and crashed while committing it. For ${txn.describe()}, expected a no vote or the result ${formatValue(expected)}, got ${formatValue(result)}. Votes and locks must survive a crash, and a commit must be atomic (invariants 4, 6 and 8)`,
+        );
+      const isWellFormed =
+        Array.isArray(result) && expected.every(({ account }, i) => result[i]?.account === account);
+      const rule = isWellFormed ? "exactly the commits so far (invariant 8)" : "each action, in order";
+      assertEqual(result, expected, `Wrong result: p1's yes vote on ${txn.describe()} must reflect ${rule}`);
+    }
+    const overdrawn = this.#findOverdrawn(txn);
+    if (overdrawn !== undefined)
+      fail(
+        `Overdraft: ${this.#describeBalance(overdrawn)}. For ${txn.describe()}, expected a no vote, got a yes`,
+      );
+  }
+
+  checkNo(txn: ParticipantTransaction, askedMs: number, result: WorkResult | null): void {
+    if (txn.doubt === "yes")
+      fail(
+        `Retracted vote: p1 voted yes on ${txn.describe()}, and hasn't learned the outcome. For a duplicate Prepare, expected a yes vote, got a no (invariant 4)`,
+      );
+    if (result !== null) assertEqual(result, null, `The result in p1's no vote on ${txn.id}`);
+    const mayHaveAborted = txn.hasVotedNo || txn.hasReceivedAbort || txn.answerCounts.size > 0;
+    txn.hasVotedNo = true;
+    const hasUnknownAccount = txn.work.some(({ account }) => !this.accounts.has(account));
+    if (mayHaveAborted || hasUnknownAccount || this.#findOverdrawn(txn) !== undefined) return;
+    const sharers = [...this.transactions.values()].filter(
+      (other) => other !== txn && other.prepareTimes.length > 0 && txn.findSharedAccount(other) !== undefined,
+    );
+    if (sharers.some((other) => other.doubt !== "no" || other.busyUntilMs > askedMs)) return;
+    const balances = txn.work.slice(0, 4).map(({ account }) => this.#describeBalance(account));
+    const histories = sharers.slice(-3).map((other) => {
+      const ending = other.hasReceivedCommit ? "committed" : other.firstYes ? "aborted" : "got no yes vote";
+      return `${other.id} ${ending}`;
+    });
+    const history = histories.length > 0 ? ` (${histories.join(", ")})` : "";
+    fail(
+      `Needless no vote: ${balances.join(", ") || "the work is empty"}, and no in-doubt transaction should hold a lock${history}. For ${txn.describe()}, expected a yes vote, got a no`,
+    );
+  }
+
+  #findOverdrawn({ work }: ParticipantTransaction): string | undefined {
+    return work.find(
+      (action) =>
+        action.op === "add" && (this.accounts.get(action.account) as Account).balance + action.amount < 0,
+    )?.account;
+  }
+
+  #describeBalance(account: string): string {
+    return `${formatValue(account)} should hold ${this.accounts.get(account)?.balance}`;
+  }
+}

@@ -1,0 +1,230 @@
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type {
+  Outcome,
+  ParticipantConfig,
+  ParticipantMessage,
+  Vote,
+  WorkResult,
+} from "#protocol/10-two-phase-commit";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { Ledger } from "./ledger.ts";
+import type { ParticipantTransaction } from "./participant-state.ts";
+import { fail } from "./shared.ts";
+
+/** A participant may try its coordinator alone for a few rounds before it asks the others. */
+export const maxRoundsWithoutPeers = 6;
+
+/** Judges every message of the participant p1, and sets the deadlines for those that it owes. */
+export class ParticipantContract {
+  readonly ledger: Ledger;
+  /** Lets a run continue past a duplicate Decided, so that it can show the damage that the same bug does to data. */
+  allowsRepeatedReports = false;
+  readonly #config: ParticipantConfig;
+  readonly #node: NodeDriver<ParticipantMessage>;
+
+  constructor(config: ParticipantConfig, node: NodeDriver<ParticipantMessage>) {
+    [this.#config, this.#node] = [config, node];
+    this.ledger = new Ledger(config, node);
+  }
+
+  onDeliver(from: NodeId, { type, id }: ParticipantMessage): void {
+    const txn = this.ledger.transactions.get(id) as ParticipantTransaction;
+    if (type === "Inquire") return this.#onInquire(txn, from);
+    txn.busyUntilMs = this.#node.nowMs + maxBatchMs;
+    if (type === "Prepare") this.#onPrepare(txn);
+    else this.#onOutcome(txn, from, type === "Commit" ? "commit" : "abort");
+  }
+
+  #onPrepare(txn: ParticipantTransaction): void {
+    const { voteCount } = txn;
+    txn.prepareTimes.push(this.#node.nowMs);
+    txn.unansweredPrepares++;
+    this.#node.expectWithin(
+      0,
+      () => txn.voteCount > voteCount || txn.hasReceivedCommit || (txn.hasReceivedAbort && !txn.isRefused),
+      () => `p1 received a Prepare for ${txn.describe()}. Expected a vote, got no reply`,
+    );
+  }
+
+  #onOutcome(txn: ParticipantTransaction, from: NodeId, outcome: Outcome): void {
+    const [ackCount, reportCount] = [txn.ackCount, txn.reportCounts[outcome]];
+    const type = outcome === "commit" ? "Commit" : "Abort";
+    if (txn.doubt === "yes") {
+      const hasRestarted = txn.firstYes?.incarnation !== this.#node.incarnation;
+      this.#node.expectWithin(
+        0,
+        () => txn.reportCounts[outcome] > reportCount,
+        () =>
+          `p1 voted yes on ${txn.describe()}${hasRestarted ? ", restarted," : ""} and received ${type} from ${from}. Expected it to send Decided to its application, got nothing${hasRestarted ? ". A yes vote must survive a crash (invariant 4)" : ""}`,
+      );
+    }
+    txn.doubt = "no";
+    if (outcome === "abort") {
+      txn.lastAbortMs = this.#node.nowMs;
+      return;
+    }
+    if (!txn.hasReceivedCommit) this.ledger.apply(txn);
+    const message = txn.hasReceivedCommit ? "another Commit" : "Commit";
+    txn.hasReceivedCommit = true;
+    this.#node.expectWithin(
+      0,
+      () => txn.ackCount > ackCount || from !== txn.coordinator,
+      () => `p1 received ${message} for ${txn.id} from its coordinator, ${from}. Expected an Ack, got none`,
+    );
+  }
+
+  #onInquire(txn: ParticipantTransaction, from: NodeId): void {
+    const [answerCount, prepareCount] = [txn.answerCounts.get(from) ?? 0, txn.prepareTimes.length];
+    txn.answerCounts.set(from, answerCount);
+    if (txn.doubt !== "no" || txn.busyUntilMs > this.#node.nowMs) return;
+    this.#node.expectWithin(
+      0,
+      () => txn.answerCounts.get(from) !== answerCount || txn.prepareTimes.length > prepareCount,
+      () =>
+        `${from} inquired about ${txn.id}, and p1 isn't in doubt about it. Expected ${txn.hasReceivedCommit ? "Commit" : "Abort"}, got no reply (invariant 10)`,
+    );
+  }
+
+  onSend(to: NodeId, message: ParticipantMessage): void {
+    const txn = this.ledger.transactions.get(message?.id);
+    if (!txn) fail(`p1 sent ${to} ${formatMessage(message)}, but no transaction has that ID`);
+    const isToCoordinator = to === txn.coordinator;
+    const isToPeer = this.#config.cooperativeTermination && txn.others.includes(to);
+    const { type } = message;
+    if (type === "Vote" && isToCoordinator && txn.prepareTimes.length > 0) this.#checkVote(txn, message);
+    else if (type === "Decided" && to === app) this.#checkDecided(txn, message.outcome);
+    else if (type === "Ack" && (isToCoordinator || isToPeer)) this.#checkAck(txn, to);
+    else if (type === "Inquire" && (isToCoordinator || isToPeer)) this.#checkInquire(txn, to);
+    else if ((type === "Commit" || type === "Abort") && isToPeer) this.#checkAnswer(txn, to, type);
+    else {
+      const reason = this.#config.cooperativeTermination
+        ? `its other participants are ${formatValue(txn.others)}`
+        : "cooperative termination is off";
+      fail(
+        `Misdirected message: p1 sent ${type} for ${txn.id} to ${to}. Its coordinator is ${txn.coordinator}, and ${reason}`,
+      );
+    }
+  }
+
+  #checkVote(txn: ParticipantTransaction, { yes, result }: Vote<WorkResult>): void {
+    const { nowMs, incarnation } = this.#node;
+    txn.voteCount++;
+    txn.unansweredPrepares = Math.max(0, txn.unansweredPrepares - 1);
+    // The coordinator has decided, so it ignores the vote.
+    if (txn.hasReceivedCommit) return;
+    const askedMs =
+      txn.prepareTimes.find((ms) => ms >= nowMs - maxBatchMs) ?? (txn.prepareTimes.at(-1) as number);
+    if (!yes) return this.ledger.checkNo(txn, askedMs, result);
+    if (txn.isRefused)
+      fail(
+        `Reversed decision: p1 had told another participant to abort ${txn.id}, and then received its Prepare. Expected a no vote, got a yes (invariant 2)`,
+      );
+    if (!txn.hasReceivedAbort) this.ledger.checkYes(txn, result);
+    txn.firstYes ??= { result, incarnation };
+    txn.mayHavePrepareRecord = true;
+    txn.abortReportsLeft++;
+    txn.timerStartMs = nowMs;
+    const mayPrecedeAbort = txn.lastAbortMs !== undefined && txn.lastAbortMs + maxBatchMs > askedMs;
+    txn.doubt = mayPrecedeAbort ? "maybe" : "yes";
+  }
+
+  #checkDecided(txn: ParticipantTransaction, outcome: Outcome): void {
+    if (outcome !== "commit" && outcome !== "abort")
+      fail(
+        `The outcome in p1's Decided for ${txn.id}: expected commit or abort, got ${formatValue(outcome)}`,
+      );
+    const report = `reported ${outcome} to its application`;
+    if (!txn.firstYes && !txn.mayHavePrepareRecord && txn.unansweredPrepares === 0)
+      fail(`p1 never voted yes on ${txn.id}, but ${report}. Expected no Decided`);
+    if (outcome === "abort" && txn.hasReceivedCommit)
+      fail(
+        `Reversed commit: p1 had received Commit for ${txn.describe()}${this.#describeAck(txn)}, but ${report} (invariant 2)`,
+      );
+    if (!(outcome === "commit" ? txn.hasReceivedCommit : txn.hasReceivedAbort))
+      fail(`Unilateral decision: nobody has told p1 to ${outcome} ${txn.id}, but it ${report} (invariant 4)`);
+    const isRepeat =
+      outcome === "commit" ? txn.reportCounts.commit > 0 : txn.abortReportsLeft + txn.unansweredPrepares <= 0;
+    if (isRepeat) this.#checkRepeatedReport(txn, outcome);
+    txn.reportCounts[outcome]++;
+    txn.abortReportsLeft--;
+  }
+
+  #checkRepeatedReport(txn: ParticipantTransaction, outcome: Outcome): void {
+    const history = `${txn.describe()}${this.#describeAck(txn)}`;
+    const hasWritten = this.#node.harness.effects.some(({ effect }) => effect === "write");
+    if (txn.ackCount > 0 && hasWritten)
+      fail(
+        `Repeated commit: p1 had committed ${history}, but has committed it again. Expected a commit to be durable before the Ack, and remembered forever (invariant 8)`,
+      );
+    if (!this.allowsRepeatedReports)
+      fail(
+        `Duplicate Decided: p1 had already reported the ${outcome} of ${history}, but reported it again. Expected one report${outcome === "commit" ? ", after the commit is durable" : ""}`,
+      );
+  }
+
+  #describeAck({ ackedBy }: ParticipantTransaction): string {
+    if (ackedBy === undefined) return "";
+    return ackedBy === this.#node.incarnation
+      ? " and acknowledged it"
+      : " and acknowledged it before a crash";
+  }
+
+  #checkAck(txn: ParticipantTransaction, to: NodeId): void {
+    if (!txn.hasReceivedCommit)
+      fail(
+        `p1 sent ${to} an Ack for ${txn.id}, but has received no Commit for it. Only a Commit is acknowledged`,
+      );
+    txn.ackCount++;
+    txn.ackedBy ??= this.#node.incarnation;
+  }
+
+  #checkInquire(txn: ParticipantTransaction, to: NodeId): void {
+    const { nowMs } = this.#node;
+    if (txn.doubt === "no" && nowMs > txn.busyUntilMs + maxBatchMs) {
+      const history = txn.firstYes
+        ? `learned the outcome of ${txn.id}${this.#describeAck(txn)}`
+        : `never voted yes on ${txn.id}`;
+      fail(`p1 ${history}, but sent ${to} an Inquire about it. Expected inquiries only while it is in doubt`);
+    }
+    this.#checkInquiryGap(txn, to);
+    txn.lastInquiryMs.set(to, nowMs);
+  }
+
+  #checkAnswer(txn: ParticipantTransaction, to: NodeId, type: "Commit" | "Abort"): void {
+    const answer = `it sent ${to} ${type}`;
+    if (txn.firstYes && !txn.hasReceivedCommit && !txn.hasReceivedAbort)
+      fail(
+        `Unilateral decision: p1 voted yes on ${txn.id} and hasn't learned the outcome, but ${answer}. Expected no reply (invariant 4)`,
+      );
+    if (txn.hasReceivedCommit !== (type === "Commit"))
+      fail(
+        `Conflicting outcomes: p1 has ${txn.hasReceivedCommit ? "" : "never "}received Commit for ${txn.id}, but ${answer} (invariant 2)`,
+      );
+    txn.answerCounts.set(to, (txn.answerCounts.get(to) ?? 0) + 1);
+    if (type === "Commit") return;
+    txn.outcome = "abort";
+    txn.isRefused ||= !txn.hasReceivedAbort || txn.prepareTimes.length === 0;
+  }
+
+  /** Checks that p1 is still asking everyone that it should about every in-doubt transaction. */
+  checkInquiries(): void {
+    for (const txn of this.ledger.transactions.values()) {
+      this.#checkInquiryGap(txn, txn.coordinator);
+      if (this.#config.cooperativeTermination)
+        for (const peer of txn.others) this.#checkInquiryGap(txn, peer);
+    }
+  }
+
+  #checkInquiryGap(txn: ParticipantTransaction, to: NodeId): void {
+    if (txn.doubt !== "yes") return;
+    const { retryMs } = this.#config;
+    const silentMs = this.#node.nowMs - Math.max(txn.timerStartMs, txn.lastInquiryMs.get(to) ?? 0);
+    if (silentMs <= retryMs * (to === txn.coordinator ? 1 : maxRoundsWithoutPeers) + maxBatchMs) return;
+    const restart = txn.firstYes?.incarnation === this.#node.incarnation ? "" : ", restarted,";
+    const role = to === txn.coordinator ? "its coordinator" : "the participant";
+    fail(
+      `p1 voted yes on ${txn.id}${restart} and hasn't learned the outcome, but sent ${role} ${to} no Inquire for ${silentMs} ms. Expected one every ${retryMs} ms (invariant 10)`,
+    );
+  }
+}

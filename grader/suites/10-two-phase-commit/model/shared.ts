@@ -1,0 +1,53 @@
+import type { Exercise } from "#protocol/10-two-phase-commit";
+import {
+  AssertionFailure,
+  type Choices,
+  checkNode,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+
+/** The faults of a generated run. Each level includes the ones before it. */
+export type FaultLevel = "none" | "network" | "crashes";
+
+export const faultWeights = {
+  none: { drop: 0, duplicate: 0, outage: 0, clockJump: 0, crash: 0, crashInHandler: 0 },
+  network: { crash: 0, crashInHandler: 0 },
+  crashes: { crash: 12, crashInHandler: 25 },
+} as const;
+
+export function fail(message: string): never {
+  throw new AssertionFailure(message);
+}
+
+/** Makes the node crash partway through its next handler that has at least `minWrites` disk writes. */
+export function planCrash<Message>(random: Choices, node: NodeDriver<Message>, minWrites = 0): void {
+  const survivingWrites = random.pick([0, -1, 1, 2, random.int(256)]);
+  node.plannedCrash = { minWrites, position: random.int(5040), survivingWrites, downMs: 0 };
+}
+
+type Script<Message, Model> = (model: Model, random: Choices, node: NodeDriver<Message>) => void;
+
+/**
+ * Returns a function that tests a submission against a model. Given a script, it runs that instead of the generated
+ * events, for situations that they rarely reach. The model still judges the run.
+ */
+export function defineCheck<Message, Options, Model extends NodeModel<Message>>(
+  modelClass: new (work: Exercise, options: Options, random: Choices, node: NodeDriver<Message>) => Model,
+) {
+  return (work: Exercise, options: Options, runs: number, script?: Script<Message, Model>): void => {
+    const createModel = (random: Choices, node: NodeDriver<Message>) => {
+      const model = new modelClass(work, options, random, node);
+      const finish = model.finish?.bind(model);
+      model.finish = () => {
+        script?.(model, random, node);
+        node.plannedCrash = undefined;
+        node.settle();
+        model.check?.();
+        finish?.();
+      };
+      return model;
+    };
+    checkNode(createModel, { runs, steps: script ? 0 : 40 });
+  };
+}
