@@ -1,4 +1,78 @@
-// The tests of part 11.3, by topic.
-import "./3-proposer/quorums.test.ts";
-import "./3-proposer/ballots.test.ts";
-import "./3-proposer/liveness.test.ts";
+import { test } from "vitest";
+import { app, NodeHarness } from "#lib/sim";
+import type { Exercise, LeaderMessage, Prepare } from "#protocol/11-paxos";
+import * as work from "#work/11-paxos";
+import {
+  assertThat,
+  checkNode,
+  fuzz,
+  maxBatchMs,
+  receiveAndSettle,
+  runScenario,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
+import { type ModelFeatures, ProposerModel } from "./model/proposer.ts";
+import { scenarios } from "./scenarios.ts";
+import { ballot } from "./unit/ballots.ts";
+
+const { Proposer }: Exercise = work;
+
+function checkProposer(features: ModelFeatures, runs: number): void {
+  checkNode<LeaderMessage>((random, node) => new ProposerModel(work, random, node, features), {
+    runs,
+    steps: 60,
+  });
+}
+
+test("a proposer gets its value chosen by a quorum, over an unreliable network (invariants 1, 2 and 8)", () =>
+  checkProposer({}, 60));
+
+test("a proposer adopts a rival's value, and counts a reply only toward its own ballot (invariants 1 to 3 and 8)", () =>
+  checkProposer({ rivals: true }, 200));
+
+test("a ballot is never reused after a crash (invariant 3)", () =>
+  checkProposer({ rivals: true, crashes: true }, 100));
+
+// A rival preempts every ballot, and the application repeats its Propose each time.
+test("a proposer backs off for a random time after each Nack (invariant 8)", () => {
+  const [acceptors, retryMs] = [["a1", "a2", "a3"], varyNumber(100, 100, 200)];
+  const proposer = new Proposer({ acceptors, phase1Quorum: 2, phase2Quorum: 2, retryMs });
+  const p1 = new NodeHarness(proposer, { self: "p1", peers: acceptors, seed: retryMs });
+  const propose = { type: "Propose", value: vary("x") } as const;
+  const getRound = () =>
+    Math.max(0, ...p1.sent.map(({ message }) => (message as Prepare).ballot?.round ?? 0));
+  receiveAndSettle(p1, app, propose);
+  const backoffsMs: number[] = [];
+  for (let i = 1; i <= 40; i++) {
+    const [round, startMs] = [getRound(), p1.nowMs];
+    assertThat(round > 0, "p1 got Propose. Expected it to send Prepare, but it sent none (invariant 8)");
+    for (const from of ["a1", "a2"])
+      p1.receive(from, { type: "Nack", ballot: ballot(round), promised: ballot(round + 1, "p2") });
+    p1.receive(app, propose);
+    p1.clearSent();
+    while (getRound() <= round && p1.nowMs < startMs + 2 * retryMs + maxBatchMs) p1.advance(1);
+    assertThat(
+      getRound() > round,
+      `Backoff too long: p1 got Nack number ${i}. Expected a new ballot within ${2 * retryMs} ms, but it started none (invariant 8)`,
+    );
+    backoffsMs.push(p1.nowMs - startMs);
+  }
+  const [minMs, maxMs] = [Math.min(...backoffsMs), Math.max(...backoffsMs)];
+  assertThat(
+    maxMs > maxBatchMs,
+    "Backoff skipped: after each Nack, the application repeated its Propose, and p1 started a new ballot immediately (invariant 8)",
+  );
+  assertThat(
+    maxMs - minMs > retryMs / 2,
+    `Risk of livelock: all 40 of p1's backoffs were between ${minMs} and ${maxMs} ms. Expected random delays from 1 to ${2 * retryMs} ms, since proposers with equal delays can duel forever (invariant 8)`,
+  );
+});
+
+test("two proposers learn the same value in a fault-free run (invariants 1 and 8)", () => {
+  runScenario(scenarios.faultFree, work, { minCompleted: 2 });
+});
+
+test("exactly one value is chosen under random faults (invariants 1 to 4 and 8)", async () => {
+  await fuzz(scenarios.synod, work, { minCompleted: 2 });
+});

@@ -20,6 +20,8 @@ import {
 } from "../../../testkit/index.ts";
 import { formatBallot, isHigher } from "../cluster/invariants.ts";
 
+type Crashes = "none" | "between handlers" | "anywhere";
+
 /** A request that the acceptor has received and not yet answered. */
 interface OpenRequest {
   readonly from: NodeId;
@@ -40,10 +42,12 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
     prepare: { weight: 2, run: () => this.#sendRequest("Prepare") },
     accept: { weight: 3, run: () => this.#sendRequest("Accept") },
   };
+  readonly faultWeights;
   readonly #work: Exercise;
   readonly #random: Choices;
   readonly #node: NodeDriver<AcceptorMessage>;
   readonly #firstSlot: number;
+  readonly #crashes: Crashes;
   #round: number;
   /** The value that each ballot proposes for each slot. Correct proposers never change it. */
   readonly #values = new Map<string, Json>();
@@ -55,8 +59,13 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   readonly #accepted = new Map<number, Proposal>();
   readonly #nacked = new Set<Prepare | Accept>();
 
-  constructor(work: Exercise, random: Choices, node: NodeDriver<AcceptorMessage>) {
+  constructor(work: Exercise, random: Choices, node: NodeDriver<AcceptorMessage>, crashes: Crashes) {
     [this.#work, this.#random, this.#node] = [work, random, node];
+    this.#crashes = crashes;
+    this.faultWeights = {
+      crash: crashes === "none" ? 0 : 15,
+      crashInHandler: crashes === "anywhere" ? 25 : 0,
+    };
     this.peers = drawNodeIds(random, 2, "p");
     // Some runs cross from 9 to 10, where numbers and strings sort differently.
     this.#firstSlot = random.pick([1, 8]);
@@ -164,7 +173,7 @@ export class AcceptorModel implements NodeModel<AcceptorMessage> {
   /** Checks that everything is durable, by crashing the acceptor and asking for all of its proposals. */
   finish(): void {
     const [proposer] = this.peers as [NodeId];
-    this.#node.crash();
+    if (this.#crashes !== "none") this.#node.crash();
     this.#node.deliver(proposer, {
       type: "Prepare",
       ballot: { round: this.#round + 1, proposer },

@@ -1,0 +1,191 @@
+import { canonical, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Accept, Ballot, LeaderMessage, ProposerConfig } from "#protocol/11-paxos";
+import { AssertionFailure, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { formatBallot, isHigher } from "../cluster/invariants.ts";
+import { type AcceptedSlots, Acceptors, findHighest } from "./acceptors.ts";
+
+/** One phase of a ballot: the Prepare, or the Accept for one slot. */
+export interface Phase {
+  /** The acceptors whose positive reply has been delivered. */
+  readonly repliers: Set<NodeId>;
+  /** When the reply that completed the quorum was delivered. */
+  quorumMs?: number;
+}
+
+/** What has happened in one of the node's ballots. */
+export interface BallotRecord extends Phase {
+  readonly ballot: Ballot;
+  readonly incarnation: number;
+  readonly startMs: number;
+  readonly proposals: Map<number, Phase & { readonly value: Json }>;
+  nack?: { readonly promised: Ballot; readonly atMs: number };
+}
+
+/** What a reply changed about the node's current ballot. */
+export type ReplyEffect = "nothing" | "progress" | "phase 1 done" | "slot chosen" | "preempted";
+
+export function fail(message: string): never {
+  throw new AssertionFailure(message);
+}
+
+/** The safety rules that proposers and leaders share. Their models report every message here. */
+export class BallotRules {
+  readonly acceptors: Acceptors;
+  /** The values that the node has evidence for, by slot. It may have kept them across crashes. */
+  readonly learnable = new Map<number, Json>();
+  readonly #self: NodeId;
+  readonly #config: ProposerConfig;
+  readonly #node: NodeDriver<LeaderMessage>;
+  readonly #records = new Map<string, BallotRecord>();
+  #latest: BallotRecord | undefined;
+
+  constructor(self: NodeId, config: ProposerConfig, node: NodeDriver<LeaderMessage>) {
+    [this.#self, this.#config, this.#node] = [self, config, node];
+    this.acceptors = new Acceptors(config);
+  }
+
+  /** The latest ballot of this incarnation, even if it has been preempted. */
+  get latest(): BallotRecord | undefined {
+    return this.#latest?.incarnation === this.#node.incarnation ? this.#latest : undefined;
+  }
+
+  /** Whether a quorum has promised the latest ballot, and no Nack has ended it. */
+  get isLeading(): boolean {
+    return this.isActive(this.latest) && this.latest.quorumMs !== undefined;
+  }
+
+  /** Returns whether a ballot is still in progress. */
+  isActive(record: BallotRecord | undefined): record is BallotRecord {
+    return record !== undefined && record === this.latest && !record.nack;
+  }
+
+  /** Returns whether the node must have acted on something that was delivered at `ms`, even if it batches. */
+  isSettled(ms: number | undefined): boolean {
+    return ms !== undefined && ms + maxBatchMs < this.#node.nowMs;
+  }
+
+  onPeerReceive(peer: NodeId, message: LeaderMessage): void {
+    if (message.type !== "Prepare" && message.type !== "Accept") return;
+    if (this.#config.acceptors.includes(peer) && !this.acceptors.unreachable.includes(peer))
+      this.#node.enqueue(peer, this.acceptors.handle(peer, message));
+  }
+
+  onDeliver(from: NodeId, reply: LeaderMessage): ReplyEffect {
+    const record = "ballot" in reply ? this.#records.get(formatBallot(reply.ballot)) : undefined;
+    if (!record) return "nothing";
+    const wasActive: boolean = this.isActive(record);
+    if (reply.type === "Nack") {
+      record.nack ??= { promised: reply.promised, atMs: this.#node.nowMs };
+      return wasActive ? "preempted" : "nothing";
+    }
+    const proposal = reply.type === "Accepted" ? record.proposals.get(reply.slot) : undefined;
+    const phase = proposal ?? record;
+    if (phase.repliers.has(from)) return "nothing";
+    phase.repliers.add(from);
+    const isQuorum =
+      phase.repliers.size === (proposal ? this.#config.phase2Quorum : this.#config.phase1Quorum);
+    if (isQuorum) phase.quorumMs = this.#node.nowMs;
+    if (isQuorum && proposal && reply.type === "Accepted") this.learnable.set(reply.slot, proposal.value);
+    if (!wasActive) return "nothing";
+    return isQuorum ? (proposal ? "slot chosen" : "phase 1 done") : "progress";
+  }
+
+  /** Checks a Prepare's ballot, and returns its record. */
+  onPrepare(ballot: Ballot): BallotRecord {
+    const [self, name, latest] = [this.#self, formatBallot(ballot), this.#latest];
+    const known = this.#records.get(name);
+    if (known?.incarnation === this.#node.incarnation) return this.#assertNotPreempted(known, "Prepare");
+    if (known)
+      fail(
+        `Ballot reused: ${self} prepared ballot ${name}, which it had used before a crash. That ballot could now propose two values (invariant 3)`,
+      );
+    if (ballot.proposer !== self)
+      fail(
+        `${self} prepared ballot ${name}. Expected its own ID in the ballot, which keeps ballots unique (invariant 3)`,
+      );
+    if (latest && !isHigher(ballot, latest.ballot))
+      fail(
+        `${self} prepared ballot ${name} after using ${formatBallot(latest.ballot)}. Expected a higher ballot, even after a crash (invariant 3)`,
+      );
+    const nack = this.latest?.nack;
+    if (nack && this.isSettled(nack.atMs) && !isHigher(ballot, nack.promised))
+      fail(
+        `${self} prepared ballot ${name}, after a Nack that reported ${formatBallot(nack.promised)}. Expected it to jump past the competing ballot (invariant 8)`,
+      );
+    const { incarnation, nowMs } = this.#node;
+    this.#latest = { ballot, incarnation, startMs: nowMs, repliers: new Set(), proposals: new Map() };
+    this.#records.set(name, this.#latest);
+    return this.#latest;
+  }
+
+  /**
+   * Checks an Accept. For the first one in a slot, it says whether the promises forced that value (`isAdopted`), and
+   * whether a quorum left the slot free for a value of the node's own (`isFree`). At least one of them is true.
+   */
+  onAccept({ ballot, slot, value }: Accept): {
+    record: BallotRecord;
+    first?: { isAdopted: boolean; isFree: boolean };
+  } {
+    const record = this.#records.get(formatBallot(ballot));
+    const describe = () =>
+      `${this.#self} proposed ${formatValue(value)} for slot ${slot} in ballot ${formatBallot(ballot)}`;
+    if (record?.quorumMs === undefined)
+      fail(
+        `Phase 1 incomplete: ${describe()}. Expected promises for that ballot from ${this.#config.phase1Quorum} distinct acceptors, got ${record?.repliers.size ?? 0} (invariant 1)`,
+      );
+    const earlier = record.proposals.get(slot);
+    if (earlier && canonical(earlier.value) !== canonical(value))
+      fail(
+        `Two values in one ballot: ${describe()}, where it had already proposed ${formatValue(earlier.value)} (invariant 3)`,
+      );
+    this.#assertNotPreempted(record, "Accept");
+    if (earlier) return { record };
+    record.proposals.set(slot, { value, repliers: new Set() });
+    // Any quorum of the promises that have arrived will do, and not only the first.
+    const reports = this.listSnapshots(record).map((accepted) => accepted.get(slot));
+    const countUpTo = (limit?: Ballot) =>
+      reports.filter((other) => !other || (limit && !isHigher(other.ballot, limit))).length;
+    const isFree = countUpTo() >= this.#config.phase1Quorum;
+    const isAdopted =
+      (this.learnable.has(slot) && canonical(this.learnable.get(slot)) === canonical(value)) ||
+      reports.some(
+        (report) =>
+          report &&
+          canonical(report.value) === canonical(value) &&
+          countUpTo(report.ballot) >= this.#config.phase1Quorum,
+      );
+    if (isFree || isAdopted) return { record, first: { isAdopted, isFree } };
+    const highest = findHighest(reports)!;
+    fail(
+      `A chosen value could be overwritten: ${describe()}. Expected ${formatValue(highest.value)}, which an acceptor in its quorum accepted in ballot ${formatBallot(highest.ballot)} (invariant 1)`,
+    );
+  }
+
+  /** Returns what the acceptors whose promises have arrived had accepted, in order of arrival. */
+  listSnapshots({ ballot, repliers }: BallotRecord): AcceptedSlots[] {
+    return [...repliers].map((id) => this.acceptors.getSnapshot(id, ballot));
+  }
+
+  /** Checks a message in which the node claims that a value is chosen. */
+  assertLearnable(slot: number, value: Json): void {
+    const isKnown = this.learnable.has(slot);
+    if (isKnown && canonical(this.learnable.get(slot)) === canonical(value)) return;
+    const claim = `${this.#self} reported ${formatValue(value)} as chosen for slot ${slot}`;
+    if (isKnown)
+      fail(
+        `Wrong value: ${claim}. Expected ${formatValue(this.learnable.get(slot))}, which is the chosen one (invariant 2)`,
+      );
+    const count = this.latest?.proposals.get(slot)?.repliers.size ?? 0;
+    fail(
+      `No quorum: ${claim}. Expected Accepted from ${this.#config.phase2Quorum} distinct acceptors in a single ballot, got ${count} in the current one (invariant 2)`,
+    );
+  }
+
+  #assertNotPreempted(record: BallotRecord, type: string): BallotRecord {
+    if (!this.isSettled(record.nack?.atMs)) return record;
+    fail(
+      `${this.#self} sent ${type} for ballot ${formatBallot(record.ballot)}, which had got a Nack at ${record.nack?.atMs} ms. Expected it to abandon that ballot (invariant 8)`,
+    );
+  }
+}

@@ -1,0 +1,110 @@
+import { app, type NodeId } from "#lib/sim";
+import type { LeaderConfig, LeaderMessage } from "#protocol/11-paxos";
+import {
+  type Choices,
+  drawValue,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { formatBallot, isHigher } from "../cluster/invariants.ts";
+import { type BallotRules, fail } from "./ballot-rules.ts";
+
+/** What l1's application and the other leaders do in a model-based test. */
+export class LeaderEvents {
+  readonly #random: Choices;
+  readonly #node: NodeDriver<LeaderMessage>;
+  readonly #config: LeaderConfig;
+  readonly #rules: BallotRules;
+  readonly #others: readonly NodeId[];
+
+  constructor(random: Choices, node: NodeDriver<LeaderMessage>, config: LeaderConfig, rules: BallotRules) {
+    [this.#random, this.#node, this.#config, this.#rules] = [random, node, config, rules];
+    this.#others = config.leaders.filter((id) => id !== "l1");
+  }
+
+  list(hasRivals: boolean): NodeModel<LeaderMessage>["events"] {
+    const random = this.#random;
+    const catchUp = () =>
+      this.#node.deliver(random.pick(this.#others), { type: "CatchUp", fromSlot: random.size(1, 12) });
+    return {
+      becomeLeader: { weight: 2, run: () => this.#becomeLeader() },
+      takeOver: { weight: 2, isEnabled: () => !this.#rules.isLeading, run: () => this.#takeOver() },
+      propose: { weight: 4, run: () => this.#propose() },
+      rival: { weight: hasRivals ? 1.5 : 0, run: () => this.#runRival() },
+      steadyLoad: { weight: 0.3, run: () => this.#runSteadyLoad() },
+      catchUp: { weight: this.#others.length > 0 ? 1.5 : 0, run: catchUp },
+    };
+  }
+
+  #becomeLeader(): void {
+    // A node that wrongly believes it is leading ignores BecomeLeader. A Propose exposes the real mistake first.
+    if (this.#rules.isActive(this.#rules.latest) && !this.#rules.isLeading) this.#propose();
+    // The pauses make it unambiguous whether the node was leading, and which ballot later replies belong to.
+    this.#node.settle();
+    this.#node.deliver(app, { type: "BecomeLeader" });
+    this.#node.settle();
+  }
+
+  /** Completes phase 1. Sometimes the replies to earlier ballots then arrive in place of those to the new Accepts. */
+  #takeOver(): void {
+    const node = this.#node;
+    this.#becomeLeader();
+    node.runHealthy(4 * maxBatchMs, () => this.#rules.isLeading);
+    const ballot = this.#rules.latest?.ballot;
+    if (!ballot || !this.#random.chance(0.4)) return;
+    node.settle();
+    const stale = node.network.delivered.filter(
+      ({ message }) => message.type === "Accepted" && isHigher(ballot, message.ballot),
+    );
+    for (const envelope of stale.slice(-10)) node.transmit(envelope);
+    node.runOutage(3 * this.#config.retryMs);
+  }
+
+  #propose(): void {
+    this.#node.deliver(app, { type: "Propose", value: drawValue(this.#random) });
+  }
+
+  #runRival(): void {
+    const random = this.#random;
+    const slots = random.chance(0.15)
+      ? random.list(9, 40, (i) => i + 1, "logarithmic")
+      : random.list(0, 4, () => random.between(1, 5));
+    const { ballot, chosen } = this.#rules.acceptors.runRival(random, random.pick(["l2", "l0"]), slots);
+    this.#node.note(ballot.proposer, `runs ballot ${formatBallot(ballot)}`);
+    if (this.#others.length === 0) return;
+    for (const { slot, value } of chosen) this.#node.enqueue("l2", { type: "Chosen", slot, value });
+  }
+
+  /** Loses what is in flight, and then keeps the node busy. That mustn't postpone its timers. */
+  #runSteadyLoad(): void {
+    const node = this.#node;
+    const chosen = node.network.delivered.find(({ to, message }) => to === "l1" && message.type === "Chosen");
+    node.network.inFlight.length = 0;
+    for (let i = 0; i < 5; i++) {
+      this.#propose();
+      if (chosen) node.transmit(chosen);
+      node.runHealthy(this.#config.retryMs / 2);
+    }
+  }
+
+  /** Checks that l1 can take over and get a command chosen with the help of a bare quorum. */
+  checkLiveness(): void {
+    const rules = this.#rules;
+    const runPeriod = () => this.#node.runHealthy(2 * this.#config.retryMs + 4 * maxBatchMs);
+    rules.acceptors.keepOnlyQuorum(this.#random);
+    runPeriod();
+    // Each acceptor can preempt one ballot, and so can a rival that l1 hasn't noticed.
+    for (let attempt = 0; attempt <= this.#config.acceptors.length + 1; attempt++) {
+      this.#becomeLeader();
+      runPeriod();
+      this.#propose();
+      runPeriod();
+      const slots = [...(rules.latest?.proposals.keys() ?? [])];
+      if (rules.isLeading && slots.every((slot) => rules.learnable.has(slot))) return;
+    }
+    fail(
+      "A quorum of acceptors was reachable, with no rival. Expected l1 to take over and get a command chosen, but it didn't (invariant 8)",
+    );
+  }
+}
