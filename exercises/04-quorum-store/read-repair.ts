@@ -13,6 +13,7 @@ import type { ReadResponse, Repair } from "#protocol/04-quorum-store";
  *   may trigger more repairs.
  * - One Get sends a given repair at most once, even if no ack comes. The next
  *   Get sends it again. A write-back (04.7) doesn't count as a repair.
+ * - Replicas that aren't stale, or haven't responded, get no repair.
  * - The read phase of a write triggers no repairs.
  */
 export function planRepairs(responses: readonly ReadResponse[]): Repair[] {

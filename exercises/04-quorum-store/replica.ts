@@ -22,10 +22,9 @@ import { endGracePeriod, startGracePeriod } from "./tombstones.ts";
  * Any string is a valid key or value, including "", "counter", "__proto__", and
  * a prefix of another key.
  *
- * As a replica, it responds immediately to every ReplicaRead and ReplicaWrite,
- * duplicates included. An ack echoes the version it received, even if the
- * replica kept a newer row. Any row that it acknowledges or returns must
- * already be durable.
+ * As a replica, it responds to every ReplicaRead and ReplicaWrite, duplicates
+ * included. An ack echoes the version it received, even if the replica kept a
+ * newer row. Any row that it acknowledges or returns must already be durable.
  *
  * As a coordinator, it runs any number of operations concurrently, even on the
  * same key, and none waits for another.

@@ -1,8 +1,144 @@
-// The tests for 04.2, quorum reads and writes, by topic and in the order in which they run.
-import "./2-reads-and-writes/replica.test.ts";
-import "./2-reads-and-writes/quorums.test.ts";
-import "./2-reads-and-writes/versions.test.ts";
-import "./2-reads-and-writes/timeouts.test.ts";
-import "./2-reads-and-writes/late-messages.test.ts";
-import "./2-reads-and-writes/concurrency.test.ts";
-import "./2-reads-and-writes/cluster.test.ts";
+import { test } from "vitest";
+import { formatValue } from "#lib/trace";
+import type { Exercise } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
+import { assertThat, fuzz, runScenario, vary, varyNumber } from "../../testkit/index.ts";
+import {
+  baseConfig,
+  formatReply,
+  formatRow,
+  formatVersion,
+  makeRow,
+  quoteIfAmbiguous,
+  rowsEqual,
+  trickyKeys,
+  trickyValues,
+} from "./cluster/rows.ts";
+import { checkReplica } from "./model/replica.ts";
+import { slackMs } from "./model/setup.ts";
+import { diskLossScenarios, scenarios } from "./scenarios.ts";
+import { ReplicaHarness } from "./unit/replica-harness.ts";
+
+const exercise: Exercise = work;
+const { Replica } = exercise;
+const { retryMs, timeoutMs } = baseConfig;
+
+test("a replica stores any string as a key", () => {
+  const n1 = new ReplicaHarness(Replica, baseConfig);
+  const rows = trickyKeys.map((key, i) => makeRow(key, i + 1, "n2", vary(`value-${key}`)));
+  for (const [i, row] of rows.entries()) {
+    const before = n1.readRow(row.key);
+    assertThat(
+      before === null,
+      `Key collision: n1 has stored the keys ${JSON.stringify(trickyKeys.slice(0, i))}, and received a ReplicaRead for ${JSON.stringify(row.key)}. Expected no row, got ${formatValue(before)}. Any string is a valid key`,
+    );
+    n1.writeRows([row]);
+  }
+  for (const [i, actual] of n1.readRows(trickyKeys).entries()) {
+    assertThat(
+      rowsEqual(actual, rows[i]),
+      `n1 has stored the keys ${JSON.stringify(trickyKeys)}, and received a ReplicaRead for ${JSON.stringify(trickyKeys[i])}. Expected ${formatRow(rows[i])}, got ${formatRow(actual)}`,
+    );
+  }
+});
+
+test("hundreds of concurrent operations don't queue or interfere (invariant 8)", () => {
+  const n1 = new ReplicaHarness(Replica, baseConfig);
+  const entries = Array.from({ length: 150 }, (_, i) => ({
+    key: trickyKeys[i] ?? vary(`user:${i}`),
+    value: trickyValues[i] ?? vary(`v${i}`),
+  }));
+  for (const type of ["Put", "Get"] as const) {
+    const ids = entries.map(({ key, value }) => n1.submit(type, key, value));
+    n1.run(["n2"], 2 * retryMs + 3 * slackMs);
+    for (const [i, { key, value }] of entries.entries()) {
+      const reply = n1.findReply(ids[i] as number);
+      assertThat(
+        reply?.outcome === "ok" && (reply.type === "WriteReply" || reply.value === value),
+        `n1 received ${ids.length} ${type}s at once, and forms a quorum with n2. Expected the one for ${quoteIfAmbiguous(key)} to ${type === "Put" ? "succeed" : `return ${quoteIfAmbiguous(value)}`}, got ${formatReply(reply)}`,
+      );
+    }
+  }
+  const ids = entries.map(({ key }, i) => n1.submit(i % 2 === 0 ? "Get" : "Put", key, "b"));
+  n1.advance(timeoutMs + slackMs);
+  const unanswered = ids.filter((id) => !n1.findReply(id));
+  assertThat(
+    unanswered.length === 0,
+    `n1 is partitioned, and received ${ids.length} requests at once. Expected a reply to each by the ${timeoutMs} ms timeout, but ${unanswered.length} have none (invariant 8)`,
+  );
+});
+
+test("a write counts only acks for its own key and version (invariant 3)", () => {
+  const [x, y] = [vary("x"), vary("y")];
+  const n1 = new ReplicaHarness(Replica, baseConfig);
+  const id = n1.submit("Put", x, "a");
+  n1.run(["n2", "n3"], 2 * retryMs + 2 * slackMs, "ReplicaRead");
+  const version = n1.listSent("ReplicaWrite")[0]?.version;
+  assertThat(
+    version !== undefined,
+    `Every replica responded to the read phase of put ${x} = a. Expected a ReplicaWrite, got none`,
+  );
+  const older = [
+    { counter: version.counter - 1, node: "n3" },
+    { counter: version.counter, node: "n0" },
+  ];
+  for (const other of older) n1.receive("n2", { type: "ReplicaWriteAck", key: x, version: other });
+  n1.receive("n3", { type: "ReplicaWriteAck", key: y, version });
+  n1.advance(slackMs);
+  assertThat(
+    n1.findReply(id)?.outcome !== "ok",
+    `Write without a quorum: put ${x} = a has version ${formatVersion(version)}, but the only acks were for ${y}, and for the older versions ${older.map(formatVersion).join(" and ")}. Expected no reply yet, got ${formatReply(n1.findReply(id))} (invariant 3)`,
+  );
+});
+
+// A response can arrive arbitrarily late, even after many restarts.
+test("an opId is never reused (invariant 4)", () => {
+  const n6 = new ReplicaHarness(Replica, baseConfig, "n6");
+  for (let incarnation = 1; incarnation <= 30; incarnation++) {
+    // The key identifies the operation, so that we can tell a retry from a reused ID.
+    const count = incarnation === 1 ? varyNumber(300, 300, 320) : 12;
+    for (let i = 1; i <= count; i++) n6.submit("Get", vary(`/${incarnation}/${i}`));
+    n6.settle();
+    n6.crashAndRestart();
+    // Every other incarnation starts with the same reading of the clock.
+    if (incarnation % 2 === 0) n6.node.clockErrorMs = -n6.node.nowMs;
+  }
+  const keyByOpId = new Map<string, string>();
+  for (const { opId, key } of n6.listSent("ReplicaRead")) {
+    const other = keyByOpId.get(opId) ?? key;
+    const [first, second] = [other.split("/"), key.split("/")];
+    assertThat(
+      other === key,
+      `opId reused: n6 gave the ID ${opId} to operation ${first[2]} of incarnation ${first[1]}, and to operation ${second[2]} of incarnation ${second[1]}. A delayed response to one could be counted for the other (invariant 4)`,
+    );
+    keyByOpId.set(opId, key);
+  }
+  assertThat(
+    keyByOpId.size > 0,
+    "n6 received hundreds of Gets. Expected ReplicaReads, got none (invariant 8)",
+  );
+});
+
+test("a replica keeps the newest row that it has acknowledged, even across crashes (invariants 2 and 6)", () =>
+  checkReplica(exercise, { role: "replica", faults: "all" }));
+
+test("a coordinator waits for its quorums, and chooses valid versions (invariants 1 to 8)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "none" }, 20));
+
+test("a coordinator copes with lost, duplicated and delayed messages (invariants 1 to 8)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network" }));
+
+test("a coordinator copes with crashes at any point (invariants 1 to 8)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "all" }, 60));
+
+test("without faults, every operation succeeds", () => {
+  runScenario(scenarios.faultFree, work, { minCompleted: 16 });
+});
+
+test("an acknowledged write survives the loss of any W - 1 disks (invariant 3)", () => {
+  for (const diskLoss of diskLossScenarios) runScenario(diskLoss, work, { minCompleted: 4 });
+});
+
+test("reads see every acknowledged write under random faults (invariants 1 to 8)", async () => {
+  await fuzz(scenarios.quorum, work, { minCompleted: 13 });
+});

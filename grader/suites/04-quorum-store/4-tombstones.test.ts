@@ -1,4 +1,55 @@
-// The tests for 04.4, tombstones and garbage collection, by topic and in the order in which they run.
-import "./4-tombstones/deletes.test.ts";
-import "./4-tombstones/purging.test.ts";
-import "./4-tombstones/counters.test.ts";
+import { test } from "vitest";
+import type { Exercise } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
+import { assertThat, fuzz, runScenario, vary } from "../../testkit/index.ts";
+import { baseConfig, formatEntry, formatRow, makeRow, rowsEqual } from "./cluster/rows.ts";
+import { checkReplica } from "./model/replica.ts";
+import { slackMs } from "./model/setup.ts";
+import { scenarios } from "./scenarios.ts";
+import { ReplicaHarness } from "./unit/replica-harness.ts";
+
+const exercise: Exercise = work;
+const { Replica } = exercise;
+
+test("a purge removes only a tombstone, and does so even if graceMs is 0", () => {
+  const [live, deletedKey] = [makeRow(vary("x"), 9, "n2", "b"), vary("y")];
+  const n1 = new ReplicaHarness(Replica, { ...baseConfig, graceMs: 0 });
+  n1.writeRows([live]);
+  n1.receive("n2", { type: "PurgeTombstone", key: live.key, version: live.version });
+  n1.submit("Delete", deletedKey);
+  n1.run(["n2", "n3"], baseConfig.timeoutMs + slackMs);
+  const [kept, deleted] = n1.readRows([live.key, deletedKey]);
+  const count = n1.listSent("PurgeTombstone", "n3").length;
+  assertThat(
+    count > 0 && deleted === null,
+    `graceMs is 0, and every replica acknowledges every write. Expected delete ${deletedKey} to end in an immediate purge, but n1 sent n3 ${count} PurgeTombstone messages and has ${formatRow(deleted)}. Only null disables purging`,
+  );
+  assertThat(
+    rowsEqual(kept, live),
+    `n1 received PurgeTombstone for the version of ${formatEntry(live)}, which isn't a tombstone. Expected it to keep the row, got ${formatRow(kept)}`,
+  );
+});
+
+test("a delete writes a tombstone, and retries until every replica has it (invariants 1 to 8 and 10)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1 }, 20));
+
+test("a replica keeps a tombstone for exactly its grace period, or longer after a crash (invariant 10)", () =>
+  checkReplica(exercise, { role: "replica", faults: "all", deletes: 1, purging: 0.9 }, 60));
+
+test("a delete orders a purge once every replica has acknowledged it, and no sooner (invariant 10)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1, purging: 1 }));
+
+test("deletes and purges cope with read repair and with crashes at any point (invariants 1 to 10)", () =>
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "all", deletes: 1, purging: 1, readRepair: 0.4 },
+    80,
+  ));
+
+test("a replica that missed the delete doesn't resurrect the value (invariant 10)", () => {
+  runScenario(scenarios.resurrection, exercise, { minCompleted: 5 });
+});
+
+test("deleted values stay deleted under random faults (invariants 1 to 10)", async () => {
+  await fuzz(scenarios.deletes, exercise, { minCompleted: 15 });
+});

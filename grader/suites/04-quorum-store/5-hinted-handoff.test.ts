@@ -1,3 +1,134 @@
-// The tests for 04.5, hinted handoff and sloppy quorums, by topic and in the order in which they run.
-import "./5-hinted-handoff/handoff.test.ts";
-import "./5-hinted-handoff/quorums.test.ts";
+import { test } from "vitest";
+import { formatValue } from "#lib/trace";
+import type { Exercise } from "#protocol/04-quorum-store";
+import * as work from "#work/04-quorum-store";
+import {
+  assertEqual,
+  assertThat,
+  checkProperty,
+  drawNodeIds,
+  fuzz,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
+import { baseConfig, formatReply, formatRow, makeRow, rowsEqual, trickyKeys } from "./cluster/rows.ts";
+import { checkReplica } from "./model/replica.ts";
+import { slackMs } from "./model/setup.ts";
+import { scenarios } from "./scenarios.ts";
+import { ReplicaHarness } from "./unit/replica-harness.ts";
+
+const exercise: Exercise = work;
+const config = { ...baseConfig, fallbacks: ["n4"], sloppy: true };
+
+test("a fallback node serves and hands off each of hundreds of hints, whatever its key (invariant 11)", () => {
+  const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
+  const rows = Array.from({ length: 150 }, (_, i) =>
+    makeRow(trickyKeys[i] ?? vary(`user:${i}`), 200 - i, "n1", vary(`v${i}`)),
+  );
+  for (const row of rows) n4.receive("n1", { type: "Hint", ...row, intendedReplica: "n2" });
+  n4.receive("n1", { type: "Hint", ...makeRow(vary("y"), 1, "n1", "a"), intendedReplica: "n3" });
+  n4.advance(config.handoffMs + slackMs);
+  const counts = ["n2", "n3"].map(
+    (to) => new Set(n4.listSent("ReplicaWrite", to).map(({ key }) => key)).size,
+  );
+  assertEqual(
+    counts,
+    [rows.length, 1],
+    `n4 holds ${rows.length} hints for n2, which is down, and one for n3. The numbers of keys handed off to each within ${config.handoffMs} ms (invariant 11)`,
+  );
+  for (const [i, actual] of n4.readRows(trickyKeys).entries()) {
+    assertThat(
+      rowsEqual(actual, rows[i]),
+      `The quorum is sloppy, and n4 holds hints for ${JSON.stringify(trickyKeys)}. Expected a ReplicaRead for ${JSON.stringify(trickyKeys[i])} to return ${formatRow(rows[i])}, got ${formatRow(actual)}`,
+    );
+  }
+});
+
+test("a fallback node never gives up on a hint (invariant 11)", () => {
+  const n4 = new ReplicaHarness(exercise.Replica, config, "n4");
+  n4.receive("n1", { type: "Hint", ...makeRow(vary("x"), 4, "n1", "a"), intendedReplica: "n3" });
+  const outageMs = 1200 * config.handoffMs;
+  n4.advance(outageMs);
+  const before = n4.listSent("ReplicaWrite", "n3").length;
+  n4.advance(config.handoffMs + slackMs);
+  assertThat(
+    n4.listSent("ReplicaWrite", "n3").length > before,
+    `Undelivered hint: n4 holds a hint for n3, which has been down for ${outageMs} ms. Expected a ReplicaWrite every ${config.handoffMs} ms, but n4 stopped after ${before} (invariant 11)`,
+  );
+});
+
+// n6 coordinates, with W = 3. The only fallback node, n4, stands in first for one replica and then for another.
+test("a fallback node counts once toward a sloppy quorum, even with hints for two replicas (invariant 1)", () => {
+  const { retryMs } = config;
+  const n6 = new ReplicaHarness(exercise.Replica, { ...config, w: 3, r: 1, timeoutMs: 20 * retryMs }, "n6");
+  const id = n6.submit("Put", vary("x"), "a");
+  n6.run(config.replicas, 2 * retryMs, "ReplicaRead");
+  n6.run(["n4"], 3 * retryMs);
+  const first = n6.listSent("Hint", "n4").at(-1)?.intendedReplica;
+  assertThat(
+    first !== undefined,
+    `No replica has acknowledged put ${vary("x")} = a for ${3 * retryMs} ms. Expected a Hint to n4, got none (invariant 11)`,
+  );
+  n6.run([first, "n4"], 3 * retryMs);
+  assertThat(
+    n6.findReply(id)?.outcome !== "ok",
+    `Write without a quorum: W is 3, and put ${vary("x")} = a is on only two disks: ${first}'s, and n4's as hints. Expected no reply yet, got ${formatReply(n6.findReply(id))} (invariant 1)`,
+  );
+});
+
+test("each unresponsive replica gets its own fallback node, until there are none left", () =>
+  checkProperty((random) => {
+    const [replicaCount, fallbackCount] = [random.size(1, 30), random.size(0, 12)];
+    const nodes = random.shuffle(drawNodeIds(random, replicaCount + fallbackCount));
+    const [replicas, fallbacks] = [nodes.slice(0, replicaCount), nodes.slice(replicaCount)];
+    const responded = random.list(0, nodes.length, () => random.pick(nodes));
+    const silent = replicas.filter((node) => !responded.includes(node));
+    const pairs = exercise.assignFallbacks([...replicas], [...responded], [...fallbacks]);
+    const situation = `The replicas are [${replicas.join(", ")}], the responders [${responded.join(", ")}], and the fallback nodes [${fallbacks.join(", ")}]`;
+    assertThat(
+      Array.isArray(pairs) &&
+        pairs.every((pair) => silent.includes(pair?.intendedReplica) && fallbacks.includes(pair.fallback)),
+      `${situation}. Expected each pair to match an unresponsive replica with a fallback node, got ${formatValue(pairs, 200)}`,
+    );
+    const count = Math.min(silent.length, fallbacks.length);
+    const covered = new Set(pairs.map(({ intendedReplica }) => intendedReplica));
+    const used = new Set(pairs.map(({ fallback }) => fallback));
+    assertEqual(
+      [pairs.length, covered.size, used.size],
+      [count, count, count],
+      `${situation}. The numbers of pairs, distinct replicas and distinct fallback nodes`,
+    );
+  }));
+
+test("a fallback node keeps each hint until its replica acknowledges it, even across crashes (invariant 11)", () =>
+  checkReplica(exercise, { role: "fallback", faults: "all", hints: 1, sloppy: 0.7, deletes: 0.7 }, 60));
+
+test("a put leaves hints for unresponsive replicas, which don't count toward a strict quorum (invariants 3 and 11)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1 }, 20));
+
+test("a sloppy quorum counts distinct nodes of either kind (invariants 1 and 3)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", hints: 1, sloppy: 1 }));
+
+test("hints cope with read repair, deletes and crashes (invariants 1 to 11)", () =>
+  checkReplica(exercise, {
+    role: "coordinator",
+    faults: "all",
+    hints: 1,
+    sloppy: 0.7,
+    readRepair: 0.6,
+    deletes: 0.6,
+    purging: 0.7,
+  }));
+
+test("a sloppy write succeeds with two of three replicas partitioned, and reaches them afterward (invariant 11)", () => {
+  runScenario(scenarios.twoPartitioned, exercise, { minCompleted: 4 });
+});
+
+test("hints don't resurrect a deleted value (invariant 10)", () => {
+  runScenario(scenarios.hintedResurrection, exercise, { minCompleted: 5 });
+  runScenario(scenarios.oldHint, exercise, { minCompleted: 3 });
+});
+
+test("every hint is delivered under random faults (invariants 3, 5 and 11)", async () => {
+  await fuzz(scenarios.sloppy, exercise, { minCompleted: 9 });
+});

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "04-quorum-store",
   title: "Leaderless replication",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 10, 13],
   parts: [
     {
       part: "04.1",
@@ -62,7 +63,7 @@ export default rubric({
       title: "Tombstones and garbage collection",
       points: 26,
       file: "tombstones.ts",
-      also: ["replica.ts"],
+      also: ["replica.ts", "storage.ts"],
       hints: [
         "One of three replicas missed a delete and still has the value. Which of your steps could remove the last row that is newer than that value?",
         "A tombstone is an ordinary row until it is purged, and purging has three conditions. See “Purging tombstones safely”.",

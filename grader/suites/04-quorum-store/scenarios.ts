@@ -1,4 +1,4 @@
-import { faultKinds, type ScenarioContext, scenario } from "#lib/nemesis";
+import { faultKinds, scenario } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
 import {
   buildCluster,
@@ -67,20 +67,12 @@ const writeBackWorkload: Workload = {
   weights: { get: 0.6, delete: 0.03 },
 };
 
-/** Enables every feature. Only half of the runs have a fallback node, since that disables purging. */
-const allPartsWorkload = (scenarioCtx: ScenarioContext): Workload => ({
+/** Adds write-back to everything from the required parts. It leaves out the other stretch parts, which are optional. */
+const combinedWorkload: Workload = {
   ...deleteWorkload,
-  config: {
-    ...deleteWorkload.config,
-    readRepair: true,
-    fallbacks: scenarioCtx.random("spares").int(2) === 0 ? [] : ["n4"],
-    antiEntropyMs: 4_000,
-    writeBack: true,
-  },
-  nodes: baseWorkload.nodes,
-  clientNodes: repairWorkload.nodes,
+  config: { ...deleteWorkload.config, readRepair: true, writeBack: true },
   keys: ["x"],
-});
+};
 
 export const scenarios = {
   faultFree: scenario<Exercise>({
@@ -180,7 +172,7 @@ export const scenarios = {
     faults: faultKinds,
     faultsMs,
     healMs: 20_000,
-    build: (scenarioCtx) => linearizableCluster(scenarioCtx, allPartsWorkload(scenarioCtx)),
+    build: (scenarioCtx) => linearizableCluster(scenarioCtx, combinedWorkload),
   }),
   ...figureScenarios,
   ...Object.fromEntries(diskLossScenarios.map((diskLoss) => [diskLoss.name.slice(3), diskLoss])),

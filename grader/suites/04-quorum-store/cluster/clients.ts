@@ -16,6 +16,11 @@ export interface ClientOptions {
 /** Issues every operation. Scripted scenarios use it because shrinking must not drop any of their steps. */
 export const always = (): true => true;
 
+/** Returns the key that a scripted scenario uses. It is x under seed 1, whose runs the chapter shows. */
+export function getScriptedKey({ seed }: ScenarioContext): string {
+  return seed === 1 ? "x" : `x${seed % 997}`;
+}
+
 type ClientTimer = { readonly wake: "next" | "timeout"; readonly id: number };
 
 /** A client that sends a planned sequence of requests to its local node, and records them in the history. */

@@ -188,7 +188,7 @@ export function withPurgeCheck(scenarioCtx: ScenarioContext, workload: Workload)
     applications: { ...cluster.applications, p: prober as never },
     eventually: {
       ...cluster.eventually,
-      "a fully replicated tombstone is eventually purged (invariant 10)": () => {
+      "a fully replicated tombstone is eventually purged": () => {
         if (clients.get(first)?.isDone && !isDeleted()) return true; // Shrinking removed the delete.
         const node = workload.config.replicas.find((id) => prober.lastRowOf(id, "brief") !== null);
         if (node === undefined) return true;

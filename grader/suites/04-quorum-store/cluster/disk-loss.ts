@@ -2,7 +2,7 @@ import { History } from "#lib/history";
 import { type Cluster, type Scenario, scenario } from "#lib/nemesis";
 import type { NodeId, Simulation } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
-import { always, Client } from "./clients.ts";
+import { always, Client, getScriptedKey } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
   type Action,
@@ -33,17 +33,18 @@ function diskLossScenario({ config, missed, lost }: DiskLoss): Scenario<Exercise
     healMs: 5_000,
     build(scenarioCtx) {
       const history: KeyHistory = new History<Action, ClientResult>();
+      const keys = [getScriptedKey(scenarioCtx), "y"];
       const clientOptions = (name: string) => ({
         random: scenarioCtx.random(name),
         thinkMs: 0,
         timeoutMs: 2_000,
         shouldIssue: always,
       });
-      const puts = ["x", "y"].map((key) => ({ action: { op: "put", key, value: `${key}.1` } as const }));
+      const puts = keys.map((key) => ({ action: { op: "put", key, value: `${key}.1` } as const }));
       const writer = new Client("n1", puts, history, clientOptions("n1"));
       let isLost = false;
       const after = () => isLost;
-      const gets = ["x", "y"].map((key) => ({ action: { op: "get", key, value: null } as const, after }));
+      const gets = keys.map((key) => ({ action: { op: "get", key, value: null } as const, after }));
       const reader = new Client("n6", gets, history, clientOptions("n6"));
       return {
         nodes: Object.fromEntries(

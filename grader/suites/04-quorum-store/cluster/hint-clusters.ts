@@ -1,7 +1,7 @@
 import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Exercise } from "#protocol/04-quorum-store";
-import { always, Client, type Step } from "./clients.ts";
+import { always, Client, getScriptedKey, type Step } from "./clients.ts";
 import { buildCluster, type Workload } from "./clusters.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
@@ -48,6 +48,7 @@ function findUndeliveredHint(prober: Prober, monitor: InvariantMonitor): true | 
 
 /** Partitions n2 and n3 for a while, during which n1 writes with a sloppy quorum. */
 export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Exercise> {
+  const key = getScriptedKey(scenarioCtx);
   const history: KeyHistory = new History<Action, ClientResult>();
   const done = () => history.count("ok");
   let [nowMs, healMs] = [0, Number.POSITIVE_INFINITY];
@@ -55,7 +56,7 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
   const monitor = new InvariantMonitor(config, history);
   let isDelivered = false;
   const steps = (...tuples: readonly [Action["op"], string | null, () => boolean][]): Step[] =>
-    tuples.map(([op, value, after]) => ({ action: { op, key: "x", value }, after }));
+    tuples.map(([op, value, after]) => ({ action: { op, key, value }, after }));
   const clientOptions = (name: string) => ({
     random: scenarioCtx.random(name),
     thinkMs: 0,
@@ -69,7 +70,7 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
     clientOptions("n1"),
   );
   const n3 = new Client("n3", steps(["get", null, () => isDelivered]), history, clientOptions("n3"));
-  const prober = new Prober(config.replicas, ["x"], () => nowMs >= healMs);
+  const prober = new Prober(config.replicas, [key], () => nowMs >= healMs);
   return {
     nodes: Object.fromEntries(nodes.map((id) => [id, (work: Exercise) => new work.Replica(config)])),
     applications: { n1, n3, p: prober } as never,
@@ -79,7 +80,7 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
       nowMs = sim.now;
       // Outlast n1's retries, so that only the hints can bring n2 and n3 up to date.
       if (done() === 3) healMs = Math.min(healMs, nowMs + 2 * config.timeoutMs);
-      isDelivered ||= done() >= 3 && config.replicas.every((id) => prober.lastRowOf(id, "x")?.value === "b");
+      isDelivered ||= done() >= 3 && config.replicas.every((id) => prober.lastRowOf(id, key)?.value === "b");
     },
     eventually: {
       "a sloppy write succeeds and eventually reaches its replicas (invariant 11)": () => {
@@ -88,12 +89,12 @@ export function twoReplicasPartitioned(scenarioCtx: ScenarioContext): Cluster<Ex
           return `With n2 and n3 partitioned, expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
         if (nowMs < healMs) return "n2 and n3 are still partitioned.";
         if (!isDelivered) {
-          const stale = config.replicas.find((id) => prober.lastRowOf(id, "x")?.value !== "b");
-          return `Put x = b was acknowledged during the partition, which has now healed. Expected ${stale} to have b, got ${formatRow(prober.lastRowOf(stale ?? "", "x"))}.`;
+          const stale = config.replicas.find((id) => prober.lastRowOf(id, key)?.value !== "b");
+          return `Put ${key} = b was acknowledged during the partition, which has now healed. Expected ${stale} to have b, got ${formatRow(prober.lastRowOf(stale ?? "", key))}.`;
         }
         const last = history.operations[3];
         if (last?.output && last.output.value !== "b")
-          return `Every replica has b, but n3's get x returned ${formatValueOrNull(last.output.value)}.`;
+          return `Every replica has b, but n3's get ${key} returned ${formatValueOrNull(last.output.value)}.`;
         return done() === 4 || `Only ${done()} of 4 operations completed.`;
       },
     },

@@ -19,7 +19,7 @@ import {
 import { formatVersion, isOlder, versionsEqual } from "./rows.ts";
 
 const invariantNames = {
-  zoneSizes: "an acknowledged write is durable on W nodes (invariants 1 and 3)",
+  durable: "an acknowledged write is durable on W nodes (invariants 1 and 3)",
   kept: "a replica never regresses from a row that it has acknowledged or returned (invariants 2 and 6)",
   version: "each write has exactly one version, which no other write shares (invariant 5)",
   newer: "a write is newer than every write acknowledged before it began (invariant 5)",
@@ -226,7 +226,7 @@ export class InvariantMonitor {
     if (holders.size < w) {
       const where = holders.size > 0 ? `only on ${[...holders].sort().join(" and ")}` : "on no node";
       const text = `${node} acknowledged ${formatAction(input)}, version ${formatVersion(version)}, with W = ${w}, but the write is known to be durable ${where}.`;
-      this.#report(invariantNames.zoneSizes, text, key);
+      this.#report(invariantNames.durable, text, key);
     }
     const before = this.#acknowledgedBefore(operation).find(
       (operation) => !isOlder(operation.output?.version, version),

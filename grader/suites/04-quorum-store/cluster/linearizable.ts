@@ -4,7 +4,7 @@ import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Stream } from "#lib/random";
 import { canonical, type Json } from "#lib/sim";
 import type { Exercise, Message } from "#protocol/04-quorum-store";
-import { always, Client } from "./clients.ts";
+import { always, Client, getScriptedKey } from "./clients.ts";
 import { buildCluster, type Workload } from "./clusters.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
@@ -61,6 +61,7 @@ export function linearizableCluster(scenarioCtx: ScenarioContext, workload: Work
  */
 export function newThenOld(scenarioCtx: ScenarioContext, writeBack: boolean): Cluster<Exercise> {
   const config = { ...baseConfig, writeBack };
+  const key = getScriptedKey(scenarioCtx);
   const history: KeyHistory = new History<Action, ClientResult>();
   const gets = () =>
     history.operations.filter(({ input, outcome }) => input.op === "get" && outcome === "ok").length;
@@ -73,7 +74,7 @@ export function newThenOld(scenarioCtx: ScenarioContext, writeBack: boolean): Cl
   ) =>
     new Client(
       self,
-      values.map((value) => ({ action: { op, key: "x", value }, after })),
+      values.map((value) => ({ action: { op, key, value }, after })),
       history,
       { random: scenarioCtx.random(self), thinkMs: 0, timeoutMs: 2_000, shouldIssue: always },
     );
@@ -105,7 +106,8 @@ export function newThenOld(scenarioCtx: ScenarioContext, writeBack: boolean): Cl
         const failed = history.operations.find(
           ({ input, outcome }) => input.op === "get" && outcome !== "ok",
         );
-        if (failed) return `Expected ${failed.process}'s get x to succeed, got ${formatOutcome(failed)}.`;
+        if (failed)
+          return `Expected ${failed.process}'s get ${key} to succeed, got ${formatOutcome(failed)}.`;
         return gets() === 2 || "The reads haven't started.";
       },
     },

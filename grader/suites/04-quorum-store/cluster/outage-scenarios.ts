@@ -2,7 +2,7 @@ import { History } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Message, ReplicaConfig } from "#protocol/04-quorum-store";
-import { always, Client } from "./clients.ts";
+import { always, Client, getScriptedKey } from "./clients.ts";
 import { InvariantMonitor } from "./invariant-monitor.ts";
 import {
   type Action,
@@ -30,13 +30,14 @@ export function missedDelete(
   fallbacks: readonly NodeId[] = [],
 ): Cluster<Exercise> {
   const config = { ...baseConfig, graceMs, fallbacks };
+  const key = getScriptedKey(scenarioCtx);
   const history: KeyHistory = new History<Action, ClientResult>();
   const done = () => history.count("ok");
   const isPartitioned = () => done() >= 1;
   const client = (self: string, steps: readonly [Action["op"], string | null, () => boolean][]) =>
     new Client(
       self,
-      steps.map(([op, value, after]) => ({ action: { op, key: "x", value }, after })),
+      steps.map(([op, value, after]) => ({ action: { op, key, value }, after })),
       history,
       { random: scenarioCtx.random(self), thinkMs: 0, timeoutMs: 2_000, shouldIssue: always },
     );
@@ -85,6 +86,7 @@ export function missedDelete(
  */
 export function staleHint(scenarioCtx: ScenarioContext): Cluster<Exercise> {
   const config = { ...baseConfig, graceMs, fallbacks: ["n4"] };
+  const key = getScriptedKey(scenarioCtx);
   const history: KeyHistory = new History<Action, ClientResult>();
   const done = () => history.count("ok");
   let [nowMs, hintedMs, deletedMs] = [0, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY];
@@ -92,7 +94,7 @@ export function staleHint(scenarioCtx: ScenarioContext): Cluster<Exercise> {
   const client = (self: string, steps: readonly [Action["op"], string | null, () => boolean][]) =>
     new Client(
       self,
-      steps.map(([op, value, after]) => ({ action: { op, key: "x", value }, after })),
+      steps.map(([op, value, after]) => ({ action: { op, key, value }, after })),
       history,
       { random: scenarioCtx.random(self), thinkMs: 0, timeoutMs: 2_000, shouldIssue: always },
     );
@@ -136,16 +138,17 @@ export function staleHint(scenarioCtx: ScenarioContext): Cluster<Exercise> {
 /** n3 misses a put, and then coordinates a read in which it can reach n1 but not n2. */
 export function missedWrite(scenarioCtx: ScenarioContext): Cluster<Exercise> {
   const config = { ...baseConfig, readRepair: true };
+  const key = getScriptedKey(scenarioCtx);
   const history: KeyHistory = new History<Action, ClientResult>();
   const done = () => history.count("ok");
   const client = (self: string, op: Action["op"], values: readonly (string | null)[], after: () => boolean) =>
     new Client(
       self,
-      values.map((value) => ({ action: { op, key: "x", value }, after })),
+      values.map((value) => ({ action: { op, key, value }, after })),
       history,
       { random: scenarioCtx.random(self), thinkMs: 0, timeoutMs: 2_000, shouldIssue: always },
     );
-  const prober = new Prober(["n3"], ["x"], () => done() >= 3);
+  const prober = new Prober(["n3"], [key], () => done() >= 3);
   let [nowMs, healMs] = [0, Number.POSITIVE_INFINITY];
   return {
     nodes: Object.fromEntries(
@@ -170,9 +173,9 @@ export function missedWrite(scenarioCtx: ScenarioContext): Cluster<Exercise> {
         const failed = history.operations.find(({ outcome }) => outcome !== "ok");
         if (failed)
           return `Expected ${failed.process}'s ${formatAction(failed.input)} to succeed, got ${formatOutcome(failed)}.`;
-        const row = prober.lastRowOf("n3", "x");
+        const row = prober.lastRowOf("n3", key);
         if (row?.value === "b") return done() === 3 || `Only ${done()} of 3 operations completed.`;
-        return `Missing repair: n3 missed put x = b, and then read x from n1 and itself. Expected it to have b, got ${formatRow(row)}.`;
+        return `Missing repair: n3 missed put ${key} = b, and then read ${key} from n1 and itself. Expected it to have b, got ${formatRow(row)}.`;
       },
     },
     history: history as never,

@@ -1,5 +1,6 @@
 import type { NodeId } from "#lib/sim";
-import type { ReplicaConfig, Row, Version } from "#protocol/04-quorum-store";
+import { formatValue } from "#lib/trace";
+import type { ReplicaConfig, Reply, Row, Version } from "#protocol/04-quorum-store";
 
 /** Three replicas with W = R = 2, and every feature after 04.2 disabled. */
 export const baseConfig: ReplicaConfig = {
@@ -28,7 +29,7 @@ export const fiveReplicas: ReplicaConfig = {
  * Keys that break naive storage: substrings of each other, the empty string, likely disk keys, and `Object`
  * members.
  */
-export const trickyKeys = ["xy", "a/x", "x", "", "0", "counter", "life", "constructor", "__proto__"];
+export const trickyKeys = ["xy", "a/x", "x", "", "0", "counter", "incarnation", "constructor", "__proto__"];
 
 /** Values that are easily confused with null or with each other. */
 export const trickyValues = ["", "0", "null", "false", "tombstone", "a", "a", "a/b", " "];
@@ -52,14 +53,40 @@ export function formatRow(row: Row | null | undefined): string {
     : `${quoteIfAmbiguous(row.value)} ${formatVersion(row.version)}`;
 }
 
+/** Formats a row together with its key, as in "x = a (3, n1)". */
+export function formatEntry(row: Row): string {
+  return `${quoteIfAmbiguous(row.key)} = ${formatRow(row)}`;
+}
+
+export function formatReply(reply: Reply | undefined): string {
+  if (!reply) return "no reply";
+  const value =
+    reply.type === "ReadReply" && reply.outcome === "ok" ? `, value = ${formatValue(reply.value)}` : "";
+  return `${reply.type} ${reply.outcome}${value}${reply.version ? `, version ${formatVersion(reply.version)}` : ""}`;
+}
+
 /** Quotes a string if it could be mistaken for another kind of value. */
 export function quoteIfAmbiguous(text: string): string {
-  return /^(null|false|tombstone|0|)$/.test(text.trim()) ? JSON.stringify(text) : text;
+  return /^(null|false|tombstone|0|)$|[ ,]/.test(String(text).trim()) ? JSON.stringify(text) : text;
 }
 
 export function isOlder(a: Version | null | undefined, b: Version): boolean {
   if (!a) return true;
   return a.counter < b.counter || (a.counter === b.counter && a.node < b.node);
+}
+
+/** Compares two versions, either of which may be missing, and is then the oldest. */
+export function isNewerThan(a: Version | null | undefined, b: Version | null | undefined): boolean {
+  return a ? isOlder(b, a) : false;
+}
+
+export function rowsEqual(a: Row | null | undefined, b: Row | null | undefined): boolean {
+  return a?.key === b?.key && a?.value === b?.value && versionsEqual(a?.version, b?.version);
+}
+
+/** Extracts the row from a message. */
+export function toRow({ key, version, value }: Row): Row {
+  return { key, version, value };
 }
 
 export function versionsEqual(a: Version | null | undefined, b: Version | null | undefined): boolean {

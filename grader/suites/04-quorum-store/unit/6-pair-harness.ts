@@ -1,15 +1,24 @@
 import { canonical } from "#lib/sim";
-import type { Exercise, Message, Row } from "#protocol/04-quorum-store";
-import { baseConfig, makeRow, ReplicaHarness, trickyKeys } from "./replica-harness.ts";
+import type { Exercise, Row } from "#protocol/04-quorum-store";
+import { assertThat, vary } from "../../../testkit/index.ts";
+import { baseConfig, makeRow, trickyKeys } from "../cluster/rows.ts";
+import { ReplicaHarness } from "./replica-harness.ts";
 
-export const antiEntropyMs = 100;
-export const pairConfig = { ...baseConfig, replicas: ["n1", "n2"], w: 1, r: 1, antiEntropyMs, graceMs: 50 };
+/** Rounds are far apart, so that one starts only when the test waits for it. */
+const antiEntropyMs = 10_000;
+const pairConfig = { ...baseConfig, replicas: ["n1", "n2"], w: 1, r: 1, antiEntropyMs };
+const maxHops = 200;
 
 /** Generates `count` rows with distinct keys and values. */
-export function makeRows(count: number): Row[] {
+export function makeRows(count: number, prefix = "user:"): Row[] {
   return Array.from({ length: count }).map((_, i) =>
-    makeRow(trickyKeys[i] ?? `user:${i}`, 1 + (i % 7), `n${1 + (i % 3)}`, `value ${i}`),
+    makeRow(trickyKeys[i] ?? `${prefix}${i}`, 1 + (i % 7), `n${1 + (i % 3)}`, `value ${i}`),
   );
+}
+
+/** Like {@link makeRows}, with keys that depend on the seed. */
+export function makeVariedRows(count: number): Row[] {
+  return makeRows(count, vary("user:"));
 }
 
 /** Returns the same rows, with `differing` of them replaced by newer versions. */
@@ -33,40 +42,39 @@ export class ReplicaPair {
       new ReplicaHarness(Replica, pairConfig, "n1"),
       new ReplicaHarness(Replica, pairConfig, "n2"),
     ];
-    for (const row of first) this.harnesses[0].receive("p", { type: "ReplicaWrite", ...row });
-    for (const row of second) this.harnesses[1].receive("p", { type: "ReplicaWrite", ...row });
+    this.harnesses[0].writeRows(first);
+    this.harnesses[1].writeRows(second);
   }
 
-  /** Lets one replica start a round, and delivers messages until both are quiet. */
-  runAntiEntropy(starter: 0 | 1): void {
+  /**
+   * Lets one replica start a round, and delivers messages until both are quiet.
+   *
+   * @param countCopies Returns the number of times to deliver each message.
+   */
+  runAntiEntropy(starter: number, countCopies = () => 1): void {
     const delivered = this.harnesses.map((harness) => harness.allSent.length);
-    const roundsBefore = this.harnesses[starter].sent("MerkleHashes").length;
-    for (
-      let ms = 0;
-      ms < 3 * antiEntropyMs && this.harnesses[starter].sent("MerkleHashes").length === roundsBefore;
-      ms += 10
-    ) {
-      this.harnesses[starter].advance(10);
-    }
-    for (let isQuiet = false; !isQuiet; ) {
-      isQuiet = true;
-      for (const [i, harness] of this.harnesses.entries()) {
-        const sent = harness.allSent.slice(delivered[i]);
-        delivered[i] = harness.allSent.length;
-        for (const { to, message } of sent) {
-          const other = this.harnesses[1 - i] as ReplicaHarness;
-          if (to !== other.self) continue;
-          isQuiet = false;
-          this.#count(message);
-          other.receive(harness.self, message);
-        }
+    const first = this.harnesses[starter] as ReplicaHarness;
+    for (let i = 0; i < 30 && first.allSent.length === delivered[starter]; i++)
+      first.advance(antiEntropyMs / 10);
+    const isQuiet = () => this.harnesses.every((harness, i) => harness.allSent.length === delivered[i]);
+    for (let hop = 0; !isQuiet(); hop++) {
+      assertThat(
+        hop < maxHops,
+        `n1 and n2 have exchanged ${this.messageCount} messages, and their round of anti-entropy hasn't ended (invariant 12)`,
+      );
+      const side = (starter + hop) % 2;
+      const [sender, receiver] = [this.harnesses[side], this.harnesses[1 - side]] as [
+        ReplicaHarness,
+        ReplicaHarness,
+      ];
+      const sent = sender.allSent.slice(delivered[side]).filter(({ to }) => to === receiver.self);
+      delivered[side] = sender.allSent.length;
+      for (const { message } of sent) {
+        this.bytes += canonical(message).length;
+        this.messageCount++;
+        for (let copies = countCopies(); copies > 0; copies--) receiver.receive(sender.self, message);
       }
-      if (this.messageCount > 500) break;
+      receiver.settle();
     }
-  }
-
-  #count(message: Message): void {
-    this.bytes += canonical(message).length;
-    this.messageCount++;
   }
 }

@@ -1,32 +1,9 @@
-import { app, type NodeId, type SurvivingWrites } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import type {
-  Exercise,
-  Message,
-  ReadReply,
-  ReplicaConfig,
-  Request,
-  Row,
-  WriteReply,
-} from "#protocol/04-quorum-store";
-import { assertThat, type CrashPoint, RestartableHarness } from "../../../testkit/index.ts";
-import { formatVersion, isOlder } from "../cluster/rows.ts";
+import { app, type NodeId, type SentMessage } from "#lib/sim";
+import type { Exercise, Message, ReplicaConfig, Reply, Row } from "#protocol/04-quorum-store";
+import { assertThat, maxBatchMs, RestartableHarness } from "../../../testkit/index.ts";
+import { isOlder, toRow } from "../cluster/rows.ts";
 
-export {
-  baseConfig,
-  fiveReplicas,
-  formatRow,
-  formatVersion,
-  isOlder,
-  makeRow,
-  makeVersion,
-  quoteIfAmbiguous,
-  trickyKeys,
-  trickyValues,
-  versionsEqual,
-} from "../cluster/rows.ts";
-
-type Sent = { readonly to: NodeId; readonly message: Message };
+type Sent = SentMessage<Message>;
 
 /**
  * Runs one node of the submission, while the test plays its client and its peers. The peers behave like
@@ -34,47 +11,22 @@ type Sent = { readonly to: NodeId; readonly message: Message };
  * itself are delivered immediately.
  */
 export class ReplicaHarness extends RestartableHarness<Message> {
-  readonly peers = new Map<NodeId, Map<string, Row>>();
-  /** Every message sent to a peer, across restarts. */
+  /** Every message that the node has sent, across restarts. */
   readonly allSent: Sent[] = [];
-  /** The messages that have been neither delivered nor dropped. */
-  #inFlight: Sent[] = [];
+  readonly #peerRows = new Map<string, Row>();
+  /** The position in `allSent` of the first message that has been neither delivered nor dropped. */
+  #firstInFlight = 0;
   #id = 0;
 
   constructor(Replica: Exercise["Replica"], config: ReplicaConfig, self = "n1") {
-    const all = new Set([
-      "n1",
-      "n2",
-      "n3",
-      "n4",
-      "n5",
-      "n6",
-      "n11",
-      "p",
-      ...config.replicas,
-      ...config.fallbacks,
-    ]);
-    const nodes = [...all].filter((node) => node !== self);
-    super(() => new Replica(config), { self, peers: nodes });
-    for (const node of nodes) this.peers.set(node, new Map());
+    const nodes = new Set(["n1", "n2", "n3", "p", ...config.replicas, ...config.fallbacks]);
+    super(() => new Replica(config), { self, peers: [...nodes].filter((node) => node !== self) });
     this.#route(this.node.sent);
   }
 
-  /** Also restarts the application, which forgets its responses and numbers its requests from 1 again. */
-  override crashAndRestart(survivingWrites?: SurvivingWrites): Sent[] {
-    this.#id = 0;
-    this.#replies = [];
-    return super.crashAndRestart(survivingWrites);
-  }
-
-  protected override onInterrupted(sent: readonly Sent[]): void {
-    for (const outgoing of sent)
-      if (outgoing.to !== this.self && outgoing.to !== app) this.allSent.push(outgoing);
-    for (const outgoing of sent)
-      if (outgoing.to === app) this.#replies.push(outgoing.message as ReadReply | WriteReply);
-  }
-
+  /** The application restarts too, and numbers its requests from 1 again. */
   protected override onRestart(sent: readonly Sent[]): void {
+    this.#id = 0;
     this.#route(sent);
   }
 
@@ -83,139 +35,97 @@ export class ReplicaHarness extends RestartableHarness<Message> {
   }
 
   /** Sends a client request, and returns its ID. */
-  submit(op: "put" | "get" | "delete", key: string, value = ""): number {
+  submit(type: "Put" | "Get" | "Delete", key: string, value = ""): number {
     const id = ++this.#id;
-    this.receive(app, this.makeRequest(op, id, key, value));
+    this.receive(app, type === "Put" ? { type, id, key, value } : { type, id, key });
     return id;
   }
 
-  makeRequest(op: "put" | "get" | "delete", id: number, key: string, value = ""): Request {
-    if (op === "put") return { type: "Put", id, key, value };
-    return { type: op === "get" ? "Get" : "Delete", id, key };
-  }
-
+  /** Delivers a message without letting any time pass. */
   receive(from: NodeId, message: Message): void {
     this.#route(this.node.receive(from, message));
   }
 
   advance(ms: number): void {
-    this.#route(this.node.advance(ms));
+    const untilMs = this.node.nowMs + ms;
+    // Stop at every timer, so that the node's messages to itself aren't delayed.
+    while (this.node.nextTimerMs <= untilMs)
+      this.#route(this.node.advance(this.node.nextTimerMs - this.node.nowMs));
+    this.node.nowMs = untilMs;
   }
 
-  /** Advances to the next timer, crashes the node at the given point in its handler, and restarts it. */
-  advanceAndCrash({ count, kept }: CrashPoint): void {
-    const [next] = this.node.timers;
-    if (!next) return;
-    this.node.nowMs = Math.max(this.node.nowMs, next.atMs);
-    this.node.fireAndCrash(next.timer, count, kept);
-    this.restart();
+  /** Waits for the node to finish whatever it is batching. */
+  settle(): void {
+    this.advance(maxBatchMs);
   }
 
-  /**
-   * Delivers the in-flight messages addressed to `nodes`, drops the rest, and delivers each response `times`
-   * times. If `readResponders` is given, it replaces `nodes` for ReplicaReads.
-   */
-  respond(nodes: readonly NodeId[], times = 1, readResponders = nodes): void {
-    const inFlight = this.#inFlight;
-    this.#inFlight = [];
-    for (const node of this.peers.keys()) {
-      for (const { to, message } of inFlight) {
-        const isUp = (message.type === "ReplicaRead" ? readResponders : nodes).includes(node);
-        const reply = to === node && isUp ? this.peerReply(node, message) : undefined;
-        for (let i = 0; reply && i < times; i++) this.receive(node, reply);
-      }
+  /** Lets `ms` pass, while `nodes` respond promptly to every request, or only to those of one type. */
+  run(nodes: readonly NodeId[], ms: number, onlyType?: Message["type"]): void {
+    for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += maxBatchMs) {
+      const inFlight = this.allSent.slice(this.#firstInFlight);
+      this.#firstInFlight = this.allSent.length;
+      for (const { to, message } of inFlight)
+        if (nodes.includes(to) && (onlyType ?? message.type) === message.type) this.#respond(to, message);
+      this.settle();
     }
   }
 
-  /** Advances time by `ms`, with `nodes` responding to every message immediately. */
-  run(nodes: readonly NodeId[], ms = 1): void {
-    const until = this.node.nowMs + ms;
-    for (let rounds = 0; rounds < 1000; rounds++) {
-      for (let hops = 0; this.#inFlight.length > 0 && hops < 100; hops++) this.respond(nodes);
-      if (this.node.nowMs >= until) return;
-      this.advance(Math.min(10, until - this.node.nowMs));
-    }
-  }
-
-  /** Applies a message to a simulated peer, and returns its response. */
-  peerReply(node: NodeId, message: Message): Message | undefined {
-    const rows = this.peers.get(node) as Map<string, Row>;
-    if (message.type === "ReplicaRead")
-      return {
-        type: "ReplicaReadReply",
-        opId: message.opId,
-        key: message.key,
-        row: rows.get(message.key) ?? null,
-      };
+  #respond(peer: NodeId, message: Message): void {
     if (message.type === "Hint") {
       const { intendedReplica, key, version } = message;
-      return { type: "HintAck", intendedReplica, key, version };
+      return this.receive(peer, { type: "HintAck", intendedReplica, key, version });
     }
-    if (message.type !== "ReplicaWrite") return undefined;
-    const { key, version, value } = message;
-    if (isOlder(rows.get(key)?.version, version)) rows.set(key, { key, version, value });
-    return { type: "ReplicaWriteAck", key, version };
+    if (message.type !== "ReplicaRead" && message.type !== "ReplicaWrite") return;
+    const { key } = message;
+    const row = this.#peerRows.get(`${peer} ${key}`) ?? null;
+    if (message.type === "ReplicaRead")
+      return this.receive(peer, { type: "ReplicaReadReply", opId: message.opId, key, row });
+    if (isOlder(row?.version, message.version)) this.#peerRows.set(`${peer} ${key}`, toRow(message));
+    this.receive(peer, { type: "ReplicaWriteAck", key, version: message.version });
   }
 
-  /** Returns the node's row for a key, by sending it a ReplicaRead. */
-  readRow(key: string): Row | null {
-    this.node.clearSent();
-    this.receive("p", { type: "ReplicaRead", opId: "probe", key });
-    const replies = this.node.sent.filter(({ to }) => to === "p").map((sent) => sent.message);
-    const reply = replies.find((message) => message.type === "ReplicaReadReply");
+  /** Returns the node's rows for some keys, by sending it ReplicaReads. */
+  readRows(keys: readonly string[]): (Row | null)[] {
+    const before = this.allSent.length;
+    for (const key of keys) this.receive("p", { type: "ReplicaRead", opId: `probe ${key}`, key });
+    this.settle();
+    const rows = new Map<string, Row | null>();
+    for (const { to, message } of this.allSent.slice(before))
+      if (to === "p" && message.type === "ReplicaReadReply") rows.set(message.key, message.row);
+    const missing = keys.find((key) => !rows.has(key));
     assertThat(
-      reply?.type === "ReplicaReadReply",
-      `p sent ${this.self} a ReplicaRead for ${JSON.stringify(key)}. Expected an immediate ReplicaReadReply, got none`,
+      missing === undefined,
+      `p sent ${this.self} a ReplicaRead for ${JSON.stringify(missing)}. Expected a ReplicaReadReply, got none (invariant 8)`,
     );
-    return reply.row;
+    return keys.map((key) => rows.get(key) ?? null);
   }
 
-  /** Sends the node a ReplicaWrite from n2. */
-  writeRow(row: Row): void {
-    this.receive("n2", { type: "ReplicaWrite", ...row });
+  readRow(key: string): Row | null {
+    return this.readRows([key])[0] ?? null;
   }
 
-  writeReply(id: number): WriteReply | undefined {
-    return this.#replies.find((reply): reply is WriteReply => reply.type === "WriteReply" && reply.id === id);
+  /** Sends the node a ReplicaWrite for each row, and waits for it to store them. */
+  writeRows(rows: readonly Row[]): void {
+    for (const row of rows) this.receive("p", { type: "ReplicaWrite", ...row });
+    this.settle();
   }
 
-  readReply(id: number): ReadReply | undefined {
-    return this.#replies.find((reply): reply is ReadReply => reply.type === "ReadReply" && reply.id === id);
+  /** Returns the latest reply with a request's ID. */
+  findReply(id: number): Reply | undefined {
+    return this.allSent.findLast(({ to, message }) => to === app && (message as Reply).id === id)?.message as
+      | Reply
+      | undefined;
   }
 
-  repliesTo(id: number): (ReadReply | WriteReply)[] {
-    return this.#replies.filter((reply) => reply.id === id);
+  /** Returns the sent messages of one type, optionally only those to one node. */
+  listSent<Type extends Message["type"]>(type: Type, to?: NodeId): Extract<Message, { type: Type }>[] {
+    return this.allSent
+      .filter((sent) => sent.message.type === type && (to ?? sent.to) === sent.to)
+      .map(({ message }) => message as Extract<Message, { type: Type }>);
   }
-
-  /** Returns the sent messages of one type, optionally only those to one peer. */
-  sent<T extends Message["type"]>(
-    type: T,
-    to?: NodeId,
-  ): (Sent & { message: Extract<Message, { type: T }> })[] {
-    return this.allSent.filter(
-      (sent): sent is Sent & { message: Extract<Message, { type: T }> } =>
-        sent.message.type === type && (to === undefined || sent.to === to),
-    );
-  }
-
-  #replies: (ReadReply | WriteReply)[] = [];
 
   #route(sent: readonly Sent[]): void {
-    for (const outgoing of sent) {
-      if (outgoing.to === app) this.#replies.push(outgoing.message as ReadReply | WriteReply);
-      else if (outgoing.to !== this.self) {
-        this.#inFlight.push(outgoing);
-        this.allSent.push(outgoing);
-      }
-    }
-    for (const outgoing of sent)
-      if (outgoing.to === this.self) this.#route(this.node.receive(this.self, outgoing.message));
+    for (const outgoing of sent) this.allSent.push(outgoing);
+    for (const { to, message } of sent) if (to === this.self) this.receive(to, message);
   }
-}
-
-export function formatReply(reply: ReadReply | WriteReply | undefined): string {
-  if (!reply) return "no reply";
-  const value =
-    reply.type === "ReadReply" && reply.outcome === "ok" ? `, value = ${formatValue(reply.value)}` : "";
-  return `${reply.type} ${reply.outcome}${value}${reply.version ? `, version ${formatVersion(reply.version)}` : ""}`;
 }

@@ -138,10 +138,8 @@ export class Replica implements Node<Message, Timer> {
   onReadReply(ctx: ReplicaContext, from: NodeId, opId: string, row: Row | null): void {
     const operation = this.operations[opId];
     if (!operation || operation.state === "writing") return;
-    operation.responses = [
-      ...operation.responses.filter((response) => response.node !== from),
-      { node: from, row },
-    ];
+    if (operation.responses.some((response) => response.node === from)) return;
+    operation.responses = [...operation.responses, { node: from, row }];
     if (operation.state === "replied") return this.repair(ctx, operation);
     const nodes = operation.responses.map((response) => response.node);
     if (!isQuorum(nodes, this.members(), this.config.r)) return;

@@ -1,0 +1,127 @@
+import type { ReadReply, Reply, Request, Row, WriteReply } from "#protocol/04-quorum-store";
+import { formatEntry, formatReply, formatRow, formatVersion } from "../cluster/rows.ts";
+import type { LocalStore } from "./local-store.ts";
+import { type ClientOperation, formatRequest, getWrittenValue, type OperationLog } from "./operations.ts";
+import { fail, lagMs, type RunSetup } from "./setup.ts";
+import type { VersionRules } from "./versions.ts";
+
+/** The rules for what a coordinator may tell its application. */
+export class ReplyRules {
+  /** The operations since the last crash, by request ID. */
+  readonly operations = new Map<number, ClientOperation>();
+  readonly #setup: RunSetup;
+  readonly #store: LocalStore;
+  readonly #log: OperationLog;
+  readonly #versions: VersionRules;
+
+  constructor(setup: RunSetup, store: LocalStore, log: OperationLog, versions: VersionRules) {
+    [this.#setup, this.#store, this.#log, this.#versions] = [setup, store, log, versions];
+  }
+
+  onRequest(request: Request): void {
+    const { node, config } = this.#setup;
+    const operation = this.#log.add(request);
+    this.operations.set(request.id, operation);
+    if (this.#log.listWritingGets(request.key).includes(operation))
+      this.#store.allowRewrite(request.key, config.timeoutMs);
+    node.expectWithin(
+      config.timeoutMs + lagMs / 2,
+      () => operation.reply !== undefined,
+      () =>
+        `The ${config.timeoutMs} ms timeout of ${formatRequest(request)} has expired. Expected a reply, got none (invariant 8)`,
+    );
+  }
+
+  onCrash(): void {
+    for (const operation of this.operations.values()) operation.hasCrashed = true;
+    this.operations.clear();
+  }
+
+  check(reply: Reply): void {
+    const { node, self, config, otherMembers } = this.#setup;
+    const operation = this.operations.get(reply.id);
+    if (!operation || (operation.request.type === "Get") !== (reply.type === "ReadReply"))
+      fail(`${self} sent ${formatReply(reply)} with ID ${reply.id}, but has no such request (invariant 8)`);
+    const { request, startMs, deadlineMs } = operation;
+    if (operation.reply)
+      fail(
+        `Duplicate reply: expected exactly one reply to ${formatRequest(request)}, got ${formatReply(operation.reply.message)}, and then ${formatReply(reply)} (invariant 8)`,
+      );
+    if (reply.outcome !== "ok" && node.nowMs < deadlineMs)
+      fail(
+        `Premature timeout: ${formatRequest(request)} began ${node.nowMs - startMs} ms ago, and timeoutMs is ${config.timeoutMs}. Expected ${self} to keep trying, got ${formatReply(reply)} (invariant 8)`,
+      );
+    if (reply.type === "WriteReply") this.#checkWriteReply(operation, reply);
+    else if (reply.outcome === "ok") this.#checkReadReply(operation, reply);
+    const responders = otherMembers.filter((peer) => this.#log.listResponses(operation, peer).length > 0);
+    operation.reply = { message: reply, atMs: node.nowMs, includesSelf: responders.length < config.r };
+  }
+
+  #checkReadReply(operation: ClientOperation, reply: ReadReply): void {
+    const { config } = this.#setup;
+    const { value, version } = reply;
+    const row = version ? { key: operation.request.key, version, value } : null;
+    if (!this.#log.hasReadQuorum(operation))
+      fail(
+        `Read without a quorum: ${this.#log.describeResponses(operation)}. Duplicates and responses to earlier operations don't count. Expected no reply yet, got ${formatReply(reply)} (invariant 4)`,
+      );
+    // The node may have found a write of its own on its disk, before sending it anywhere.
+    const isUnseen =
+      row &&
+      !this.#store
+        .listKnown(row.key)
+        .some((known) => formatVersion(known.version) === formatVersion(version));
+    if (row && isUnseen) this.#versions.identify(row, false);
+    if ((!row && value !== null) || !this.#log.couldBeNewest(operation, row))
+      fail(
+        `Wrong read: ${this.#log.describeResponses(operation)}. Expected the newest row of a read quorum, got ${formatReply(reply)} (invariant 4)`,
+      );
+    if (config.writeBack && row) this.#checkWriteQuorum(operation, row, reply);
+  }
+
+  #checkWriteReply(operation: ClientOperation, reply: WriteReply): void {
+    const { self } = this.#setup;
+    const { request } = operation;
+    const { outcome, version } = reply;
+    if ((outcome === "ok") !== Boolean(version))
+      fail(
+        `The outcome of ${formatRequest(request)} is ${outcome}. Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,
+      );
+    if (outcome === "unknown") return;
+    const row = version && { key: request.key, version, value: getWrittenValue(request) ?? null };
+    const own = row && this.#versions.identify(row, true);
+    if (row && (!own?.candidates.includes(operation) || own.isReported))
+      fail(
+        `Version reused: ${self} acknowledged ${formatRequest(request)} with version ${formatVersion(version)}, which belongs to another write (invariant 5)`,
+      );
+    for (const write of this.#log.get(request.key).writes) {
+      write.candidates =
+        write === own ? [operation] : write.candidates.filter((other) => other !== operation);
+      if (write.candidates.length > 0) continue;
+      fail(
+        own
+          ? `Version changed: ${self} sent ${formatRow(write.row)} for ${formatRequest(request)}, but acknowledged it with version ${formatVersion(version)} (invariant 5)`
+          : `${self} had already sent ${formatEntry(write.row)}, so a later read may find it. Expected the outcome unknown, got fail (invariant 7)`,
+      );
+    }
+    if (!own) return;
+    own.isReported = true;
+    this.#checkWriteQuorum(operation, own.row, reply);
+  }
+
+  /** Checks that a row can be on W nodes. If this node has to be one of them, a later read will verify that. */
+  #checkWriteQuorum({ request }: ClientOperation, row: Row, reply: Reply): void {
+    const { self, config, otherMembers, isReplica } = this.#setup;
+    const missingCount = config.w - otherMembers.filter((peer) => this.#log.isHolder(peer, row)).length;
+    const [anomaly, invariant] =
+      request.type === "Get" ? ["Incomplete write-back", 13] : ["Write without a quorum", 3];
+    if (missingCount > Number(isReplica))
+      fail(
+        `${anomaly}: ${this.#log.describeHolders(row)}. Expected no reply to ${formatRequest(request)} yet, got ${formatReply(reply)} (invariant ${invariant})`,
+      );
+    if (missingCount <= 0) return;
+    const describe = () =>
+      `${self} counted itself toward W = ${config.w} for ${formatEntry(row)} when it replied to ${formatRequest(request)}`;
+    this.#store.commit({ row, describe, invariant });
+  }
+}

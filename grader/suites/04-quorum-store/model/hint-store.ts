@@ -1,0 +1,128 @@
+import type { NodeId } from "#lib/sim";
+import type { Hint, HintAck, ReplicaWriteAck, Row } from "#protocol/04-quorum-store";
+import { formatEntry, formatRow, isOlder, rowsEqual, versionsEqual } from "../cluster/rows.ts";
+import { fail, lagMs, type RunSetup, slackMs } from "./setup.ts";
+
+/** A hint that the node has received at least once. */
+interface HeldHint {
+  readonly hint: Hint;
+  /** When it last arrived. */
+  receivedMs: number;
+  /** When the node first acknowledged it. */
+  ackedMs?: number;
+  /** When the node last handed off this row or a newer one, or when its obligation to do so began. */
+  handoffMs: number;
+  /** Whether the intended replica has ever acknowledged this row or a newer one. */
+  isDelivered: boolean;
+  /** When such an ack obliged the node to delete the hint. A duplicate hint or a crash may bring it back. */
+  deletedMs: number | undefined;
+}
+
+/** The contract of a fallback node. */
+export class HintStore {
+  readonly #setup: RunSetup;
+  readonly #held: HeldHint[] = [];
+  readonly #open = new Set<{ readonly from: NodeId; readonly held: HeldHint }>();
+  #restartMs = -1;
+
+  constructor(setup: RunSetup) {
+    this.#setup = setup;
+  }
+
+  #list(intendedReplica: NodeId, key: string): HeldHint[] {
+    return this.#held.filter(({ hint }) => hint.intendedReplica === intendedReplica && hint.key === key);
+  }
+
+  hasReceived(row: Row): boolean {
+    return this.#held.some(({ hint }) => rowsEqual(hint, row));
+  }
+
+  onHint(from: NodeId, hint: Hint): void {
+    const { node, self } = this.#setup;
+    let held = this.#list(hint.intendedReplica, hint.key).find((other) => rowsEqual(other.hint, hint));
+    if (!held) {
+      held = { hint, receivedMs: 0, handoffMs: 0, isDelivered: false, deletedMs: undefined };
+      this.#held.push(held);
+    }
+    held.receivedMs = node.nowMs;
+    held.deletedMs = undefined;
+    const open = { from, held };
+    this.#open.add(open);
+    node.expectWithin(
+      0,
+      () => !this.#open.has(open),
+      () =>
+        `${from} sent ${self} ${describeHint(hint)}. Expected a HintAck with that replica, key and version, got none. Duplicate and older hints need one too`,
+    );
+  }
+
+  onHintAck(to: NodeId, { intendedReplica, key, version }: HintAck): void {
+    const held = this.#list(intendedReplica, key).find(({ hint }) => versionsEqual(hint.version, version));
+    const open = [...this.#open].find((candidate) => candidate.from === to && candidate.held === held);
+    if (open) this.#open.delete(open);
+    if (!held || held.ackedMs !== undefined) return;
+    held.ackedMs = this.#setup.node.nowMs;
+    held.handoffMs = held.ackedMs;
+  }
+
+  onReplicaAck(from: NodeId, { key, version }: ReplicaWriteAck): void {
+    const { nowMs } = this.#setup.node;
+    for (const held of this.#list(from, key)) {
+      if (isOlder(version, held.hint.version)) continue;
+      held.isDelivered = true;
+      if (nowMs > held.receivedMs + lagMs) held.deletedMs ??= nowMs;
+    }
+  }
+
+  checkHandoff(to: NodeId, row: Row): void {
+    const { node, self } = this.#setup;
+    const candidates = this.#list(to, row.key);
+    const source = candidates.find(({ hint }) => rowsEqual(hint, row));
+    if (!source)
+      fail(
+        `${self} sent ${to} ${formatEntry(row)}, but has no such hint for it. Expected a handoff to carry a hinted row, unchanged, to its intended replica${this.hasReceived(row) ? "" : " (invariant 5)"}`,
+      );
+    if (source.deletedMs !== undefined && node.nowMs > source.deletedMs + lagMs)
+      fail(
+        `${self} held ${describeHint(source.hint)}, which acknowledged that version or a newer one ${node.nowMs - source.deletedMs} ms ago. Expected ${self} to delete the hint, but it still sends it`,
+      );
+    for (const held of candidates) if (!isOlder(row.version, held.hint.version)) held.handoffMs = node.nowMs;
+  }
+
+  /** Checks that a sloppy read sees the hints that the node had acknowledged before it, and still holds. */
+  checkReadReply(key: string, row: Row | null, readMs: number): void {
+    const { config, self } = this.#setup;
+    if (!config.sloppy) return;
+    for (const { hint, ackedMs = readMs, isDelivered } of this.#held) {
+      if (hint.key !== key || ackedMs >= readMs || isDelivered || !isOlder(row?.version, hint.version))
+        continue;
+      fail(
+        `The quorum is sloppy, and ${self} has acknowledged ${describeHint(hint)}, which hasn't been delivered. Expected a ReplicaRead to return that row or a newer one, got ${formatRow(row)} (invariant ${this.#restartMs >= ackedMs ? 2 : 11})`,
+      );
+    }
+  }
+
+  checkProgress(): void {
+    const { node, config, self } = this.#setup;
+    for (const { hint, ackedMs, handoffMs, isDelivered } of this.#held) {
+      if (ackedMs === undefined || isDelivered || node.nowMs - handoffMs <= config.handoffMs + slackMs)
+        continue;
+      fail(
+        `Undelivered hint: ${self} accepted ${describeHint(hint)}, which hasn't acknowledged that version. Expected a ReplicaWrite to ${hint.intendedReplica} every ${config.handoffMs} ms, got none for ${node.nowMs - handoffMs} ms (invariant 11)`,
+      );
+    }
+  }
+
+  onStart(): void {
+    this.#open.clear();
+    if (this.#held.length > 0) this.#restartMs = this.#setup.node.nowMs;
+    for (const held of this.#held) {
+      held.handoffMs = this.#setup.node.nowMs;
+      held.deletedMs = undefined;
+    }
+  }
+}
+
+function describeHint(hint: Hint): string {
+  return `a hint of ${formatEntry(hint)} for ${hint.intendedReplica}`;
+}

@@ -1,0 +1,64 @@
+import type { Exercise, Row } from "#protocol/04-quorum-store";
+import { type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
+import { formatRow, quoteIfAmbiguous, rowsEqual, trickyKeys, versionsEqual } from "../cluster/rows.ts";
+import { ReplicaPair } from "../unit/6-pair-harness.ts";
+import { createVersionSource, findNewest } from "./inputs.ts";
+import { drawString } from "./peers.ts";
+import { fail, getOrCreate } from "./setup.ts";
+
+/** Two replicas that receive different writes. After one clean round from each, both must have the newest rows. */
+export function createPairModel({ Replica }: Exercise, random: Choices): ObjectModel {
+  const pair = new ReplicaPair(Replica, [], []);
+  const drawVersion = createVersionSource(random);
+  const keyCount = random.chance(0.15) ? random.between(200, 400) : random.size(1, 40);
+  /** Every row that either replica has been sent, by key. */
+  const written = new Map<string, Row[]>();
+
+  const drawRow = (): Row => {
+    const index = random.int(keyCount);
+    const key = trickyKeys[index] ?? vary(`user:${index}`);
+    const row = { key, version: drawVersion(), value: random.chance(0.25) ? null : drawString(random) };
+    const rows = getOrCreate(written, key, () => []);
+    const earlier = rows.find(({ version }) => versionsEqual(version, row.version));
+    if (!earlier) rows.push(row);
+    return earlier ?? row;
+  };
+
+  const write = () => {
+    const rows = random.list(Math.ceil(keyCount / 4), keyCount, drawRow);
+    for (const side of random.pick([[0], [1], [0, 1]])) pair.harnesses[side]?.writeRows(rows);
+  };
+
+  const reconcile = () => {
+    const keys = [...written.keys()];
+    const before = pair.harnesses.map((harness) => harness.readRows(keys));
+    const starter = random.int(2);
+    pair.runAntiEntropy(starter);
+    pair.runAntiEntropy(1 - starter);
+    for (const harness of pair.harnesses) {
+      const crashes = random.chance(0.3);
+      if (crashes) harness.crashAndRestart();
+      const after = harness.readRows(keys);
+      for (const [i, key] of keys.entries()) {
+        const expected = findNewest(written.get(key) ?? []);
+        if (rowsEqual(after[i], expected)) continue;
+        fail(
+          `Replicas didn't converge: for ${quoteIfAmbiguous(key)}, n1 had ${formatRow(before[0]?.[i])} and n2 had ${formatRow(before[1]?.[i])}. Each started a round, n${starter + 1} first${crashes ? `, and then ${harness.self} crashed and restarted` : ""}. Expected ${harness.self} to have the newest row written, ${formatRow(expected)}, got ${formatRow(after[i])} (invariant 12)`,
+        );
+      }
+    }
+  };
+
+  return {
+    events: {
+      write: { weight: 4, run: write },
+      faultyRound: {
+        weight: 1,
+        run: () => pair.runAntiEntropy(random.int(2), () => random.pick([1, 1, 1, 0, 2])),
+      },
+      crash: { weight: 1, run: () => random.pick(pair.harnesses).crashAndRestart() },
+      reconcile: { weight: 2, run: reconcile },
+    },
+    finish: reconcile,
+  };
+}

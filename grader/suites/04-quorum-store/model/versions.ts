@@ -1,0 +1,120 @@
+import type { Row } from "#protocol/04-quorum-store";
+import { formatEntry, formatRow, formatVersion, isOlder, versionsEqual } from "../cluster/rows.ts";
+import type { LocalStore } from "./local-store.ts";
+import {
+  type ClientOperation,
+  formatRequest,
+  getWrittenValue,
+  type OperationLog,
+  type WritePhase,
+} from "./operations.ts";
+import { fail, type RunSetup } from "./setup.ts";
+
+/** The rules for the versions that a coordinator chooses. */
+export class VersionRules {
+  readonly #setup: RunSetup;
+  readonly #store: LocalStore;
+  readonly #log: OperationLog;
+
+  constructor(setup: RunSetup, store: LocalStore, log: OperationLog) {
+    [this.#setup, this.#store, this.#log] = [setup, store, log];
+  }
+
+  /**
+   * Checks a row that the node has sent, and returns its write phase if the node created it.
+   *
+   * @param isWriting Whether the message is part of a write, as opposed to a report of what the node has stored.
+   */
+  identify(row: Row, isWriting: boolean): WritePhase | undefined {
+    const { self } = this.#setup;
+    if (row.version.node !== self) {
+      if (this.#store.knows(row)) return undefined;
+      fail(
+        `${self} sent ${formatEntry(row)}, which it never received. Expected a row to keep its original version and value, and a new write's version to have the node ID ${self} (invariant 5)`,
+      );
+    }
+    const { writes } = this.#log.get(row.key);
+    const write = writes.find((other) => versionsEqual(other.row.version, row.version));
+    if (!write) return this.#addWrite(row, isWriting);
+    if (write.row.value !== row.value)
+      fail(
+        `Version reused: ${self} sent ${formatEntry(row)}, but that version belongs to ${formatRow(write.row)} (invariant 5)`,
+      );
+    return write;
+  }
+
+  #addWrite(row: Row, isWriting: boolean): WritePhase {
+    const origins = this.#listOrigins(row);
+    const live = origins.filter((operation) => this.#log.isLive(operation));
+    // An operation that has ended may have left a row on the node's own disk, where only a read can find it.
+    const isFresh = isWriting && live.length > 0 && this.#log.listWritingGets(row.key).length === 0;
+    const plausible = isFresh ? live : origins;
+    const problems = plausible.map((operation) => this.#findProblem(operation, row));
+    const candidates = plausible.filter((_, i) => problems[i] === undefined);
+    if (candidates.length === 0) fail(problems.at(-1) as string);
+    const write: WritePhase = {
+      row,
+      startMs: this.#setup.node.nowMs,
+      candidates,
+      ackMs: new Map(),
+      hints: [],
+      purged: new Set(),
+      isReported: false,
+    };
+    this.#log.get(row.key).writes.push(write);
+    this.#store.learn(row);
+    this.allowPurges(row.key);
+    return write;
+  }
+
+  /** Lists the operations that could have created a row that hasn't appeared before. */
+  #listOrigins(row: Row): ClientOperation[] {
+    const { self } = this.#setup;
+    const { operations, writes } = this.#log.get(row.key);
+    const matching = operations.filter(({ request }) => getWrittenValue(request) === row.value);
+    if (matching.length === 0)
+      fail(`${self} created ${formatEntry(row)}, which none of its clients wrote (invariant 5)`);
+    const earlier = writes.filter((write) => write.row.value === row.value);
+    const { request } = matching.at(-1) as ClientOperation;
+    if (earlier.length >= matching.length)
+      fail(
+        `Version changed: ${self} gave ${formatRequest(request)} the version ${formatVersion(earlier.at(-1)?.row.version)}, and has now used ${formatVersion(row.version)} for it. Expected each write to keep one version (invariant 5)`,
+      );
+    const possible = matching.filter(({ reply }) => reply?.message.outcome !== "fail");
+    const origins = possible.filter(
+      (operation) =>
+        !earlier.some(({ candidates }) => candidates.length === 1 && candidates[0] === operation),
+    );
+    if (earlier.length >= possible.length || origins.length === 0)
+      fail(
+        `A failed write took effect: ${self} reported fail for ${formatRequest(request)}, and has now sent ${formatEntry(row)} (invariant 7)`,
+      );
+    return origins;
+  }
+
+  /** Says why an operation can't have chosen a row's version, or returns undefined if it can. */
+  #findProblem(operation: ClientOperation, { version }: Row): string | undefined {
+    const { self, isPurging } = this.#setup;
+    const { request, usedCounter, commitment } = operation;
+    const actual = `got ${formatVersion(version)} (invariant 5)`;
+    if (!this.#log.hasReadQuorum(operation))
+      return `Write without a read quorum: ${this.#log.describeResponses(operation)}. Expected ${self} to wait before choosing a version, ${actual}`;
+    if (!this.#log.hasReadQuorum(operation, (other) => (other?.counter ?? 0) < version.counter))
+      return `Version too low: ${this.#log.describeResponses(operation)}. Expected a positive counter above all those in the read quorum, ${actual}`;
+    if (version.counter <= usedCounter)
+      return `Version too low: ${self} had already used counter ${usedCounter} for the key. Expected a higher one for ${formatRequest(request)}, ${actual}`;
+    if (isPurging && commitment && !isOlder(commitment.row.version, version))
+      return `Counter forgotten: ${commitment.describe()}. Even after a purge, expected a newer version for ${formatRequest(request)}, ${actual}`;
+    return undefined;
+  }
+
+  /** Lets the node start the grace period of each of its tombstones that all the other replicas have. */
+  allowPurges(key: string): void {
+    const { isPurging, otherReplicas } = this.#setup;
+    if (!isPurging) return;
+    for (const { row } of this.#log.get(key).writes) {
+      const isEverywhere = otherReplicas.every((peer) => this.#log.isHolder(peer, row));
+      if (row.value === null && isEverywhere) this.#store.allowPurge(row);
+    }
+  }
+}
