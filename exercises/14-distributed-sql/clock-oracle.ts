@@ -13,13 +13,15 @@ import { newShard } from "./shard.ts";
  * plus this oracle's `fraction`.
  *
  * - Every `GetTimestamp` gets a `TimestampReply` with the same `requestId`. The
- *   gateway retransmits every `retryMs`, and you may reply to a request once or
- *   several times.
+ *   gateway retransmits every `retryMs`. One reply covers all the duplicates so
+ *   far, but it may be lost, so a later duplicate needs another. The two
+ *   replies may carry different timestamps.
  * - Uniqueness: no two requests get the same timestamp, even within one
  *   millisecond, at different oracles, or across a crash during which the clock
  *   steps back a little.
  * - Latency: reply within `latest - earliest` plus 20 ms, even with a dozen
  *   requests outstanding, and even if the gateway retransmits in the meantime.
+ *   If the clock has stepped back, you may also wait for it to catch up.
  * - Ordering: once you have replied, every new request, at any oracle, gets a
  *   larger timestamp.
  *
@@ -53,17 +55,19 @@ export class ClockOracle implements Node<GatewayMessage, Json> {
  * - Uncertainty interval: it extends from a Get's `startTs` to twice
  *   `uncertaintyMs` beyond. A version committed in the interval makes the Get
  *   fail with `WriteConflict`. A pending write whose transaction started in the
- *   interval makes it fail with `Locked`.
+ *   interval makes it fail with `Locked`. If both apply, either will do. You
+ *   may extend the interval by 1 ms, to allow for the fractions.
  * - Timestamp cache: a Prewrite that writes a row fails with `WriteConflict` if
  *   the key has been read at a timestamp later than its `startTs`. A committed
  *   read lock counts as a read at its `commitTs`, and a Get counts even if it
  *   finds no row. Any `Locked` reply takes precedence, or a writer that keeps
- *   restarting might never wait out an abandoned lock.
+ *   restarting might never wait out an abandoned lock. The lock's own holder
+ *   still gets `Prewritten`.
  *
  * In this part, Gets go through the replicated log too, so they may change the
- * shard's state. Two transactions can livelock by restarting each other; break
- * the symmetry by delaying your oracle's replies for a few milliseconds drawn
- * from `ctx.random`.
+ * shard's state. If two transactions livelock by restarting each other, you can
+ * break the symmetry by delaying your oracle's replies for a few milliseconds
+ * drawn from `ctx.random`.
  */
 export function newClockShard(uncertaintyMs: number): Shard {
   return newShard();

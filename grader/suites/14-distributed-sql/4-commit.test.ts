@@ -1,4 +1,28 @@
-// The tests of part 14.4, by topic.
-import "./4-commit/phases.test.ts";
-import "./4-commit/faults.test.ts";
-import "./4-commit/end-to-end.test.ts";
+import { test } from "vitest";
+import type { Exercise } from "#protocol/14-distributed-sql";
+import * as work from "#work/14-distributed-sql";
+import { runScenario } from "../../testkit/index.ts";
+import { checkGateway } from "./model/gateway.ts";
+import { scenarios } from "./scenarios.ts";
+
+const exercise: Exercise = work;
+
+test("a transaction reads, locks, commits and is acknowledged, in that order (invariants 2 to 4)", () =>
+  checkGateway(exercise, {}, 8, 30));
+
+test("a conflict or an abort makes the transaction retry on a fresh snapshot (invariants 2 and 7)", () =>
+  checkGateway(exercise, { conflicts: true }, 25));
+
+test("concurrent transactions survive lost, duplicate and stale messages (invariants 2 to 4 and 7)", () =>
+  checkGateway(exercise, { conflicts: true, faults: true }, 50, 80));
+
+test("a gateway never gives up, however large the transaction or long the trouble (invariant 7)", () =>
+  checkGateway(exercise, { endurance: true }, 1, 0));
+
+test("the chapter's SQL runs exactly as printed", () => {
+  runScenario(scenarios.asPrinted, work, { minCompleted: 4 });
+});
+
+test("a series of transfers and audits conserves money (invariants 1 and 2)", () => {
+  runScenario(scenarios.sequential, work, { minCompleted: 24 });
+});

@@ -1,22 +1,26 @@
 import { test } from "vitest";
 import type { Cost, Exercise } from "#protocol/14-distributed-sql";
 import * as work from "#work/14-distributed-sql";
-import { assertEqual, assertThat, fuzz, runScenario } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  checkProperty,
+  fuzz,
+  runScenario,
+  varyNumber,
+} from "../../testkit/index.ts";
+import { checkGateway } from "./model/gateway.ts";
+import { checkMayAbort } from "./model/wound-wait.ts";
 import { scenarios } from "./scenarios.ts";
 import { measureCost } from "./unit/cost.ts";
-import { checkRetryWoundsByPriority, checkWoundsImmediately, checkWoundWaitRule } from "./unit/locks.ts";
 
 const exercise: Exercise = work;
 
-test("an older transaction wounds a younger one, and a younger one waits (invariant 8)", () => {
-  checkWoundWaitRule(exercise);
-  checkRetryWoundsByPriority(exercise.Gateway);
-  checkWoundsImmediately(exercise.Gateway);
-});
+test("an older transaction wounds a younger one, and a younger one waits (invariant 8)", () =>
+  checkMayAbort(exercise, true));
 
-test("a large transaction isn't starved by a stream of small ones (invariant 8)", () => {
-  for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.starved, work, { seed, minCompleted: 2 });
-});
+test("the gateway wounds at once, by the priority of its first attempt (invariant 8)", () =>
+  checkGateway(exercise, { conflicts: true, faults: true, locks: "wound-wait" }, 35, 70));
 
 const units: { readonly [field in keyof Cost]: string } = {
   messages: "messages",
@@ -32,21 +36,23 @@ function expectedCost(rowCount: number): Cost {
   return { messages: 2 * (timestampRequests + commands), entries, delaysToCommit: 10 };
 }
 
-test("commitCost counts messages, log entries and message delays", () => {
-  const { commitCost } = exercise;
-  for (const rowCount of [1, 2, 7]) {
-    for (const field of fields) {
-      assertEqual(
-        commitCost(rowCount)?.[field],
-        expectedCost(rowCount)[field],
-        `The number of ${units[field]} according to commitCost(${rowCount})`,
-      );
-    }
-  }
-});
+test("commitCost counts messages, log entries and message delays", () =>
+  checkProperty(
+    (random) => {
+      const rowCount = random.size(1, 1000);
+      const [actual, expected] = [exercise.commitCost(rowCount), expectedCost(rowCount)];
+      for (const field of fields)
+        assertEqual(
+          actual?.[field],
+          expected[field],
+          `The number of ${units[field]} according to commitCost(${rowCount})`,
+        );
+    },
+    { runs: 60 },
+  ));
 
 test("a fault-free commit stays within that cost (invariant 9)", () => {
-  for (const rowCount of [1, 2, 5]) {
+  for (const rowCount of [1, 2, varyNumber(40, 35, 60)]) {
     const measured = measureCost(exercise, rowCount);
     const subject = `A fault-free transaction that updates ${rowCount === 1 ? "one row" : `${rowCount} rows`}`;
     assertThat(Number.isFinite(measured.delaysToCommit), `${subject} was never acknowledged`);
@@ -58,6 +64,10 @@ test("a fault-free commit stays within that cost (invariant 9)", () => {
       );
     }
   }
+});
+
+test("a large transaction isn't starved by a stream of small ones (invariant 8)", () => {
+  for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.starved, work, { seed, minCompleted: 2 });
 });
 
 test("the bank conserves money under contention and random faults (invariants 1 to 3 and 7)", async () => {

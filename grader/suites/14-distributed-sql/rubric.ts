@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "14-distributed-sql",
   title: "Distributed SQL",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 10],
   parts: [
     {
       part: "14.1",
@@ -57,6 +58,7 @@ export default rubric({
       title: "Percolator's two-phase commit",
       points: 22,
       file: "gateway.ts",
+      spreads: true,
       hints: [
         "Every key is locked. Which single message commits the transaction, and what has to wait for its reply?",
         "The gateway is a state machine with six phases, and a phase ends when no key is pending. See “Percolator's two-phase commit”.",
@@ -76,6 +78,7 @@ export default rubric({
       points: 18,
       file: "gateway.ts",
       also: ["wound-wait.ts"],
+      spreads: true,
       hints: [
         "C is locked, and the gateway that locked it has stopped responding. Which node knows whether that transaction committed?",
         "A Rollback at the primary both forces an outcome and reports it. Apply the same outcome to the lock in your way. See “Resolving abandoned locks”.",
@@ -93,6 +96,7 @@ export default rubric({
       points: 12,
       file: "cost.ts",
       also: ["wound-wait.ts"],
+      spreads: true,
       hints: [
         "Two transactions are waiting for each other. How can their gateways agree on which one yields, without exchanging a message?",
         "Every intent carries its transaction's `priorityTs`, so both sides can tell which is older. See “Deadlock prevention: wound-wait”.",
@@ -110,6 +114,7 @@ export default rubric({
       points: 14,
       stretch: true,
       file: "clock-oracle.ts",
+      spreads: true,
       hints: [
         "Your oracle is about to reveal the timestamp 60.1. What must be true by then for every other oracle's next timestamp to be larger?",
         "Choose the latest time it could be, and hold the reply until even the earliest time it could be is later. See “Commit wait, after Spanner”.",

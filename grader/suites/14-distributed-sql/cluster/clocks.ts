@@ -58,8 +58,9 @@ export function buildPhoneCall(
   context: ScenarioContext,
   aheadMs: ClockPlan["aheadMs"] = { g1: uncertaintyMs, g2: -uncertaintyMs },
 ): Cluster<Exercise> {
+  const ref = `rent ${context.random("ref").int(1000)}`;
   const add = (id: string, sign: string) =>
-    `UPDATE accounts SET balance = balance ${sign} 100, ref = 'rent' WHERE id = '${id}';`;
+    `UPDATE accounts SET balance = balance ${sign} 100, ref = '${ref}' WHERE id = '${id}';`;
   const { invariants = [], ...cluster } = buildClockBank(context, {
     ids: ["A", "B"],
     aheadMs,
@@ -75,7 +76,8 @@ export function buildPhoneCall(
       if (node !== "g2" || !inApp || reply?.type !== "Executed") return undefined;
       const balance = (reply.results[0] as unknown as readonly SqlRow[] | undefined)?.[0]?.balance;
       if (balance === openingBalance + 100) return undefined;
-      return `Ann's transfer of 100 was acknowledged before she called Bob, so B should hold ${openingBalance + 100}. Bob sees ${formatValue(balance ?? null)}.`;
+      const text = `Ann's transfer of 100 was acknowledged before she called Bob, so B should hold ${openingBalance + 100}. Bob sees ${formatValue(balance ?? null)}.`;
+      return { text, about: ["accounts/B", "TimestampReply"] };
     },
   };
   return { ...cluster, invariants: [bobSeesTransfer, ...invariants] };

@@ -1,4 +1,4 @@
-import { type Scenario, scenario } from "#lib/nemesis";
+import { type Scenario, type ScenarioContext, scenario } from "#lib/nemesis";
 import { canonical, type Json, type SimEvent } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
@@ -11,6 +11,11 @@ function hasSent(event: SimEvent, node: string, type: GatewayMessage["type"]): b
   return event.effects.some(
     (effect) => effect.effect === "send" && (effect.message as GatewayMessage).type === type,
   );
+}
+
+/** Draws a client's name, so that its request IDs depend on the seed. */
+function drawName({ random }: ScenarioContext): string {
+  return `t${random("name").between(3, 999)}`;
 }
 
 /** The chapter's example transactions, each with its expected results. */
@@ -44,7 +49,7 @@ export const asPrinted: Scenario<Exercise> = scenario<Exercise>({
     const cluster = buildBank(context, {
       ids: ["A", "B"],
       initial: { rows: {}, total: 1_000 },
-      clients: { g1: [{ ...scriptedClient("t1", lines), pauseMs: 60 }] },
+      clients: { g1: [{ ...scriptedClient(drawName(context), lines), pauseMs: 60 }] },
     });
     return {
       ...cluster,
@@ -81,7 +86,7 @@ export function gatewayCrash(name: string, type: "Prewrite" | "Commit"): Scenari
       const cluster = buildBank(context, {
         ids: ["A", "B"],
         clients: {
-          g1: [scriptedClient("t1", [transferAll])],
+          g1: [scriptedClient(drawName(context), [transferAll])],
           g2: [scriptedClient("t2", ["SELECT SUM(balance) FROM accounts;"], 150)],
         },
       });

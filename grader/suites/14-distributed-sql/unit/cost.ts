@@ -1,17 +1,20 @@
 import { type AnyNode, type Application, type Context, type SimEvent, Simulation } from "#lib/sim";
 import type { Cost, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
-import { initialRows, shards, storageNodes, timeouts } from "../cluster/reference-nodes.ts";
+import { initialRows, shards, storageNodes } from "../cluster/reference-nodes.ts";
 
-const delayMs = 10;
+/** Long enough that the time a gateway spends batching doesn't add up to a message delay. */
+const delayMs = 200;
+const timeouts = { retryMs: 6 * delayMs, lockTtlMs: 40 * delayMs };
 /** When the measured transaction starts. A warm-up transaction runs first, to exclude one-time costs. */
-const startMs = 2_000;
-const ids = ["A", "B", "C", "D", "E", "F"];
+const startMs = 200 * delayMs;
 
 /** Measures the cost of a transaction that updates `rowCount` rows, in a fault-free run. */
 export function measureCost(work: Exercise, rowCount: number): Cost {
-  const updates = ids
-    .slice(0, rowCount)
-    .map((id) => `UPDATE accounts SET balance = balance + 1 WHERE id = '${id}';`);
+  const ids = Array.from({ length: rowCount }, (_, i) => `${"ABCDEF"[i % 6]}${i}`);
+  // Updating a row twice costs nothing extra.
+  const updates = [...ids, ids[0]].map(
+    (id) => `UPDATE accounts SET balance = balance + 1 WHERE id = '${id}';`,
+  );
   const client = new CostClient(`BEGIN; ${updates.join(" ")} COMMIT;`);
   let messages = 0;
   let entries = 0;
@@ -31,8 +34,8 @@ export function measureCost(work: Exercise, rowCount: number): Cost {
     applications: { g1: client as never },
     script: (_, event) => count(event),
   });
-  sim.runUntil(startMs + 2_000);
-  return { messages, entries, delaysToCommit: (client.acknowledgedMs - startMs) / delayMs };
+  sim.runUntil(2 * startMs);
+  return { messages, entries, delaysToCommit: Math.floor((client.acknowledgedMs - startMs) / delayMs) };
 }
 
 class CostClient implements Application<GatewayMessage, "go"> {

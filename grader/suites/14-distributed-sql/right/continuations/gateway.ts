@@ -36,7 +36,7 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
   readonly config: GatewayConfig;
   readonly calls = new Map<string, Call>();
   /** When each wait began, by waiter, key and holder. */
-  readonly waits = new Map<string, number>();
+  readonly waits = new Map<string, { startTs: Timestamp; key: Key; holder: Intent; fromMs: number }>();
 
   constructor(config: GatewayConfig) {
     this.config = config;
@@ -53,10 +53,11 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
     }
     if (message.type === "TimestampReply") return this.dispatch(ctx, [`time ${message.requestId}`], message);
     const { startTs, key } = message as ReplyMessage;
+    if (message.type === "Committed" || message.type === "Aborted") this.resolve(ctx, message);
     const kinds = {
       Value: ["Get"],
       Prewritten: ["Prewrite"],
-      WriteConflict: ["Prewrite"],
+      WriteConflict: ["Get", "Prewrite"],
       Locked: ["Get", "Prewrite"],
     };
     const kind = kinds[message.type as keyof typeof kinds] ?? ["Commit", "Rollback", "Prewrite"];
@@ -128,7 +129,8 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
     for (const key of missing) {
       this.command(ctx, job, { type: "Get", startTs, key }, (inner, reply) => {
         if (reply.type === "Locked") return this.onLocked(inner, job, startTs, key, reply.intent);
-        if (reply.type !== "Value") return false;
+        if (reply.type === "WriteConflict") this.begin(inner, job);
+        if (reply.type !== "Value") return reply.type === "WriteConflict";
         fetched[key] = reply.row;
         if (--remaining === 0) this.read(inner, job, startTs, fetched);
         return true;
@@ -193,35 +195,33 @@ export class Gateway implements Node<GatewayMessage, "tick"> {
     });
   }
 
-  /**
-   * Keeps the call outstanding, so that it is retransmitted. Once the holder may be aborted, settles its
-   * outcome at the primary and applies that to the blocking lock.
-   */
+  /** Keeps the call outstanding, so that it is retransmitted, and challenges the holder once it may be aborted. */
   onLocked(ctx: Ctx, job: Job, startTs: Timestamp, key: Key, holder: Intent): false {
     const name = `${startTs} ${key} ${holder.startTs}`;
-    const fromMs = this.waits.get(name) ?? ctx.now;
-    this.waits.set(name, fromMs);
-    if (!mayAbort(job.priorityTs, holder, ctx.now - fromMs, this.config.lockTtlMs)) return false;
+    const wait = this.waits.get(name) ?? { startTs, key, holder, fromMs: ctx.now };
+    this.waits.set(name, wait);
+    if (!mayAbort(job.priorityTs, holder, ctx.now - wait.fromMs, this.config.lockTtlMs)) return false;
     this.command(
       ctx,
       undefined,
       { type: "Rollback", startTs: holder.startTs, key: holder.primary },
-      (inner, reply) => {
-        if (reply.type !== "Committed" && reply.type !== "Aborted") return false;
-        if (key === holder.primary) {
-          this.resend(inner, startTs, key);
-          return true;
-        }
-        const resolution: Command =
-          reply.type === "Committed"
-            ? { type: "Commit", startTs: holder.startTs, key, commitTs: reply.commitTs }
-            : { type: "Rollback", startTs: holder.startTs, key };
-        this.command(inner, undefined, resolution, () => true);
-        this.resend(inner, startTs, key);
-        return true;
-      },
+      () => true,
     );
     return false;
+  }
+
+  /** Applies the outcome at a holder's primary to every lock of that holder that is blocking a call. */
+  resolve(ctx: Ctx, outcome: ReplyMessage): void {
+    for (const [name, { startTs, key, holder }] of this.waits) {
+      if (holder.startTs !== outcome.startTs || holder.primary !== outcome.key) continue;
+      this.waits.delete(name);
+      const resolution: Command =
+        outcome.type === "Committed"
+          ? { type: "Commit", startTs: holder.startTs, key, commitTs: outcome.commitTs }
+          : { type: "Rollback", startTs: holder.startTs, key };
+      if (key !== holder.primary) this.command(ctx, undefined, resolution, () => true);
+      this.resend(ctx, startTs, key);
+    }
   }
 
   /** Resends the blocked request at once, before a younger transaction can take the lock. */

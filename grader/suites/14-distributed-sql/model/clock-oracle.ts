@@ -1,0 +1,213 @@
+import { NodeHarness, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Exercise, GatewayMessage, GetTimestamp, Timestamp } from "#protocol/14-distributed-sql";
+import {
+  assertThat,
+  type Choices,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { fail } from "./attempt.ts";
+
+/** Tells the two designs of 14.7 apart: only with read restarts does the shard behave differently. */
+export function usesReadRestarts({ newClockShard }: Exercise): boolean {
+  const [shard, key] = [newClockShard(40), vary("accounts/A")];
+  shard.apply({ type: "Get", startTs: 1003, key });
+  const prewrite = shard.apply({
+    type: "Prewrite",
+    startTs: 1002,
+    priorityTs: 1002,
+    primary: key,
+    key,
+    row: { id: "A" },
+  });
+  if (prewrite?.type !== "Prewritten") return true;
+  shard.apply({ type: "Commit", startTs: 1002, key, commitTs: 1004 });
+  return shard.apply({ type: "Get", startTs: 1001, key })?.type !== "Value";
+}
+
+/** Returns the timestamp that a new oracle, whose clock is as slow as it can be, issues for a request at `nowMs`. */
+export function askSlowOracle({ ClockOracle }: Exercise, nowMs: number, uncertaintyMs: number): Timestamp {
+  const node = new ClockOracle({ fraction: 0.05 });
+  const k2 = new NodeHarness(node, { self: "k2", peers: ["g2"], nowMs, startsDown: true });
+  Object.assign(k2, { clockErrorMs: -uncertaintyMs, uncertaintyMs });
+  k2.restart(node);
+  k2.receive("g2", { type: "GetTimestamp", requestId: vary("t1/1") });
+  k2.advance(2 * uncertaintyMs + 20 + maxBatchMs);
+  const reply = k2.sent.find(({ to }) => to === "g2")?.message;
+  assertThat(
+    reply?.type === "TimestampReply",
+    `k2 got one request. Expected a reply within ${2 * uncertaintyMs + 20} ms, got none (invariant 7)`,
+  );
+  return reply.ts;
+}
+
+const maxOutstanding = 12;
+
+/** The contract of a clock oracle. Its clock stays within the error bound, but may step while the oracle is down. */
+export class ClockOracleModel implements NodeModel<GatewayMessage> {
+  readonly self = "k1";
+  readonly peers = ["g1"];
+  readonly timeScaleMs = 30;
+  readonly events: NodeModel<GatewayMessage>["events"];
+  readonly faultWeights: NonNullable<NodeModel<GatewayMessage>["faultWeights"]>;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #fraction: number;
+  readonly #uncertaintyMs: number;
+  readonly #restartsReads: boolean;
+  /** For each request, the largest timestamp that had been revealed when it first arrived. */
+  readonly #floors = new Map<string, Timestamp>();
+  readonly #owners = new Map<Timestamp, string>();
+  /** The unanswered requests, each with a token that changes if it is answered and then repeated. */
+  readonly #open = new Map<string, object>();
+  #maxTs = 0;
+  /** The reply whose timestamp was furthest ahead of the true time. */
+  #boldest: { readonly ts: Timestamp; readonly atMs: number } | undefined;
+  /** When the oracle will have caught up, if it handles one message per millisecond. */
+  #busyUntilMs = 0;
+  #overloadCount = 0;
+  #maxClockMs = 0;
+
+  constructor(
+    work: Exercise,
+    random: Choices,
+    node: NodeDriver<GatewayMessage>,
+    { crashes = false, bursts = false },
+  ) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.#fraction = random.pick([0.1, 0.25, 0.9]);
+    this.#uncertaintyMs = random.pick([40, 15, 250]);
+    this.#restartsReads = usesReadRestarts(work);
+    this.faultWeights = { clockJump: 0, outage: 0, ...(!crashes && { crash: 0, crashInHandler: 0 }) };
+    const isIdle = () => this.#open.size === 0;
+    this.events = {
+      request: {
+        weight: 4,
+        isEnabled: () => this.#open.size < (bursts ? maxOutstanding : 1),
+        run: () => this.#request(1),
+      },
+      burst: {
+        weight: bursts ? 2 : 0,
+        isEnabled: isIdle,
+        run: () => this.#request(random.between(2, maxOutstanding)),
+      },
+      flood: { weight: bursts ? 0.1 : 0, run: () => this.#request(random.size(maxOutstanding, 120)) },
+      tick: { weight: 2, run: () => node.advance(random.size(1, 2 * this.#uncertaintyMs)) },
+      retransmit: { weight: 2, run: () => this.#retransmit() },
+      crashBetweenBursts: {
+        weight: crashes ? 1 : 0,
+        isEnabled: isIdle,
+        run: () => this.#crashBetweenBursts(),
+      },
+    };
+  }
+
+  createNode() {
+    return new this.#work.ClockOracle({ fraction: this.#fraction });
+  }
+
+  onStart(): void {
+    const [{ harness, incarnation }, random, bound] = [this.#node, this.#random, this.#uncertaintyMs];
+    if (incarnation === 1) harness.nowMs = random.pick([1000, 9950, 1_700_000_000_000]);
+    const steppedBack = Math.max(-bound, harness.clockErrorMs - random.between(0, 30));
+    harness.clockErrorMs = random.pick([bound, -bound, steppedBack, steppedBack, steppedBack]);
+    harness.uncertaintyMs = bound;
+  }
+
+  onCrash(): void {
+    this.#open.clear();
+    this.#maxClockMs = Math.max(this.#maxClockMs, this.#node.nowMs + this.#node.harness.clockErrorMs);
+  }
+
+  #request(count: number): void {
+    for (let i = 0; i < count; i++) {
+      const { size } = this.#floors;
+      this.#node.deliver("g1", {
+        type: "GetTimestamp",
+        requestId: vary(`t${1 + (size >> 1)}/${1 + 3 * (size % 2)}`),
+      });
+    }
+  }
+
+  #retransmit(): void {
+    this.#node.advance(this.timeScaleMs);
+    for (const requestId of [...this.#open.keys()].slice(0, maxOutstanding))
+      this.#node.deliver("g1", { type: "GetTimestamp", requestId });
+  }
+
+  #crashBetweenBursts(): void {
+    const count = this.#random.between(1, maxOutstanding);
+    this.#request(count);
+    this.#node.runHealthy(1000, () => this.#open.size === 0);
+    this.#node.crash();
+    this.#request(count);
+  }
+
+  onDeliver(_from: NodeId, message: GatewayMessage): void {
+    const [{ requestId }, { nowMs, harness }] = [message as GetTimestamp, this.#node];
+    if (!this.#floors.has(requestId)) this.#floors.set(requestId, this.#maxTs);
+    const [isNew, token, overloadCount] = [!this.#open.has(requestId), {}, this.#overloadCount];
+    if (isNew) this.#open.set(requestId, token);
+    this.#busyUntilMs = Math.max(this.#busyUntilMs, nowMs) + 1;
+    // The latency bound doesn't apply to an overloaded oracle.
+    if (Math.max(this.#open.size, this.#busyUntilMs - nowMs) > maxOutstanding) this.#overloadCount++;
+    if (!isNew) return;
+    const limitMs =
+      2 * this.#uncertaintyMs + 20 + Math.max(0, this.#maxClockMs - nowMs - harness.clockErrorMs);
+    this.#node.expectWithin(
+      limitMs,
+      () => this.#open.get(requestId) !== token || this.#overloadCount > overloadCount,
+      () =>
+        `k1 got request ${requestId}, and its clock's error bound is ${this.#uncertaintyMs} ms. Expected a reply within ${limitMs} ms, got none (invariant 7)`,
+    );
+  }
+
+  onSend(to: NodeId, reply: GatewayMessage): void {
+    if (to !== "g1" || reply?.type !== "TimestampReply" || !this.#floors.has(reply.requestId))
+      fail(`k1 sent ${to} ${formatMessage(reply)}. Expected only replies to g1's requests`);
+    const [{ requestId, ts }, { nowMs }] = [reply, this.#node];
+    this.#open.delete(requestId);
+    if (!(Math.abs(ts - Math.floor(ts) - this.#fraction) < 0.001))
+      fail(
+        `k1 issued ${ts}, which another oracle could issue too. Expected whole milliseconds plus its fraction, ${this.#fraction} (invariant 2)`,
+      );
+    const owner = this.#owners.get(ts) ?? requestId;
+    if (owner !== requestId)
+      fail(
+        `Duplicate timestamp: k1 issued ${ts} for both ${owner} and ${requestId}. Expected a different one for each request (invariant 2)`,
+      );
+    const floor = this.#floors.get(requestId) as Timestamp;
+    if (!this.#restartsReads && ts < floor)
+      fail(
+        `Timestamps out of order: k1 had already issued ${floor} when it got ${requestId}. Expected a larger timestamp, got ${ts} (invariant 10)`,
+      );
+    this.#owners.set(ts, requestId);
+    this.#maxTs = Math.max(this.#maxTs, ts);
+    if (!this.#boldest || ts - nowMs > this.#boldest.ts - this.#boldest.atMs)
+      this.#boldest = { ts, atMs: nowMs };
+  }
+
+  /** Checks that every request is answered, and that no reply came too early for another oracle's clock. */
+  finish(): void {
+    this.#request(1);
+    const limitMs = (this.#open.size + 2) * (2 * this.#uncertaintyMs + 20);
+    this.#node.runHealthy(limitMs, () => this.#open.size === 0);
+    const [unanswered] = this.#open.keys();
+    if (unanswered || !this.#boldest)
+      fail(`k1 got request ${unanswered}. Expected a reply, got none in ${limitMs} ms (invariant 7)`);
+    const { ts, atMs } = this.#boldest;
+    const laterTs = askSlowOracle(this.#work, atMs, this.#uncertaintyMs);
+    const slackMs = this.#restartsReads ? 2 * this.#uncertaintyMs + 1 : 0;
+    const expected = this.#restartsReads
+      ? "one whose uncertainty interval reaches k1's"
+      : "a larger timestamp";
+    assertThat(
+      laterTs + slackMs > ts,
+      `Timestamp revealed too early: k1 replied with ${ts} at true time ${atMs}. Then k2, whose clock is ${this.#uncertaintyMs} ms slow, got a request. Expected ${expected}, got ${laterTs} (invariant 10)`,
+    );
+  }
+}

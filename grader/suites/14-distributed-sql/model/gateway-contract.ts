@@ -1,0 +1,190 @@
+import { app, type NodeId } from "#lib/sim";
+import { parse } from "#lib/sql";
+import { formatMessage, pluralize } from "#lib/trace";
+import type {
+  Command,
+  Executed,
+  GatewayMessage,
+  ReplyMessage,
+  Timestamp,
+} from "#protocol/14-distributed-sql";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { Attempt, type ClientTxn, fail } from "./attempt.ts";
+import { CommitRules } from "./commit-rules.ts";
+import type { GatewayPeers } from "./gateway-peers.ts";
+import { LockRules } from "./lock-rules.ts";
+import { describeCommand } from "./store.ts";
+
+/**
+ * No command names its client request. So that the model can tell concurrent transactions apart, each of them reads the
+ * row of this table that has its request ID.
+ */
+export const tagTable = "tags";
+
+const commandTypes = ["Get", "Prewrite", "Commit", "Rollback"];
+
+/** Follows a gateway's messages, attributes each to an attempt, and applies the rules and deadlines. */
+export class GatewayContract {
+  /** The transactions that the gateway has got since it last started. */
+  txns: ClientTxn[] = [];
+  readonly commitRules: CommitRules;
+  /** Counts messages, to order those within one millisecond. */
+  step = 0;
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #peers: GatewayPeers;
+  readonly #lockRules: LockRules;
+  readonly #attempts = new Map<Timestamp, Attempt>();
+  #oracleRequestStep = 0;
+  /** When the gateway last got something that could end its wait for a timestamp. */
+  #oracleNewsMs = Number.NEGATIVE_INFINITY;
+
+  constructor(node: NodeDriver<GatewayMessage>, peers: GatewayPeers, mustWound: boolean) {
+    [this.#node, this.#peers] = [node, peers];
+    this.commitRules = new CommitRules(peers);
+    this.#lockRules = new LockRules(node, peers, mustWound);
+  }
+
+  get active(): ClientTxn[] {
+    return this.txns.filter(({ isAcknowledged }) => !isAcknowledged);
+  }
+
+  onCrash(): void {
+    this.txns = [];
+    for (const attempt of this.#attempts.values()) attempt.hasCrashed = true;
+  }
+
+  onDeliver(message: GatewayMessage): void {
+    const step = ++this.step;
+    if (message.type === "TimestampReply") this.#oracleNewsMs = this.#node.nowMs;
+    else if (message.type === "Execute") {
+      const statements = parse(message.sql);
+      this.txns.push({ ...message, statements, step, attempts: [], isAcknowledged: false });
+    } else this.#onReply(message as ReplyMessage);
+  }
+
+  #onReply(reply: ReplyMessage): void {
+    const { key, startTs, type } = reply;
+    if (type === "Committed" || type === "Aborted") this.#lockRules.onOutcome(startTs, key, type);
+    const attempt = this.#attempts.get(startTs);
+    if (!attempt || attempt.hasCrashed) return;
+    if (type === "Locked") this.#lockRules.onLocked(attempt, key, reply.intent);
+    if (type === "Value") attempt.done.Get.add(key);
+    if (type === "Prewritten" && !attempt.done.Prewrite.has(key)) attempt.lockedStep = this.step;
+    if (type === "Prewritten") attempt.done.Prewrite.add(key);
+    if (type === "Aborted") attempt.done.Rollback.add(key);
+    if (type === "Aborted" || type === "WriteConflict")
+      [attempt.hasFailed, this.#oracleNewsMs] = [true, this.#node.nowMs];
+    if (type !== "Committed") return;
+    attempt.done.Commit.add(key);
+    if (key !== this.#peers.primaries.get(startTs)) return;
+    this.#node.expectWithin(
+      0,
+      () => attempt.txn?.isAcknowledged === true,
+      () =>
+        `The primary of ${attempt.name} replied Committed. Expected Executed without waiting for the secondaries, got none (invariant 9)`,
+    );
+  }
+
+  onSend(to: NodeId, message: GatewayMessage): void {
+    this.step++;
+    const { oracle, shards } = this.#peers.config;
+    const isCommand = commandTypes.includes(message?.type) && typeof (message as Command).key === "string";
+    const owner = isCommand && shards.filter(([from]) => from <= (message as Command).key).at(-1)?.[1];
+    const recipient = message?.type === "Executed" ? app : message?.type === "GetTimestamp" ? oracle : owner;
+    if (to !== recipient)
+      fail(
+        `g1 sent ${to} ${formatMessage(message)}. Expected ${recipient ? `it to go to ${recipient}` : "a command with a key, a GetTimestamp or an Executed"}`,
+      );
+    if (message.type === "Executed") this.#onExecuted(message);
+    else if (message.type === "GetTimestamp") this.#onOracleRequest();
+    else this.#onCommand(message as Command);
+  }
+
+  #onExecuted(message: Executed): void {
+    const txn = this.active.find(({ requestId }) => requestId === message.requestId);
+    if (!txn)
+      fail(
+        `g1 sent Executed for ${message.requestId}, which isn't waiting for one. Expected exactly one per request`,
+      );
+    this.commitRules.checkExecuted(txn, message);
+    txn.isAcknowledged = true;
+  }
+
+  /** Request IDs are the gateway's own business, so any later request counts as a retransmission. */
+  #onOracleRequest(): void {
+    const [step, sentMs] = [this.step, this.#node.nowMs];
+    this.#oracleRequestStep = step;
+    const isSettled = () => this.#oracleRequestStep > step || this.#oracleNewsMs >= sentMs - 2 * maxBatchMs;
+    this.#expectRetransmission(isSettled, () => "a GetTimestamp");
+  }
+
+  #onCommand(command: Command): void {
+    const { type, startTs, key } = command;
+    if (type === "Get" || type === "Prewrite") this.#attribute(command);
+    const attempt = this.#attempts.get(startTs);
+    if (type === "Prewrite") this.commitRules.checkPrewrite(attempt as Attempt, command);
+    if (type === "Commit") this.commitRules.checkCommit(attempt, command);
+    if (type === "Rollback") this.#lockRules.checkRollback(attempt, command);
+    this.#lockRules.onSend(command);
+    if (!attempt) return;
+    const { step } = this;
+    attempt.sent[type].set(key, step);
+    // A Rollback may be sent only once, and so may a Commit that rolls another transaction forward.
+    const isSecondary = type === "Commit" && key !== this.#peers.primaries.get(startTs);
+    if (type === "Rollback" || (isSecondary && !attempt.txn?.isAcknowledged)) return;
+    const isSettled = () =>
+      attempt.sent[type].get(key) !== step ||
+      attempt.done[type].has(key) ||
+      !attempt.isLive ||
+      this.#lockRules.isResolving(attempt, key);
+    this.#expectRetransmission(isSettled, () => describeCommand(command));
+  }
+
+  #attribute(command: Command): void {
+    const { type, startTs, key } = command;
+    const attempt = this.#attempts.get(startTs) ?? new Attempt(startTs);
+    this.#attempts.set(startTs, attempt);
+    const { active } = this;
+    const tagged = active.find(({ requestId }) => key === `${tagTable}/${requestId}`);
+    if (attempt.hasCrashed || (tagged && attempt.txn && attempt.txn !== tagged))
+      fail(
+        `Reused timestamp: g1 sent ${describeCommand(command)}, but ${attempt.name} is a different transaction. Expected a fresh timestamp (invariant 2)`,
+      );
+    if (type === "Get" && attempt.hasFailed && attempt.sent.Prewrite.size > 0)
+      fail(
+        `Stale snapshot: ${attempt.name} failed. Expected it to retry with a new start timestamp, but it read ${key} at the old one (invariant 7)`,
+      );
+    const txn = tagged ?? (active.length === 1 ? active[0] : undefined);
+    if (attempt.txn || !txn) return;
+    this.commitRules.checkStart(txn, attempt);
+    attempt.txn = txn;
+    txn.attempts.push(attempt);
+  }
+
+  /** Allows twice `retryMs`, for a gateway that looks for overdue requests from one periodic timer. */
+  #expectRetransmission(isSettled: () => boolean, describe: () => string): void {
+    const { retryMs } = this.#peers.config;
+    this.#node.expectWithin(
+      2 * retryMs,
+      isSettled,
+      () =>
+        `g1 sent ${describe()}, which hasn't succeeded. Expected a retransmission after retryMs = ${retryMs} ms, got none in ${2 * retryMs} ms (invariant 7)`,
+    );
+  }
+
+  /** Describes something that the gateway still has to do, if there is anything. */
+  findUnfinishedWork(): string | undefined {
+    const [txn] = this.active;
+    if (txn) return `${txn.requestId} is unacknowledged after ${pluralize(txn.attempts.length, "attempt")}`;
+    for (const attempt of this.txns.flatMap(({ attempts }) => attempts)) {
+      const hasCommitted = this.#peers.getOutcome(attempt.startTs)?.type === "Committed";
+      const type = hasCommitted ? "Commit" : "Rollback";
+      const key = [...attempt.done.Prewrite].find(
+        (each) => !attempt.sent[type].has(each) && !attempt.done[type].has(each),
+      );
+      if (key !== undefined)
+        return `${attempt.name} locked ${key} and ${hasCommitted ? "committed" : "failed"}, but g1 never sent that key a ${type}`;
+    }
+    return undefined;
+  }
+}

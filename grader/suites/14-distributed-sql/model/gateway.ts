@@ -1,0 +1,237 @@
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type { Command, Exercise, GatewayMessage } from "#protocol/14-distributed-sql";
+import { type Choices, checkNode, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { fail } from "./attempt.ts";
+import { GatewayContract, tagTable } from "./gateway-contract.ts";
+import { GatewayPeers } from "./gateway-peers.ts";
+
+export interface GatewayFeatures {
+  /** Whether other gateways commit conflicting transactions, and abort this one's. */
+  readonly conflicts?: boolean;
+  /** Whether the network is unreliable, the gateway crashes, and it runs several transactions at once. */
+  readonly faults?: boolean;
+  /** Whether shards reply Locked (14.5), and whether the gateway must then apply wound-wait (14.6). */
+  readonly locks?: "ttl" | "wound-wait";
+  /** Whether the run ends with a large transaction, long outages and a long series of conflicts. */
+  readonly endurance?: boolean;
+}
+
+const noFaults = { deliver: 0, drop: 0, duplicate: 0, wait: 0, outage: 0, crash: 0, crashInHandler: 0 };
+
+/** Tests a gateway against {@link GatewayContract}, with its application and {@link GatewayPeers} around it. */
+export function checkGateway(work: Exercise, features: GatewayFeatures, runs: number, steps = 50): void {
+  checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, features), {
+    runs,
+    steps,
+  });
+}
+
+class GatewayModel implements NodeModel<GatewayMessage> {
+  readonly self = "g1";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs: number;
+  readonly events: NodeModel<GatewayMessage>["events"];
+  readonly faultWeights: NonNullable<NodeModel<GatewayMessage>["faultWeights"]>;
+  readonly retries: NonNullable<NodeModel<GatewayMessage>["retries"]>;
+  readonly replyTypes = [
+    "TimestampReply",
+    "Value",
+    "Prewritten",
+    "Locked",
+    "WriteConflict",
+    "Committed",
+    "Aborted",
+  ];
+  readonly createNode: NodeModel<GatewayMessage>["createNode"];
+  readonly #random: Choices;
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #features: GatewayFeatures;
+  readonly #world: GatewayPeers;
+  readonly #contract: GatewayContract;
+  readonly #sendSteps = new Map<GatewayMessage, number>();
+  /** The replies so far, for each key and for the oracle. */
+  readonly #replies = new Map<string, GatewayMessage[]>();
+  /** How often a duplicate of an earlier reply arrives just ahead of a new one, when it is most easily mistaken for it. */
+  #echoRate: number;
+  #requestCount = 0;
+  #shouldBeIdle = false;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<GatewayMessage>, features: GatewayFeatures) {
+    [this.#random, this.#node, this.#features] = [random, node, features];
+    const { conflicts, faults, locks, endurance } = features;
+    const world = new GatewayPeers(random, endurance ? 150 : random.between(2, 4));
+    const { shards, oracle, retryMs, lockTtlMs } = world.config;
+    this.#world = world;
+    if (conflicts)
+      world.ambushes = locks ? ["commit", "abort", "lock", "lock"] : ["commit", "commit", "abort"];
+    this.#echoRate = faults ? random.pick([0, 0.2, 0.6]) : 0;
+    this.#contract = new GatewayContract(node, world, locks === "wound-wait");
+    this.createNode = () => new work.Gateway(world.config);
+    this.peers = [oracle, ...shards.map(([, shard]) => shard)];
+    this.timeScaleMs = retryMs;
+    // The stub lets the lock TTL trust the clock.
+    const enabled = faults
+      ? { deliver: 100, drop: 8, healthyPeriod: 3, wait: 10, outage: 0.5, crash: 1, crashInHandler: 1 }
+      : noFaults;
+    this.faultWeights = { ...enabled, ...(locks && { clockJump: 0 }) };
+    const describeWork = () => this.#contract.active[0]?.requestId;
+    this.retries = { withinMs: lockTtlMs + 2 * retryMs, invariant: 7, describeWork };
+    const isBusy = () => this.#contract.active.length > 0;
+    const event = (weight: number, isEnabled: () => boolean, run: () => unknown) => ({
+      weight,
+      isEnabled,
+      run,
+    });
+    const isIdle = () => !isBusy();
+    const canOverlap = () => this.#canOverlap();
+    const hasMessages = () => node.network.inFlight.length > 0;
+    const hasLocks = () => world.listLockedKeys().length > 0;
+    const resolveLock = () => world.resolveLock(random.pick(world.listLockedKeys()));
+    this.events = {
+      execute: event(10, isIdle, () => this.#executeRandom()),
+      executeAnother: event(faults ? 1.5 : 0, canOverlap, () => this.#executeRandom()),
+      progress: event(12, hasMessages, () => this.#progress()),
+      poll: event(locks ? 3 : 0, isBusy, () => this.#poll()),
+      contend: event(locks ? 3 : 0, isIdle, () => this.#contend()),
+      rivalCommits: event(conflicts ? 1 : 0, isBusy, () => node.note("g2", world.commitRival())),
+      rivalResolves: event(conflicts ? 2 : 0, hasLocks, () => node.note("g2", resolveLock())),
+      rivalStalls: { weight: locks ? 2 : 0, run: () => node.note("g2", world.stallRival()) },
+    };
+  }
+
+  #canOverlap(): boolean {
+    const { active } = this.#contract;
+    return active.length > 0 && active.length < 3 && active.every(({ sql }) => sql.includes(tagTable));
+  }
+
+  #executeRandom(): void {
+    const random = this.#random;
+    const isTagged =
+      this.#contract.active.length > 0 || (this.#features.faults === true && random.chance(0.5));
+    const statements = random.list(random.chance(0.95) ? 1 : 0, 3, () => this.#world.sql.drawStatement());
+    this.#execute(statements, isTagged);
+  }
+
+  #execute(statements: readonly string[], isTagged = false): void {
+    // Consecutive IDs are prefixes of each other: t1, t11, t2, t21.
+    const count = this.#requestCount++;
+    const requestId = `t${1 + (count >> 1)}${count % 2 === 1 ? "1" : ""}${count >= 18 ? "x" : ""}`;
+    const tag = isTagged ? [`SELECT * FROM ${tagTable} WHERE id = '${requestId}'`] : [];
+    const sql = ["BEGIN", ...tag, ...statements, "COMMIT"].join("; ");
+    this.#world.latestSql = sql;
+    this.#node.deliver(app, { type: "Execute", requestId, sql });
+  }
+
+  /** Delivers the oldest few messages, which moves a transaction along by a phase or two. */
+  #progress(count = this.#random.between(1, 8)): void {
+    for (let i = 0; i < count; i++) {
+      const envelope = this.#node.network.inFlight.shift();
+      if (envelope) this.#node.transmit(envelope);
+    }
+  }
+
+  /** Runs a reliable network for a while. Its latency keeps a round trip from passing for an immediate action. */
+  #poll(ms = this.#random.between(1, this.#world.config.lockTtlMs)): void {
+    const untilMs = this.#node.nowMs + ms;
+    while (this.#node.nowMs < untilMs) {
+      this.#progress(this.#node.network.inFlight.length);
+      this.#node.advance(10);
+    }
+  }
+
+  /** Blocks a transaction on two locks, which either expire together or change hands before they can. */
+  #contend(): void {
+    const [random, world] = [this.#random, this.#world];
+    const ids = world.sql.ids.slice(0, 2);
+    const updates = ids.map((id) => world.sql.drawUpdate(id));
+    if (random.chance(0.3)) {
+      this.#node.note("g2", world.stallRival(updates.join("; ")));
+      this.#execute(updates);
+      return this.#poll(2 * world.config.lockTtlMs);
+    }
+    for (const id of ids) this.#node.note("g2", world.handOver(id));
+    this.#execute(updates);
+    random.list(1, 2, () => {
+      this.#poll();
+      this.#node.note("g2", world.handOver(random.pick(ids)));
+    });
+  }
+
+  onCrash(): void {
+    this.#contract.onCrash();
+  }
+
+  onDeliver(_from: NodeId, message: GatewayMessage): void {
+    this.#contract.onDeliver(message);
+  }
+
+  onSend(to: NodeId, message: GatewayMessage): void {
+    if (this.#shouldBeIdle)
+      fail(
+        `Every transaction has finished. Expected g1 to send nothing more, got ${formatMessage(message)} (invariant 9)`,
+      );
+    this.#contract.onSend(to, message);
+    if (message.type === "GetTimestamp") this.#sendSteps.set(message, this.#contract.step);
+  }
+
+  onPeerReceive(peer: NodeId, message: GatewayMessage): void {
+    if (message.type === "GetTimestamp") {
+      const ts = this.#world.issueTimestamp();
+      this.#contract.commitRules.requestSteps.set(ts, this.#sendSteps.get(message) as number);
+      return this.#reply(peer, peer, { type: "TimestampReply", requestId: message.requestId, ts });
+    }
+    const command = message as Command;
+    if (!this.#features.locks && !this.#world.clearWay(command, this.#node.nowMs)) return;
+    const { startTs, key } = command;
+    const reply = this.#world.apply(command);
+    if (reply) this.#reply(peer, key, { ...reply, startTs, key });
+  }
+
+  #reply(peer: NodeId, subject: string, reply: GatewayMessage): void {
+    const earlier = this.#replies.get(subject) ?? [];
+    if (earlier.length > 0 && this.#random.chance(this.#echoRate))
+      this.#node.enqueue(peer, this.#random.pick(earlier));
+    this.#replies.set(subject, [...earlier.slice(-3), reply]);
+    this.#node.enqueue(peer, reply);
+  }
+
+  finish(): void {
+    [this.#world.ambushes, this.#echoRate] = [[], 0];
+    this.#runToCompletion();
+    if (this.#features.endurance) this.#endure();
+    const { retryMs, lockTtlMs } = this.#world.config;
+    this.#node.runHealthy(4 * retryMs);
+    this.#shouldBeIdle = true;
+    this.#node.advance(lockTtlMs + 2 * retryMs);
+  }
+
+  #endure(): void {
+    const { sql, config } = this.#world;
+    const update = sql.drawUpdate(sql.ids[0] as string);
+    this.#execute([`SELECT SUM(balance) FROM ${sql.table}`, update]);
+    this.#runToCompletion();
+    this.#world.conflictsLeft = 110;
+    this.#execute([update]);
+    this.#runToCompletion();
+    this.#execute([update], true);
+    // Cut the gateway off in each of the six phases.
+    for (let phase = 0; phase < 6; phase++) {
+      this.#node.settle();
+      this.#node.runOutage(120 * config.retryMs);
+      for (let hop = 0; hop < 2; hop++) this.#progress(this.#node.network.inFlight.length);
+    }
+    this.#runToCompletion();
+  }
+
+  #runToCompletion(): void {
+    const { config, conflictsLeft } = this.#world;
+    const limitMs = (40 + conflictsLeft) * (config.lockTtlMs + 2 * config.retryMs);
+    this.#node.runHealthy(limitMs, () => this.#contract.findUnfinishedWork() === undefined);
+    const work = this.#contract.findUnfinishedWork();
+    if (work)
+      fail(
+        `Unfinished transaction: the network has been reliable for ${limitMs} ms, and ${work} (invariant 7)`,
+      );
+  }
+}

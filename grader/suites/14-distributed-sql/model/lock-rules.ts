@@ -1,0 +1,131 @@
+import type { Command, GatewayMessage, Intent, Key, Rollback, Timestamp } from "#protocol/14-distributed-sql";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { type Attempt, fail } from "./attempt.ts";
+import type { GatewayPeers } from "./gateway-peers.ts";
+
+/** One request's wait for one lock. From "due" on, each stage ends with a message that the gateway owes. */
+interface Wait {
+  readonly attempt: Attempt;
+  readonly type: "Get" | "Prewrite";
+  readonly key: Key;
+  readonly holder: Intent;
+  readonly sinceMs: number;
+  stage: "waiting" | "due" | "decided" | "resolved" | "over";
+}
+
+/** The rules of 14.5 and 14.6: when a gateway may abort a transaction, when it must, and what it does next. */
+export class LockRules {
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #peers: GatewayPeers;
+  /** Whether an older transaction must wound a younger one (14.6), or only may. */
+  readonly #mustWound: boolean;
+  #waits: Wait[] = [];
+  /** For each holder, when the gateway first saw any of its locks, and the attempts that they have blocked. */
+  readonly #sightings = new Map<Timestamp, { holder: Intent; firstMs: number; blocked: Set<Attempt> }>();
+  /** When the gateway last sent a Rollback to each transaction's primary. */
+  readonly #challengedMs = new Map<Timestamp, number>();
+  readonly #knownOutcomes = new Set<Timestamp>();
+
+  constructor(node: NodeDriver<GatewayMessage>, peers: GatewayPeers, mustWound: boolean) {
+    [this.#node, this.#peers, this.#mustWound] = [node, peers, mustWound];
+  }
+
+  onLocked(attempt: Attempt, key: Key, holder: Intent): void {
+    const [{ nowMs }, { lockTtlMs, retryMs }] = [this.#node, this.#peers.config];
+    const sighting = this.#sightings.get(holder.startTs) ?? { holder, firstMs: nowMs, blocked: new Set() };
+    this.#sightings.set(holder.startTs, sighting);
+    sighting.blocked.add(attempt);
+    const type = attempt.findPending(key);
+    if (!type || !attempt.isLive) return;
+    this.#waits = this.#waits.filter((each) => this.#isBlocked(each));
+    let wait = this.#waits.find((each) => each.attempt === attempt && each.key === key);
+    if (wait?.holder.startTs !== holder.startTs) {
+      if (wait) wait.stage = "over";
+      wait = { attempt, type, key, holder, sinceMs: nowMs, stage: "waiting" };
+      this.#waits.push(wait);
+    }
+    const priorityTs = attempt.txn?.attempts[0]?.startTs ?? Number.POSITIVE_INFINITY;
+    const hasExpired = nowMs - wait.sinceMs >= lockTtlMs + maxBatchMs;
+    if (!hasExpired && !(this.#mustWound && priorityTs < holder.priorityTs)) return;
+    if (wait.stage === "waiting") wait.stage = "due";
+    const isChallenged = () =>
+      this.#knownOutcomes.has(holder.startTs) ||
+      (this.#challengedMs.get(holder.startTs) ?? Number.NEGATIVE_INFINITY) >=
+        nowMs - 2 * retryMs - maxBatchMs;
+    const reason = hasExpired
+      ? `It has waited ${nowMs - wait.sinceMs} ms, and the lock TTL is ${lockTtlMs} ms`
+      : `It is older than the holder, with priorityTs ${priorityTs} against ${holder.priorityTs}`;
+    const complaint = `${reason}. Expected a Rollback to the primary, ${holder.primary}, got none`;
+    this.#expect(wait, isChallenged, `${complaint} (invariant ${hasExpired ? 7 : 8})`);
+  }
+
+  /** Handles a Committed or Aborted reply from `key`. */
+  onOutcome(startTs: Timestamp, key: Key, outcome: string): void {
+    const isNews = !this.#knownOutcomes.has(startTs) && this.#challengedMs.has(startTs);
+    this.#knownOutcomes.add(startTs);
+    for (const wait of this.#waits.filter(({ holder }) => holder.startTs === startTs)) {
+      if (isNews && wait.stage === "due" && key === wait.holder.primary) {
+        wait.stage = key === wait.key ? "resolved" : "decided";
+        const command = outcome === "Committed" ? "Commit" : "Rollback";
+        const complaint = `The holder's primary replied ${outcome}. Expected a ${command} to resolve the lock, got none`;
+        this.#expect(wait, () => wait.stage !== "decided", `${complaint} (invariant 7)`);
+      }
+      if (wait.stage !== "resolved" || key !== wait.key) continue;
+      const complaint = `The lock has been resolved. Expected g1 to resend the ${wait.type} at once, but it didn't`;
+      this.#expect(wait, () => wait.stage !== "resolved", `${complaint} (invariant 8)`);
+    }
+  }
+
+  onSend({ type, startTs, key }: Command): void {
+    for (const wait of this.#waits) {
+      if (wait.key !== key) continue;
+      if (wait.stage === "decided" && startTs === wait.holder.startTs) wait.stage = "resolved";
+      if (wait.stage === "resolved" && startTs === wait.attempt.startTs && type === wait.type)
+        wait.stage = "over";
+    }
+  }
+
+  /** Whether the gateway is trying to abort whatever blocks `key`, in which case it needn't poll the key too. */
+  isResolving(attempt: Attempt, key: Key): boolean {
+    const wait = this.#waits.find((each) => each.attempt === attempt && each.key === key);
+    return wait !== undefined && this.#isBlocked(wait) && this.#challengedMs.has(wait.holder.startTs);
+  }
+
+  /** Checks any Rollback. `victim` is undefined if the transaction is another gateway's. */
+  checkRollback(victim: Attempt | undefined, { startTs, key }: Rollback): void {
+    const primary = this.#peers.primaries.get(startTs);
+    const outcome = this.#peers.getOutcome(startTs)?.type;
+    if (key === primary) this.#challengedMs.set(startTs, this.#node.nowMs);
+    else if (outcome === "Aborted" || victim?.isAbandoned) return;
+    else if (victim && !victim.hasCrashed && victim.commitTs === undefined) victim.isAbandoned = true;
+    else
+      fail(
+        `Partial rollback: g1 sent a Rollback to ${key} for transaction ${startTs}. Expected its primary, ${primary}, to abort first, but it ${outcome ? "has committed" : "can still commit"} (invariant 3)`,
+      );
+    if (victim?.hasFailed || this.#knownOutcomes.has(startTs)) return;
+    const sighting = this.#sightings.get(startTs);
+    if (!sighting)
+      fail(
+        `Needless abort: g1 sent a Rollback for transaction ${startTs}, which has neither failed nor blocked another (invariant 8)`,
+      );
+    const [waitedMs, { lockTtlMs }] = [this.#node.nowMs - sighting.firstMs, this.#peers.config];
+    const priorityTs = Math.min(...[...sighting.blocked].map(({ txn }) => txn?.attempts[0]?.startTs ?? 0));
+    if (waitedMs < lockTtlMs && priorityTs > sighting.holder.priorityTs)
+      fail(
+        `Premature abort: a transaction with priorityTs ${priorityTs} rolled back the older transaction ${startTs} (priorityTs ${sighting.holder.priorityTs}). Expected it to wait for the lock TTL of ${lockTtlMs} ms, but it waited ${waitedMs} ms for that holder (invariant 8)`,
+      );
+  }
+
+  #isBlocked({ attempt, type, key, stage }: Wait): boolean {
+    return stage !== "over" && attempt.isLive && attempt.findPending(key) === type;
+  }
+
+  #expect(wait: Wait, isMet: () => boolean, complaint: string): void {
+    this.#node.expectWithin(
+      0,
+      () => isMet() || !this.#isBlocked(wait),
+      () =>
+        `${wait.attempt.name} is blocked on ${wait.key} by transaction ${wait.holder.startTs}. ${complaint}`,
+    );
+  }
+}
