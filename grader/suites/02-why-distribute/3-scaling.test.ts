@@ -1,50 +1,60 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import { type Exercise, type Machine, machines, type UslModel } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 import { isClose } from "./unit/numbers.ts";
-import { assertFit, evaluateUsl, findPeak, formatModel, models } from "./unit/usl.ts";
+import { assertFit, assertNoisyFits, drawModel, evaluateUsl, findPeak, formatModel } from "./unit/usl.ts";
 
 const exercise: Exercise = work;
 
-test("predicted throughput follows the USL", () => {
-  for (const model of models) {
-    for (const nodes of [1, 2, 3, 10, 64]) {
-      const [actual, expected] = [exercise.predictThroughput(model, nodes), evaluateUsl(model, nodes)];
+test("predicted throughput follows the USL", () =>
+  checkProperty((random) => {
+    const [model, nodes] = [drawModel(random), random.size(1, 1000)];
+    const [actual, expected] = [exercise.predictThroughput(model, nodes), evaluateUsl(model, nodes)];
+    assertThat(
+      isClose(actual, expected),
+      `Wrong prediction (invariant 5): for predictThroughput(${formatModel(model)}, ${nodes}), expected ${expected}, got ${actual}`,
+    );
+  }));
+
+test("the fit recovers a model from exact measurements", () =>
+  checkProperty(
+    (random) => {
+      const model = drawModel(random);
+      const distinct = random.shuffle([1, 2, 3, 4, 6, 8, 12, 16, 32]).slice(0, 4);
+      const sizes = random.shuffle([
+        ...distinct,
+        ...random.list(1, 5, () => random.pick([...distinct, 5, 24])),
+      ]);
+      const measurements = sizes.map((nodes) => ({ nodes, throughput: evaluateUsl(model, nodes) }));
+      assertFit(exercise, model, measurements, { from: 1, to: 2 * Math.max(...sizes), tolerance: 0.01 });
+    },
+    { runs: 100 },
+  ));
+
+test("the fit tolerates noisy measurements", () => assertNoisyFits(exercise));
+
+test("the optimal node count maximizes throughput", () =>
+  checkProperty(
+    (random) => {
+      const model = drawModel(random);
+      const actual = exercise.optimalNodeCount(model);
+      const peak = findPeak(model);
+      const call = `optimalNodeCount(${formatModel(model)})`;
       assertThat(
-        isClose(actual, expected),
-        `Wrong prediction (invariant 5): for predictThroughput(${formatModel(model)}, ${nodes}), expected ${expected}, got ${actual}`,
+        Number.isInteger(actual) && actual >= 1,
+        `Invalid node count (invariant 5): ${call} must be a positive integer. Expected ${peak}, got ${actual}`,
       );
-    }
-  }
-});
-
-test("the fit recovers a model from exact measurements", () => assertFit(exercise, 0, 0.01));
-
-test("the fit tolerates noisy measurements", () => assertFit(exercise, 0.01, 0.05));
-
-test("the optimal node count maximizes throughput", () => {
-  const others = [0.3, 0.12, 0.05, 0.03, 0.007, 0.002, 0.0001, 0.00001].flatMap((coherency) =>
-    [0, 0.1, 0.35, 0.7, 0.95].map((contention) => ({ nodeThroughput: 500, contention, coherency })),
-  );
-  for (const model of [...models, ...others]) {
-    const actual = exercise.optimalNodeCount(model);
-    const peak = findPeak(model);
-    const call = `optimalNodeCount(${formatModel(model)})`;
-    assertThat(
-      Number.isInteger(actual) && actual >= 1,
-      `Invalid node count (invariant 5): ${call} must be a positive integer. Expected ${peak}, got ${actual}`,
-    );
-    const format = (nodes: number) =>
-      `${pluralize(nodes, "node")} (${evaluateUsl(model, nodes).toFixed(2)} requests/s)`;
-    assertThat(
-      isClose(evaluateUsl(model, actual), evaluateUsl(model, peak)),
-      `Missed the peak (invariant 5): for ${call}, expected ${format(peak)}, got ${format(actual)}`,
-    );
-  }
-});
+      const format = (nodes: number) =>
+        `${pluralize(nodes, "node")} (${evaluateUsl(model, nodes).toFixed(2)} requests/s)`;
+      assertThat(
+        isClose(evaluateUsl(model, actual), evaluateUsl(model, peak)),
+        `Missed the peak (invariant 5): for ${call}, expected ${format(peak)}, got ${format(actual)}`,
+      );
+    },
+    { runs: 1000 },
+  ));
 
 interface Cluster {
   readonly machine: string;
@@ -86,7 +96,7 @@ function assertCheapest(catalog: readonly Machine[], model: UslModel, target: nu
     return `${cluster.nodes} × ${cluster.machine}${details}`;
   };
   const offered = catalog
-    .map(({ name, readsPerS, centsPerHour }) => `${name || '""'} (${readsPerS}/s, ${centsPerHour} cents)`)
+    .map(({ name, readsPerS, centsPerHour }) => `${name} (${readsPerS}/s, ${centsPerHour} cents)`)
     .join(", ");
   const details = `(invariant 6): the target is ${target} requests/s, with contention ${model.contention} and coherency ${model.coherency}, and the machines are ${offered}. Expected ${format(expected ?? null)}, got ${format(actual)}`;
   if (!expected) {
@@ -102,40 +112,40 @@ function assertCheapest(catalog: readonly Machine[], model: UslModel, target: nu
   assertThat(value.cents === evaluateCluster(catalog, model, expected)?.cents, `Too expensive ${details}`);
 }
 
-test("the cheapest cluster sustains the load at the lowest price", () => {
-  const model: UslModel = { nodeThroughput: 1_000, contention: 0.05, coherency: 0.01 };
-  for (const target of [1, 4_000, 4_001, 10_000, 32_000, 60_000, 128_000, 200_000, 256_000]) {
-    assertCheapest(machines, model, target);
-  }
-  // This target takes more than a hundred small machines.
-  assertCheapest(machines.slice(0, 1), { nodeThroughput: 1_000, contention: 0, coherency: 0.00001 }, 600_000);
-  const random = new Stream(31, "machines");
-  for (let i = 0; i < 60; i++) {
-    const names = random
-      .shuffle(["n1", "n11", "constructor", "", "__proto__", "n2"])
-      .slice(0, 1 + random.int(4));
-    const catalog = names.map((name): Machine => {
-      const readsPerS = 100 * (1 + random.int(300));
-      return { name, dataGb: 1, readsPerS, centsPerHour: 1 + random.int(1 + Math.floor(readsPerS / 50)) };
-    });
-    const fastest = Math.max(...catalog.map(({ readsPerS }) => readsPerS));
-    assertCheapest(catalog, random.pick(models), Math.ceil(fastest * (0.1 + 2 * random.next())));
-  }
-});
+function drawCatalog(random: Choices, minLength: number): readonly Machine[] {
+  if (random.chance(0.2)) return machines;
+  return random.list(minLength, 4, (i) => {
+    const readsPerS = 100 * random.size(1, 300);
+    return { name: `type${i + 1}`, dataGb: 1, readsPerS, centsPerHour: 1 + random.int(1 + readsPerS / 50) };
+  });
+}
 
-test("cheapestCluster returns null if no cluster sustains the load", () => {
-  for (const model of models) {
-    const peak = findPeak(model);
-    const limit = Math.max(
-      ...machines.map(({ readsPerS }) => evaluateUsl({ ...model, nodeThroughput: readsPerS }, peak)),
-    );
-    assertCheapest(machines, model, Math.ceil(limit * 1.01));
-    assertCheapest(machines, model, Math.floor(limit * 0.99));
-    assertCheapest(machines, model, 1e9);
-  }
-  const actual = exercise.cheapestCluster([], models[0] as UslModel, 1);
-  assertThat(
-    actual === null,
-    `Unreachable target (invariant 6): the list of machines is empty. Expected null, got ${JSON.stringify(actual)}`,
-  );
-});
+test("the cheapest cluster sustains the load at the lowest price", () =>
+  checkProperty(
+    (random) => {
+      const [catalog, model] = [drawCatalog(random, 1), drawModel(random)];
+      const { readsPerS } = random.pick(catalog);
+      // One node's throughput is exact, so it can be met precisely. Other targets stay clear of rounding errors.
+      const throughput = evaluateUsl(
+        { ...model, nodeThroughput: readsPerS },
+        random.between(1, findPeak(model)),
+      );
+      assertCheapest(
+        catalog,
+        model,
+        random.chance(0.2) ? readsPerS + random.int(2) : Math.floor(throughput) - 0.375,
+      );
+    },
+    { runs: 300 },
+  ));
+
+test("cheapestCluster returns null only if no cluster sustains the load", () =>
+  checkProperty(
+    (random) => {
+      const [catalog, model] = [drawCatalog(random, 0), drawModel(random)];
+      const fastest = Math.max(1, ...catalog.map(({ readsPerS }) => readsPerS));
+      const limit = evaluateUsl({ ...model, nodeThroughput: fastest }, findPeak(model));
+      assertCheapest(catalog, model, limit * random.pick([1.01, 0.99, 0.999999, 1.000001, 1000]));
+    },
+    { runs: 150 },
+  ));

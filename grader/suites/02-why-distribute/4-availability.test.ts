@@ -2,9 +2,9 @@ import { test } from "vitest";
 import { formatValue } from "#lib/trace";
 import type { Exercise, ZoneLayout } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 import { computeUnavailability } from "./unit/failure-states.ts";
-import { isClose } from "./unit/numbers.ts";
+import { formatList, isClose } from "./unit/numbers.ts";
 
 const { seriesAvailability, downtimeMinutes, availability }: Exercise = work;
 
@@ -20,85 +20,88 @@ function assertAvailability(layout: ZoneLayout, needed: number, rule: string): v
   );
 }
 
-test("a machine is up only if its zone is up too", () => {
-  const rule = "a machine and its zone fail independently, and both must be up";
-  for (const [zoneDown, machineDown] of [
-    [0, 0.001],
-    [0.0005, 0],
-    [0.0005, 0.001],
-    [0.2, 0.3],
-  ] as const) {
-    assertAvailability({ zones: [1], zoneDown, machineDown }, 1, rule);
-  }
-});
+/** Draws a probability of being down: 0, 1, or anything from one in a million up. */
+function drawDown(random: Choices): number {
+  return random.chance(0.1) ? random.int(2) : Number(`${random.between(1, 9)}e-${random.between(1, 6)}`);
+}
 
-test("every state with at least the needed machines counts", () => {
-  for (const [count, needed] of [
-    [2, 1],
-    [2, 2],
-    [3, 2],
-    [5, 3],
-    [5, 1],
-    [7, 4],
-  ] as const) {
-    const rule = `the service is up whenever at least ${needed} of its ${count} machines are`;
-    assertAvailability({ zones: [count], zoneDown: 0, machineDown: 0.1 }, needed, rule);
-  }
-});
+/** Draws up to 5 zones, with up to 12 machines in all. Large layouts are rare, because the grader tries every state. */
+function drawZones(random: Choices): number[] {
+  let remaining = random.chance(0.05) ? 12 : 7;
+  return random.list(0, 5, () => {
+    const count = random.int(Math.min(4, remaining) + 1);
+    remaining -= count;
+    return count;
+  });
+}
 
-test("failures within a zone are correlated", () => {
-  const rule = "a zone outage takes down all of the zone's machines at once, and no others";
-  for (const zones of [[3], [1, 1, 1], [2, 1], [2, 2, 1], [4, 0, 3]]) {
-    for (const needed of [1, 2, 3])
-      assertAvailability({ zones, zoneDown: 0.01, machineDown: 0.02 }, needed, rule);
-    assertAvailability({ zones, zoneDown: 0.0005, machineDown: 0.001 }, 2, rule);
-  }
-  assertAvailability({ zones: [3, 2, 3, 2, 2], zoneDown: 0.1, machineDown: 0.2 }, 7, rule);
-});
+test("a machine is up only if its zone is up too", () =>
+  checkProperty(
+    (random) => {
+      const layout = { zones: [1], zoneDown: drawDown(random), machineDown: drawDown(random) };
+      assertAvailability(layout, 1, "a machine and its zone fail independently, and both must be up");
+    },
+    { runs: 20 },
+  ));
 
-test("availability is 1 if no machine is needed, and 0 if there are too few", () => {
-  for (const zones of [[3], [1, 2], [0], []]) {
-    assertAvailability({ zones, zoneDown: 0.1, machineDown: 0.2 }, 0, "no machine is needed");
-    assertAvailability({ zones, zoneDown: 0.1, machineDown: 0.2 }, 4, "the layout has too few machines");
-  }
-});
+test("every state with at least the needed machines counts", () =>
+  checkProperty(
+    (random) => {
+      const count = random.size(2, 12);
+      const needed = random.between(1, count);
+      const rule = `the service is up whenever at least ${needed} of its ${count} machines are`;
+      assertAvailability({ zones: [count], zoneDown: 0, machineDown: drawDown(random) }, needed, rule);
+    },
+    { runs: 40 },
+  ));
 
-test("availabilities in series multiply", () => {
-  for (const parts of [
-    [0.999, 0.999],
-    [0.9, 0.99, 0.5],
-    [1, 0.25],
-    [0.7],
-    Array.from({ length: 100 }, () => 0.99),
-  ]) {
-    const expected = parts.reduce((all, fraction) => all * fraction, 1);
-    const actual = seriesAvailability(parts);
-    const setup =
-      parts.length > 4
-        ? `${parts.length} parts, each ${formatPercent(parts[0] ?? 0)} available`
-        : `its parts, whose availabilities are ${parts.map(formatPercent).join(", ")}`;
-    assertThat(
-      isClose(actual, expected),
-      `Wrong series availability (invariant 7): a system needs all of ${setup}. Expected ${formatPercent(expected)}, got ${formatPercent(actual)}`,
-    );
-  }
-  assertThat(
-    seriesAvailability([]) === 1,
-    `Wrong series availability: a system with no parts has nothing that can fail. Expected 1, got ${seriesAvailability([])}`,
-  );
-});
+test("failures within a zone are correlated", () =>
+  checkProperty(
+    (random) => {
+      const layout = { zones: drawZones(random), zoneDown: drawDown(random), machineDown: drawDown(random) };
+      const count = layout.zones.reduce((total, size) => total + size, 0);
+      const rule = "a zone outage takes down all of the zone's machines at once, and no others";
+      assertAvailability(layout, random.between(1, Math.max(1, count)), rule);
+    },
+    { runs: 150 },
+  ));
 
-test("downtime is counted over a year of 365 days", () => {
-  for (const [uptime, expected] of [
-    [0.999, 525.6],
-    [0.5, 262_800],
-    [1, 0],
-    [0, 525_600],
-  ] as const) {
-    const actual = downtimeMinutes(uptime);
+test("availability is 1 if no machine is needed, and 0 if there are too few", () =>
+  checkProperty(
+    (random) => {
+      const layout = {
+        zones: random.list(0, 3, () => random.int(2)),
+        zoneDown: drawDown(random),
+        machineDown: drawDown(random),
+      };
+      assertAvailability(layout, 0, "no machine is needed");
+      assertAvailability(layout, random.size(4, 20), "the layout has too few machines");
+    },
+    { runs: 30 },
+  ));
+
+test("availabilities in series multiply", () =>
+  checkProperty(
+    (random) => {
+      const parts = random.list(0, 200, () => 1 - drawDown(random), "logarithmic");
+      const [actual, expected] = [
+        seriesAvailability(parts),
+        parts.reduce((all, fraction) => all * fraction, 1),
+      ];
+      assertThat(
+        isClose(actual, expected),
+        `Wrong series availability (invariant 7): a system needs all of its parts, whose availabilities are ${formatList(parts)}. Expected ${formatPercent(expected)}, got ${formatPercent(actual)}`,
+      );
+    },
+    { runs: 60 },
+  ));
+
+test("downtime is counted over a year of 365 days", () =>
+  checkProperty((random) => {
+    const down = random.chance(0.5) ? drawDown(random) : random.int(10_000) / 10_000;
+    const [actual, expected] = [downtimeMinutes(1 - down), Number((down * 525_600).toPrecision(12))];
     assertThat(
       Math.abs(actual - expected) < 1e-6,
-      `Wrong downtime: a year has 525,600 minutes. For downtimeMinutes(${uptime}), expected ${expected}, got ${actual}`,
+      `Wrong downtime: a year has 525,600 minutes. For downtimeMinutes(${1 - down}), expected ${expected}, got ${actual}`,
     );
-  }
-});
+  }));

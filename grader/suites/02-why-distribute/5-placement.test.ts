@@ -1,25 +1,12 @@
 import { test } from "vitest";
-import {
-  type Exercise,
-  type Placement,
-  type RoundTrips,
-  roundTrips,
-  type Workload,
-} from "#protocol/02-why-distribute";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Placement, RoundTrips, Workload } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 import { isClose } from "./unit/numbers.ts";
-import { formatCase, listCases } from "./unit/placement-cases.ts";
+import { drawCase, drawRoundTrips, formatCase } from "./unit/placement-cases.ts";
 
 const exercise: Exercise = work;
-
-const regions = Object.keys(roundTrips);
-
-const createPlacement = (leader: string, followers: readonly string[], syncFollowers = 0): Placement => ({
-  leader,
-  followers,
-  syncFollowers,
-});
 
 function expectedReadMs(rtts: RoundTrips, { leader, followers }: Placement, user: string): number {
   return Math.min(...[leader, ...followers].map((region) => rtts[user]?.[region] as number));
@@ -32,71 +19,72 @@ function expectedWriteMs(rtts: RoundTrips, placement: Placement, user: string): 
 }
 
 const formatPlacement = ({ leader, followers }: Placement): string =>
-  `leader ${JSON.stringify(leader)} and followers ${JSON.stringify(followers)}`;
+  `leader ${leader} and followers ${formatValue(followers)}`;
 
-function assertWriteLatency(placement: Placement, rule: string): void {
-  for (const user of regions) {
-    const actual = exercise.writeLatencyMs(roundTrips, placement, user);
-    const expected = expectedWriteMs(roundTrips, placement, user);
-    assertThat(
-      actual === expected,
-      `Wrong write latency (invariant 8): ${rule}. With ${formatPlacement(placement)}, for a write from ${user}, expected ${expected} ms, got ${actual} ms`,
-    );
-  }
+function drawPlacement(
+  random: Choices,
+  isSynchronous: boolean,
+): { rtts: RoundTrips; placement: Placement; user: string } {
+  const minFollowers = isSynchronous ? 1 : 0;
+  const rtts = drawRoundTrips(random, minFollowers + 1);
+  const [leader = "", ...others] = random.shuffle(Object.keys(rtts));
+  const followers = others.slice(0, random.between(minFollowers, others.length));
+  const syncFollowers = isSynchronous ? random.between(1, followers.length) : 0;
+  return { rtts, placement: { leader, followers, syncFollowers }, user: random.pick(Object.keys(rtts)) };
 }
 
-test("a read goes to the nearest replica, leader or follower", () => {
-  for (const placement of [
-    createPlacement("virginia", []),
-    createPlacement("virginia", ["tokyo"], 1),
-    createPlacement("sydney", ["ireland", "virginia"]),
-    createPlacement("tokyo", ["virginia", "ireland", "sydney"], 3),
-  ]) {
-    for (const user of regions) {
-      const actual = exercise.readLatencyMs(roundTrips, placement, user);
-      const expected = expectedReadMs(roundTrips, placement, user);
-      assertThat(
-        actual === expected,
-        `Wrong read latency (invariant 8): the nearest replica serves a read. With ${formatPlacement(placement)}, for a read from ${user}, expected ${expected} ms, got ${actual} ms`,
-      );
-    }
-  }
-});
-
-test("an asynchronous write costs one round trip to the leader", () => {
-  const rule = "syncFollowers is 0, so the leader replies immediately";
-  assertWriteLatency(createPlacement("virginia", []), rule);
-  assertWriteLatency(createPlacement("ireland", ["virginia", "tokyo"]), rule);
-  assertWriteLatency(createPlacement("tokyo", ["sydney", "virginia", "ireland"]), rule);
-});
-
-test("a synchronous write waits for the followers nearest to the leader", () => {
-  for (const count of [1, 2, 3]) {
-    const rule = `the leader replicates in parallel, and replies once ${count} of its followers ${count === 1 ? "has" : "have"} acknowledged`;
-    assertWriteLatency(createPlacement("virginia", ["sydney", "ireland", "tokyo"], count), rule);
-    assertWriteLatency(createPlacement("ireland", ["sydney", "tokyo", "virginia"], count), rule);
-  }
-  assertWriteLatency(
-    createPlacement("sydney", ["ireland", "tokyo"], 1),
-    "syncFollowers is 1, so the leader waits for its own nearest follower",
+function checkWriteLatency(random: Choices, isSynchronous: boolean): void {
+  const { rtts, placement, user } = drawPlacement(random, isSynchronous);
+  const [actual, expected] = [
+    exercise.writeLatencyMs(rtts, placement, user),
+    expectedWriteMs(rtts, placement, user),
+  ];
+  const rule = isSynchronous
+    ? `the leader replicates in parallel, and replies once it has acknowledgments from ${placement.syncFollowers} of its followers`
+    : "syncFollowers is 0, so the leader replies immediately";
+  assertThat(
+    actual === expected,
+    `Wrong write latency (invariant 8): ${rule}. With ${formatPlacement(placement)}, the leader's RTTs are ${formatValue(rtts[placement.leader], 200)}. For a write from ${user}, expected ${expected} ms, got ${actual} ms`,
   );
-});
+}
 
-test("a placement has the requested number of replicas, in distinct regions", () => {
-  for (const input of listCases()) {
-    const { rtts, replicas, syncFollowers } = input;
-    const actual = exercise.placeReplicas(rtts, input.workload, replicas, syncFollowers);
-    const used = [actual?.leader, ...(actual?.followers ?? [])];
-    const isValid =
-      used.length === replicas &&
-      new Set(used).size === replicas &&
-      used.every((region) => Object.hasOwn(rtts, region));
+test("a read goes to the nearest replica, leader or follower", () =>
+  checkProperty((random) => {
+    const { rtts, placement, user } = drawPlacement(random, random.chance(0.5));
+    const [actual, expected] = [
+      exercise.readLatencyMs(rtts, placement, user),
+      expectedReadMs(rtts, placement, user),
+    ];
     assertThat(
-      isValid && actual.syncFollowers === syncFollowers,
-      `Invalid placement (invariant 8): placing ${formatCase(input)}. Expected ${replicas} distinct regions, counting the leader, and the same syncFollowers, got ${JSON.stringify(actual)}`,
+      actual === expected,
+      `Wrong read latency (invariant 8): the nearest replica serves a read. The RTTs from ${user} are ${formatValue(rtts[user], 200)}. With ${formatPlacement(placement)}, expected ${expected} ms, got ${actual} ms`,
     );
-  }
-});
+  }));
+
+test("an asynchronous write costs one round trip to the leader", () =>
+  checkProperty((random) => checkWriteLatency(random, false)));
+
+test("a synchronous write waits for the followers nearest to the leader", () =>
+  checkProperty((random) => checkWriteLatency(random, true)));
+
+test("a placement has the requested number of replicas, in distinct regions", () =>
+  checkProperty(
+    (random) => {
+      const input = drawCase(random);
+      const { rtts, replicas, syncFollowers } = input;
+      const actual = exercise.placeReplicas(rtts, input.workload, replicas, syncFollowers);
+      const used = [actual?.leader, ...(actual?.followers ?? [])];
+      const isValid =
+        used.length === replicas &&
+        new Set(used).size === replicas &&
+        used.every((region) => Object.hasOwn(rtts, region));
+      assertThat(
+        isValid && actual.syncFollowers === syncFollowers,
+        `Invalid placement (invariant 8): placing ${formatCase(input)}. Expected ${replicas} distinct regions, counting the leader, and the same syncFollowers, got ${JSON.stringify(actual)}`,
+      );
+    },
+    { runs: 60 },
+  ));
 
 function expectedMeanMs(rtts: RoundTrips, workload: Workload, placement: Placement): number {
   const { regionShares, writeFraction } = workload;
@@ -122,19 +110,25 @@ function listPlacements(rtts: RoundTrips, replicas: number, syncFollowers: numbe
     );
 }
 
-test("the placement minimizes mean latency", () => {
-  for (const input of listCases()) {
-    const { rtts, workload, replicas, syncFollowers } = input;
-    const meanMs = (placement: Placement) => expectedMeanMs(rtts, workload, placement);
-    const actual = exercise.placeReplicas(rtts, workload, replicas, syncFollowers);
-    assertThat(Boolean(actual), `Placing ${formatCase(input)}: expected a placement, got ${actual}`);
-    const best = listPlacements(rtts, replicas, syncFollowers).reduce((fastest, next) =>
-      meanMs(next) < meanMs(fastest) ? next : fastest,
-    );
-    const [actualMs, bestMs] = [meanMs(actual), meanMs(best)];
-    assertThat(
-      actualMs < bestMs || isClose(actualMs, bestMs),
-      `Suboptimal placement (invariant 8): placing ${formatCase(input)}. Expected a mean of ${bestMs.toFixed(2)} ms, as with ${formatPlacement(best)}, got ${actualMs.toFixed(2)} ms with ${formatPlacement(actual)}`,
-    );
-  }
-});
+test("the placement minimizes mean latency", () =>
+  checkProperty(
+    (random) => {
+      const input = drawCase(random);
+      const { rtts, workload, replicas, syncFollowers } = input;
+      const meanMs = (placement: Placement) => expectedMeanMs(rtts, workload, placement);
+      const actual = exercise.placeReplicas(rtts, workload, replicas, syncFollowers);
+      assertThat(
+        Array.isArray(actual?.followers),
+        `Placing ${formatCase(input)}: expected a placement, got ${actual}`,
+      );
+      const best = listPlacements(rtts, replicas, syncFollowers).reduce((fastest, next) =>
+        meanMs(next) < meanMs(fastest) ? next : fastest,
+      );
+      const [actualMs, bestMs] = [meanMs(actual), meanMs(best)];
+      assertThat(
+        actualMs < bestMs || isClose(actualMs, bestMs),
+        `Suboptimal placement (invariant 8): placing ${formatCase(input)}. Expected a mean of ${bestMs.toFixed(2)} ms, as with ${formatPlacement(best)}, got ${actualMs.toFixed(2)} ms with ${formatPlacement(actual)}`,
+      );
+    },
+    { runs: 300 },
+  ));

@@ -1,32 +1,27 @@
 import { test } from "vitest";
-import { type Exercise, machines, meetsRequirements, type Stage } from "#protocol/02-why-distribute";
+import { type Exercise, meetsRequirements, type Stage } from "#protocol/02-why-distribute";
 import * as work from "#work/02-why-distribute";
-import { assertThat } from "../../testkit/index.ts";
+import { assertThat, checkProperty } from "../../testkit/index.ts";
 import {
   computePrice,
+  drawInput,
   dropRequirements,
   findLowestStage,
   findSimplestPlan,
   forEachRecommendation,
   formatInput,
   formatPlan,
-  limitCases,
-  smallShop,
 } from "./unit/plans.ts";
 
 const exercise: Exercise = work;
 
 test("the plan meets every requirement", () =>
-  forEachRecommendation(
-    exercise,
-    ({ input, plan }) => {
-      assertThat(
-        meetsRequirements(plan, input.requirements, input.machines),
-        `Infeasible plan (invariant 9): ${formatInput(input)}. Expected a plan that meetsRequirements accepts, got ${formatPlan(plan)}`,
-      );
-    },
-    limitCases,
-  ));
+  forEachRecommendation(exercise, ({ input, plan }) => {
+    assertThat(
+      meetsRequirements(plan, input.requirements, input.machines),
+      `Infeasible plan (invariant 9): ${formatInput(input)}. Expected a plan that meetsRequirements accepts, got ${formatPlan(plan)}`,
+    );
+  }));
 
 test("the plan uses the lowest feasible stage", () =>
   forEachRecommendation(exercise, ({ input, plan, lowest }) => {
@@ -51,16 +46,28 @@ test("within its stage, the plan has the fewest shards and then the lowest price
     );
   }));
 
-test("recommend returns null if no plan meets the requirements", () => {
-  for (const changes of [{ regions: 9 }, { dataGb: 4e6 }, { writesPerS: 5e6 }, { readsPerS: 2e8 }]) {
-    const input = { requirements: { ...smallShop, ...changes }, machines };
-    const actual = exercise.recommend(input.requirements, machines);
-    assertThat(
-      actual === null,
-      `No plan is feasible (invariant 9): ${formatInput(input)}. Expected null, got ${actual ? formatPlan(actual.plan) : String(actual)}`,
-    );
-  }
-});
+test("recommend returns null if no plan meets the requirements", () =>
+  checkProperty(
+    (random) => {
+      const { requirements, machines } = drawInput(random);
+      const excessive = random.pick([
+        { regions: 9 },
+        { dataGb: 4e6 },
+        { writesPerS: 5e6 },
+        { readsPerS: 2e8 },
+      ]);
+      const input = {
+        requirements: { ...requirements, ...excessive },
+        machines: random.chance(0.1) ? [] : machines,
+      };
+      const actual = exercise.recommend(input.requirements, input.machines);
+      assertThat(
+        actual === null,
+        `No plan is feasible (invariant 9): ${formatInput(input)}. Expected null, got ${actual?.plan ? formatPlan(actual.plan) : String(actual)}`,
+      );
+    },
+    { runs: 30 },
+  ));
 
 /** Asserts that stage 1 has no reasons, and that any higher stage has at least one. */
 function assertReasonCount(reasons: readonly string[], lowest: Stage, setup: string): void {

@@ -1,5 +1,7 @@
 /** The node classes that may not batch, as "NN ClassName", each with the words of its stub that rule it out. */
-export const exactTimingNodes: { readonly [node: string]: string } = {};
+export const exactTimingNodes: { readonly [node: string]: string } = {
+  "02 LoadGenerator": "These times are exact, so the usual allowance for batching doesn't apply",
+};
 
 /** The parts whose correct answer is itself a fixed table, each with the reason. */
 export const fixedTableParts: { readonly [part: string]: string } = {

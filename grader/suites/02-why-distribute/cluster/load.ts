@@ -44,7 +44,7 @@ export function loadCluster({ rates, connections, serviceMs }: LoadPlan): LoadTe
 export function loadUnderFaults(context: ScenarioContext): Cluster<Exercise> {
   return loadCluster({
     rates: [
-      { count: 200, intervalMs: 7 },
+      { count: context.random("count").between(150, 250), intervalMs: 7 },
       { count: 60, intervalMs: 20 },
     ],
     connections: context.random("connections").pick([1, 4, 1_000]),

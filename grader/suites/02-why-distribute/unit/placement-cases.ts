@@ -1,6 +1,6 @@
-import { Stream } from "#lib/random";
-import { pluralize } from "#lib/trace";
+import { formatValue, pluralize } from "#lib/trace";
 import { type RoundTrips, roundTrips, type Workload } from "#protocol/02-why-distribute";
+import { type Choices, vary } from "../../../testkit/index.ts";
 
 /** The arguments of one call to `placeReplicas`. */
 export interface PlacementCase {
@@ -10,69 +10,43 @@ export interface PlacementCase {
   readonly syncFollowers: number;
 }
 
-/** Defeats greedy placement: the hub is a good early choice, but isn't in the best set of four. */
-function createHubCase(): PlacementCase {
-  const cities = ["lisbon", "oslo", "athens", "dublin"];
-  const msBetween = (a: string, b: string) => (a === b ? 0 : a === "hub" || b === "hub" ? 40 : 70);
-  const regions = ["hub", ...cities];
-  const row = (a: string) => Object.fromEntries(regions.map((b) => [b, msBetween(a, b)]));
-  return {
-    rtts: Object.fromEntries(regions.map((a) => [a, row(a)])),
-    workload: { regionShares: Object.fromEntries(cities.map((city) => [city, 0.25])), writeFraction: 0 },
-    replicas: 4,
-    syncFollowers: 0,
-  };
+const cities = ["lisbon", "oslo", "athens", "dublin", "lima", "cairo", "seoul"];
+
+/** Draws the RTTs between up to 7 regions. A hub is the first of them, and is near all the others. */
+export function drawRoundTrips(random: Choices, minRegions = 1, hasHub = false): RoundTrips {
+  const regions = cities.slice(0, random.between(minRegions, cities.length)).map(vary);
+  const hub = hasHub ? regions[0] : undefined;
+  const rtts = Object.fromEntries(regions.map((region) => [region, { [region]: 0 }]));
+  for (const [i, a] of regions.entries()) {
+    for (const b of regions.slice(i + 1)) {
+      const ms = hub ? (a === hub ? 40 : 70) + random.int(10) : random.between(5, 300);
+      [rtts[a]![b], rtts[b]![a]] = [ms, ms];
+    }
+  }
+  return rtts;
 }
 
-/** Returns cases on the real regions, and on random ones whose names collide with object properties. */
-export function listCases(): PlacementCase[] {
-  const regionShares = { virginia: 0.4, ireland: 0.35, tokyo: 0.25 };
-  const real = [0, 0.05, 0.5, 1].flatMap((writeFraction) =>
-    [
-      [1, 0],
-      [2, 1],
-      [3, 0],
-      [3, 1],
-      [3, 2],
-      [4, 1],
-    ].map(
-      ([replicas = 1, syncFollowers = 0]): PlacementCase => ({
-        rtts: roundTrips,
-        workload: { regionShares, writeFraction },
-        replicas,
-        syncFollowers,
-      }),
-    ),
-  );
-  const random = new Stream(41, "regions");
-  const names = ["r1", "r11", "constructor", "", "__proto__", "0", "toString"];
-  const generated = Array.from({ length: 60 }, (): PlacementCase => {
-    const regions = random.shuffle(names).slice(0, 2 + random.int(5));
-    const ms = new Map<string, number>();
-    for (const [i, a] of regions.entries())
-      for (const b of regions.slice(i + 1)) {
-        const rtt = 5 + random.int(300);
-        ms.set(`${a}>${b}`, rtt).set(`${b}>${a}`, rtt);
-      }
-    const row = (a: string) => Object.fromEntries(regions.map((b) => [b, ms.get(`${a}>${b}`) ?? 0]));
-    const replicas = 1 + random.int(regions.length);
-    // Some regions have no users.
-    const weights = regions
-      .slice(0, 1 + random.int(regions.length))
-      .map((user) => [user, 1 + random.int(9)] as const);
-    const sum = weights.reduce((total, [, weight]) => total + weight, 0);
-    return {
-      rtts: Object.fromEntries(regions.map((a) => [a, row(a)])),
-      workload: {
-        regionShares: Object.fromEntries(weights.map(([user, weight]) => [user, weight / sum])),
-        writeFraction: random.pick([0, 0.1, 0.5, 0.9, 1]),
-      },
-      replicas,
-      syncFollowers: random.int(replicas),
-    };
-  });
-  return [...real, createHubCase(), ...generated];
+/** Defeats greedy placement: the hub is the best first choice, but it has no users and isn't in the best set. */
+function drawHubCase(random: Choices): PlacementCase {
+  const rtts = drawRoundTrips(random, 4, true);
+  const users = Object.keys(rtts).slice(1);
+  const regionShares = Object.fromEntries(users.map((user) => [user, 1 / users.length]));
+  return { rtts, workload: { regionShares, writeFraction: 0 }, replicas: users.length, syncFollowers: 0 };
+}
+
+export function drawCase(random: Choices): PlacementCase {
+  if (random.chance(0.1)) return drawHubCase(random);
+  const rtts = random.chance(0.1) ? roundTrips : drawRoundTrips(random);
+  const regions = Object.keys(rtts);
+  const replicas = random.between(1, regions.length);
+  // Some regions have no users.
+  const users = random.shuffle(regions).slice(0, random.between(1, regions.length));
+  const weights = users.map((user) => [user, random.between(1, 9)] as const);
+  const sum = weights.reduce((total, [, weight]) => total + weight, 0);
+  const regionShares = Object.fromEntries(weights.map(([user, weight]) => [user, weight / sum]));
+  const writeFraction = random.pick([0, 0.1, 0.5, 0.9, 1]);
+  return { rtts, workload: { regionShares, writeFraction }, replicas, syncFollowers: random.int(replicas) };
 }
 
 export const formatCase = ({ rtts, workload, replicas, syncFollowers }: PlacementCase): string =>
-  `${pluralize(replicas, "replica")} with syncFollowers = ${syncFollowers}, for the workload ${JSON.stringify(workload)} and the RTTs ${rtts === roundTrips ? "in protocol.ts" : JSON.stringify(rtts)}`;
+  `${pluralize(replicas, "replica")} with syncFollowers = ${syncFollowers}, for the workload ${formatValue(workload, 400)} and the RTTs ${rtts === roundTrips ? "in protocol.ts" : formatValue(rtts, 900)}`;

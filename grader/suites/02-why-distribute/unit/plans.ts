@@ -1,5 +1,4 @@
-import { resetStepBudget } from "#lib/exercise";
-import { Stream } from "#lib/random";
+import { formatValue } from "#lib/trace";
 import {
   type Exercise,
   type Machine,
@@ -11,7 +10,7 @@ import {
   type Requirements,
   type Stage,
 } from "#protocol/02-why-distribute";
-import { assertThat } from "../../../testkit/index.ts";
+import { assertThat, type Choices, checkProperty } from "../../../testkit/index.ts";
 
 /** The arguments of one call to `recommend`. */
 export interface PlannerInput {
@@ -43,83 +42,43 @@ export function findSimplestPlan(stage: Stage, needs: Requirements, catalog: Cat
 export const findLowestStage = (needs: Requirements, catalog: Catalog): Stage | undefined =>
   allStages.find((stage) => findSimplestPlan(stage, needs, catalog));
 
-/** A shop that fits on one small machine. */
-export const smallShop: Requirements = {
-  dataGb: 100,
-  readsPerS: 2_000,
-  writesPerS: 200,
-  availability: 0.99,
-  regions: 1,
-  crossShardTransactions: false,
-};
-
-/** Returns inputs that cover every stage, many of them for more than one reason. */
-function listInputs(): PlannerInput[] {
-  const variations: Partial<Requirements>[] = [
-    {},
-    { crossShardTransactions: true },
-    { dataGb: 400 },
-    { dataGb: 501 },
-    { readsPerS: 60_000, writesPerS: 6_000 },
-    { availability: 0.9999 },
-    { availability: 0.9999, regions: 3 },
-    { readsPerS: 600_000 },
-    { readsPerS: 600_000, availability: 0.9999, crossShardTransactions: true },
-    { writesPerS: 70_000 },
-    { writesPerS: 70_000, dataGb: 60_000 },
-    { dataGb: 60_000 },
-    { dataGb: 140_000 },
-    { dataGb: 60_000, crossShardTransactions: true },
-    { dataGb: 60_000, availability: 0.99999, regions: 3 },
-    { readsPerS: 1_500_000, writesPerS: 20_000, availability: 0.9999 },
-  ];
-  // These catalogs list the most expensive machine first, or offer a cheap one that needs more replicas.
-  const expensiveFirst = [...machines].reverse();
-  const slowAndFast = [
-    { name: "n1", dataGb: 500, readsPerS: 1_000, centsPerHour: 10 },
-    { name: "n11", dataGb: 500, readsPerS: 10_000, centsPerHour: 25 },
-  ];
-  const otherCatalogs: PlannerInput[] = [
-    { requirements: { ...smallShop, availability: 0.9999 }, machines: expensiveFirst },
-    { requirements: { ...smallShop, dataGb: 60_000 }, machines: expensiveFirst },
-    {
-      requirements: { ...smallShop, readsPerS: 5_000, writesPerS: 20, availability: 0.9999 },
-      machines: slowAndFast,
-    },
-  ];
-  return [...variations.map(varyShop), ...otherCatalogs, ...generateInputs()];
-}
-
-function varyShop(changes: Partial<Requirements>): PlannerInput {
-  return { requirements: { ...smallShop, ...changes }, machines };
-}
-
-function generateInputs(): PlannerInput[] {
-  const random = new Stream(53, "demands");
-  const names = ["n1", "n11", "constructor", "", "__proto__"];
-  return Array.from({ length: 30 }, (): PlannerInput => {
-    const chosen = random.shuffle(names).slice(0, 1 + random.int(4));
+function drawCatalog(random: Choices): Catalog {
+  if (!random.chance(0.7)) return machines;
+  const sharedGb = random.chance(0.5) ? 500 : undefined;
+  return random.list(1, 4, (i) => {
+    const speed = random.between(1, 30);
+    // Prices roughly follow speeds, so that several slow replicas compete with a few fast ones.
+    const centsPerHour = 10 + speed * random.between(3, 8);
     return {
-      requirements: {
-        dataGb: random.pick([0, 90, 900, 9_000]),
-        readsPerS: random.pick([0, 700, 7_000, 70_000]),
-        writesPerS: random.pick([0, 70, 700, 7_000]),
-        availability: random.pick([0, 0.9, 0.999, 0.9999]),
-        regions: random.pick([0, 1, 2, 4]),
-        crossShardTransactions: random.chance(0.4),
-      },
-      machines: chosen.map((name) => ({
-        name,
-        dataGb: 100 * (1 + random.int(40)),
-        readsPerS: 1_000 * (1 + random.int(30)),
-        centsPerHour: 10 + random.int(200),
-      })),
+      name: `type${i + 1}`,
+      dataGb: sharedGb ?? 100 * random.between(1, 40),
+      readsPerS: 1_000 * speed,
+      centsPerHour,
     };
   });
 }
 
+/** Draws requirements in units of the catalog's capacity, so that every stage and every limit is reached. */
+export function drawInput(random: Choices): PlannerInput {
+  const catalog = drawCatalog(random);
+  const largest = (field: "dataGb" | "readsPerS") => Math.max(...catalog.map((machine) => machine[field]));
+  const drawLoad = (capacity: number) =>
+    Math.floor(
+      capacity * (random.chance(0.35) ? random.pick([random.size(1, 70), 64, 1]) : random.int(100) / 100),
+    );
+  const requirements = {
+    dataGb: drawLoad(largest("dataGb")),
+    readsPerS: drawLoad(largest("readsPerS") * random.pick([0.5, 2])),
+    writesPerS: random.chance(0.7) ? drawLoad(largest("readsPerS") / 8) : 0,
+    availability: random.pick([0, 0.99, 0.99, 0.999, 0.99999]),
+    regions: random.chance(0.3) ? random.pick([2, 3, 4, 8, 9]) : random.int(2),
+    crossShardTransactions: random.chance(0.4),
+  };
+  return { requirements, machines: catalog };
+}
+
 const formatMachine = ({ name, dataGb, readsPerS, centsPerHour }: Machine): string =>
-  `${name || '""'} (${dataGb} GB, ${readsPerS}/s, ${centsPerHour} cents)`;
+  `${name} (${dataGb} GB, ${readsPerS}/s, ${centsPerHour} cents)`;
 
 export const formatInput = ({ requirements, machines: catalog }: PlannerInput): string => {
   const fields = Object.entries(requirements).map(([name, value]) => `${name} = ${value}`);
@@ -129,31 +88,29 @@ export const formatInput = ({ requirements, machines: catalog }: PlannerInput): 
 
 /** Formats a plan, as in "stage 2 with 3 × small" or "stage 3 with 4 shards on 2 × huge each". */
 export const formatPlan = ({ stage, machine, shards, replicas }: Plan): string => {
-  const group = `${replicas} × ${machine || '""'}`;
+  const group = `${replicas} × ${machine}`;
   return `stage ${stage} with ${shards === 1 ? group : `${shards} shards on ${group} each`}`;
 };
 
-/** These inputs need the maximum number of replicas, or of shards. */
-export const limitCases: readonly PlannerInput[] = [{ regions: 8 }, { dataGb: 3_050_000 }].map(varyShop);
-
-/** Calls `recommend` on every feasible input, and passes each result to `check`. */
+/** Calls `recommend` on generated inputs that have a feasible plan, and passes each result to `check`. */
 export function forEachRecommendation(
   { recommend }: Exercise,
   check: (result: Recommendation & { readonly input: PlannerInput; readonly lowest: Stage }) => void,
-  extraInputs: readonly PlannerInput[] = [],
 ): void {
-  for (const input of [...listInputs(), ...extraInputs]) {
-    const lowest = findLowestStage(input.requirements, input.machines);
-    if (lowest === undefined) continue;
-    // An exhaustive search takes many steps, so each input gets a whole test's budget.
-    resetStepBudget();
-    const actual = recommend(input.requirements, input.machines);
-    assertThat(
-      actual !== null && actual !== undefined,
-      `Feasible plan missed (invariant 9): ${formatInput(input)}. Expected a plan in stage ${lowest}, got ${String(actual)}`,
-    );
-    check({ input, plan: actual.plan, reasons: actual.reasons, lowest });
-  }
+  checkProperty(
+    (random) => {
+      const input = drawInput(random);
+      const lowest = findLowestStage(input.requirements, input.machines);
+      if (lowest === undefined) return;
+      const actual = recommend(input.requirements, input.machines);
+      assertThat(
+        Boolean(actual?.plan) && Array.isArray(actual?.reasons),
+        `Feasible plan missed (invariant 9): ${formatInput(input)}. Expected a plan in stage ${lowest} with its reasons, got ${formatValue(actual)}`,
+      );
+      check({ input, ...(actual as Recommendation), lowest });
+    },
+    { runs: 150 },
+  );
 }
 
 export function dropRequirements(needs: Requirements, names: readonly (keyof Requirements)[]): Requirements {

@@ -1,7 +1,7 @@
 import { Stream } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import type { Exercise, Measurement, UslModel } from "#protocol/02-why-distribute";
-import { assertThat } from "../../../testkit/index.ts";
+import { AssertionFailure, assertThat, type Choices, varyNumber } from "../../../testkit/index.ts";
 
 /** Returns the throughput that the USL predicts. This is the grader's reference implementation. */
 export function evaluateUsl({ contention, coherency, nodeThroughput }: UslModel, nodes: number): number {
@@ -21,7 +21,17 @@ export function formatModel({ nodeThroughput, contention, coherency }: UslModel)
   return `{ nodeThroughput: ${round(nodeThroughput)}, contention: ${round(contention)}, coherency: ${round(coherency)} }`;
 }
 
-export const models: readonly UslModel[] = [
+/** Draws a model whose peak lies anywhere from one node to several hundred. */
+export function drawModel(random: Choices): UslModel {
+  return {
+    nodeThroughput: 25 * random.size(4, 1000),
+    contention: random.size(0, 99) / 100,
+    coherency: random.size(2, 600_000) / 1_000_000,
+  };
+}
+
+/** Models whose parameters a few noisy measurements determine well enough. */
+const typicalModels: readonly UslModel[] = [
   { nodeThroughput: 1_000, contention: 0.05, coherency: 0.01 },
   { nodeThroughput: 125, contention: 0, coherency: 0.02 },
   { nodeThroughput: 20_000, contention: 0.2, coherency: 0.001 },
@@ -37,29 +47,40 @@ const sizes: readonly (readonly number[])[] = [
   [1, 1, 2, 4, 8, 8, 12],
 ];
 
-/** Fits measurements with the given relative noise, and compares the predictions with the true model's. */
-export function assertFit({ fitUsl }: Exercise, noise: number, tolerance: number): void {
+/** Fits measurements with up to 1% of noise. Unlucky noise defeats any fit, so the seed changes only the scale. */
+export function assertNoisyFits(exercise: Exercise): void {
   const random = new Stream(23, "noise");
-  for (const model of models) {
+  for (const typical of typicalModels) {
+    const model = { ...typical, nodeThroughput: (typical.nodeThroughput * varyNumber(100, 50, 900)) / 100 };
     for (const nodeCounts of sizes) {
-      const measurements = nodeCounts.map((nodes): Measurement => {
-        const error = noise === 0 ? 0 : (2 * random.next() - 1) * noise;
-        return { nodes, throughput: evaluateUsl(model, nodes) * (1 + error) };
+      const measure = (nodes: number) => ({
+        nodes,
+        throughput: evaluateUsl(model, nodes) * (1 + (2 * random.next() - 1) * 0.01),
       });
-      const fitted = fitUsl(measurements);
-      assertThat(Boolean(fitted), `Expected fitUsl to return a model, got ${fitted}`);
-      const [min, max] = [Math.min(...nodeCounts), Math.max(...nodeCounts)];
-      const [from, to] = noise === 0 ? [1, 2 * max] : [min, max];
-      for (let nodes = from; nodes <= to; nodes++) {
-        const [actual, expected] = [evaluateUsl(fitted, nodes), evaluateUsl(model, nodes)];
-        const data = measurements
-          .map((point) => `${point.nodes} → ${point.throughput.toFixed(1)}`)
-          .join(", ");
-        assertThat(
-          Math.abs(actual - expected) <= tolerance * expected,
-          `Poor fit (invariant 5): given ${data} (nodes → requests/s), fitUsl returned ${formatModel(fitted)}. For its prediction at ${pluralize(nodes, "node")}, expected ${expected.toFixed(1)} ± ${100 * tolerance}%, got ${actual.toFixed(1)}`,
-        );
-      }
+      assertFit(exercise, model, nodeCounts.map(measure), {
+        from: Math.min(...nodeCounts),
+        to: Math.max(...nodeCounts),
+        tolerance: 0.05,
+      });
     }
+  }
+}
+
+/** Fits measurements, and compares the predictions for a range of sizes with the true model's. */
+export function assertFit(
+  { fitUsl }: Exercise,
+  model: UslModel,
+  measurements: readonly Measurement[],
+  { from, to, tolerance }: { from: number; to: number; tolerance: number },
+): void {
+  const fitted = fitUsl(measurements);
+  assertThat(Boolean(fitted), `Expected fitUsl to return a model, got ${fitted}`);
+  for (let nodes = from; nodes <= to; nodes++) {
+    const [actual, expected] = [evaluateUsl(fitted, nodes), evaluateUsl(model, nodes)];
+    if (Math.abs(actual - expected) <= tolerance * expected) continue;
+    const data = measurements.map((point) => `${point.nodes} → ${point.throughput.toFixed(1)}`).join(", ");
+    throw new AssertionFailure(
+      `Poor fit (invariant 5): given ${data} (nodes → requests/s), fitUsl returned ${formatModel(fitted)}. For its prediction at ${pluralize(nodes, "node")}, expected ${expected.toFixed(1)} ± ${100 * tolerance}%, got ${actual.toFixed(1)}`,
+    );
   }
 }

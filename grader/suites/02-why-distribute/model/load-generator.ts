@@ -1,0 +1,210 @@
+import { app, type NodeId } from "#lib/sim";
+import { formatMessage, pluralize } from "#lib/trace";
+import type { Exercise, LatencyReport, LoadMessage } from "#protocol/02-why-distribute";
+import {
+  AssertionFailure,
+  assertThat,
+  type Choices,
+  drawTime,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { buildReport, isSameReport } from "../cluster/report.ts";
+import { formatList } from "../unit/numbers.ts";
+
+/** The complications that a test adds to a single load test with unlimited connections. */
+export interface LoadFeatures {
+  readonly fewConnections?: boolean;
+  readonly pauses?: boolean;
+  readonly duplicates?: boolean;
+  readonly severalTests?: boolean;
+}
+
+interface LoadTest {
+  readonly firstId: number;
+  readonly count: number;
+  readonly startMs: number;
+  readonly intervalMs: number;
+  readonly latencies: number[];
+  isReported: boolean;
+}
+
+/** The contract of the load generator, g. It is a measuring instrument, so every time is exact. */
+export class LoadGeneratorModel implements NodeModel<LoadMessage> {
+  readonly self = "g";
+  readonly peers;
+  readonly timeScaleMs = 10;
+  readonly events;
+  readonly faultWeights;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<LoadMessage>;
+  readonly #config;
+  readonly #inFlight = new Set<number>();
+  #nextId = 0;
+  #test: LoadTest | undefined;
+  /** When g was last able to act again, after a pause or a wait for a connection. */
+  #unblockedMs = 0;
+  #lastResponseMs = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<LoadMessage>, features: LoadFeatures) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.#config = {
+      server: random.pick(["s", "db"]),
+      connections: features.fewConnections ? random.size(1, 20) : 1000,
+    };
+    this.peers = [this.#config.server];
+    const canStart = () => !this.#test || (this.#test.isReported && features.severalTests === true);
+    const isWaiting = () => this.#inFlight.size > 0;
+    this.events = {
+      measure: { weight: 6, isEnabled: canStart, run: () => this.#measure() },
+      respond: {
+        weight: 8,
+        isEnabled: isWaiting,
+        run: () => this.#respond(random.pick([...this.#inFlight])),
+      },
+      stall: { weight: 0.3, run: () => node.advance(random.size(30, 5000)) },
+      complete: { weight: 0.5, run: () => this.finish() },
+      pause: { weight: features.pauses ? 1.5 : 0, run: () => this.#pause(random.size(1, 2000)) },
+    };
+    const ruledOut = { outage: 0, clockJump: 0, crash: 0, crashInHandler: 0, healthyPeriod: 0 };
+    this.faultWeights = { ...ruledOut, duplicate: features.duplicates ? 30 : 0 };
+  }
+
+  createNode() {
+    return new this.#work.LoadGenerator(this.#config);
+  }
+
+  onStart(): void {
+    this.#node.harness.clockErrorMs = drawTime(this.#random);
+  }
+
+  #measure(): void {
+    const [count, intervalMs] = [this.#random.size(1, 250), this.#random.size(1, 100)];
+    this.#test = {
+      firstId: this.#nextId,
+      count,
+      startMs: this.#node.nowMs,
+      intervalMs,
+      latencies: [],
+      isReported: false,
+    };
+    this.#node.deliver(app, { type: "Measure", count, intervalMs });
+  }
+
+  #respond(id: number): void {
+    this.#node.deliver(this.#config.server, { type: "Response", id });
+  }
+
+  #pause(ms: number): void {
+    this.#node.note("g", `is paused for ${ms} ms`);
+    this.#node.harness.nowMs += ms;
+    this.#unblockedMs = this.#node.nowMs;
+  }
+
+  #getDueMs(id: number): number {
+    const { startMs, firstId, intervalMs } = this.#test!;
+    return startMs + (id - firstId) * intervalMs;
+  }
+
+  onDeliver(_from: NodeId, message: LoadMessage): void {
+    const wasFull = this.#inFlight.size === this.#config.connections;
+    if (message.type !== "Response" || !this.#inFlight.delete(message.id)) return;
+    this.#lastResponseMs = this.#node.nowMs;
+    if (wasFull) this.#unblockedMs = this.#node.nowMs;
+    this.#test?.latencies.push(this.#node.nowMs - this.#getDueMs(message.id));
+  }
+
+  onSend(to: NodeId, message: LoadMessage): void {
+    const recipient = message.type === "Request" ? this.#config.server : app;
+    assertThat(to === recipient, `Misdirected ${message.type}: expected it to go to ${recipient}, got ${to}`);
+    const test = this.#test;
+    assertThat(test !== undefined, `g sent ${message.type} before any load test had started`);
+    if (message.type === "Request") this.#onRequest(message.id, test);
+    else if (message.type === "LatencyReport") this.#onReport(message, test);
+  }
+
+  #onRequest(id: number, { firstId, count }: LoadTest): void {
+    const { nowMs } = this.#node;
+    const fail = (anomaly: string, text: string) => {
+      throw new AssertionFailure(`${anomaly} (invariant 2): g sent request ${id} at ${nowMs} ms. ${text}`);
+    };
+    if (id !== this.#nextId)
+      fail(
+        "Wrong ID",
+        `IDs continue from one load test to the next, and none is skipped. Expected request ${this.#nextId}`,
+      );
+    if (id >= firstId + count)
+      fail("Too many requests", `Expected the load test to end after ${pluralize(count, "request")}`);
+    const dueMs = this.#getDueMs(id);
+    if (nowMs < dueMs) fail("Early request", `Expected it when it is due, at ${dueMs} ms`);
+    if (this.#inFlight.size >= this.#config.connections)
+      fail(
+        "Connections miscounted",
+        `Expected it to wait, because all ${this.#config.connections} of its connections are busy`,
+      );
+    if (nowMs > Math.max(dueMs, this.#unblockedMs))
+      throw this.#createLateFailure(`but it went out at ${nowMs} ms`);
+    this.#inFlight.add(this.#nextId++);
+  }
+
+  #createLateFailure(outcome: string): AssertionFailure {
+    const dueMs = this.#getDueMs(this.#nextId);
+    const when =
+      this.#unblockedMs > dueMs
+        ? `at ${this.#unblockedMs} ms, as soon as g was running and had a free connection`
+        : "then";
+    return new AssertionFailure(
+      `Off schedule (invariant 2): request ${this.#nextId} was due at ${dueMs} ms. Expected it ${when}, ${outcome}`,
+    );
+  }
+
+  #onReport(report: LatencyReport, test: LoadTest): void {
+    const { latencies, count } = test;
+    assertThat(
+      !test.isReported,
+      "Duplicate report (invariant 4): expected one LatencyReport per load test, got a second",
+    );
+    assertThat(
+      latencies.length === count,
+      `Premature report (invariant 4): only ${latencies.length} of ${pluralize(count, "request")} have been answered. A duplicate response doesn't count`,
+    );
+    assertThat(
+      this.#node.nowMs === this.#lastResponseMs,
+      `Late report (invariant 4): expected it at ${this.#lastResponseMs} ms, with the last response, got it at ${this.#node.nowMs} ms`,
+    );
+    const expected = buildReport(latencies);
+    assertThat(
+      isSameReport(report, expected),
+      `Wrong report (invariants 3 and 4): from when each request was due until its first response, this load test's latencies were ${formatList(latencies)}. Expected ${formatMessage(expected)}, got ${formatMessage(report)}`,
+    );
+    test.isReported = true;
+  }
+
+  /** Checks that g has done everything that it could have by the end of this millisecond. */
+  check(): void {
+    const [node, test] = [this.#node, this.#test];
+    node.advance(0);
+    if (!test || test.isReported) return;
+    assertThat(
+      test.latencies.length < test.count,
+      `Missing report (invariant 4): the last response arrived at ${this.#lastResponseMs} ms. Expected a LatencyReport then, got none`,
+    );
+    const canSend =
+      this.#nextId < test.firstId + test.count && this.#inFlight.size < this.#config.connections;
+    if (canSend && this.#getDueMs(this.#nextId) <= node.nowMs)
+      throw this.#createLateFailure(`but it hadn't been sent by ${node.nowMs} ms`);
+  }
+
+  /** Answers the rest of the current load test, newest request first, with delays that vary from one to the next. */
+  finish(): void {
+    const spreadMs = this.#random.size(1, 50);
+    for (let i = 0; this.#test && !this.#test.isReported; i++) {
+      this.#node.advance(1 + ((7 * i) % spreadMs));
+      const id = [...this.#inFlight].at(-1);
+      if (id === undefined) this.#node.advance(this.#test.intervalMs);
+      else this.#respond(id);
+      this.check();
+    }
+  }
+}
