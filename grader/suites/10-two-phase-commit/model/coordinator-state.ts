@@ -1,7 +1,7 @@
 import type { Json, NodeId } from "#lib/sim";
 import type { Outcome, Submit, TransactionId } from "#protocol/10-two-phase-commit";
 
-/** What the coordinator has sent to one participant of a transaction, and received from it. */
+/** The messages that the coordinator has exchanged with one participant of a transaction. */
 export class Exchange {
   isPrepareSent = false;
   yes: { readonly result: Json } | undefined;

@@ -68,7 +68,7 @@ export class CoordinatorModel implements NodeModel<CoordinatorMessage> {
       submit: { weight: 3, run: () => this.submit(this.#drawParticipants()) },
       collectVotes: { weight: 3, isEnabled, run: () => this.#collectVotes() },
       strayVote: { weight: faultWeight, isEnabled, run: () => this.#sendStrayVote() },
-      isolate: { weight: faultWeight, run: () => this.#isolate() },
+      isolate: { weight: faultWeight, run: () => (this.#unreachable = random.pick(this.peers)) },
       inquire: {
         weight: options.hasInquiries ? 3 : 0,
         isEnabled,
@@ -141,10 +141,6 @@ export class CoordinatorModel implements NodeModel<CoordinatorMessage> {
     const peer = this.#random.pick(this.peers);
     const exchange = exchanges.get(peer);
     if (exchange?.isPrepareSent !== false) this.vote(id, peer, !exchange || this.#random.chance(0.4));
-  }
-
-  #isolate(): void {
-    this.#unreachable = this.#random.pick(this.peers);
   }
 
   #inquire(txn: CoordinatorTransaction): void {
