@@ -12,7 +12,7 @@ import type { Siblings, StoreConfig, StoreMessage, Vector } from "#protocol/08-c
  *
  * The new version's dot belongs to `self`, and is covered by neither the old
  * version vector nor `context`. The new version vector covers everything that
- * those two did, plus the new dot.
+ * those two did, plus the new dot, and no further writes of other replicas.
  *
  * Here and in `mergeSiblings`, a version is identified by its dot. Equal values
  * with different dots are different versions.
@@ -38,8 +38,9 @@ type Timer = { readonly type: string };
 
 /**
  * One replica of a key-value store that keeps concurrent writes as siblings
- * (invariants 4 to 6). Keys and values are arbitrary strings, possibly empty.
- * It answers each request in the same handler, without consulting its peers.
+ * (invariants 4 to 6). Keys and values are arbitrary strings, including "" and
+ * "constructor" but not "__proto__". It answers each request without consulting
+ * its peers, and a read reflects every Put that it has already acknowledged.
  *
  * - `Get`: replies with the values of all siblings, and with the key's version
  *   vector as the context. An unwritten key has no values and the context {}.
@@ -54,7 +55,8 @@ type Timer = { readonly type: string };
  *
  * A write that this replica accepts must be durable before any PutReply,
  * GetReply or Gossip reveals it, so that a crash never leads to a reused dot.
- * State learned from gossip may be lost in a crash, since peers resend it.
+ * State learned from gossip may be lost in a crash, since peers resend it, and
+ * the versions that it had superseded may then reappear.
  */
 export class Store implements Node<StoreMessage, Timer> {
   constructor(config: StoreConfig) {

@@ -11,12 +11,14 @@ type Timer = { readonly type: string; readonly txn?: string };
  * communicate. `ctx.clock()` returns an interval that contains the true time.
  * Its bounds are integers, and either may move backward.
  *
- * A `Transact` writes all its keys atomically. Its sender gets a `Committed`
- * with the timestamp and each key's previous value. Keys, values and IDs are
- * arbitrary strings, possibly empty. Transactions on disjoint keys must not
- * wait for each other: even if one arrives every 5 ms, each is acknowledged
- * within 2ε + 20 ms. One that shares a key with an earlier transaction may
- * execute before or after that one is acknowledged.
+ * A `Transact` writes one or more keys atomically. Its sender gets a
+ * `Committed` with the timestamp and the previous value of each of those keys.
+ * Keys, values and IDs are arbitrary strings, including "" and "constructor"
+ * but not "__proto__".
+ *
+ * A transaction may queue behind unacknowledged ones that share a key with it,
+ * however many there are, but executes as soon as none is left. Transactions on
+ * disjoint keys must not wait for each other.
  *
  * The timestamp is an integer, in ms, that is:
  * - at least `latest`, read when the transaction executes (after any queueing);
@@ -24,10 +26,10 @@ type Timer = { readonly type: string; readonly txn?: string };
  * - at most 10 ms above the larger of that `latest` and the highest timestamp
  *   that this server has issued for any key.
  *
- * Commit wait: `Committed` is sent only when `earliest` is strictly larger than
- * the timestamp and, if the clock is steady, before it is more than 10 ms
- * larger. The wait must stretch if the interval grows or the clock steps back.
- * It needn't shorten if the interval shrinks.
+ * Commit wait: `Committed` is sent only once `earliest` has been strictly
+ * larger than the timestamp and, if the clock is steady, before it is more than
+ * 10 ms larger. The wait must stretch if the interval grows or the clock steps
+ * back. It needn't shorten if the interval shrinks.
  *
  * A duplicate `Transact` (same `txn`, always from the same client) is never
  * executed again, however late it arrives, and doesn't prolong the wait. If the

@@ -1,110 +1,82 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
+import { formatValue } from "#lib/trace";
 import type { Exercise, LamportTimestamp } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
+import {
+  assertThat,
+  type Choices,
+  checkModel,
+  checkProperty,
+  fuzz,
+  type ObjectModel,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
+import { adaptClock } from "./cluster/execution.ts";
 import { checkLamport } from "./cluster/timestamp-checks.ts";
+import { runExecution } from "./model/execution-driver.ts";
 import { scenarios } from "./scenarios.ts";
-import { type AnyClock, runExecution } from "./unit/random-execution.ts";
 
 const { createLamportClock, compareTimestamps, canPrecede }: Exercise = work;
 
-function createTestClock(): AnyClock<number> {
+/** The contract of one clock, which gets messages from its past, its present and its distant future. */
+function createClockModel(random: Choices, readWeight: number): ObjectModel {
   const clock = createLamportClock();
+  let [last, maxRead] = [0, -1];
+  const record = (call: string, ts: number, received = 0) => {
+    assertThat(
+      Number.isSafeInteger(ts) && ts > 0,
+      `Invalid timestamp from ${call}: expected a positive integer, got ${formatValue(ts)}`,
+    );
+    assertThat(
+      ts > Math.max(last, received),
+      `Clock condition violated (invariant 1): ${call} ${last ? `followed an event at ${last}` : "was the first event"}. Expected more than ${Math.max(last, received)}, got ${ts}`,
+    );
+    assertThat(
+      ts > maxRead,
+      `time() is ahead of a later event: it returned ${maxRead}, so expected ${call} to return more, got ${ts}`,
+    );
+    last = ts;
+  };
+  const receive = () => {
+    const ts = Math.max(1, last + random.pick([1, -1]) * random.size(0, random.pick([3, 2 ** 42])));
+    record(`receive(${ts})`, clock.receive(ts), ts);
+  };
+  const read = () => {
+    const time = clock.time();
+    assertThat(time >= last, `time() is behind the last event: expected at least ${last}, got ${time}`);
+    maxRead = Math.max(maxRead, time);
+  };
   return {
-    local: () => clock.local(),
-    send: () => clock.send(),
-    receive: (_, ts) => clock.receive(ts),
+    events: {
+      local: { weight: 1, run: () => record("local()", clock.local()) },
+      send: { weight: 1, run: () => record("send()", clock.send()) },
+      receive: { weight: 2, run: receive },
+      read: { weight: readWeight, run: read },
+    },
   };
 }
 
-const isPositive = (ts: number) => Number.isSafeInteger(ts) && ts > 0;
+/** Draws two timestamps that often tie, and whose fields sort differently as numbers, as strings and by locale. */
+function drawPair(random: Choices): [LamportTimestamp, LamportTimestamp] {
+  const base = random.pick([1, 8, random.size(1, 2 ** 42)]);
+  const draw = () => ({
+    time: base + random.pick([0, 0, 1, 2, 2 ** 31, 2 ** 32]),
+    node: vary(random.pick(["n1", "n2", "n9", "n10", "n11", "N3"])),
+  });
+  return [draw(), draw()];
+}
 
-test("timestamps are positive integers", () => {
-  const clock = createLamportClock();
-  for (const [name, ts] of [
-    ["local()", clock.local()],
-    ["send()", clock.send()],
-    ["receive(5)", clock.receive(5)],
-  ] as const) {
-    assertThat(
-      isPositive(ts),
-      `Invalid timestamp from ${name}: expected a positive integer, got ${String(ts)}`,
-    );
-  }
-  const first = createLamportClock().local();
-  assertThat(
-    isPositive(first),
-    `Invalid first timestamp from a new clock: expected a positive integer, got ${String(first)}`,
-  );
-});
-
-test("timestamps increase from each event on a node to the next", () => {
-  const clock = createLamportClock();
-  let last = clock.local();
-  let before = `local() returned ${last}`;
-  for (const name of ["local", "local", "send", "local", "send", "send", "local"] as const) {
-    const ts = clock[name]();
-    assertThat(
-      ts > last,
-      `Clock condition violated on one node (invariant 1): ${before}, and ${name}() was called next. Expected more than ${last}, got ${ts}`,
-    );
-    before = `${name}() returned ${ts}`;
-    last = ts;
-  }
-});
-
-test("a receive has a larger timestamp than its send", () => {
-  for (const ts of [1, 2, 7, 1_000, 2 ** 40]) {
-    const clock = createLamportClock();
-    clock.local();
-    const arrival = clock.receive(ts);
-    assertThat(
-      arrival > ts,
-      `Clock condition violated (invariant 1): after one local event, a node received a message sent at ${ts}. Expected a timestamp above ${ts}, got ${arrival}`,
-    );
-    const next = clock.send();
-    assertThat(
-      next > arrival,
-      `Clock condition violated (invariant 1): receive(${ts}) returned ${arrival}, and send() was called next. Expected more than ${arrival}, got ${next}`,
-    );
-  }
-});
-
-test("an old message doesn't move the clock backward", () => {
-  const clock = createLamportClock();
-  let last = clock.receive(40);
-  for (const ts of [39, 40, 3, 41, 1]) {
-    const arrival = clock.receive(ts);
-    assertThat(
-      arrival > last,
-      `Clock failed to advance (invariant 1): the node's previous event was at ${last}, and it then received a message sent at ${ts}. Expected more than ${last}, got ${arrival}`,
-    );
-    last = arrival;
-  }
-});
-
-test("time() is at least every earlier timestamp and less than every later one", () => {
-  const clock = createLamportClock();
-  for (let i = 0; i < 20; i++) {
-    const ts = i % 3 === 2 ? clock.receive(10 * i) : clock.local();
-    for (let read = 0; read <= i % 3; read++) {
-      const time = clock.time();
-      assertThat(time >= ts, `time() is behind the last event: expected at least ${ts}, got ${time}`);
-      if (read < i % 3) continue;
-      const next = clock.send();
-      assertThat(
-        next > time,
-        `time() is ahead of the next event: it returned ${time}, so expected the next timestamp to be larger, got ${next}`,
-      );
-    }
-  }
-});
+const formatTs = ({ time, node }: LamportTimestamp) => `(${time}, ${node})`;
 
 test("clocks don't share state", () => {
-  const far = createLamportClock().local() + 1_000_000;
+  const far = createLamportClock().local() + varyNumber(1_000_000, 1_000_000, 9_000_000);
   const [one, other] = [createLamportClock(), createLamportClock()];
-  one.receive(far);
+  const arrival = one.receive(far);
+  assertThat(
+    arrival > far,
+    `Clock condition violated (invariant 1): a message was sent at ${far}. Expected its receive to be later, got ${arrival}`,
+  );
   const ts = other.local();
   assertThat(
     ts < far,
@@ -112,133 +84,50 @@ test("clocks don't share state", () => {
   );
 });
 
-test("the clock condition holds in hundreds of random executions", () => {
-  for (let seed = 1; seed <= 300; seed++) {
-    runExecution(
-      { seed, nodeCount: 2 + (seed % 4), eventCount: 6 + (seed % 20) },
-      createTestClock,
-      checkLamport,
-    );
-  }
-  for (const seed of [1001, 1002, 1003]) {
-    runExecution({ seed, nodeCount: 7, eventCount: 4_000 }, createTestClock, checkLamport);
-  }
-});
+test("each timestamp exceeds the previous one and the message's", () =>
+  checkModel((random) => createClockModel(random, 0), { runs: 100, steps: 20 }));
 
-const formatTs = ({ time, node }: LamportTimestamp) => `(${time}, ${node})`;
+test("time() is at least every earlier timestamp and less than every later one", () =>
+  checkModel((random) => createClockModel(random, 3), { runs: 100, steps: 20 }));
 
-test("compareTimestamps orders every pair, and is antisymmetric", () => {
-  const timestamps = [1, 2, 3, 10].flatMap((time) => ["n1", "n2", "n3"].map((node) => ({ time, node })));
-  for (const a of timestamps) {
-    for (const b of timestamps) {
-      const [forward, backward] = [compareTimestamps(a, b), compareTimestamps(b, a)].map(Math.sign);
-      if (a === b) {
-        assertThat(forward === 0, `Comparing ${formatTs(a)} with itself: expected 0, got ${forward}`);
-        continue;
-      }
+test("the clock condition holds in random executions", () =>
+  checkProperty(
+    (random) =>
+      runExecution(random, { createClock: () => adaptClock(createLamportClock()), check: checkLamport }),
+    { runs: 60 },
+  ));
+
+test("compareTimestamps orders by time, then by node ID", () =>
+  checkProperty(
+    (random) => {
+      const [a, b] = drawPair(random);
+      const nodes = [a.node, b.node].sort();
+      const sign = Math.sign(a.time - b.time || nodes.indexOf(a.node) - nodes.indexOf(b.node));
+      const result = compareTimestamps(a, b);
       assertThat(
-        forward !== 0,
-        `Unbroken tie (invariant 2): nodes that receive ${formatTs(a)} and ${formatTs(b)} in different orders will sort them differently. Expected a nonzero comparison, got 0`,
+        typeof result === "number" && Math.sign(result) === sign,
+        `Wrong order (invariant 2) from compareTimestamps(${formatTs(a)}, ${formatTs(b)}): expected ${["a negative number", "0", "a positive number"][sign + 1]}, got ${formatValue(result)}`,
       );
+    },
+    { runs: 1000 },
+  ));
+
+test("canPrecede is false only when the timestamps rule out happens-before", () =>
+  checkProperty(
+    (random) => {
+      const [a, b] = drawPair(random);
+      const isRuledOut = a.time >= b.time;
+      const why = isRuledOut
+        ? "an event that happens before another has a strictly smaller time"
+        : "a smaller time leaves happens-before possible";
+      const result = canPrecede(a, b);
       assertThat(
-        forward === -(backward as number),
-        `Inconsistent order (invariant 2): comparing ${formatTs(a)} with ${formatTs(b)} gives the sign ${forward}. With the arguments swapped, expected the opposite sign, got ${backward}`,
+        result === !isRuledOut,
+        `Wrong result for canPrecede(${formatTs(a)}, ${formatTs(b)}): ${why}. Expected ${!isRuledOut}, got ${formatValue(result)}`,
       );
-    }
-  }
-});
-
-test("compareTimestamps orders by time, then by node ID", () => {
-  const table: [LamportTimestamp, LamportTimestamp][] = [
-    [
-      { time: 1, node: "n2" },
-      { time: 2, node: "n1" },
-    ],
-    [
-      { time: 9, node: "n1" },
-      { time: 10, node: "n1" },
-    ],
-    [
-      { time: 9, node: "n3" },
-      { time: 10, node: "n2" },
-    ],
-    [
-      { time: 4, node: "n1" },
-      { time: 4, node: "n2" },
-    ],
-    [
-      { time: 4, node: "n10" },
-      { time: 4, node: "n9" },
-    ],
-    [
-      { time: 4, node: "Z" },
-      { time: 4, node: "a" },
-    ],
-  ];
-  for (const [a, b] of table) {
-    assertThat(
-      compareTimestamps(a, b) < 0,
-      `Wrong order (invariant 2): ${formatTs(a)} sorts before ${formatTs(b)}. Expected a negative number, got ${compareTimestamps(a, b)}`,
-    );
-  }
-});
-
-test("nodes that receive the same events in different orders sort them identically", () => {
-  const random = new Stream(3, "order");
-  for (let round = 0; round < 30; round++) {
-    const events = ["n1", "n2", "n3", "n4"].flatMap((node) => {
-      let time = 0;
-      return Array.from({ length: 5 }, () => {
-        time += 1 + random.int(3);
-        return { time, node };
-      });
-    });
-    const [here, forward] = [random.shuffle(events), random.shuffle(events)];
-    assertEqual(
-      forward.sort(compareTimestamps).map(formatTs),
-      here.sort(compareTimestamps).map(formatTs),
-      "Nodes disagree (invariant 2): two shuffles of the same 20 events sorted differently",
-    );
-  }
-});
-
-test("canPrecede is false only when the timestamps rule out happens-before", () => {
-  const table: [LamportTimestamp, LamportTimestamp, boolean, string][] = [
-    [{ time: 3, node: "n1" }, { time: 7, node: "n2" }, true, "a smaller time leaves happens-before possible"],
-    [
-      { time: 7, node: "n1" },
-      { time: 3, node: "n2" },
-      false,
-      "an event that happens before another has a strictly smaller time",
-    ],
-    [
-      { time: 5, node: "n1" },
-      { time: 5, node: "n2" },
-      false,
-      "an event that happens before another has a strictly smaller time",
-    ],
-    [
-      { time: 5, node: "n2" },
-      { time: 5, node: "n1" },
-      false,
-      "an event that happens before another has a strictly smaller time",
-    ],
-    [{ time: 2, node: "n1" }, { time: 9, node: "n1" }, true, "both events are on one node, in this order"],
-    [
-      { time: 9, node: "n1" },
-      { time: 2, node: "n1" },
-      false,
-      "both events are on one node, in the opposite order",
-    ],
-    [{ time: 4, node: "n1" }, { time: 4, node: "n1" }, false, "an event doesn't happen before itself"],
-  ];
-  for (const [a, b, expected, why] of table) {
-    assertThat(
-      canPrecede(a, b) === expected,
-      `Wrong result for canPrecede(${formatTs(a)}, ${formatTs(b)}): ${why}. Expected ${expected}, got ${canPrecede(a, b)}`,
-    );
-  }
-});
+    },
+    { runs: 500 },
+  ));
 
 test("the clock condition holds when messages are dropped, delayed and duplicated", async () => {
   await fuzz(scenarios.lamport, work, { minCompleted: 60 });

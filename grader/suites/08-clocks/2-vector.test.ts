@@ -1,178 +1,104 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
+import type { NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import type { Exercise, Relation, Vector } from "#protocol/08-clocks";
+import type { Exercise, Vector } from "#protocol/08-clocks";
 import * as work from "#work/08-clocks";
-import { assertThat, fuzz } from "../../testkit/index.ts";
-import { formatEventId, happenedBefore } from "./cluster/execution.ts";
+import { AssertionFailure, type Choices, checkProperty, drawNodeIds, fuzz } from "../../testkit/index.ts";
+import { adaptClock } from "./cluster/execution.ts";
 import { checkVector, compareReference, isVector } from "./cluster/timestamp-checks.ts";
+import { runExecution } from "./model/execution-driver.ts";
 import { scenarios } from "./scenarios.ts";
-import { type AnyClock, runExecution } from "./unit/random-execution.ts";
 
 const { compareVectors, createVectorClock }: Exercise = work;
 
-function createTestClock(node: string): AnyClock<Vector> {
-  const clock = createVectorClock(node);
-  return {
-    local: () => clock.local(),
-    send: () => clock.send(),
-    receive: (_, vector) => clock.receive(vector),
+const formatVector = (vector: Vector) => formatValue(vector, 120);
+
+function drawNodes(random: Choices): NodeId[] {
+  return drawNodeIds(random, random.chance(0.05) ? random.between(20, 300) : random.between(2, 5));
+}
+
+/** Compares two vectors that differ in only a few entries, so that each entry can decide the result. */
+function checkComparison(random: Choices, hasMissingEntries: boolean): void {
+  const nodes = drawNodes(random).slice(random.int(3));
+  const counts = nodes.map(() => random.pick([0, 0, 1, 9, random.size(0, 2 ** 40)]));
+  const [a, b] = [0, 1].map(() => {
+    const changed = random.list(0, 2, () => random.int(nodes.length || 1));
+    const drawOther = (count: number) => random.pick([count + 1, 0, count + 2 ** 32]);
+    const entries = counts
+      .map((count, i) => [nodes[i] as NodeId, changed.includes(i) ? drawOther(count) : count] as const)
+      .filter(([, count]) => count > 0 || !hasMissingEntries || random.chance(0.3));
+    return Object.freeze(Object.fromEntries(random.shuffle(entries)));
+  }) as [Vector, Vector];
+  const [expected, actual] = [compareReference(a, b), compareVectors(a, b)];
+  if (actual === expected) return;
+  throw new AssertionFailure(
+    `Wrong relation (invariant 3) between ${formatVector(a)} and ${formatVector(b)}: expected "${expected}", got ${JSON.stringify(actual)}`,
+  );
+}
+
+/** Runs one clock, and checks that each event follows its predecessors. Returns each result with a copy of it. */
+function runClock(random: Choices): { call: string; returned: Vector; copy: Vector }[] {
+  const [self, ...others] = drawNodes(random) as [NodeId, ...NodeId[]];
+  const clock = createVectorClock(self);
+  const sent: Vector[] = [{}];
+  let last: Vector = {};
+  const drawMessage = () => {
+    const entries = others.filter(() => random.chance(0.6)).map((node) => [node, random.size(0, 2 ** 34)]);
+    const sender = { [random.pick(others)]: random.size(1, 20) };
+    return Object.freeze({ ...random.pick(sent), ...Object.fromEntries(entries), ...sender });
   };
-}
-
-/** Asserts that a clock returned a valid vector, and returns a copy of it. */
-function copyVector(returned: Vector): Vector {
-  assertThat(
-    isVector(returned),
-    `Invalid vector: expected a plain object of non-negative integers, got ${returned instanceof Map ? "a Map" : formatValue(returned)}`,
-  );
-  return { ...returned };
-}
-
-/** Asserts the result of compareVectors. The arguments are frozen, so mutating them throws. */
-function assertRelation(a: Vector, b: Vector, expected: Relation, why: string): void {
-  const got = compareVectors(Object.freeze({ ...a }), Object.freeze({ ...b }));
-  assertThat(
-    got === expected,
-    `Wrong relation between ${formatValue(a)} and ${formatValue(b)}: ${why}. Expected "${expected}", got ${typeof got === "string" ? `"${got}"` : formatValue(got)}`,
-  );
-}
-
-test("a vector with a smaller entry and no larger one is before the other", () => {
-  const why = "the first has a smaller entry and no larger one (invariant 3)";
-  assertRelation({ n1: 1, n2: 2 }, { n1: 1, n2: 3 }, "before", why);
-  assertRelation({ n1: 1, n2: 2, n3: 1 }, { n1: 4, n2: 2, n3: 9 }, "before", why);
-  assertRelation({ n1: 9, n2: 9 }, { n1: 10, n2: 9 }, "before", why);
-});
-
-test("a vector with a larger entry and no smaller one is after the other", () => {
-  const why = "the first has a larger entry and no smaller one (invariant 3)";
-  assertRelation({ n1: 1, n2: 3 }, { n1: 1, n2: 2 }, "after", why);
-  assertRelation({ n1: 4, n2: 2, n3: 10 }, { n1: 1, n2: 2, n3: 9 }, "after", why);
-});
-
-test("vectors with the same entries are equal", () => {
-  const why = "all their entries match (invariant 3)";
-  assertRelation({ n1: 1, n2: 2 }, { n1: 1, n2: 2 }, "equal", why);
-  assertRelation({ n1: 1, n2: 2 }, { n2: 2, n1: 1 }, "equal", why);
-  assertRelation({}, {}, "equal", why);
-});
-
-test("vectors are concurrent if each has a larger entry", () => {
-  const why = "each has an entry that is larger than the other's (invariant 3)";
-  assertRelation({ n1: 1, n2: 2 }, { n1: 2, n2: 1 }, "concurrent", why);
-  assertRelation({ n1: 2, n2: 1 }, { n1: 1, n2: 2 }, "concurrent", why);
-  assertRelation({ n1: 1, n2: 9, n3: 9 }, { n1: 2, n2: 1, n3: 1 }, "concurrent", why);
-  assertRelation({ n1: 5, n2: 5, n3: 1, n4: 0 }, { n1: 5, n2: 5, n3: 0, n4: 1 }, "concurrent", why);
-});
-
-test("a missing entry counts as 0", () => {
-  const why = "a missing entry counts as 0 (invariant 3)";
-  assertRelation({}, { n1: 1 }, "before", why);
-  assertRelation({ n1: 1 }, {}, "after", why);
-  assertRelation({ n1: 1 }, { n1: 1, n2: 1 }, "before", why);
-  assertRelation({ n1: 1 }, { n2: 1 }, "concurrent", why);
-  assertRelation({ n1: 5, n3: 1 }, { n1: 5, n3: 0, n4: 1 }, "concurrent", why);
-  assertRelation({ n1: 1, n2: 0 }, { n1: 1 }, "equal", why);
-  assertRelation({}, { n1: 0 }, "equal", why);
-  assertRelation({ n1: 2, n3: 0 }, { n1: 1, n2: 0 }, "after", why);
-  assertRelation({ n1: 11 }, { n11: 1 }, "concurrent", why);
-});
-
-test("compareVectors is correct on 2,000 random pairs", () => {
-  const random = new Stream(8, "pairs");
-  const randomVector = () => {
-    const entries = ["n1", "n2", "n3"].filter(() => random.chance(0.8)).map((node) => [node, random.int(3)]);
-    return Object.fromEntries(random.shuffle(entries)) as Vector;
-  };
-  for (let round = 0; round < 2_000; round++) {
-    const [a, b] = [randomVector(), randomVector()];
-    assertRelation(a, b, compareReference(a, b), "vectors are compared entry by entry (invariant 3)");
-  }
-});
-
-test("each event on a node is after the previous one", () => {
-  const clock = createVectorClock("n2");
-  let last = copyVector(clock.local());
-  assertThat(
-    compareReference({}, last) === "before",
-    `n2's first event wasn't counted: expected a vector with a positive entry, got ${formatValue(last)}`,
-  );
-  for (const name of ["local", "send", "local", "send", "send"] as const) {
-    const vector = copyVector(clock[name]());
-    assertThat(
-      compareReference(last, vector) === "before",
-      `Clock failed to advance (invariant 3): ${name}() on n2 followed an event at ${formatValue(last)}. Expected a later vector, got ${formatValue(vector)}`,
-    );
-    last = vector;
-  }
-});
-
-test("a receive is after both its send and the receiver's previous event", () => {
-  const clock = createVectorClock("n2");
-  let last = copyVector(clock.local());
-  for (const vector of [{ n1: 3 }, { n1: 1, n3: 2 }, { n4: 1, n2: 1 }, { n1: 3, n3: 7, n4: 2 }]) {
-    const arrival = copyVector(clock.receive(Object.freeze(vector)));
-    for (const [what, before] of [
-      ["the send", vector],
-      ["n2's previous event", last],
-    ] as const) {
-      assertThat(
-        compareReference(before, arrival) === "before",
-        `Causality lost (invariant 3): n2 received ${formatValue(vector)}. Expected a vector after that of ${what}, ${formatValue(before)}, got ${formatValue(arrival)}`,
+  return random.list(1, 12, () => {
+    const kind = random.pick(["local", "send", "receive", "receive"] as const);
+    const message: Vector = kind === "receive" ? drawMessage() : {};
+    const returned = kind === "receive" ? clock.receive(message) : clock[kind]();
+    const call = `${kind}(${kind === "receive" ? formatVector(message) : ""}) on ${self}`;
+    if (!isVector(returned))
+      throw new AssertionFailure(
+        `Invalid vector from ${call}: expected a plain object of non-negative integers, got ${(returned as unknown) instanceof Map ? "a Map" : formatValue(returned)}`,
+      );
+    for (const earlier of [last, message]) {
+      if (compareReference(earlier, returned) === "before") continue;
+      throw new AssertionFailure(
+        `Causality lost (invariant 3) in ${call}: expected a vector after that of ${earlier === last ? "the previous event" : "the send"}, ${formatVector(earlier)}, got ${formatVector(returned)}`,
       );
     }
-    last = arrival;
-  }
-});
+    last = { ...returned };
+    if (kind === "send") sent.push(last);
+    return { call, returned, copy: last };
+  });
+}
 
-test("a returned vector is never mutated", () => {
-  const clock = createVectorClock("n2");
-  for (const [name, first] of [
-    ["local()", () => clock.local()],
-    ["send()", () => clock.send()],
-    ["receive({ n1: 3 })", () => clock.receive({ n1: 3 })],
-  ] as const) {
-    const returned = first();
-    const snapshot = copyVector(returned);
-    clock.local();
-    clock.receive({ n1: 9, n3: 1 });
-    assertThat(
-      compareReference(snapshot, returned) === "equal",
-      `Mutated timestamp (invariant 3): two later events changed the object that ${name} had returned on n2. Expected ${formatValue(snapshot)}, got ${formatValue(returned)}`,
-    );
-  }
-});
+test("compareVectors compares vectors entry by entry", () =>
+  checkProperty((random) => checkComparison(random, false), { runs: 300 }));
 
-test("vectors capture happens-before exactly in hundreds of random executions", () => {
-  for (let seed = 1; seed <= 200; seed++) {
-    runExecution(
-      { seed, nodeCount: 2 + (seed % 4), eventCount: 6 + (seed % 20) },
-      createTestClock,
-      checkVector,
-    );
-  }
-  runExecution({ seed: 2001, nodeCount: 6, eventCount: 3_000 }, createTestClock, checkVector);
-  runExecution({ seed: 2002, nodeCount: 30, eventCount: 1_000 }, createTestClock, checkVector);
-});
+test("a missing entry counts as 0", () =>
+  checkProperty((random) => checkComparison(random, true), { runs: 600 }));
 
-test("the clock and compareVectors together classify every pair of events", () => {
-  for (let seed = 301; seed <= 306; seed++) {
-    const { byNode } = runExecution({ seed, nodeCount: 4, eventCount: 60 }, createTestClock, () => undefined);
-    const events = [...byNode.values()].flat();
-    for (const a of events) {
-      for (const b of events) {
-        const expected =
-          a === b ? "equal" : happenedBefore(a, b) ? "before" : happenedBefore(b, a) ? "after" : "concurrent";
-        const got = compareVectors(a.ts, b.ts);
-        assertThat(
-          got === expected,
-          `Wrong causal relation (invariant 3) between ${formatEventId(a)} at ${formatValue(a.ts)} and ${formatEventId(b)} at ${formatValue(b.ts)}: expected "${expected}", got "${got}"`,
+test("each event is after the previous one, and a receive is after its send", () =>
+  checkProperty(runClock, { runs: 150 }));
+
+test("a returned vector is never mutated", () =>
+  checkProperty(
+    (random) => {
+      for (const { call, returned, copy } of runClock(random)) {
+        if (compareReference(copy, returned) === "equal") continue;
+        throw new AssertionFailure(
+          `Mutated timestamp (invariant 3): a later event changed the object returned by ${call}. Expected ${formatVector(copy)}, got ${formatVector(returned)}`,
         );
       }
-    }
-  }
-});
+    },
+    { runs: 60 },
+  ));
+
+test("vectors capture happens-before exactly in random executions", () =>
+  checkProperty(
+    (random) =>
+      runExecution(random, {
+        createClock: (node) => adaptClock(createVectorClock(node)),
+        check: checkVector,
+      }),
+    { runs: 80 },
+  ));
 
 test("vectors capture happens-before exactly when messages are dropped, delayed and duplicated", async () => {
   await fuzz(scenarios.vector, work, { minCompleted: 60 });

@@ -1,10 +1,11 @@
-import { type Application, Simulation } from "#lib/sim";
+import { Stream } from "#lib/random";
+import { type Application, type NodeId, Simulation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, TransactionMessage, Vector } from "#protocol/08-clocks";
-import { type ExecutionEvent, happenedBefore } from "./cluster/execution.ts";
+import { type AnyClock, adaptClock, type ExecutionEvent, happenedBefore } from "./cluster/execution.ts";
 import { epochMs, parseHlc } from "./cluster/timestamp-checks.ts";
 import { createTransact } from "./cluster/truetime.ts";
-import { runExecution } from "./unit/random-execution.ts";
+import { ExecutionDriver } from "./model/execution-driver.ts";
 
 /** Computes the chapter's tables by running `work`. A check compares them with the text. */
 export function figures(work: Exercise): { readonly [name: string]: string } {
@@ -16,36 +17,18 @@ export function figures(work: Exercise): { readonly [name: string]: string } {
   };
 }
 
-const plan = { seed: 8, nodeCount: 6, eventCount: 400 };
+/** Generates the same 400 events on six nodes, whatever the kind of clock. */
+function listEvents<Ts>(createClock: (node: NodeId) => AnyClock<Ts>): ExecutionEvent<Ts>[] {
+  const nodes = ["n1", "n2", "n3", "n4", "n5", "n6"];
+  const driver = new ExecutionDriver(new Stream(8, "execution"), nodes, { createClock });
+  for (let i = 0; i < 400; i++) driver.step();
+  return [...driver.execution.byNode.values()].flat();
+}
 
 /** Counts how Lamport and vector clocks classify every pair of events in one execution. */
 function countPairs(work: Exercise): string {
-  const lamport = runExecution(
-    plan,
-    () => {
-      const clock = work.createLamportClock();
-      return {
-        local: () => clock.local(),
-        send: () => clock.send(),
-        receive: (_, ts: number) => clock.receive(ts),
-      };
-    },
-    () => undefined,
-  );
-  const vectors = runExecution(
-    plan,
-    (node) => {
-      const clock = work.createVectorClock(node);
-      return {
-        local: () => clock.local(),
-        send: () => clock.send(),
-        receive: (_, ts: Vector) => clock.receive(ts),
-      };
-    },
-    () => undefined,
-  );
-  const events = [...lamport.byNode.values()].flat();
-  const vectorEvents = [...vectors.byNode.values()].flat();
+  const events = listEvents(() => adaptClock(work.createLamportClock()));
+  const vectorEvents = listEvents((node) => adaptClock(work.createVectorClock(node)));
   let [ordered, concurrent, distinct, detected] = [0, 0, 0, 0];
   for (const [i, a] of events.entries()) {
     for (const [j, b] of events.entries()) {

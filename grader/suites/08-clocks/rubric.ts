@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "08-clocks",
   title: "Clocks and causality",
+  safetyInvariants: [1, 2, 3, 4, 5, 10, 11, 12],
   parts: [
     {
       part: "08.1",

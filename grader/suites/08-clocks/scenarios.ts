@@ -2,6 +2,7 @@ import { faultKinds, scenario } from "#lib/nemesis";
 import type { NodeId } from "#lib/sim";
 import type { Exercise, Vector } from "#protocol/08-clocks";
 import { type ClockClusterPlan, createClockCluster } from "./cluster/clock-nodes.ts";
+import { adaptClock, adaptHlc } from "./cluster/execution.ts";
 import { figureScenarios } from "./cluster/figure-scenarios.ts";
 import { byHlc, byWallClock, createRegisterScript } from "./cluster/lww-register.ts";
 import { createStoreCluster, createStoreScript } from "./cluster/store.ts";
@@ -27,16 +28,8 @@ function createLamportPlan(ids: readonly NodeId[], ticks: number): ClockClusterP
   return {
     nodes: ids,
     ticks,
-    invariantName: "an event that happens before another has a smaller timestamp (invariant 1)",
     check: checkLamport,
-    make(work) {
-      const clock = work.createLamportClock();
-      return {
-        local: () => clock.local(),
-        send: () => clock.send(),
-        receive: (_, ts) => clock.receive(ts),
-      };
-    },
+    make: (work) => adaptClock(work.createLamportClock()),
   };
 }
 
@@ -44,16 +37,8 @@ function createVectorPlan(ids: readonly NodeId[], ticks: number): ClockClusterPl
   return {
     nodes: ids,
     ticks,
-    invariantName: "vector timestamps capture happens-before exactly (invariant 3)",
     check: checkVector,
-    make(work, node) {
-      const clock = work.createVectorClock(node);
-      return {
-        local: () => clock.local(),
-        send: () => clock.send(),
-        receive: (_, ts) => clock.receive(ts),
-      };
-    },
+    make: (work, node) => adaptClock(work.createVectorClock(node)),
   };
 }
 
@@ -157,16 +142,8 @@ export const scenarios = {
         nodes,
         ticks: 20,
         maxOffsetMs: 300,
-        invariantName: "timestamps respect causality and track physical time (invariants 1, 7, 8 and 9)",
         check: checkHlc,
-        make(work) {
-          const clock = work.createHlc(300);
-          return {
-            local: (wallMs) => clock.now(wallMs),
-            send: (wallMs) => clock.now(wallMs),
-            receive: (wallMs, ts) => clock.receive(wallMs, ts),
-          };
-        },
+        make: (work) => adaptHlc(work.createHlc(300)),
       }),
   }),
   phone: scenario<Exercise>({

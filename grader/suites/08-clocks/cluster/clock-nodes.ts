@@ -20,10 +20,18 @@ export interface ClockClusterPlan<Ts> {
   /** The number of events that each node initiates, not counting receives and the sends they trigger. */
   readonly ticks: number;
   readonly maxOffsetMs?: number;
-  readonly invariantName: string;
   readonly check: TimestampCheck<Ts>;
   make(work: Exercise, node: NodeId): AnyClock<Ts>;
 }
+
+/** The invariants, by the citation in a violation's message. */
+const invariantNames = new Map([
+  ["(invariant 1)", "an event that happens before another has a smaller timestamp"],
+  ["(invariant 3)", "vector timestamps capture happens-before exactly"],
+  ["(invariant 7)", "physical time is the highest wall-clock reading in the causal past"],
+  ["(invariant 8)", "the logical counter only orders events with the same physical time"],
+  ["(invariant 9)", "a message is rejected if and only if it exceeds the maximum offset"],
+]);
 
 /**
  * Creates a cluster of nodes that generate random events and timestamp them with the submission's clocks.
@@ -40,10 +48,12 @@ export function createClockCluster<Ts>(
   const paceMs = random.pick([5, 20, 60]);
   const shared: SharedState<Ts> = { execution, violations, tickCounts, sent: new Map(), plan, paceMs };
   const invariant: Invariant = {
-    name: plan.invariantName,
-    onEvent: () => {
+    name: "timestamps are well formed",
+    onEvent() {
       const text = violations[0];
-      return text === undefined ? undefined : { text };
+      if (text === undefined) return undefined;
+      const cited = [...invariantNames].find(([citation]) => text.includes(citation));
+      return cited ? { text, invariant: `${cited[1]} ${cited[0]}` } : { text };
     },
   };
   return {

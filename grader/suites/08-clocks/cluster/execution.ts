@@ -1,4 +1,5 @@
 import type { NodeId } from "#lib/sim";
+import type { Hlc } from "#protocol/08-clocks";
 
 export type EventKind = "local" | "send" | "receive";
 
@@ -94,4 +95,14 @@ export interface AnyClock<Ts> {
   local(wallMs: number): Ts;
   send(wallMs: number): Ts;
   receive(wallMs: number, ts: Ts): Ts | null;
+}
+
+/** Adapts a Lamport clock or a vector clock, neither of which reads the wall clock. */
+export function adaptClock<Ts>(clock: { local(): Ts; send(): Ts; receive(ts: Ts): Ts }): AnyClock<Ts> {
+  return { local: () => clock.local(), send: () => clock.send(), receive: (_, ts) => clock.receive(ts) };
+}
+
+export function adaptHlc(clock: Hlc): AnyClock<string> {
+  const now = (wallMs: number) => clock.now(wallMs);
+  return { local: now, send: now, receive: (wallMs, ts) => clock.receive(wallMs, ts) };
 }

@@ -1,6 +1,6 @@
 import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
-import type { GetReply, Put, Siblings, StoreMessage, Version } from "#protocol/08-clocks";
+import type { GetReply, Siblings, StoreMessage, Version } from "#protocol/08-clocks";
 import { isVector } from "./timestamp-checks.ts";
 
 /** The history of one value. Each value belongs to a single Put, which may be delivered more than once. */
@@ -44,86 +44,100 @@ export class WriteTracker {
   }
 
   /** Finds an acknowledged value that is neither in `values` nor superseded by one of them. */
-  findLost(key: string, values: readonly string[], by?: NodeId): string | undefined {
-    return this.listAcknowledged(key, by).find(
+  findLost(acknowledged: readonly string[], values: readonly string[]): string | undefined {
+    return acknowledged.find(
       (value) => !values.includes(value) && !values.some((other) => this.knew(other, value)),
     );
   }
 }
 
-interface ObservedRead {
+/** A Get, with the values that its replica had acknowledged when it arrived. */
+interface PendingRead {
   readonly key: string;
-  readonly reply: GetReply;
+  readonly acknowledged: readonly string[];
 }
 
-/** Returns the Get that this event answered, if any. */
-function findRead(event: SimEvent): ObservedRead | undefined {
-  const get = event.message as StoreMessage | undefined;
-  if (event.inApp || get?.type !== "Get") return undefined;
-  for (const effect of event.effects) {
-    const message = effect.effect === "send" ? (effect.message as StoreMessage) : undefined;
-    if (message?.type === "GetReply") return { key: get.key, reply: message };
+type ObservedRead = PendingRead & { readonly reply: GetReply };
+
+/** Matches replies with their requests, which may have arrived in an earlier event. It must precede its users. */
+class RequestTracker implements Invariant {
+  readonly name = "requests are tracked";
+  /** The Gets that the current event answered. */
+  reads: ObservedRead[] = [];
+  readonly #writes: WriteTracker;
+  readonly #puts = new Map<string, WriteRecord>();
+  readonly #gets = new Map<string, PendingRead[]>();
+
+  constructor(writes: WriteTracker) {
+    this.#writes = writes;
   }
-  return undefined;
+
+  onEvent(event: SimEvent): undefined {
+    this.reads = [];
+    if (event.inApp) return;
+    if (event.kind === "message") this.#onRequest(event);
+    for (const effect of event.effects) {
+      if (effect.effect !== "send") continue;
+      const reply = effect.message as StoreMessage;
+      if (reply.type !== "PutReply" && reply.type !== "GetReply") continue;
+      const id = `${event.node} ${effect.to} ${reply.requestId}`;
+      if (reply.type === "PutReply") this.#puts.get(id)?.acknowledgedBy.add(event.node);
+      const read = this.#gets.get(id)?.shift();
+      if (read && reply.type === "GetReply") this.reads.push({ ...read, reply });
+    }
+  }
+
+  #onRequest({ node, from, message }: SimEvent): void {
+    const request = message as StoreMessage;
+    if (request.type !== "Put" && request.type !== "Get") return;
+    const id = `${node} ${from} ${request.requestId}`;
+    if (request.type === "Get") {
+      const read = { key: request.key, acknowledged: this.#writes.listAcknowledged(request.key, node) };
+      this.#gets.set(id, [...(this.#gets.get(id) ?? []), read]);
+      return;
+    }
+    const written = this.#writes.get(request.value);
+    if (!written) return;
+    written.arrivals++;
+    this.#puts.set(id, written);
+  }
 }
 
 const formatValues = (values: readonly string[]) => values.join(" and ") || "nothing";
 
-/** Records deliveries and acknowledgments of Puts. It must precede the invariants that use them. */
-function trackPuts(writes: WriteTracker): Invariant {
+function noLostWrites(writes: WriteTracker, requests: RequestTracker): Invariant {
   return {
-    name: "deliveries of Puts are tracked",
-    onEvent(event) {
-      const put = event.message as Put | undefined;
-      if (event.kind !== "message" || put?.type !== "Put") return undefined;
-      const written = writes.get(put.value);
-      if (!written) return undefined;
-      written.arrivals++;
-      for (const effect of event.effects) {
-        const message = effect.effect === "send" ? (effect.message as StoreMessage) : undefined;
-        if (message?.type === "PutReply") written.acknowledgedBy.add(event.node);
+    name: "a value disappears only when a client that has read it overwrites it (invariant 4)",
+    onEvent(event): Violation | undefined {
+      for (const { key, acknowledged, reply } of requests.reads) {
+        const lost = writes.findLost(acknowledged, reply.values);
+        if (lost === undefined) continue;
+        const text = `Lost write: ${event.node} acknowledged ${key} = ${lost}, but now returns ${formatValues(reply.values)}. No client that wrote a returned value had read ${lost}.`;
+        return { text, about: [key] };
       }
       return undefined;
     },
   };
 }
 
-function noLostWrites(writes: WriteTracker): Invariant {
-  return {
-    name: "a value disappears only when a client that has read it overwrites it (invariant 4)",
-    onEvent(event): Violation | undefined {
-      const read = findRead(event);
-      if (!read) return undefined;
-      const { key, reply } = read;
-      const lost = writes.findLost(key, reply.values, event.node);
-      if (lost === undefined) return undefined;
-      const text = `Lost write: ${event.node} acknowledged ${key} = ${lost}, but now returns ${formatValues(reply.values)}. No client that wrote a returned value had read ${lost}.`;
-      return { text, about: [key] };
-    },
-  };
-}
-
-function noResurrection(writes: WriteTracker): Invariant {
+function noResurrection(writes: WriteTracker, requests: RequestTracker): Invariant {
   return {
     name: "a value is never returned alongside one that superseded it (invariant 5)",
     onEvent(event): Violation | undefined {
-      const read = findRead(event);
-      if (!read) return undefined;
-      const { key, reply } = read;
-      for (const value of reply.values) {
-        const written = writes.get(value);
-        if (!written || written.key !== key) {
-          return {
-            text: `${event.node} returned ${value} for ${key}, but no client wrote that value to that key.`,
-            about: [key],
-          };
+      for (const { key, reply } of requests.reads) {
+        for (const value of reply.values) {
+          const written = writes.get(value);
+          if (!written || written.key !== key) {
+            const text = `${event.node} returned ${value} for ${key}, but no client wrote that value to that key.`;
+            return { text, about: [key] };
+          }
+          // A duplicated Put creates two versions, and a later write may have superseded only one.
+          if (written.arrivals > 1) continue;
+          const newer = reply.values.find((other) => writes.knew(other, value));
+          if (newer === undefined) continue;
+          const text = `Superseded value returned: ${event.node} returned ${formatValues(reply.values)} for ${key}, but ${newer} superseded ${value}.`;
+          return { text, about: [key] };
         }
-        // A duplicated Put creates two versions, and a later write may have superseded only one.
-        if (written.arrivals > 1) continue;
-        const newer = reply.values.find((other) => writes.knew(other, value));
-        if (newer === undefined) continue;
-        const text = `Superseded value returned: ${event.node} returned ${formatValues(reply.values)} for ${key}, but ${newer} superseded ${value}.`;
-        return { text, about: [key] };
       }
       return undefined;
     },
@@ -160,32 +174,42 @@ function wellFormed(): Invariant {
     name: "messages conform to the protocol",
     onEvent(event): Violation | undefined {
       for (const effect of event.inApp ? [] : event.effects) {
-        const message = effect.effect === "send" ? (effect.message as StoreMessage) : undefined;
-        const isValid =
-          message?.type === "GetReply"
-            ? isStringArray(message.values) && isVector(message.context)
-            : message?.type !== "Gossip" || isSiblings(message.siblings);
-        if (!isValid)
-          return { text: `Malformed message: ${event.node} sent ${formatMessage(message)}.`, about: [] };
+        if (effect.effect !== "send" || isWellFormed(effect.message as StoreMessage)) continue;
+        return { text: `Malformed message: ${event.node} sent ${formatMessage(effect.message)}.`, about: [] };
       }
       return undefined;
     },
   };
 }
 
+export function isWellFormed(message: StoreMessage): boolean {
+  if (message?.type === "GetReply") return isStringArray(message.values) && isVector(message.context);
+  return message?.type === "Gossip" ? isSiblings(message.siblings) : typeof message?.type === "string";
+}
+
 function isStringArray(values: unknown): boolean {
   return Array.isArray(values) && values.every((value) => typeof value === "string");
 }
 
-function isSiblings(siblings: unknown): boolean {
+export function isSiblings(siblings: unknown): boolean {
   const { versionVector, versions } = (siblings ?? {}) as Partial<Siblings>;
   return (
     isVector(versionVector) &&
     Array.isArray(versions) &&
-    versions.every(({ dot, value }: Partial<Version>) => dot !== undefined && typeof value === "string")
+    versions.every(
+      (version?: Partial<Version>) =>
+        Number.isSafeInteger(version?.dot?.counter) && typeof version?.value === "string",
+    )
   );
 }
 
 export function createStoreInvariants(writes: WriteTracker): Invariant[] {
-  return [wellFormed(), trackPuts(writes), uniqueDots(), noLostWrites(writes), noResurrection(writes)];
+  const requests = new RequestTracker(writes);
+  return [
+    wellFormed(),
+    requests,
+    uniqueDots(),
+    noLostWrites(writes, requests),
+    noResurrection(writes, requests),
+  ];
 }

@@ -56,7 +56,7 @@ export function createStoreCluster(setting: ScenarioContext, plan: StorePlan): C
       "every acknowledged value survives unless it is superseded (invariant 4)": () => {
         for (const key of plan.keys) {
           const values = auditor.valuesOf(plan.servers[0] as NodeId, key) ?? [];
-          const lost = writes.findLost(key, values);
+          const lost = writes.findLost(writes.listAcknowledged(key), values);
           if (lost)
             return `Lost write: ${key} = ${lost} was acknowledged and never superseded, but the replicas converged on ${values.join(" and ") || "nothing"}.`;
         }

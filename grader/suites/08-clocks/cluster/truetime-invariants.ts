@@ -1,4 +1,4 @@
-import type { Invariant, Violation } from "#lib/sim";
+import { canonical, type Invariant, type Violation } from "#lib/sim";
 import { formatMessage } from "#lib/trace";
 import type { Committed, Transact, TransactionMessage } from "#protocol/08-clocks";
 
@@ -13,9 +13,16 @@ interface Acknowledged {
   readonly timestamp: number;
 }
 
+const invariantNames = {
+  format: "replies conform to the protocol",
+  order: "timestamps are in the order in which the transactions happened (invariant 10)",
+  reads: "a transaction has a larger timestamp than those whose writes it reads (invariant 11)",
+  once: "a transaction takes effect exactly once (invariant 12)",
+};
+
 /** Checks the servers' replies. The clients report when each transaction begins and is acknowledged. */
 export class TimestampOrder implements Invariant {
-  readonly name = "timestamps are in the order in which the transactions happened (invariants 10, 11 and 12)";
+  readonly name = invariantNames.order;
   readonly #transactions = new Map<string, TxnRecord>();
   /** The transaction that read, and therefore overwrote, each version of each key. */
   readonly #readers = new Map<string, string>();
@@ -35,7 +42,7 @@ export class TimestampOrder implements Invariant {
     const record = this.#transactions.get(txn);
     if (!record || this.#violation) return;
     if (!isWellFormed(reply))
-      return this.#report(`Malformed reply to ${txn}: ${formatMessage(reply)}.`, [txn]);
+      return this.#report("format", `Malformed reply to ${txn}: ${formatMessage(reply)}.`, [txn]);
     this.#checkRepeatedReply(record, reply);
     this.#checkExternalConsistency(record, reply);
     for (const key of Object.keys(transact.writes)) this.#checkRead(key, transact, reply);
@@ -45,9 +52,9 @@ export class TimestampOrder implements Invariant {
 
   #checkRepeatedReply(record: TxnRecord, { txn, timestamp, before }: Committed): void {
     const first = record.reply;
-    if (!first || (first.timestamp === timestamp && JSON.stringify(first.before) === JSON.stringify(before)))
-      return;
+    if (!first || (first.timestamp === timestamp && canonical(first.before) === canonical(before))) return;
     this.#report(
+      "once",
       `Duplicate executed (invariant 12): ${txn} got two different replies, with the timestamps ${first.timestamp} and ${timestamp}.`,
       [txn],
     );
@@ -56,6 +63,7 @@ export class TimestampOrder implements Invariant {
   #checkExternalConsistency({ after }: TxnRecord, { txn, timestamp }: Committed): void {
     if (!after || after.timestamp < timestamp) return;
     this.#report(
+      "order",
       `External consistency violated (invariant 10): ${after.txn} was acknowledged with timestamp ${after.timestamp} before ${txn} began, but ${txn} got timestamp ${timestamp}.`,
       [after.txn, txn],
     );
@@ -70,6 +78,7 @@ export class TimestampOrder implements Invariant {
     const what = found === null ? "nothing" : found;
     if (other !== undefined && other !== txn) {
       this.#report(
+        "once",
         `Lost write (invariant 12): ${other} and ${txn} both read ${what} from ${key}, so neither saw the other's write.`,
         [key, other, txn],
       );
@@ -89,17 +98,18 @@ export class TimestampOrder implements Invariant {
   ): void {
     if (written === undefined || written < reader.timestamp) return;
     this.#report(
+      "reads",
       `Read from the future (invariant 11): ${reader.txn} read ${writer}'s write to ${key}. Expected a timestamp above ${written}, got ${reader.timestamp}.`,
       [writer, reader.txn],
     );
   }
 
-  #report(text: string, about: readonly string[]): void {
-    this.#violation ??= { text, about };
+  #report(invariant: keyof typeof invariantNames, text: string, about: readonly string[]): void {
+    this.#violation ??= { text, about, invariant: invariantNames[invariant] };
   }
 }
 
-function isWellFormed({ timestamp, before }: Committed): boolean {
+export function isWellFormed({ timestamp, before }: Committed): boolean {
   if (!Number.isSafeInteger(timestamp) || typeof before !== "object" || before === null) return false;
   return Object.values(before).every((found) => found === null || typeof found === "string");
 }
@@ -112,11 +122,8 @@ export function commitWaitInvariant(): Invariant {
       if (event.inApp) return undefined;
       for (const effect of event.effects) {
         const message = effect.effect === "send" ? (effect.message as TransactionMessage) : undefined;
-        if (message?.type !== "Committed") continue;
-        if (!isWellFormed(message)) {
-          const text = `Malformed reply: expected an integer timestamp and a string or null for each key, but ${event.node} sent ${formatMessage(message)}.`;
-          return { text, about: [message.txn] };
-        }
+        // A malformed reply is reported when it reaches its client.
+        if (message?.type !== "Committed" || !isWellFormed(message)) continue;
         if (message.timestamp < event.ms) continue;
         const text = `Commit wait too short: ${event.node} acknowledged ${message.txn}, with timestamp ${message.timestamp}, when the true time was only ${event.ms} ms.`;
         return { text, about: [message.txn] };

@@ -1,0 +1,130 @@
+import { formatValue } from "#lib/trace";
+import type { Exercise, Hlc, HlcTime } from "#protocol/08-clocks";
+import { AssertionFailure, type Choices, type ObjectModel } from "../../../testkit/index.ts";
+import {
+  checkRejection,
+  epochMs,
+  formatHlc,
+  formatMs,
+  hlcPattern,
+  parseHlc,
+} from "../cluster/timestamp-checks.ts";
+
+export const maxPhysicalMs = 2 ** 48 - 1;
+
+/** Encodes a timestamp without relying on the submission. */
+export function encodeReference({ physicalMs, logical }: HlcTime): string {
+  return (2n ** 64n + BigInt(physicalMs) * 2n ** 16n + BigInt(logical)).toString(16).slice(1);
+}
+
+export interface HlcFeatures {
+  readonly hasMessages?: boolean;
+  /** Adds messages from beyond the maximum offset. */
+  readonly hasRejections?: boolean;
+}
+
+interface HlcCall {
+  readonly wallMs: number;
+  readonly received?: string;
+}
+
+/** The contract of one hybrid logical clock, whose wall clock stalls and jumps in both directions. */
+export class HlcModel implements ObjectModel {
+  readonly events: ObjectModel["events"];
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #offsetLimitMs: number;
+  readonly #clock: Hlc;
+  readonly #accepted: HlcCall[] = [];
+  /** For each physical time in the clock's causal past, the highest counter. */
+  readonly #counters = new Map<number, number>();
+  #maxMs = 0;
+  #wallMs: number;
+  #previous = "";
+  #hasRejected = false;
+
+  constructor(work: Exercise, random: Choices, { hasMessages, hasRejections }: HlcFeatures) {
+    [this.#work, this.#random] = [work, random];
+    this.#offsetLimitMs = random.pick([500, 0, 1, 10, 86_400_000]);
+    this.#wallMs = random.pick([epochMs, epochMs, 1, 2 ** 32 - 2, maxPhysicalMs - 3]) + random.int(3);
+    this.#clock = work.createHlc(this.#offsetLimitMs);
+    const now = () => this.#call({ wallMs: this.#wallMs });
+    this.events = {
+      now: { weight: 4, run: now },
+      burst: { weight: 0.03, run: () => random.list(1, 1100, now, "logarithmic") },
+      tick: { weight: 3, run: () => this.#moveWallClock(random.pick([1, 1, 2, this.#maxMs - this.#wallMs])) },
+      jump: { weight: 1, run: () => this.#moveWallClock(random.pick([1, -1]) * this.#drawDistance()) },
+      receive: { weight: hasMessages ? 5 : 0, run: () => this.#receive(0) },
+      receiveFromFuture: {
+        weight: hasRejections ? 2 : 0,
+        run: () => this.#receive(1 + this.#drawDistance()),
+      },
+    };
+  }
+
+  #drawDistance(): number {
+    return this.#random.size(0, this.#random.pick([3, 1000, 2 ** 41]));
+  }
+
+  #moveWallClock(ms: number): void {
+    this.#wallMs = Math.min(maxPhysicalMs, Math.max(1, this.#wallMs + ms));
+  }
+
+  /** Delivers a message that is `excessMs` beyond the maximum offset or, if that is 0, anywhere within it. */
+  #receive(excessMs: number): void {
+    const [random, wallMs] = [this.#random, this.#wallMs];
+    const limitMs = wallMs + this.#offsetLimitMs;
+    const nearbyMs =
+      random.pick([wallMs, this.#maxMs, limitMs]) + random.pick([0, 0, 1, -this.#drawDistance()]);
+    const wantedMs = excessMs > 0 ? limitMs + excessMs : Math.min(limitMs, nearbyMs);
+    const physicalMs = Math.min(maxPhysicalMs, Math.max(1, wantedMs));
+    const logical = random.size(0, random.pick([3, 20, 50_000]));
+    this.#call({ wallMs, received: encodeReference({ physicalMs, logical }) });
+  }
+
+  #call(call: HlcCall): void {
+    const { wallMs, received } = call;
+    const result = perform(this.#clock, call);
+    if (received !== undefined) {
+      const violation = checkRejection("the node", wallMs, received, result, this.#offsetLimitMs);
+      if (violation) throw new AssertionFailure(violation);
+      this.#hasRejected ||= result === null;
+      if (result === null) return;
+      const { physicalMs, logical } = parseHlc(received);
+      this.#counters.set(physicalMs, Math.max(logical, this.#counters.get(physicalMs) ?? 0));
+      this.#maxMs = Math.max(this.#maxMs, physicalMs);
+    }
+    this.#accepted.push(call);
+    this.#maxMs = Math.max(this.#maxMs, wallMs);
+    const logical = (this.#counters.get(this.#maxMs) ?? -1) + 1;
+    this.#counters.set(this.#maxMs, logical);
+    const expected = encodeReference({ physicalMs: this.#maxMs, logical });
+    if (typeof result !== "string" || result.toLowerCase() !== expected)
+      throw this.#fail(call, result, expected);
+    this.#previous = expected;
+  }
+
+  #fail(call: HlcCall, result: string | null, expected: string): AssertionFailure {
+    const isValid = typeof result === "string" && hlcPattern.test(result);
+    const anomaly = isValid ? this.#nameAnomaly(call, result.toLowerCase(), expected) : "Invalid timestamp";
+    const event = call.received === undefined ? "now() was called" : `${formatHlc(call.received)} arrived`;
+    const previous = this.#previous ? `, after an event at ${formatHlc(this.#previous)}` : "";
+    return new AssertionFailure(
+      `${anomaly}: ${event} when the wall clock read ${formatMs(call.wallMs)}${previous}. Expected ${formatHlc(expected)}, got ${isValid ? formatHlc(result) : formatValue(result)}`,
+    );
+  }
+
+  #nameAnomaly({ received = "" }: HlcCall, actual: string, expected: string): string {
+    if (actual <= this.#previous || actual <= received) return "Clock condition violated (invariant 1)";
+    // If a new clock is right without the rejected messages, then they were the cause.
+    const fresh = this.#work.createHlc(this.#offsetLimitMs);
+    if (this.#hasRejected && this.#accepted.map((call) => perform(fresh, call)).at(-1) === expected)
+      return "A rejected message changed the clock (invariant 9)";
+    if (parseHlc(actual).physicalMs !== this.#maxMs) return "Wrong physical time (invariant 7)";
+    return "Logical counter too high (invariant 8)";
+  }
+}
+
+function perform(clock: Hlc, { wallMs, received }: HlcCall): string | null {
+  return received === undefined ? clock.now(wallMs) : clock.receive(wallMs, received);
+}

@@ -1,0 +1,285 @@
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type { Exercise, Get, Gossip, Put, Siblings, StoreMessage, Vector } from "#protocol/08-clocks";
+import {
+  AssertionFailure,
+  type Choices,
+  drawNodeIds,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { isWellFormed } from "../cluster/store-invariants.ts";
+import { KeyHistory, type KeyUpdate, type ReadBounds } from "./key-history.ts";
+import { drawUserKeys, noCrashes } from "./shared.ts";
+import { getEntry, joinStates } from "./siblings.ts";
+
+export interface StoreFeatures {
+  /** Adds peers that accept writes and gossip, and duplicated messages. */
+  readonly hasPeers?: boolean;
+  readonly hasCrashes?: boolean;
+  /** Ends the run with hundreds of keys and siblings. */
+  readonly isLarge?: boolean;
+}
+
+interface KeyState {
+  readonly key: string;
+  readonly history: KeyHistory;
+  /** The contexts that clients have read from any replica. */
+  readonly contexts: Vector[];
+  /** The states that any replica has gossiped. */
+  readonly gossiped: Siblings[];
+  readonly peerStates: Map<NodeId, Siblings>;
+  /** For each peer, the time since which the replica has owed it a Gossip for this key. */
+  readonly owedSinceMs: Map<NodeId, number>;
+}
+
+interface Delivery {
+  readonly from: NodeId;
+  readonly request: Get | Put;
+  readonly atMs: number;
+  readonly update?: KeyUpdate;
+  readonly bounds?: ReadBounds;
+  isAnswered: boolean;
+}
+
+const clients = ["c1", "c2"];
+
+/** The contract of a replica, with its clients and peers. {@link KeyHistory} judges the states that it reveals. */
+export class StoreModel implements NodeModel<StoreMessage> {
+  readonly self: NodeId;
+  readonly peers: readonly NodeId[];
+  /** The replica's `gossipMs`. */
+  readonly timeScaleMs: number;
+  readonly faultWeights: NonNullable<NodeModel<StoreMessage>["faultWeights"]>;
+  readonly events = {
+    get: { weight: 3, run: () => this.#get(this.#pickKey()) },
+    put: { weight: 3, run: () => this.#put(this.#pickKey()) },
+    peerWrite: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#writeAtPeer() },
+    peerGossip: { weight: 2, isEnabled: () => this.#replicas.length > 0, run: () => this.#gossipFromPeer() },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<StoreMessage>;
+  readonly #features: StoreFeatures;
+  readonly #replicas: readonly NodeId[];
+  readonly #keys = new Map<string, KeyState>();
+  readonly #lastRequestIds = new Map<NodeId, number>();
+  #deliveries: Delivery[] = [];
+  #valueCount = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<StoreMessage>, features: StoreFeatures) {
+    [this.#work, this.#random, this.#node, this.#features] = [work, random, node, features];
+    const peerCount = features.isLarge ? 1 : random.pick([1, 2, 2, 3, 6]);
+    const [self, ...replicas] = drawNodeIds(random, features.hasPeers ? 1 + peerCount : 1);
+    [this.self, this.#replicas, this.peers] = [self as NodeId, replicas, [...replicas, ...clients]];
+    this.timeScaleMs = random.pick([100, 30, 2000]);
+    this.faultWeights = {
+      ...(features.hasCrashes ? { crash: 15, crashInHandler: 20 } : noCrashes),
+      ...(features.hasPeers ? { deliver: 100 } : { duplicate: 0, drop: 0 }),
+    };
+    for (const key of drawUserKeys(random, random.pick([1, 1, 2, 4]))) this.#addKey(key);
+  }
+
+  createNode() {
+    return new this.#work.Store({ peers: this.#replicas, gossipMs: this.timeScaleMs });
+  }
+
+  #addKey(key: string): KeyState {
+    const history = new KeyHistory(this.self, key);
+    const state = {
+      key,
+      history,
+      contexts: [{}],
+      gossiped: [],
+      peerStates: new Map(),
+      owedSinceMs: new Map(),
+    };
+    this.#keys.set(key, state);
+    return state;
+  }
+
+  #pickKey(): KeyState {
+    return this.#random.pick([...this.#keys.values()]);
+  }
+
+  /** Picks the last item or, less often, an earlier one. */
+  #pickRecent<T>(items: readonly T[]): T {
+    return items.at(-this.#random.size(1, items.length)) as T;
+  }
+
+  #drawValue(): string {
+    if (this.#random.chance(0.15)) return this.#random.pick([vary("same"), ""]);
+    return vary(`v${++this.#valueCount}`);
+  }
+
+  /** Picks a client and its next request ID. Clients count independently, so their IDs collide. */
+  #nextRequest(): [client: NodeId, requestId: number] {
+    const client = this.#random.pick(clients);
+    const requestId = (this.#lastRequestIds.get(client) ?? -1) + 1;
+    this.#lastRequestIds.set(client, requestId);
+    return [client, requestId];
+  }
+
+  #send(from: NodeId, message: StoreMessage): void {
+    if (this.#random.chance(0.2)) this.#node.enqueue(from, message);
+    else this.#node.deliver(from, message);
+  }
+
+  #get({ key }: KeyState): void {
+    const [client, requestId] = this.#nextRequest();
+    this.#node.deliver(client, { type: "Get", requestId, key });
+  }
+
+  #put({ key, contexts }: KeyState): void {
+    const [client, requestId] = this.#nextRequest();
+    const context = this.#random.chance(0.7) ? this.#pickRecent(contexts) : {};
+    this.#send(client, { type: "Put", requestId, key, value: this.#drawValue(), context });
+  }
+
+  #writeAtPeer(): void {
+    const { key, history, contexts, peerStates } = this.#pickKey();
+    const node = this.#random.pick(this.#replicas);
+    const [value, context] = [this.#drawValue(), this.#pickRecent(contexts)];
+    const previous = peerStates.get(node) ?? { versionVector: {}, versions: [] };
+    const { versionVector, versions } = joinStates(previous, { versionVector: context, versions: [] });
+    const counter = getEntry(versionVector, node) + this.#random.pick([1, 1, 9]);
+    const siblings = {
+      versionVector: { ...versionVector, [node]: counter },
+      versions: [...versions, { dot: { node, counter }, value }],
+    };
+    history.addPeerWrite(node, counter, value, context);
+    this.#node.note(node, `accepts ${formatValue(value)} with the context ${formatValue(context)}`);
+    this.#publish(node, key, siblings);
+  }
+
+  /** Has a peer merge a state that some replica has gossiped, and pass on the result. */
+  #gossipFromPeer(): void {
+    const { key, gossiped, peerStates } = this.#pickKey();
+    if (gossiped.length === 0) return;
+    const node = this.#random.pick(this.#replicas);
+    const received = this.#pickRecent(gossiped);
+    this.#publish(node, key, joinStates(peerStates.get(node) ?? received, received));
+  }
+
+  #publish(peer: NodeId, key: string, siblings: Siblings): void {
+    const { contexts, gossiped, peerStates } = this.#keys.get(key) as KeyState;
+    peerStates.set(peer, siblings);
+    contexts.push(siblings.versionVector);
+    gossiped.push(siblings);
+    if (!this.#random.chance(0.25)) this.#send(peer, { type: "Gossip", key, siblings });
+  }
+
+  onDeliver(from: NodeId, message: StoreMessage): void {
+    const request = message as Get | Put | Gossip;
+    const state = this.#keys.get(request.key) as KeyState;
+    const atMs = this.#node.nowMs;
+    if (request.type === "Gossip") {
+      state.history.addGossip(request.siblings, atMs);
+      if (request.siblings.versions.length > 0) this.#requireGossip(state, atMs + maxBatchMs);
+      return;
+    }
+    const original = this.#deliveries.find((other) => other.request === request)?.update;
+    const effect =
+      request.type === "Put"
+        ? { update: state.history.addPut(request, atMs, original) }
+        : { bounds: state.history.getBounds(atMs) };
+    const delivery = { from, request, atMs, isAnswered: false, ...effect };
+    this.#deliveries.push(delivery);
+    this.#node.expectWithin(
+      0,
+      () => delivery.isAnswered,
+      () => `No reply: ${from} sent ${formatMessage(request)}. Expected a ${request.type}Reply, got none`,
+    );
+  }
+
+  onSend(to: NodeId, message: StoreMessage): void {
+    if (!isWellFormed(message))
+      throw new AssertionFailure(`Malformed message: ${this.self} sent ${formatMessage(message)}`);
+    if (message.type === "Gossip") return this.#checkGossip(to, message);
+    const { nowMs } = this.#node;
+    const matches = this.#deliveries.filter(
+      ({ from, request }) =>
+        request.requestId === message.requestId && from === to && `${request.type}Reply` === message.type,
+    );
+    // A reply may be meant for any duplicate of the request that is recent enough.
+    const delivery = matches.find(({ atMs }) => atMs + maxBatchMs >= nowMs) ?? matches.at(-1);
+    if (!delivery)
+      throw new AssertionFailure(
+        `Unexpected message: ${this.self} sent ${to} ${formatMessage(message)}, which answers no request from ${to}`,
+      );
+    for (const match of matches) match.isAnswered = true;
+    const { request, update, bounds } = delivery;
+    const state = this.#keys.get(request.key) as KeyState;
+    if (update) {
+      update.certainMs = Math.min(update.certainMs, nowMs);
+      this.#requireGossip(state, nowMs);
+    }
+    if (!bounds || message.type !== "GetReply") return;
+    const { type, values, context } = message;
+    state.history.observe({ type, values: new Set(values), vector: context }, bounds, nowMs);
+    state.contexts.push(context);
+  }
+
+  #checkGossip(to: NodeId, { type, key, siblings }: Gossip): void {
+    const state = this.#keys.get(key);
+    if (!state || !this.#replicas.includes(to))
+      throw new AssertionFailure(
+        `Unexpected gossip: ${this.self} sent ${to} the key ${formatValue(key)}. Expected gossip only to its peers, and only for keys that clients have used`,
+      );
+    const { nowMs } = this.#node;
+    const { history, gossiped, owedSinceMs } = state;
+    const values = new Set(siblings.versions.map(({ value }) => value));
+    const bounds = history.getBounds(nowMs - maxBatchMs - 1);
+    history.observe({ type, values, vector: siblings.versionVector }, bounds, nowMs);
+    history.checkDots(siblings);
+    if (to === this.#replicas[0]) gossiped.push(siblings);
+    this.#checkGossipInterval(state);
+    if (owedSinceMs.has(to)) owedSinceMs.set(to, nowMs);
+  }
+
+  #requireGossip({ owedSinceMs }: KeyState, sinceMs: number): void {
+    for (const peer of this.#replicas) if (!owedSinceMs.has(peer)) owedSinceMs.set(peer, sinceMs);
+  }
+
+  #checkGossipInterval({ key, owedSinceMs }: KeyState): void {
+    for (const [peer, sinceMs] of owedSinceMs) {
+      const silentMs = this.#node.nowMs - sinceMs;
+      if (silentMs <= this.timeScaleMs + maxBatchMs) continue;
+      throw new AssertionFailure(
+        `Missing gossip (invariant 6): ${this.self} holds the key ${formatValue(key)}, but didn't send it to ${peer} for ${silentMs} ms. Expected a Gossip every ${this.timeScaleMs} ms`,
+      );
+    }
+  }
+
+  check(): void {
+    for (const state of this.#keys.values()) this.#checkGossipInterval(state);
+  }
+
+  onCrash(): void {
+    this.#deliveries = this.#deliveries.filter(({ request }) => request.type === "Put");
+    for (const { history, owedSinceMs } of this.#keys.values()) {
+      history.onCrash();
+      owedSinceMs.clear();
+    }
+  }
+
+  onStart(): void {
+    for (const state of this.#keys.values())
+      if (state.history.isDurable) this.#requireGossip(state, this.#node.nowMs);
+  }
+
+  finish(): void {
+    if (this.#features.isLarge) {
+      const crowded = { ...this.#pickKey(), contexts: [{}] };
+      this.#random.list(150, 300, () => this.#put(crowded));
+      this.#random.list(150, 300, (i) => this.#put(this.#addKey(vary(`key${i}`))));
+      this.#node.runHealthy(maxBatchMs);
+    }
+    if (this.#features.hasCrashes) this.#node.crash();
+    for (const state of this.#keys.values()) this.#get(state);
+    this.#node.advance(2 * this.timeScaleMs + 3 * maxBatchMs);
+    this.check();
+  }
+}
