@@ -11,18 +11,15 @@ import type {
 } from "#protocol/13-replicated-kv";
 import { newStore } from "./store.ts";
 
-interface Timer {
-  readonly type: "Expire";
-  readonly key: string;
-  readonly revision: number;
-}
+type Timer =
+  | { readonly type: "LeaseEnd"; readonly read: number }
+  | { readonly type: "Expire"; readonly key: string; readonly revision: number };
 
 type ServerContext = Context<ServerMessage, Timer>;
 
 /** A get that is waiting for its ReadIndex to be confirmed, and then for the store to reach `index`. */
 interface PendingRead {
   readonly request: Request;
-  readonly requestedMs: number;
   index?: number;
 }
 
@@ -36,8 +33,9 @@ export class Server implements Node<ServerMessage, Timer> {
   #leader: NodeId | null = null;
   readonly #pendingReads = new Map<number, PendingRead>();
   #readCount = 0;
-  /** The end of the leader lease, by this server's clock. */
-  #leaseExpiryMs = Number.NEGATIVE_INFINITY;
+  /** The latest ReadIndex whose lease has been granted, and the latest whose lease has run out. */
+  #grantedRead = 0;
+  #expiredRead = 0;
   /** Each client's watched prefix, and the next revision to send it. */
   readonly #watches = new Map<NodeId, { readonly prefix: string; next: number }>();
 
@@ -68,8 +66,13 @@ export class Server implements Node<ServerMessage, Timer> {
     }
   }
 
+  onTimer(ctx: ServerContext, timer: Timer): void {
+    if (timer.type === "LeaseEnd") this.#expiredRead = Math.max(this.#expiredRead, timer.read);
+    else this.#onTtlElapsed(ctx, timer.key, timer.revision);
+  }
+
   /** Expiry goes through the log, so that every replica deletes the value at the same index. */
-  onTimer(ctx: ServerContext, { key, revision }: Timer): void {
+  #onTtlElapsed(ctx: ServerContext, key: string, revision: number): void {
     const isSuperseded = this.#store.changesFrom(revision + 1).some((change) => change.key === key);
     if (this.#leader === ctx.self && !isSuperseded)
       ctx.send(app, { type: "Propose", entry: { type: "Expire", key, revision } });
@@ -82,11 +85,18 @@ export class Server implements Node<ServerMessage, Timer> {
       const entry: Entry = { type: "Command", client, seq, operation };
       return ctx.send(app, { type: "Propose", entry });
     }
-    if (this.#config.reads === "lease" && ctx.now < this.#leaseExpiryMs)
+    if (this.#config.reads === "lease" && this.#grantedRead > this.#expiredRead)
       return this.#replyToGet(ctx, request);
     const read = ++this.#readCount;
-    this.#pendingReads.set(read, { request, requestedMs: ctx.now });
+    this.#pendingReads.set(read, { request });
     ctx.send(app, { type: "ReadIndex", read });
+    if (this.#config.reads === "lease") this.#startLeaseTimer(ctx, read);
+  }
+
+  /** A lease counts from the request, since the response may be delayed, and allows for a slow clock. */
+  #startLeaseTimer(ctx: ServerContext, read: number): void {
+    const { leaseMs, driftPerMille } = this.#config;
+    ctx.setTimer({ type: "LeaseEnd", read }, Math.floor(leaseMs * (1 - driftPerMille / 1000)));
   }
 
   #redirect(ctx: ServerContext, client: NodeId, seq: number): void {
@@ -123,15 +133,11 @@ export class Server implements Node<ServerMessage, Timer> {
     if (leader === ctx.self) this.#startTtlTimers(ctx, this.#store.changesFrom(1));
   }
 
-  #onReadState(ctx: ServerContext, { read, index, leaseMs }: ReadState): void {
+  #onReadState(ctx: ServerContext, { read, index }: ReadState): void {
     const pending = this.#pendingReads.get(read);
     if (!pending) return;
     pending.index = index;
-    if (this.#lastApplied >= index) {
-      // Count from the request, since the response may have been delayed, and allow for a slow clock.
-      const expiryMs = pending.requestedMs + leaseMs * (1 - this.#config.driftPerMille / 1000);
-      this.#leaseExpiryMs = Math.max(this.#leaseExpiryMs, expiryMs);
-    }
+    if (this.#lastApplied >= index) this.#grantedRead = Math.max(this.#grantedRead, read);
     this.#serveReads(ctx);
   }
 

@@ -1,5 +1,35 @@
-// The tests of part 13.6, in the order in which they run.
-import "./6-shard-migration/handover.test.ts";
-import "./6-shard-migration/duplicates.test.ts";
-import "./6-shard-migration/failover.test.ts";
-import "./6-shard-migration/cluster.test.ts";
+import { test } from "vitest";
+import * as work from "#work/13-replicated-kv";
+import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
+import { type ShardFeatures, ShardsModel } from "./model/shards.ts";
+import { scenarios } from "./scenarios.ts";
+
+function checkShards(features: ShardFeatures, runs: number): void {
+  checkModel((random, trace) => new ShardsModel(work, random, trace, features), { runs, steps: 45 });
+}
+
+test("a group serves only its own shards (invariant 8)", () => checkShards({}, 5));
+
+test("a shard moves with its values, and leaves the other shards behind (invariants 8 and 9)", () =>
+  checkShards({ moves: true }, 8));
+
+test("duplicate requests and entries change nothing, even after a move (invariants 2, 8 and 9)", () =>
+  checkShards({ moves: true, duplicates: true }, 30));
+
+test("a new leader resumes a move (invariants 3, 8 and 9)", () =>
+  checkShards({ moves: true, duplicates: true, failovers: true }, 10));
+
+test("a snapshot includes the shards and the state of their moves (invariants 3, 8 and 9)", () =>
+  checkShards({ moves: true, duplicates: true, failovers: true, snapshots: true }, 40));
+
+test("a retry at the target group gets the source group's result (invariants 1, 2 and 8)", () => {
+  runScenario(scenarios.moveThenRetry, work, { minCompleted: 2 });
+});
+
+test("the store is linearizable while shards move in a fault-free run (invariants 1 and 7 to 9)", () => {
+  runScenario(scenarios.moveUnderLoad, work, { minCompleted: 72 });
+});
+
+test("the store is linearizable while shards move under random faults (invariants 1 to 3 and 7 to 9)", async () => {
+  await fuzz(scenarios.shards, work, { minCompleted: 25 });
+});

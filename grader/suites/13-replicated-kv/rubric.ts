@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "13-replicated-kv",
   title: "State machine replication",
+  safetyInvariants: [1, 2, 3, 5, 6, 8],
   parts: [
     {
       part: "13.1",
@@ -63,10 +64,11 @@ export default rubric({
         "n1 believes that it is the leader when c1's get arrives. How can it find out whether it has been deposed?",
         "A get waits for two things: confirmation of a ReadIndex sent after it arrived, and a store that has caught up to the read index. See “ReadIndex”.",
         steps(
-          "On a get, send ReadIndex with a fresh ID, and store the request and `ctx.now` under that ID.",
+          "On a get, send ReadIndex with a fresh ID, and store the request under that ID.",
           "On ReadState, record the read index for that request.",
           "After each ReadState, Apply and Restore, reply to every get whose read index has been applied.",
-          "If the index has been applied, the lease ends at the time of the request + leaseMs × (1 − driftPerMille / 1000).",
+          "For a lease, set a timer of leaseMs × (1 − driftPerMille / 1000) with each ReadIndex, and put the ID in it.",
+          "If a ReadState's index has been applied, you hold a lease until that ID's timer fires, unless it already has.",
         ),
       ],
     },

@@ -6,9 +6,11 @@ import { lostReply, storeCluster } from "./cluster/store.ts";
 import { watchCluster } from "./cluster/watch.ts";
 
 const untilMs = 1_500;
-const logReads: ServerConfig = { reads: "log", driftPerMille: 50 };
-/** Leases tolerate drift but not jumps. Skew is excluded too, because correcting it at the end is a jump. */
-const withoutJumps: readonly FaultKind[] = faultKinds.filter((kind) => kind !== "jump" && kind !== "skew");
+const logReads: ServerConfig = { reads: "log", leaseMs: 0, driftPerMille: 50 };
+const indexReads: ServerConfig = { ...logReads, reads: "index" };
+const leaseReads: ServerConfig = { ...logReads, reads: "lease", leaseMs: 150 };
+/** After a pause, a get can overtake the overdue timer that ends a lease. */
+const withoutPauses: readonly FaultKind[] = faultKinds.filter((kind) => kind !== "pause");
 
 export const scenarios = {
   faultFree: scenario<Exercise>({
@@ -35,28 +37,21 @@ export const scenarios = {
     faults: faultKinds,
     faultsMs: untilMs,
     healMs: 20_000,
-    build: (setting) =>
-      storeCluster(setting, { config: { ...logReads, reads: "index" }, operations: 20, untilMs }),
+    build: (setting) => storeCluster(setting, { config: indexReads, operations: 20, untilMs }),
   }),
   lease: scenario<Exercise>({
     name: "13/lease",
-    faults: withoutJumps,
+    faults: withoutPauses,
     faultsMs: untilMs,
     healMs: 20_000,
-    build: (setting) =>
-      storeCluster(setting, {
-        config: { ...logReads, reads: "lease" },
-        operations: 20,
-        untilMs,
-        leaseMs: 150,
-      }),
+    build: (setting) => storeCluster(setting, { config: leaseReads, operations: 20, untilMs }),
   }),
   watch: scenario<Exercise>({
     name: "13/watch",
-    faults: withoutJumps,
+    faults: faultKinds,
     faultsMs: untilMs,
     healMs: 20_000,
-    build: (setting) => watchCluster(setting, logReads, untilMs),
+    build: (setting) => watchCluster(setting, indexReads, untilMs),
   }),
   moveUnderLoad: scenario<Exercise>({
     name: "13/move-under-load",

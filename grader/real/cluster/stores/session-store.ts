@@ -31,7 +31,7 @@ class SessionProgram implements CompositeProgram {
     this.#canCompact = isImplemented("12.4");
     const onReport = (ctx: CompositeContext, report: Report) => this.#onReport(ctx, report);
     this.#log = new LogComponent({ name: "log", config, members, image: getImage("log"), onReport });
-    this.#server = new NodeComponent(new Server({ reads: "log", driftPerMille: 0 }) as AnyNode, {
+    this.#server = new NodeComponent(new Server({ reads: "log", leaseMs: 0, driftPerMille: 0 }) as AnyNode, {
       name: "server",
       self,
       peers: [],

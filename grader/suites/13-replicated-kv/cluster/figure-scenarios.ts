@@ -103,7 +103,7 @@ function createScenario(
       const instances = Object.entries(clients).map(
         ([self, plan]) => [self, new Client(self, plan, history)] as const,
       );
-      const config = { reads, driftPerMille: 50 };
+      const config = { reads, leaseMs: 0, driftPerMille: 50 };
       return {
         nodes: Object.fromEntries(
           servers.map((id) => [id, ({ Server }: Exercise) => new Server(config) as never]),

@@ -119,18 +119,17 @@ export interface StorePlan {
   readonly operations: number;
   /** The time at which random leader changes stop. */
   readonly untilMs: number;
-  readonly leaseMs?: number;
 }
 
 /** Builds three servers on a replicated log, with three clients. */
 export function storeCluster(setting: ScenarioContext, plan: StorePlan): Cluster<Exercise> {
-  const { config, operations, untilMs, leaseMs } = plan;
+  const { config, operations, untilMs } = plan;
   const history: StoreHistory = new History();
   const log = new ReplicatedLog({
     servers,
     random: setting.random("log"),
     untilMs,
-    ...(leaseMs !== undefined && { leaseMs }),
+    leaseMs: config.leaseMs,
     shouldChangeLeader: (index) => setting.shouldIssue("log", index),
   });
   const clients = new Map(

@@ -1,7 +1,7 @@
 import { History } from "#lib/history";
 import { ReplicatedLog } from "#lib/log";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
-import { type Application, type Context, canonical, type Json, type NodeId } from "#lib/sim";
+import { type Application, type Context, canonical, type Json, type NodeId, type Violation } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type {
   Change,
@@ -20,7 +20,7 @@ const drift = 0.05;
 /** Watches all keys, periodically resuming at the next server from the first revision that it lacks. */
 class Watcher implements Application<ServerMessage, "again"> {
   readonly seen: Change[] = [];
-  violation: string | undefined;
+  violation: Violation | undefined;
   readonly #self: NodeId;
   #server = 0;
 
@@ -46,11 +46,17 @@ class Watcher implements Application<ServerMessage, "again"> {
     for (const change of message.changes) {
       const known = this.seen[change.revision - 1];
       if (known && canonical(known) !== canonical(change)) {
-        this.violation ??= `Conflicting revisions: ${this.#self} received ${formatChange(known)} as revision ${change.revision}, but ${from} now reports it as ${formatChange(change)}.`;
+        this.violation ??= {
+          about: [known.key, change.key],
+          text: `Conflicting revisions: ${this.#self} received ${formatChange(known)} as revision ${change.revision}, but ${from} now reports it as ${formatChange(change)}.`,
+        };
       }
       if (known) continue;
       if (change.revision !== this.seen.length + 1) {
-        this.violation ??= `Gap in a watch: a single message from ${from} to ${this.#self} jumps from revision ${this.seen.length} to revision ${change.revision}.`;
+        this.violation ??= {
+          about: [this.#self],
+          text: `Gap in a watch: a single message from ${from} to ${this.#self} jumps from revision ${this.seen.length} to revision ${change.revision}.`,
+        };
         return;
       }
       this.seen.push(change);
@@ -62,7 +68,7 @@ function formatChange({ key, value }: Pick<Change, "key" | "value">): string {
   return `${key} = ${formatValue(value)}`;
 }
 
-/** Builds clients that put values with TTLs, and watchers that follow every change. */
+/** Builds clients that get values and put them with TTLs, and watchers that follow every change. */
 export function watchCluster(
   setting: ScenarioContext,
   config: ServerConfig,
@@ -79,8 +85,9 @@ export function watchCluster(
     const plan = setting.random(`${self}'s plan`);
     const next = (index: number): Operation | undefined => {
       const [key, roll, ttlMs] = [plan.pick(["x", "y", "z"]), plan.next(), 150 + plan.int(200)];
-      if (index >= 12) return undefined;
+      if (index >= 14) return undefined;
       if (roll < 0.15) return { op: "delete", key };
+      if (roll > 0.85) return { op: "get", key };
       return { op: "put", key, value: `${self}.${index}`, ...(roll < 0.6 && { ttlMs }) };
     };
     const shouldIssue = (index: number) => setting.shouldIssue(self, index);
@@ -110,7 +117,7 @@ export function watchCluster(
       { name: "no value expires early (invariant 6)", onEnd: () => findEarlyExpiry(log) },
     ],
     eventually: {
-      "once the faults stop, both watchers catch up and every value with a TTL expires (invariants 5 and 6)":
+      "once the faults stop, both watchers catch up and every value with a TTL expires (invariants 5 and 7)":
         () => {
           const areDone = checkAllDone(clients);
           if (areDone !== true) return areDone;
@@ -129,7 +136,7 @@ export function watchCluster(
 }
 
 /** Replays the committed entries, and describes the first Expire that came before its value's TTL was up. */
-function findEarlyExpiry({ committed }: ReplicatedLog): string | undefined {
+function findEarlyExpiry({ committed }: ReplicatedLog): Violation | undefined {
   const lastSeq = new Map<NodeId, number>();
   const latest = new Map<string, { revision: number; value: Json; ttlMs?: number; ms: number }>();
   let revision = 0;
@@ -139,12 +146,16 @@ function findEarlyExpiry({ committed }: ReplicatedLog): string | undefined {
       if (put?.revision !== entry.revision || put.value === null) continue;
       const { ttlMs = Number.POSITIVE_INFINITY } = put;
       if (ms < put.ms + ttlMs * (1 - drift))
-        return `Premature expiry: ${formatChange({ ...put, key: entry.key })} was put at ${put.ms} ms ${put.ttlMs ? `with ttlMs = ${ttlMs}` : "without a TTL"}, and an Expire for it committed at ${ms} ms.`;
+        return {
+          about: [entry.key],
+          text: `Premature expiry: ${formatChange({ ...put, key: entry.key })} was put at ${put.ms} ms ${put.ttlMs ? `with ttlMs = ${ttlMs}` : "without a TTL"}, and an Expire for it committed at ${ms} ms.`,
+        };
       latest.set(entry.key, { revision: ++revision, value: null, ms });
     }
     if (entry?.type !== "Command" || entry.seq <= (lastSeq.get(entry.client) ?? 0)) continue;
     lastSeq.set(entry.client, entry.seq);
     const { operation } = entry;
+    if (operation.op === "get") continue;
     const value = operation.op === "put" ? operation.value : null;
     if (value === null && (latest.get(operation.key)?.value ?? null) === null) continue;
     const ttlMs = operation.op === "put" ? operation.ttlMs : undefined;

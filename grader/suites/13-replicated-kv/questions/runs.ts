@@ -50,7 +50,7 @@ export const retry: QuestionTemplate<Exercise> = {
   name: "13.3/retry",
   make(work, draw) {
     const { random } = draw;
-    const server = () => new work.Server({ reads: "log", driftPerMille: 0 }) as AnyNode;
+    const server = () => new work.Server({ reads: "log", leaseMs: 0, driftPerMille: 0 }) as AnyNode;
     const run = new QuestionRun<Message>(draw, {
       nodes: { n1: server, n2: server },
       clients: ["c1", "c2", "c3", "c4"],
@@ -108,7 +108,7 @@ export const reads: QuestionTemplate<Exercise> = {
   make(work, draw) {
     const { random } = draw;
     const run = new QuestionRun<Message>(draw, {
-      nodes: { n1: () => new work.Server({ reads: "index", driftPerMille: 50 }) as AnyNode },
+      nodes: { n1: () => new work.Server({ reads: "index", leaseMs: 0, driftPerMille: 50 }) as AnyNode },
       clients: ["c1", "c2", "writer"],
       show: ["index", "read", "op", "value", "leader", "result"],
       hide: /timer|writer/,

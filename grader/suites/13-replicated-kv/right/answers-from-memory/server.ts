@@ -96,7 +96,8 @@ class Server implements Node<ServerMessage, Timer> {
   readonly #proposed = new Map<NodeId, Command>();
   #read = 0;
   #isConfirming = false;
-  #requestedMs = 0;
+  /** The IDs of the ReadIndex requests whose lease timers are still running. */
+  readonly #unexpired = new Set<number>();
   #queued: Request[] = [];
   #inFlight: Request[] = [];
   #confirmed: { readonly index: number; readonly requests: readonly Request[] }[] = [];
@@ -119,7 +120,9 @@ class Server implements Node<ServerMessage, Timer> {
     if (message.type === "TakeSnapshot")
       ctx.send(app, { type: "Snapshot", index: this.#lastApplied, state: this.#store.snapshot() });
     if (message.type === "Restore") {
+      const known = this.#store.changesFrom(1).length;
       this.#store.restore(message.state);
+      this.#startTtlTimers(ctx, known + 1);
       this.#lastApplied = message.index;
       this.#flush(ctx);
     }
@@ -138,8 +141,10 @@ class Server implements Node<ServerMessage, Timer> {
   }
 
   onTimer(ctx: Ctx, timer: Timer): void {
-    if (timer.type === "LeaseEnds") this.#leases.delete(timer.read);
-    else if (this.#isLeader(ctx))
+    if (timer.type === "LeaseEnds") {
+      this.#unexpired.delete(timer.read);
+      this.#leases.delete(timer.read);
+    } else if (this.#isLeader(ctx))
       ctx.send(app, {
         type: "Propose",
         entry: { type: "Expire", key: timer.key, revision: timer.revision },
@@ -202,18 +207,19 @@ class Server implements Node<ServerMessage, Timer> {
     this.#isConfirming = true;
     this.#inFlight = this.#queued;
     this.#queued = [];
-    this.#requestedMs = ctx.now;
     ctx.send(app, { type: "ReadIndex", read: ++this.#read });
+    const { reads, leaseMs, driftPerMille } = this.#config;
+    if (reads !== "lease") return;
+    this.#unexpired.add(this.#read);
+    ctx.setTimer(
+      { type: "LeaseEnds", read: this.#read },
+      leaseMs - Math.ceil((leaseMs * driftPerMille) / 1000),
+    );
   }
 
-  #onReadState(ctx: Ctx, { read, index, leaseMs }: ReadState): void {
+  #onReadState(ctx: Ctx, { read, index }: ReadState): void {
     if (read !== this.#read || !this.#isConfirming) return;
-    const leftMs =
-      Math.floor(leaseMs * (1 - this.#config.driftPerMille / 1000)) - (ctx.now - this.#requestedMs);
-    if (this.#config.reads === "lease" && leftMs > 0 && this.#lastApplied >= index) {
-      this.#leases.add(read);
-      ctx.setTimer({ type: "LeaseEnds", read }, leftMs);
-    }
+    if (this.#unexpired.has(read) && this.#lastApplied >= index) this.#leases.add(read);
     this.#isConfirming = false;
     this.#confirmed.push({ index, requests: this.#inFlight });
     this.#inFlight = [];

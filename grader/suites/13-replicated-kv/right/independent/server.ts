@@ -4,11 +4,14 @@ import type { Change, Entry, Request, ServerConfig, ServerMessage } from "#proto
 import { HistoryStore } from "./store.ts";
 
 /** A TTL timer. It is ignored if the term has changed since it was set. */
-interface Timer {
+interface TtlTimer {
   readonly key: string;
   readonly revision: number;
   readonly term: number;
 }
+
+/** A number is the ID of a ReadIndex whose lease is over. */
+type Timer = TtlTimer | number;
 
 type ServerContext = Context<ServerMessage, Timer>;
 
@@ -19,9 +22,10 @@ export class Server implements Node<ServerMessage, Timer> {
   #term = 0;
   #leader: NodeId | null = null;
   #lastRead = 0;
-  readonly #readRequests = new Map<number, { requestedMs: number; request: Request }>();
+  readonly #readRequests = new Map<number, Request>();
   #confirmedGets: { index: number; request: Request }[] = [];
-  #lease: { untilMs: number; index: number } | undefined;
+  readonly #runningLeases = new Set<number>();
+  #lease: { read: number; index: number } | undefined;
   readonly #watches = new Map<NodeId, { prefix: string; next: number }>();
 
   constructor(config: ServerConfig) {
@@ -51,7 +55,9 @@ export class Server implements Node<ServerMessage, Timer> {
     }
   }
 
-  onTimer(ctx: ServerContext, { key, revision, term }: Timer): void {
+  onTimer(ctx: ServerContext, timer: Timer): void {
+    if (typeof timer === "number") return void this.#runningLeases.delete(timer);
+    const { key, revision, term } = timer;
     if (term !== this.#term || !this.#isLeader(ctx)) return;
     ctx.send(app, { type: "Propose", entry: { type: "Expire", key, revision } });
   }
@@ -69,25 +75,24 @@ export class Server implements Node<ServerMessage, Timer> {
     if (request.operation.op !== "get" || this.#config.reads === "log") {
       return ctx.send(app, { type: "Propose", entry: { ...request, type: "Command" } });
     }
-    if (this.#lease && ctx.now < this.#lease.untilMs) {
+    if (this.#lease && this.#runningLeases.has(this.#lease.read)) {
       this.#confirmedGets.push({ index: this.#lease.index, request });
       return this.#serveReads(ctx);
     }
     const read = ++this.#lastRead;
-    this.#readRequests.set(read, { requestedMs: ctx.now, request });
+    this.#readRequests.set(read, request);
     ctx.send(app, { type: "ReadIndex", read });
+    if (this.#config.reads !== "lease") return;
+    this.#runningLeases.add(read);
+    ctx.setTimer(read, Math.floor((this.#config.leaseMs * (1000 - this.#config.driftPerMille)) / 1000));
   }
 
-  #onReadState(ctx: ServerContext, { read, index, leaseMs }: ReadState): void {
+  #onReadState(ctx: ServerContext, { read, index }: ReadState): void {
     const pending = this.#readRequests.get(read);
     if (!pending) return;
     this.#readRequests.delete(read);
-    this.#confirmedGets.push({ index, request: pending.request });
-    if (this.#config.reads === "lease") {
-      const untilMs =
-        pending.requestedMs + Math.floor((leaseMs * (1000 - this.#config.driftPerMille)) / 1000);
-      if (!this.#lease || untilMs > this.#lease.untilMs) this.#lease = { untilMs, index };
-    }
+    this.#confirmedGets.push({ index, request: pending });
+    if (!this.#lease || read > this.#lease.read) this.#lease = { read, index };
     this.#serveReads(ctx);
   }
 

@@ -87,12 +87,14 @@ class Server implements Node<ServerMessage, Timer> {
   #leader: NodeId | null = null;
   #pendingReads: {
     readonly read: number;
+    /** The earliest that the true time can have been when the request was sent. */
     readonly requestedMs: number;
     readonly request: Request;
     index: number;
   }[] = [];
   #read = 0;
-  readonly #lease = { fromMs: 0, untilMs: 0 };
+  /** The end of the lease in true time, which `ctx.clock()` brackets even after a jump. */
+  #leaseUntilMs = Number.NEGATIVE_INFINITY;
   /** The revision that each key's timer will expire. */
   readonly #timerRevisions = new Map<string, number>();
   readonly #watches: { readonly client: NodeId; readonly prefix: string; readonly from: number }[] = [];
@@ -125,6 +127,7 @@ class Server implements Node<ServerMessage, Timer> {
       this.#store.restore(message.state);
       this.#lastApplied = message.index;
       this.#publishChanges(ctx);
+      this.#serveReads(ctx);
     }
     if (message.type === "Apply") {
       const result = this.#store.apply(message.entry);
@@ -150,10 +153,10 @@ class Server implements Node<ServerMessage, Timer> {
     if (this.#leader !== ctx.self) return this.#redirect(ctx, request);
     if (request.operation.op !== "get" || this.#config.reads === "log")
       return ctx.send(app, { type: "Propose", entry: { ...request, type: "Command" } });
-    // If the clock has been set back to before the request, the lease can't be trusted.
-    const hasLease = ctx.now >= this.#lease.fromMs && ctx.now < this.#lease.untilMs;
+    const { earliest, latest } = ctx.clock();
+    const hasLease = latest < this.#leaseUntilMs;
     if (this.#config.reads === "lease" && hasLease) return this.#get(ctx, request);
-    const get = { read: ++this.#read, requestedMs: ctx.now, request, index: Number.POSITIVE_INFINITY };
+    const get = { read: ++this.#read, requestedMs: earliest, request, index: Number.POSITIVE_INFINITY };
     this.#pendingReads.push(get);
     ctx.send(app, { type: "ReadIndex", read: get.read });
   }
@@ -163,8 +166,7 @@ class Server implements Node<ServerMessage, Timer> {
     if (!get) return;
     get.index = index;
     const usableMs = leaseMs - (leaseMs * this.#config.driftPerMille) / 1000;
-    if (index <= this.#lastApplied)
-      Object.assign(this.#lease, { fromMs: get.requestedMs, untilMs: get.requestedMs + usableMs });
+    if (index <= this.#lastApplied) this.#leaseUntilMs = get.requestedMs + usableMs;
     this.#serveReads(ctx);
   }
 

@@ -81,7 +81,7 @@ class Tables implements Store {
 type Ctx = Context<ServerMessage, "Tick">;
 
 interface ReadRequest {
-  readonly requestedMs: number;
+  readonly requestedTick: number;
   readonly get?: Request;
   readonly index?: number;
 }
@@ -100,7 +100,8 @@ class Server implements Node<ServerMessage, "Tick"> {
   #open: (Command | Request)[] = [];
   #readRequests = new Map<number, ReadRequest>();
   #readCount = 0;
-  #leaseExpiryMs: number | undefined;
+  #tickCount = 0;
+  #leaseExpiryTick = 0;
   /** The ticks remaining for each value, by revision. */
   #ticksLeft = new Map<number, number>();
   readonly #watches = new Map<NodeId, Watch>();
@@ -115,6 +116,7 @@ class Server implements Node<ServerMessage, "Tick"> {
 
   onTimer(ctx: Ctx): void {
     ctx.setTimer("Tick", tickMs);
+    this.#tickCount++;
     if (!this.#isLeader(ctx)) return;
     if (this.#config.reads === "lease" && this.#readRequests.size === 0) this.#requestReadIndex(ctx);
     for (const [key, { revision, ttlMs }] of this.#store.values) {
@@ -144,6 +146,7 @@ class Server implements Node<ServerMessage, "Tick"> {
       case "Restore":
         this.#lastApplied = message.index;
         this.#store.restore(message.state);
+        this.#serveReads(ctx);
         return this.#notifyWatchers(ctx);
       case "Watch":
         this.#watches.set(sender, message);
@@ -163,7 +166,7 @@ class Server implements Node<ServerMessage, "Tick"> {
   #onRequest(ctx: Ctx, request: Request): void {
     if (!this.#isLeader(ctx)) return this.#redirect(ctx, request);
     if (request.operation.op === "get" && this.#config.reads !== "log") {
-      if (this.#leaseExpiryMs !== undefined && ctx.now < this.#leaseExpiryMs) return this.#get(ctx, request);
+      if (this.#tickCount < this.#leaseExpiryTick) return this.#get(ctx, request);
       return this.#requestReadIndex(ctx, request);
     }
     this.#open.push(request);
@@ -171,7 +174,7 @@ class Server implements Node<ServerMessage, "Tick"> {
   }
 
   #requestReadIndex(ctx: Ctx, get?: Request): void {
-    this.#readRequests.set(++this.#readCount, get ? { requestedMs: ctx.now, get } : { requestedMs: ctx.now });
+    this.#readRequests.set(++this.#readCount, { requestedTick: this.#tickCount, ...(get && { get }) });
     ctx.send(app, { type: "ReadIndex", read: this.#readCount });
   }
 
@@ -181,7 +184,7 @@ class Server implements Node<ServerMessage, "Tick"> {
     this.#readRequests.set(read, { ...question, index });
     const usableMs = (leaseMs * (1000 - this.#config.driftPerMille)) / 1000;
     if (this.#config.reads === "lease" && index <= this.#lastApplied)
-      this.#leaseExpiryMs = question.requestedMs + usableMs;
+      this.#leaseExpiryTick = question.requestedTick + Math.floor(usableMs / tickMs);
     this.#serveReads(ctx);
   }
 

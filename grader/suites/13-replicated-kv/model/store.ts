@@ -1,0 +1,195 @@
+import type { Json, NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Command, Entry, Exercise, Operation, Store } from "#protocol/13-replicated-kv";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  type ObjectModel,
+} from "../../../testkit/index.ts";
+import { describeCommand, drawOperation, isEqual, KvState } from "./kv-state.ts";
+
+/** The parts of the contract that a test exercises, besides the four operations. */
+export interface StoreFeatures {
+  readonly snapshots?: true;
+  readonly duplicates?: true;
+  /** Revisions, TTLs and Expire entries. */
+  readonly history?: true;
+}
+
+interface SavedSnapshot {
+  readonly state: Json;
+  readonly text: string;
+  readonly entries: readonly Entry[];
+}
+
+/** The contract of a store: it behaves like a {@link KvState} that has applied the same entries. */
+export class StoreModel implements ObjectModel {
+  readonly events: ObjectModel["events"];
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #features: StoreFeatures;
+  readonly #keys: readonly string[];
+  readonly #clients: readonly NodeId[];
+  readonly #snapshots: SavedSnapshot[] = [];
+  readonly #lastSeqs = new Map<NodeId, number>();
+  #store: Store;
+  #state = new KvState();
+  #entries: Entry[] = [];
+
+  constructor(work: Exercise, random: Choices, features: StoreFeatures) {
+    [this.#work, this.#random, this.#features] = [work, random, features];
+    this.#store = work.newStore();
+    this.#keys = drawKeys(random, random.between(1, 3), { allowUnusual: true, allowInherited: true });
+    this.#clients = drawNodeIds(random, 3, "c");
+    const { snapshots, duplicates, history } = features;
+    const hasEntries = () => this.#entries.length > 0;
+    const hasSnapshots = () => this.#snapshots.length > 0;
+    this.events = {
+      command: { weight: 10, run: () => this.#applyNew(random.pick(this.#clients), random.pick(this.#keys)) },
+      manyClients: {
+        weight: 0.05,
+        isEnabled: () => this.#entries.length < 300,
+        run: () => this.#addClients(),
+      },
+      duplicate: { weight: duplicates ? 6 : 0, isEnabled: hasEntries, run: () => this.#applyDuplicate() },
+      expire: { weight: history ? 3 : 0, run: () => this.#expire() },
+      snapshot: { weight: snapshots ? 2 : 0, run: () => this.#takeSnapshot() },
+      restore: { weight: 2, isEnabled: hasSnapshots, run: () => this.#restore() },
+    };
+  }
+
+  #applyNew(client: NodeId, key: string, chosen?: Operation): void {
+    const random = this.#random;
+    // After a restore, a number is new again, but only a store with sessions is required to notice.
+    const lastSeq = this.#features.duplicates
+      ? this.#state.sessions.get(client)?.seq
+      : this.#lastSeqs.get(client);
+    const seq = (lastSeq ?? 0) + (random.chance(0.2) ? random.size(2, 100) : 1);
+    this.#lastSeqs.set(client, seq);
+    const before = this.#state.read(key);
+    const operation = chosen ?? drawOperation(random, key, before, this.#features.history);
+    const command: Command = { type: "Command", client, seq, operation };
+    const [actual, expected] = this.#apply(command);
+    const summary = () =>
+      `${formatValue(key)} was ${formatValue(before)}, and the store applied ${describeCommand(command)}`;
+    if (!isEqual(actual, expected)) assertEqual(actual, expected, `${summary()}. Its result (invariant 1)`);
+    this.#checkState([key], summary, 1);
+  }
+
+  /** Adds hundreds of sessions, after which the oldest must still be there. */
+  #addClients(): void {
+    for (let i = 100; i < 400; i++)
+      this.#applyNew(`c${i}`, `key${i}`, { op: "cas", key: `key${i}`, expected: null, value: i });
+    if (this.#features.snapshots) {
+      this.#takeSnapshot();
+      this.#restore(0);
+    }
+    if (this.#features.duplicates) for (const client of ["c100", "c399"]) this.#applyDuplicate(client);
+  }
+
+  #applyDuplicate(client = this.#random.pick(this.#clients)): void {
+    const own = this.#entries
+      .filter((entry) => entry.type === "Command")
+      .filter((command) => command.client === client)
+      .reverse();
+    if (own.length === 0) return;
+    const command = own[this.#random.size(0, own.length - 1)]!;
+    const { op, key } = command.operation;
+    // A duplicate of a cas shows only if the key holds the expected value by then.
+    if (command.operation.op === "cas" && this.#random.chance(0.5)) {
+      const value = command.operation.expected;
+      this.#applyNew("c99", key, value === null ? { op: "delete", key } : { op: "put", key, value });
+    }
+    const [actual, expected] = this.#apply(command);
+    const summary = () => `The store applied a duplicate of ${describeCommand(command)}`;
+    this.#checkState([key], () => `Duplicate executed. ${summary()}`, 2);
+    const isLatest = command.seq === this.#state.sessions.get(command.client)?.seq;
+    const isFreshRead = op === "get" && isEqual(actual, this.#state.read(key));
+    if (isLatest && !isFreshRead)
+      assertEqual(
+        actual,
+        expected,
+        `${summary()}. Its result, which must be that of the original (invariant 2)`,
+      );
+  }
+
+  #expire(): void {
+    const candidates = this.#state.changes.filter(({ ttlMs }) => ttlMs !== undefined).reverse();
+    if (candidates.length === 0) return;
+    const { key, revision } = candidates[this.#random.size(0, candidates.length - 1)]!;
+    const latest = this.#state.findChange(key)!.revision;
+    const [actual] = this.#apply({ type: "Expire", key, revision });
+    const summary = `The latest change to ${formatValue(key)} was revision ${latest}, and the store applied an Expire for revision ${revision}`;
+    this.#checkState([key], () => summary, latest === revision ? 7 : 6);
+    assertEqual(actual, null, `${summary}. Its result`);
+  }
+
+  #apply(entry: Entry): [actual: Json, expected: Json] {
+    this.#entries.push(entry);
+    return [this.#store.apply(entry), this.#state.apply(entry)];
+  }
+
+  #takeSnapshot(): void {
+    const state = this.#store.snapshot();
+    assertThat(state !== undefined, "Expected snapshot() to return a JSON value, got undefined");
+    this.#snapshots.unshift({ state, text: JSON.stringify(state), entries: [...this.#entries] });
+  }
+
+  #restore(age = this.#random.size(0, this.#snapshots.length - 1)): void {
+    const random = this.#random;
+    const snapshot = this.#snapshots[age]!;
+    this.#checkUnmodified(snapshot);
+    if (random.chance(0.3)) [this.#store, this.#entries] = [this.#work.newStore(), []];
+    const summary = `Replicas diverged: a store with ${this.#entries.length} applied entries restored a snapshot of ${snapshot.entries.length}`;
+    this.#store.restore(random.chance(0.5) ? snapshot.state : JSON.parse(snapshot.text));
+    this.#entries = [...snapshot.entries];
+    this.#state = new KvState();
+    for (const entry of this.#entries) this.#state.apply(entry);
+    this.#checkState([...this.#keys, ...this.#state.changes.map(({ key }) => key)], () => summary, 3);
+  }
+
+  #checkUnmodified({ state, text }: SavedSnapshot): void {
+    assertThat(
+      JSON.stringify(state) === text,
+      "Aliased snapshot: a snapshot was modified later, by the store that took it or by one that restored it. Expected it never to change (invariant 3)",
+    );
+  }
+
+  #checkState(keys: readonly string[], summarize: () => string, invariant: number): void {
+    for (const key of keys) {
+      const [actual, expected] = [this.#store.get(key), this.#state.read(key)];
+      if (isEqual(actual, expected)) continue;
+      assertEqual(
+        actual,
+        expected,
+        `${summarize()}. The value of ${formatValue(key)} afterward (invariant ${invariant})`,
+      );
+    }
+    if (this.#features.history)
+      this.#checkChanges(Math.max(0, this.#state.changes.length - this.#random.int(2)), summarize);
+  }
+
+  #checkChanges(from: number, summarize: () => string): void {
+    const actual = this.#store.changesFrom(from);
+    const expected = this.#state.changes.filter(({ revision }) => revision >= from);
+    // An undefined field is as good as an omitted one, since it doesn't survive as JSON.
+    if (!isEqual(actual, expected))
+      assertEqual(
+        JSON.parse(JSON.stringify(actual ?? null)),
+        expected,
+        `${summarize()}. The result of changesFrom(${from}) (invariant 5)`,
+      );
+  }
+
+  finish(): void {
+    for (const snapshot of this.#snapshots) this.#checkUnmodified(snapshot);
+    const summarize = () => `The store has applied ${this.#entries.length} entries`;
+    this.#checkState(this.#keys, summarize, 1);
+    if (!this.#features.history) return;
+    const count = this.#state.changes.length;
+    for (const from of [1, 0, count + 1, count + 2]) this.#checkChanges(from, summarize);
+  }
+}
