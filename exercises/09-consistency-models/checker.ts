@@ -16,7 +16,7 @@ import type { RegisterOperation } from "#protocol/09-consistency-models";
  *
  * A history has at most 24 operations, and their IDs are arbitrary distinct
  * integers. On a history with nine concurrent writes, which have 362,880 orders,
- * you may use at most 200,000 steps (invariant 12). A step is one loop iteration
+ * you may use at most 700,000 steps (invariant 12). A step is one loop iteration
  * or function call.
  */
 export function findLinearization(operations: readonly RegisterOperation[]): number[] | null {

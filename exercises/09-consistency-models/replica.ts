@@ -10,8 +10,8 @@ type ReplicaContext = Context<ReplicaMessage, "Gossip">;
  * visible to local reads, which is distinct from receiving it.
  *
  * Requests (invariant 10)
- * - Send `app` (from #lib/sim) one LocalReply per request, before the handler
- *   returns. Keys may be any string, and values any JSON.
+ * - Send `app` (from #lib/sim) one LocalReply per request, without waiting for
+ *   any peer. Keys may be any string, even "__proto__", and values any JSON.
  * - A LocalRead returns the value of the key's winning delivered post (see
  *   `Post.lamport`), or null if there is none.
  * - A LocalWrite creates a post and delivers it here.

@@ -1,4 +1,117 @@
-// The tests of 09.2, in the order in which they run.
-import "./2-session-guarantees/tokens.test.ts";
-import "./2-session-guarantees/requests.test.ts";
-import "./2-session-guarantees/cluster.test.ts";
+import { test } from "vitest";
+import type { GatewayConfig, GatewayMessage, Guarantee } from "#protocol/09-consistency-models";
+import * as work from "#work/09-consistency-models";
+import {
+  assertThat,
+  type Choices,
+  checkNode,
+  checkProperty,
+  drawNodeIds,
+  fuzz,
+  runScenario,
+  vary,
+} from "../../testkit/index.ts";
+import { guarantees } from "./cluster/users.ts";
+import { GatewayModel } from "./model/gateway.ts";
+import { scenarios } from "./scenarios.ts";
+import { runStep, type Session, sendRequest, startGateway } from "./unit/sessions.ts";
+
+function createConfig(enabled: readonly Guarantee[], replicas = ["n1", "n2", "n3"]): GatewayConfig {
+  return { replicas, guarantees: enabled, retryMs: 100, deadlineMs: 1000 };
+}
+
+/** Runs a session in which each request goes to a new gateway. */
+function checkSession(random: Choices, enabled: readonly Guarantee[]): void {
+  const config = createConfig(enabled, drawNodeIds(random, 3));
+  const session: Session = { token: null, steps: [] };
+  let lastSeq = random.pick([0, 7, 96]);
+  random.list(2, 10, () => {
+    const action = random.pick(["wrote", "read"] as const);
+    lastSeq += random.between(1, 2);
+    // A read may return an older write than the session has seen, under another key.
+    const seq = action === "wrote" ? lastSeq : random.between(1, lastSeq);
+    runStep(work, config, session, { action, write: { node: random.pick(config.replicas), seq } });
+  });
+}
+
+const options = { runs: 20 };
+
+test("read your writes: a read waits for the session's write set (invariants 1 and 5)", () =>
+  checkProperty((random) => checkSession(random, ["read your writes"]), options));
+
+test("monotonic reads: a read waits for the session's read set (invariants 2 and 5)", () =>
+  checkProperty((random) => checkSession(random, ["monotonic reads"]), options));
+
+test("monotonic writes: a write waits for the session's write set (invariants 3 and 5)", () =>
+  checkProperty((random) => checkSession(random, ["monotonic writes"]), options));
+
+test("writes follow reads: a write waits for the session's read set (invariants 4 and 5)", () =>
+  checkProperty((random) => checkSession(random, ["writes follow reads"]), options));
+
+test("a token doesn't grow with the number of requests", () => {
+  const config = createConfig(guarantees);
+  const session: Session = { token: null, steps: [] };
+  for (let i = 0; i < 100; i++)
+    runStep(work, config, session, {
+      action: i % 2 === 0 ? "wrote" : "read",
+      write: { node: `n${1 + (i % 3)}`, seq: i + 1 },
+    });
+  const [size, maxSize] = [JSON.stringify(session.token).length, 80 * config.replicas.length];
+  assertThat(
+    size <= maxSize,
+    `Oversized token: a session made 100 requests to 3 replicas. Expected at most ${maxSize} characters of JSON, got ${size}`,
+  );
+});
+
+// The IDs g1 and g11, with counters up to 12, catch parts that are concatenated without a separator.
+test("opIds are unique across gateways and crashes (invariant 6)", () => {
+  const [config, usedBy] = [createConfig(guarantees), new Map<string, string>()];
+  for (const self of ["g1", "g11", "g2"]) {
+    const gateway = startGateway(work, config, self);
+    for (let incarnation = 1, id = 1; incarnation <= 12; incarnation++) {
+      for (let i = 1; i <= 12; i++, id++) {
+        const label = `request ${i} of ${self}'s incarnation ${incarnation}`;
+        const { opId } = sendRequest(gateway, {
+          type: "Write",
+          id,
+          key: vary("x"),
+          value: label,
+          token: null,
+        }).message;
+        assertThat(
+          !usedBy.has(opId),
+          `Reused opId: ${JSON.stringify(opId)} identifies both ${usedBy.get(opId)} and ${label}. A replica would discard the second write as a duplicate (invariant 6)`,
+        );
+        usedBy.set(opId, label);
+      }
+      // Two incarnations can see the same clock reading.
+      gateway.nowMs = 0;
+      gateway.crash();
+      gateway.restart(new work.Gateway(config));
+    }
+  }
+});
+
+test("concurrent sessions have independent tokens, retries and deadlines (invariants 1 to 7)", () =>
+  checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, false), {
+    runs: 100,
+    steps: 50,
+  }));
+
+test("a gateway follows its contract across crashes (invariants 1 to 7)", () =>
+  checkNode<GatewayMessage>((random, node) => new GatewayModel(work, random, node, true), {
+    runs: 80,
+    steps: 50,
+  }));
+
+test("a user who reloads the page sees her own comment (invariant 1)", () => {
+  runScenario(scenarios.reload, work, { minCompleted: 10 });
+});
+
+test("without faults, every request succeeds (invariants 1 to 7)", () => {
+  runScenario(scenarios.faultFree, work, { minCompleted: 20 });
+});
+
+test("the enabled guarantees hold under random faults (invariants 1 to 7)", async () => {
+  await fuzz(scenarios.sessions, work, { minCompleted: 18 });
+});

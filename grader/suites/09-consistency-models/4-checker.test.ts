@@ -1,12 +1,20 @@
 import { test } from "vitest";
 import { linearizable, type RegisterInput, register } from "#lib/check";
 import { History, type LogRow } from "#lib/history";
-import { Stream } from "#lib/random";
-import type { Json } from "#lib/sim";
+import { canonical, type Json } from "#lib/sim";
 import { formatValue } from "#lib/trace";
 import type { Exercise, RegisterOperation } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { assertEqual, assertThat, countSteps } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  countSteps,
+  drawValue,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
 
 const { findLinearization }: Exercise = work;
 
@@ -54,7 +62,7 @@ function findFlaw(operations: readonly RegisterOperation[], order: readonly numb
     if (earlier)
       return `operation ${earlier.id} follows operation ${operation.id}, although it returned before ${operation.id} was invoked`;
     if (operation.write !== null) value = operation.write;
-    else if (formatValue(operation.read) !== formatValue(value)) {
+    else if (canonical(operation.read) !== canonical(value)) {
       return `operation ${operation.id} returned ${formatValue(operation.read)} at a point where the register holds ${formatValue(value)}`;
     }
   }
@@ -72,8 +80,8 @@ function assertVerdict(operations: readonly RegisterOperation[], expectLineariza
     return;
   }
   assertThat(
-    order !== null,
-    `False alarm: this history is linearizable: ${text}. Expected a linearization, got null (invariant 11)`,
+    Array.isArray(order),
+    `False alarm: this history is linearizable: ${text}. Expected a linearization, got ${formatValue(order)} (invariant 11)`,
   );
   const flaw = findFlaw(operations, order);
   assertThat(
@@ -82,85 +90,92 @@ function assertVerdict(operations: readonly RegisterOperation[], expectLineariza
   );
 }
 
+const [a, b] = [vary("a"), vary("b")];
+
 test("a read must return the latest preceding write (invariant 11)", () => {
   assertVerdict([], true);
   assertVerdict([createRead(7, null, 0, 10)], true);
-  assertVerdict([createWrite(1, "a", 0, 10), createRead(2, "a", 20, 30)], true);
-  assertVerdict([createWrite(1, "a", 0, 10), createRead(2, null, 20, 30)], false);
+  assertVerdict([createWrite(1, a, 0, 10), createRead(2, a, 20, 30)], true);
+  assertVerdict([createWrite(1, a, 0, 10), createRead(2, null, 20, 30)], false);
   assertVerdict([createWrite(1, 0, 0, 10), createWrite(2, "", 20, 30), createRead(3, "", 40, 50)], true);
   assertVerdict([createWrite(1, 0, 0, 10), createWrite(2, "", 20, 30), createRead(3, 0, 40, 50)], false);
-  assertVerdict([createWrite(1, ["a"], 0, 10), createRead(2, ["a"], 20, 30)], true);
+  assertVerdict([createWrite(1, [a], 0, 10), createRead(2, [a], 20, 30)], true);
 });
 
 test("concurrent operations may be linearized in either order (invariant 11)", () => {
-  const write = createWrite(1, "a", 0, 100);
-  assertVerdict([write, createRead(2, null, 10, 20), createRead(3, "a", 30, 40)], true);
-  assertVerdict([write, createRead(2, "a", 10, 20), createRead(3, null, 30, 40)], false);
+  const write = createWrite(1, a, 0, 100);
+  assertVerdict([write, createRead(2, null, 10, 20), createRead(3, a, 30, 40)], true);
+  assertVerdict([write, createRead(2, a, 10, 20), createRead(3, null, 30, 40)], false);
   assertVerdict(
-    [createWrite(3, "b", 0, 100), write, createRead(2, "a", 200, 210), createRead(4, "a", 220, 230)],
+    [createWrite(3, b, 0, 100), write, createRead(2, a, 200, 210), createRead(4, a, 220, 230)],
     true,
   );
   assertVerdict(
-    [createWrite(3, "b", 0, 100), write, createRead(2, "a", 200, 210), createRead(4, "b", 220, 230)],
+    [createWrite(3, b, 0, 100), write, createRead(2, a, 200, 210), createRead(4, b, 220, 230)],
     false,
   );
   // The intervals share an endpoint, so either order is allowed.
-  assertVerdict([createWrite(1, "a", 0, 10), createRead(2, null, 10, 20)], true);
-  assertVerdict([createWrite(1, "a", 0, 9), createRead(2, null, 10, 20)], false);
+  assertVerdict([createWrite(1, a, 0, 10), createRead(2, null, 10, 20)], true);
+  assertVerdict([createWrite(1, a, 0, 9), createRead(2, null, 10, 20)], false);
 });
 
 test("an incomplete write may take effect late, or never (invariant 11)", () => {
-  const incomplete = createWrite(1, "a", 0, null);
+  const incomplete = createWrite(1, a, 0, null);
   assertVerdict([incomplete, createRead(2, null, 10, 20)], true);
-  assertVerdict([incomplete, createRead(2, null, 10, 20), createRead(3, "a", 5_000, 5_010)], true);
-  assertVerdict([incomplete, createRead(2, "a", 10, 20), createRead(3, null, 30, 40)], false);
+  assertVerdict([incomplete, createRead(2, null, 10, 20), createRead(3, a, 5_000, 5_010)], true);
+  assertVerdict([incomplete, createRead(2, a, 10, 20), createRead(3, null, 30, 40)], false);
   assertVerdict(
-    [incomplete, createRead(2, null, 10, null), createWrite(3, "b", 50, 60), createRead(4, "b", 70, 80)],
+    [incomplete, createRead(2, null, 10, null), createWrite(3, b, 50, 60), createRead(4, b, 70, 80)],
     true,
   );
-  assertVerdict([createRead(2, "a", 10, 20), createWrite(1, "a", 30, null)], false);
-  assertVerdict(
-    [createWrite(1, "a", 0, 10), createRead(2, null, 20, null), createRead(3, "a", 30, 40)],
-    true,
-  );
+  assertVerdict([createRead(2, a, 10, 20), createWrite(1, a, 30, null)], false);
+  assertVerdict([createWrite(1, a, 0, 10), createRead(2, null, 20, null), createRead(3, a, 30, 40)], true);
 });
 
 /**
  * Generates a history by simulating a register with concurrent clients, and then, half the time, corrupts one read.
- * With odd seeds the IDs are 1, 33, 65 and so on, which catches checkers that use an ID as an index or a bit
- * position.
+ * Some histories have IDs such as 1, 33 and 65, which catch checkers that use an ID as an index or a bit position.
  */
-function generateHistory(seed: number, maxLength: number): RegisterOperation[] {
-  const random = new Stream(seed, "register");
-  const clients = Array.from({ length: 2 + random.int(5) }, () => 0);
-  const values = seed % 3 === 0 ? 3 : 30;
-  const points: { readonly id: number; readonly atMs: number }[] = [];
-  const operations = Array.from({ length: 4 + random.int(maxLength - 3) }, (_, id): RegisterOperation => {
-    const client = id % clients.length;
-    const invokedMs = (clients[client] as number) + 1 + random.int(20);
-    const returnedMs = invokedMs + 1 + random.int(100);
-    clients[client] = returnedMs;
-    points.push({ id, atMs: invokedMs + random.next() * (returnedMs - invokedMs) });
-    const recordedReturnMs = random.next() < 0.1 ? null : returnedMs;
-    return random.next() < 0.5
-      ? createWrite(id, random.int(values), invokedMs, recordedReturnMs)
-      : createRead(id, null, invokedMs, recordedReturnMs);
+function drawHistory(random: Choices, minLength: number, maxLength: number): RegisterOperation[] {
+  const clientMs = Array.from({ length: random.between(2, 6) }, () => 0);
+  const [idStride, maxDurationMs, valueKind] = [
+    random.pick([1, 32, -7]),
+    random.pick([100, 4]),
+    random.int(3),
+  ];
+  const draw = () => (valueKind === 2 ? drawValue(random) : random.int(valueKind === 0 ? 3 : 30));
+  const planned = random.list(minLength, maxLength, (i) => {
+    const invokedMs = clientMs[i % clientMs.length]! + random.int(maxDurationMs / 4 + 1);
+    const durationMs = random.int(maxDurationMs);
+    clientMs[i % clientMs.length] = invokedMs + durationMs + 1;
+    const returnedMs = random.chance(0.1) ? null : invokedMs + durationMs;
+    const operation = {
+      id: 1 + idStride * i,
+      write: random.chance(0.5) ? draw() : null,
+      read: null as Json,
+      invokedMs,
+      returnedMs,
+    };
+    return {
+      operation,
+      atMs: invokedMs + random.int(returnedMs === null ? 5 * maxDurationMs : durationMs + 1),
+    };
   });
   let value: Json = null;
-  for (const { id } of points.sort((a, b) => a.atMs - b.atMs)) {
-    const operation = operations[id] as RegisterOperation;
-    if (operation.write === null)
-      operations[id] = { ...operation, read: operation.returnedMs === null ? null : value };
-    else if (operation.returnedMs !== null || random.next() < 0.5) value = operation.write;
+  for (const { operation } of planned.toSorted((x, y) => x.atMs - y.atMs)) {
+    if (operation.write !== null) value = operation.write;
+    else if (operation.returnedMs !== null) operation.read = copyReordered(value);
   }
-  const completedReads = operations.filter(({ write, returnedMs }) => write === null && returnedMs !== null);
-  if (random.next() < 0.5 && completedReads.length > 0) {
-    const { id } = random.pick(completedReads);
-    operations[id] = { ...(operations[id] as RegisterOperation), read: random.int(values) };
-  }
-  return seed % 2 === 0
-    ? operations
-    : operations.map((operation) => ({ ...operation, id: 32 * operation.id + 1 }));
+  const operations = planned.map(({ operation }) => operation);
+  const reads = operations.filter(({ write, returnedMs }) => write === null && returnedMs !== null);
+  if (reads.length > 0 && random.chance(0.5)) random.pick(reads).read = random.pick(operations).write;
+  return random.chance(0.3) ? random.shuffle(operations) : operations;
+}
+
+/** Returns an equal value, whose fields are in the opposite order if it has any. */
+function copyReordered(value: Json): Json {
+  if (typeof value !== "object" || value === null) return value;
+  return Array.isArray(value) ? [...value] : Object.fromEntries(Object.entries(value).reverse());
 }
 
 function isLinearizable(operations: readonly RegisterOperation[]): boolean {
@@ -174,23 +189,25 @@ function isLinearizable(operations: readonly RegisterOperation[]): boolean {
   return ok;
 }
 
-/** Compares the submission with the grader's checker, shortest history first so that a failure is easy to read. */
-function checkRandomHistories(count: number, maxLength: number): void {
-  const histories = Array.from({ length: count }, (_, seed) => generateHistory(seed + 1, maxLength));
-  for (const operations of histories.sort((a, b) => a.length - b.length)) {
-    assertVerdict(operations, isLinearizable(operations));
-  }
+/** Compares the submission with the grader's checker. */
+function checkHistories(minLength: number, maxLength: number, runs: number): void {
+  checkProperty(
+    (random) => {
+      const operations = drawHistory(random, minLength, maxLength);
+      assertVerdict(operations, isLinearizable(operations));
+    },
+    { runs },
+  );
 }
 
-test("the verdict is right for 1,200 random histories (invariant 11)", () => {
-  checkRandomHistories(1_200, 12);
-});
+test("the verdict is right for random histories (invariant 11)", () => checkHistories(2, 12, 1200));
 
-const maxSteps = 200_000;
+const maxSteps = 700_000;
 
 // The two reads can't both be right, so the search has to rule out every order of the writes.
 test("the search never explores a configuration twice (invariant 12)", () => {
-  const concurrentWrites = Array.from({ length: 9 }, (_, id) => createWrite(id, id, id, 100 + id));
+  const endMs = varyNumber(100, 20, 180);
+  const concurrentWrites = Array.from({ length: 9 }, (_, id) => createWrite(id, id, id, endMs + id));
   const operations = [...concurrentWrites, createRead(9, 0, 200, 210), createRead(10, 1, 220, 230)];
   let order: number[] | null = null;
   const stepCount = countSteps(() => {
@@ -205,5 +222,6 @@ test("the search never explores a configuration twice (invariant 12)", () => {
     stepCount <= maxSteps,
     `Search too slow: nine concurrent writes are followed by two reads that disagree. Expected to reject the history in at most ${maxSteps} steps (loop iterations and function calls), got ${stepCount} (invariant 12)`,
   );
-  checkRandomHistories(200, 24);
+  // Without memoization, some of these would take minutes.
+  checkHistories(12, 24, 200);
 });

@@ -1,71 +1,62 @@
 import { test } from "vitest";
+import { canonical } from "#lib/sim";
 import type { Delays, Exercise } from "#protocol/09-consistency-models";
 import * as work from "#work/09-consistency-models";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
+import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
 
 const { countStaleReads }: Exercise = work;
 
-const near: Delays = { write: 5, ack: 5, read: 5, response: 5 };
-
-const slowWrite: Delays = { ...near, write: 50 };
-
-function formatDelays({ write, ack, read, response }: Delays): string {
-  return `write ${write}, ack ${ack}, read ${read}, response ${response}`;
+/** Follows a trial millisecond by millisecond. */
+function isStale(replicas: readonly Delays[], w: number, r: number, gapMs: number): boolean {
+  let completedMs = 0;
+  while (replicas.filter(({ write, ack }) => write + ack <= completedMs).length < w) completedMs++;
+  const responders: Delays[] = [];
+  for (let ms = 0; responders.length < r; ms++)
+    responders.push(...replicas.filter(({ read, response }) => read + response === ms));
+  return !responders.slice(0, r).some(({ write, read }) => write <= completedMs + gapMs + read);
 }
 
-function assertStaleCount(
-  replicas: readonly Delays[],
-  [w, r, gapMs]: readonly [number, number, number],
-  expected: number,
-): void {
-  const text = replicas.map((delays, i) => `n${i + 1}: ${formatDelays(delays)}`).join("; ");
-  assertEqual(
-    countStaleReads([replicas], w, r, gapMs),
-    expected,
-    `A trial has these delays in ms: ${text}. With w = ${w}, r = ${r} and gapMs = ${gapMs}, the number of stale reads`,
+/** Checks trials with delays up to `maxMs`. Writes are slower than the other messages, or few reads would be stale. */
+function checkTrials(random: Choices, trialCount: number, maxMs: number): void {
+  const size = random.between(2, 6);
+  const [w, r, gapMs] = [random.size(1, size), random.size(1, size), random.size(0, maxMs)];
+  const drawDelays = () => ({
+    write: random.size(0, 8 * maxMs),
+    ack: random.size(0, maxMs),
+    read: random.size(0, maxMs),
+    response: random.size(0, maxMs),
+  });
+  const trials = random.list(Math.min(1, trialCount), trialCount, () =>
+    Array.from({ length: size }, drawDelays),
   );
-}
-
-test("a read is stale if none of the first r responses reflects the write", () => {
-  assertStaleCount([near, near, near], [1, 1, 0], 0);
-  const fastResponse: Delays = { ...slowWrite, response: 1 };
-  // n2 responds first. The read reaches it at 10 + 5 ms, but the write not until 50 ms.
-  assertStaleCount([near, fastResponse, near], [1, 1, 0], 1);
-  assertStaleCount([near, fastResponse, near], [1, 2, 0], 0);
-  assertStaleCount([near, fastResponse, near], [3, 1, 0], 0);
-  assertStaleCount([near, fastResponse, near], [1, 1, 34], 1);
-  assertStaleCount([near, fastResponse, near], [1, 1, 35], 0);
-  // When responses tie, the replica listed first wins.
-  assertStaleCount([slowWrite, near, near], [1, 1, 0], 1);
-  assertStaleCount([near, slowWrite, near], [1, 1, 0], 0);
-});
-
-// Sorted as strings, 100 would come before 9.
-test("every trial is counted, and delays are compared as numbers", () => {
-  const [a, b, c] = [
-    { write: 90, ack: 10, read: 4, response: 5 },
-    { write: 4, ack: 5, read: 90, response: 10 },
-    { write: 40, ack: 40, read: 30, response: 30 },
-  ];
-  assertStaleCount([a, b, c], [1, 1, 0], 1);
-  assertStaleCount([a, b, c], [2, 1, 0], 1);
-  assertStaleCount([a, b, c], [2, 1, 6], 0);
-  assertStaleCount([a, b, c], [1, 2, 0], 1);
-  const trial = [a, b, c];
-  countStaleReads([trial], 1, 1, 0);
+  const argument = structuredClone(trials);
+  const formatTrial = (replicas: readonly Delays[]) =>
+    replicas
+      .map(
+        ({ write, ack, read, response }, i) =>
+          `n${i + 1}: write ${write}, ack ${ack}, read ${read}, response ${response}`,
+      )
+      .join("; ");
+  const setup =
+    trials.length === 1
+      ? `A trial has these delays in ms: ${formatTrial(trials[0]!)}`
+      : `There are ${trials.length} trials`;
+  assertEqual(
+    countStaleReads(argument, w, r, gapMs),
+    trials.filter((replicas) => isStale(replicas, w, r, gapMs)).length,
+    `${setup}. With w = ${w}, r = ${r} and gapMs = ${gapMs}, the number of stale reads`,
+  );
   assertThat(
-    trial[0] === a && trial[1] === b && trial[2] === c,
+    canonical(argument) === canonical(trials),
     "countStaleReads reordered its input, which can change how later calls break ties. Sort a copy instead",
   );
-  assertEqual(countStaleReads([], 1, 1, 0), 0, "With no trials, the number of stale reads");
-  const trials = [
-    [a, b, c],
-    [near, near, near],
-    [a, b, c],
-  ];
-  assertEqual(
-    countStaleReads(trials, 1, 1, 0),
-    2,
-    "The read is stale in the first and last of three trials. The number of stale reads",
-  );
-});
+}
+
+test("a read is stale if none of the first r responses reflects the write", () =>
+  checkProperty((random) => checkTrials(random, 1, 40), { runs: 400 }));
+
+test("ties between responses, and between a write and a read, follow the contract", () =>
+  checkProperty((random) => checkTrials(random, 1, 2), { runs: 400 }));
+
+test("every trial is counted", () =>
+  checkProperty((random) => checkTrials(random, random.size(0, 100), 20), { runs: 40 }));

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "09-consistency-models",
   title: "Consistency models",
+  safetyInvariants: [1, 2, 3, 4, 6, 8, 9],
   parts: [
     {
       part: "09.1",

@@ -1,0 +1,243 @@
+import { app, canonical, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Exercise,
+  GatewayConfig,
+  GatewayMessage,
+  Get,
+  Put,
+  Read,
+  Reply,
+  Write,
+  WriteId,
+} from "#protocol/09-consistency-models";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  drawJson,
+  drawKeys,
+  drawNodeIds,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { guarantees } from "../cluster/users.ts";
+import { assertDeps, type Session } from "../unit/sessions.ts";
+
+interface PendingRequest {
+  readonly request: Read | Write;
+  readonly session: Session;
+  readonly startMs: number;
+  /** The replica and opId of the first Put. */
+  firstPut?: string;
+  sendCount: number;
+  /** What the replicas answer, once one of them has been asked. */
+  result?: { readonly write: WriteId | null; readonly value: Json };
+  isAnswered: boolean;
+}
+
+/** The contract of a gateway that serves several sessions at once. */
+export class GatewayModel implements NodeModel<GatewayMessage> {
+  readonly self = "g1";
+  readonly peers;
+  readonly timeScaleMs;
+  readonly events;
+  readonly faultWeights;
+  readonly replyTypes = ["GetReply", "PutReply"];
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<GatewayMessage>;
+  readonly #config: GatewayConfig;
+  readonly #keys: readonly string[];
+  readonly #sessions: readonly Session[];
+  readonly #pending = new Set<PendingRequest>();
+  readonly #byOpId = new Map<string, PendingRequest>();
+  readonly #lastSeqs = new Map<NodeId, number>();
+  #lastId = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<GatewayMessage>, hasCrashes: boolean) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.peers = drawNodeIds(random, random.pick([3, 1, 2, 5]));
+    const retryMs = random.pick([100, 30]);
+    const enabled = guarantees.filter(() => !random.chance(0.4));
+    this.#config = {
+      replicas: this.peers,
+      guarantees: enabled,
+      retryMs,
+      deadlineMs: random.size(25, 700) * (retryMs / 10),
+    };
+    this.timeScaleMs = retryMs;
+    this.#keys = drawKeys(random, 3, { allowUnusual: true });
+    this.#sessions = random.list(1, 4, () => ({ token: null, steps: [] }));
+    this.events = {
+      request: {
+        weight: 1,
+        isEnabled: () => this.#pending.size < this.#sessions.length,
+        run: () => this.#request(),
+      },
+    };
+    this.faultWeights = { outage: 5, deliver: 250, ...(hasCrashes ? {} : { crash: 0, crashInHandler: 0 }) };
+  }
+
+  createNode() {
+    return new this.#work.Gateway(this.#config);
+  }
+
+  #request(): void {
+    const random = this.#random;
+    const session = random.pick(
+      this.#sessions.filter((idle) => ![...this.#pending].some((open) => open.session === idle)),
+    );
+    const fields = { id: ++this.#lastId, key: random.pick(this.#keys), token: session.token };
+    const request: Read | Write = random.chance(0.5)
+      ? { type: "Write", ...fields, value: drawJson(random) }
+      : { type: "Read", ...fields };
+    // A Get or Put doesn't name its request, so those in flight must differ in their contents.
+    if (this.#findPending(request)) return;
+    const open = { request, session, startMs: this.#node.nowMs, sendCount: 0, isAnswered: false };
+    this.#pending.add(open);
+    this.#expectTransmission(open, 0);
+    const { deadlineMs } = this.#config;
+    this.#expect(
+      open,
+      deadlineMs,
+      () => false,
+      `Expected a Reply at its deadline, ${deadlineMs} ms later, got none`,
+    );
+    this.#node.deliver(app, request);
+  }
+
+  #findPending(message: Read | Write | Get | Put): PendingRequest | undefined {
+    const summarize = (request: typeof message) =>
+      canonical("value" in request ? [request.key, request.value] : [request.key]);
+    return [...this.#pending].find(({ request }) => summarize(request) === summarize(message));
+  }
+
+  #expect(open: PendingRequest, ms: number, isMet: () => boolean, text: string): void {
+    this.#node.expectWithin(
+      ms,
+      () => !this.#pending.has(open) || isMet(),
+      () => `g1 received ${describe(open)} at ${open.startMs} ms. ${text} (invariant 7)`,
+    );
+  }
+
+  #expectTransmission(open: PendingRequest, ms: number): void {
+    const count = open.sendCount;
+    const text =
+      count === 0
+        ? "Expected a request to a replica, got none"
+        : `No replica responded. Expected a retransmission every ${this.#config.retryMs} ms, got none for ${ms} ms`;
+    this.#expect(open, ms, () => open.sendCount > count || open.isAnswered, text);
+  }
+
+  onSend(to: NodeId, message: GatewayMessage): void {
+    if (message.type === "Reply") return this.#onReply(message);
+    assertThat(
+      message.type === "Get" || message.type === "Put",
+      `g1 sent ${message.type}. Expected only Get, Put and Reply`,
+    );
+    const [open, owner] = [this.#findPending(message), this.#byOpId.get(message.opId)];
+    assertThat(
+      open !== undefined,
+      `g1 sent a ${message.type} of ${formatValue(message.key)}, which matches no request in flight. Expected nothing to be sent after a request's Reply (invariant 7)`,
+    );
+    if (owner && owner !== open)
+      assertThat(
+        false,
+        `Reused opId: ${formatValue(message.opId)} identifies both ${describe(owner)} and ${describe(open)}. A replica or a late reply would confuse the two (invariant 6)`,
+      );
+    this.#byOpId.set(message.opId, open);
+    if (message.type === "Put") {
+      const target = `Put ${message.opId} to ${to}`;
+      open.firstPut ??= target;
+      assertThat(
+        target === open.firstPut,
+        `Duplicate write: for a single Write, g1 sent ${open.firstPut} and ${target}, and both could be applied. Expected the same replica and opId every time (invariant 6)`,
+      );
+    }
+    assertDeps(this.#config.guarantees, open.session, message);
+    open.sendCount++;
+    this.#expectTransmission(open, 2 * this.#config.retryMs);
+  }
+
+  onPeerReceive(replica: NodeId, message: GatewayMessage): void {
+    const { type, opId } = message as Get | Put;
+    const [random, open] = [this.#random, this.#byOpId.get(opId)!];
+    if (type === "Put") {
+      open.result ??= { write: this.#createWrite(replica), value: null };
+      this.#node.enqueue(replica, { type: "PutReply", opId, write: open.result.write! });
+      return;
+    }
+    if (!open.result) {
+      // The key may hold a write that is older than ones that the session has already seen.
+      const { node, seq } = this.#createWrite(random.pick(this.peers));
+      open.result = random.chance(0.15)
+        ? { write: null, value: null }
+        : { write: { node, seq: random.between(1, seq) }, value: drawJson(random) };
+    }
+    this.#node.enqueue(replica, { type: "GetReply", opId, ...open.result });
+  }
+
+  /** Returns a replica's next write ID. Other sessions write too, so the numbers have gaps. */
+  #createWrite(node: NodeId): WriteId {
+    const seq = (this.#lastSeqs.get(node) ?? 0) + this.#random.between(1, 6);
+    this.#lastSeqs.set(node, seq);
+    return { node, seq };
+  }
+
+  onDeliver(from: NodeId, message: GatewayMessage): void {
+    const open = "opId" in message ? this.#byOpId.get(message.opId) : undefined;
+    if (!open) return;
+    open.isAnswered = true;
+    this.#expect(open, 0, () => false, `${from} has responded. Expected a Reply, got none`);
+  }
+
+  #onReply({ id, outcome, value, token }: Reply): void {
+    const open = [...this.#pending].find(({ request }) => request.id === id);
+    assertThat(
+      open !== undefined,
+      `g1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 7)`,
+    );
+    this.#pending.delete(open);
+    const { request, session, result } = open;
+    session.token = token;
+    if (outcome === "ok") {
+      assertThat(
+        open.isAnswered && result !== undefined,
+        `g1 replied ok to ${describe(open)}, which no replica has answered (invariant 6)`,
+      );
+      assertEqual(
+        value,
+        result.value,
+        `A replica has answered ${describe(open)}. The value in g1's Reply (invariant 7)`,
+      );
+      if (result.write)
+        session.steps.push({ action: request.type === "Read" ? "read" : "wrote", write: result.write });
+      return;
+    }
+    const [ageMs, { deadlineMs }] = [this.#node.nowMs - open.startMs, this.#config];
+    assertThat(
+      ageMs >= deadlineMs,
+      `g1 ended ${describe(open)} with ${outcome} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms (invariant 7)`,
+    );
+    const [expected, invariant] = request.type === "Read" ? ["fail", 7] : ["unknown", 6];
+    assertEqual(
+      [outcome, value],
+      [expected, null],
+      `The deadline of ${describe(open)} passed. The outcome and value of its Reply (invariant ${invariant})`,
+    );
+  }
+
+  onCrash(): void {
+    this.#pending.clear();
+  }
+
+  finish(): void {
+    if (this.#random.chance(0.5)) this.#node.runOutage(this.#config.deadlineMs + 2 * this.#config.retryMs);
+    else this.#node.runHealthy(3 * this.#config.retryMs);
+  }
+}
+
+function describe({ request }: PendingRequest): string {
+  return `request ${request.id} (a ${request.type} of ${formatValue(request.key)})`;
+}

@@ -1,0 +1,242 @@
+import { app, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type {
+  Exercise,
+  Gossip,
+  ReplicaConfig,
+  ReplicaMessage,
+  VersionVector,
+} from "#protocol/09-consistency-models";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  drawJson,
+  drawKeys,
+  drawNodeIds,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { Peers } from "./peers.ts";
+import { formatId, includes } from "./posts.ts";
+import { ReplicaRules } from "./replica-rules.ts";
+
+/** What a test adds to a replica's own users and its peers' acknowledgments. */
+export interface ReplicaFeatures {
+  readonly peerPosts?: boolean;
+  readonly crashes?: boolean;
+}
+
+const maxPostChars = 300;
+
+/** The contract of a causally consistent replica: `ReplicaRules`, plus its deadlines and costs. */
+export class ReplicaModel implements NodeModel<ReplicaMessage> {
+  readonly self: NodeId;
+  readonly peers;
+  readonly timeScaleMs;
+  readonly events;
+  readonly faultWeights;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<ReplicaMessage>;
+  readonly #config: ReplicaConfig;
+  readonly #keys: readonly string[];
+  readonly #rules: ReplicaRules;
+  readonly #peers: Peers;
+  /** For each unanswered request, the check of its reply. */
+  readonly #requests = new Map<number, (value: Json) => void>();
+  readonly #acks = new Map<NodeId, { readonly vector: VersionVector; readonly atMs: number }>();
+  readonly #gossipCounts = new Map<NodeId, number>();
+  readonly #batchCounts = new Map<NodeId, number>();
+  readonly #maxAckedSeqs = new Map<NodeId, number>();
+  #lastId = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<ReplicaMessage>, features: ReplicaFeatures) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.#config = {
+      replicas: drawNodeIds(random, random.pick([3, 3, 2, 4])),
+      gossipMs: random.pick([100, 40]),
+    };
+    this.self = random.pick(this.#config.replicas);
+    this.peers = this.#config.replicas.filter((id) => id !== this.self);
+    this.timeScaleMs = this.#config.gossipMs;
+    this.#keys = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    this.#rules = new ReplicaRules(this.self, () => node.nowMs);
+    this.#peers = new Peers(random, this.#rules.posts);
+    const peerWrite = () =>
+      this.#peers.write(random.pick(this.peers), random.pick(this.#keys), this.#drawValue());
+    this.events = {
+      read: { weight: 4, run: () => this.#read(random.pick(this.#keys)) },
+      write: { weight: 3, run: () => this.#write() },
+      manyWrites: { weight: 0.05, run: () => random.list(20, 60, () => this.#write()) },
+      peerWrite: { weight: features.peerPosts ? 5 : 0, run: peerWrite },
+      gossip: { weight: 4, run: () => this.#gossip(random.pick(this.peers)) },
+    };
+    const crashes = features.crashes ? { crash: 8 } : { crash: 0, crashInHandler: 0 };
+    this.faultWeights = {
+      deliver: 30,
+      drop: 5,
+      duplicate: 10,
+      wait: 8,
+      healthyPeriod: 4,
+      outage: 0.3,
+      ...crashes,
+    };
+  }
+
+  createNode() {
+    return new this.#work.Replica(this.#config);
+  }
+
+  /** Most values are unique, so that a read identifies its post. */
+  #drawValue(): Json {
+    return this.#random.chance(0.2) ? drawJson(this.#random) : vary(`v${this.#rules.posts.all.length + 1}`);
+  }
+
+  #read(key: string): void {
+    const { delivered } = this.#rules;
+    this.#request({ type: "LocalRead", id: ++this.#lastId, key }, (value) =>
+      this.#rules.checkRead(key, value, delivered),
+    );
+  }
+
+  #write(): void {
+    const [key, value] = [this.#random.pick(this.#keys), this.#drawValue()];
+    const { past } = this.#rules.onLocalWrite(key, value);
+    this.#request({ type: "LocalWrite", id: ++this.#lastId, key, value }, (result) => {
+      assertEqual(result, null, "The value in the reply to a LocalWrite");
+      this.#rules.expose(past);
+    });
+  }
+
+  #request(request: ReplicaMessage & { readonly id: number }, check: (value: Json) => void): void {
+    this.#requests.set(request.id, check);
+    const describe = () =>
+      `${this.self} received a ${request.type}. Expected a LocalReply without any wait for other replicas, got none (invariant 10)`;
+    this.#node.expectWithin(0, () => !this.#requests.has(request.id), describe);
+    this.#node.deliver(app, request);
+    this.check();
+  }
+
+  /** Sends a batch that is complete and in causal order, or else a shuffled part of one. */
+  #gossip(peer: NodeId): void {
+    const random = this.#random;
+    const gossip = this.#peers.createGossip(peer, random.chance(0.2) ? {} : this.#rules.exposed);
+    const isPartial = gossip.posts.length > 1 && random.chance(0.6);
+    const posts = isPartial
+      ? random.shuffle(gossip.posts.slice(-4)).slice(0, random.between(1, 3))
+      : gossip.posts;
+    this.#node.deliver(peer, { ...gossip, posts });
+    // A post that is exposed too early must be seen before its dependencies arrive.
+    if (isPartial && random.chance(0.5)) this.#read(random.pick(posts).key);
+  }
+
+  onStart(): void {
+    for (const peer of this.peers) this.#expectGossip(peer);
+  }
+
+  onCrash(): void {
+    this.#requests.clear();
+    this.#acks.clear();
+    this.#rules.onCrash();
+  }
+
+  #expectGossip(peer: NodeId): void {
+    const [count, { gossipMs }] = [this.#gossipCounts.get(peer) ?? 0, this.#config];
+    this.#node.expectWithin(
+      2 * gossipMs,
+      () => (this.#gossipCounts.get(peer) ?? 0) > count,
+      () =>
+        `Expected ${this.self} to send ${peer} Gossip every ${gossipMs} ms, even with no new posts, but it sent none for ${2 * gossipMs} ms`,
+    );
+  }
+
+  /** Requires posts to keep flowing to a peer that hasn't acknowledged all of the replica's own. */
+  #expectPosts(peer: NodeId): void {
+    const [count, seq] = [this.#batchCounts.get(peer) ?? 0, this.#rules.exposed[this.self] ?? 0];
+    const maxMs = 2 * this.#config.gossipMs;
+    this.#node.expectWithin(
+      maxMs,
+      () => (this.#batchCounts.get(peer) ?? 0) > count || (this.#maxAckedSeqs.get(peer) ?? 0) >= seq,
+      () =>
+        `${peer} hasn't acknowledged post ${this.self}:${seq}. Messages can be lost, so expected ${this.self} to keep sending it posts, but it sent none for ${maxMs} ms (invariant 9)`,
+    );
+  }
+
+  onDeliver(from: NodeId, message: ReplicaMessage): void {
+    if (message.type !== "Gossip" || from === this.self) return;
+    this.#acks.set(from, { vector: message.delivered, atMs: this.#node.nowMs });
+    this.#maxAckedSeqs.set(
+      from,
+      Math.max(this.#maxAckedSeqs.get(from) ?? 0, message.delivered[this.self] ?? 0),
+    );
+    this.#rules.onGossipDelivered(message);
+  }
+
+  onPeerReceive(peer: NodeId, message: ReplicaMessage): void {
+    this.#peers.receive(peer, (message as Gossip).posts);
+  }
+
+  onSend(to: NodeId, message: ReplicaMessage): void {
+    if (message.type === "LocalReply") {
+      const check = this.#requests.get(message.id);
+      assertThat(
+        check !== undefined && to === app,
+        `${this.self} sent ${to} a LocalReply with id ${message.id}. Expected one per request, to app (invariant 10)`,
+      );
+      this.#requests.delete(message.id);
+      return check(message.value);
+    }
+    assertThat(
+      message.type === "Gossip",
+      `${this.self} sent ${message.type}. Expected only LocalReply and Gossip`,
+    );
+    this.#rules.checkGossip(message);
+    if (to === this.self) return;
+    this.#gossipCounts.set(to, (this.#gossipCounts.get(to) ?? 0) + 1);
+    if (message.posts.length > 0) this.#batchCounts.set(to, (this.#batchCounts.get(to) ?? 0) + 1);
+    this.#expectGossip(to);
+    this.#expectPosts(to);
+    const ack = this.#acks.get(to);
+    const redundant =
+      ack && ack.atMs + maxBatchMs < this.#node.nowMs
+        ? message.posts.find(({ id }) => includes(ack.vector, id))
+        : undefined;
+    if (redundant)
+      assertThat(
+        false,
+        `Needless gossip: ${to} has reported delivered = ${formatValue(ack?.vector)}, and ${this.self} sent it post ${formatId(redundant.id)} again`,
+      );
+    const size = JSON.stringify(message.posts.at(-1)?.deps ?? {}).length;
+    assertThat(
+      size <= maxPostChars,
+      `Oversized post: deps must not grow with the number of posts. Expected at most ${maxPostChars} characters of JSON, got ${size}`,
+    );
+  }
+
+  /** After a crash during a write, waits for the Gossip that tells whether the write survived. */
+  check(): void {
+    while (this.#rules.isOwnCountInDoubt) this.#node.advance(this.#config.gossipMs / 2);
+  }
+
+  /** Checks that posts spread in both directions once the network is healthy, even if batches are small. */
+  finish(): void {
+    const [node, rules] = [this.#node, this.#rules];
+    const findLagging = () =>
+      this.peers.find((peer) => (this.#peers.getDelivered(peer)[this.self] ?? 0) < rules.ownCount);
+    this.check();
+    const maxRounds = rules.posts.all.length + 5;
+    for (let round = 0; round < 2 || (round < maxRounds && findLagging()); round++) {
+      for (const peer of this.peers) node.enqueue(peer, this.#peers.createGossip(peer, rules.exposed));
+      node.runHealthy(2 * this.#config.gossipMs);
+    }
+    const lagging = findLagging();
+    assertThat(
+      !lagging,
+      `No convergence: ${this.self} has accepted ${rules.ownCount} writes. After ${maxRounds} rounds of gossip on a healthy network, ${lagging} has only ${this.#peers.getDelivered(lagging ?? "")[this.self] ?? 0} of them (invariant 9)`,
+    );
+    for (const key of this.#keys) this.#read(key);
+  }
+}
