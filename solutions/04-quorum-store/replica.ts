@@ -150,6 +150,7 @@ export class Replica implements Node<Message, Timer> {
     { opId, request: { key }, row, responses, ackedBy }: Operation,
   ): void {
     const { replicas, fallbacks, sloppy } = this.#config;
+    if (fallbacks.length === 0) return;
     const responded = row ? ackedBy : responses.keys();
     for (const { fallback, intendedReplica } of assignFallbacks(replicas, [...responded], fallbacks)) {
       if (row) this.#send(ctx, fallback, { type: "Hint", ...row, intendedReplica });

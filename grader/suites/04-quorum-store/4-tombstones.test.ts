@@ -39,6 +39,13 @@ test("a replica keeps a tombstone for exactly its grace period, or longer after 
 test("a delete orders a purge once every replica has acknowledged it, and no sooner (invariant 10)", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", deletes: 1, purging: 1 }));
 
+test("a tombstone's counter survives its purge, and a crash at any point (invariant 5)", () =>
+  checkReplica(
+    exercise,
+    { role: "coordinator", faults: "all", deletes: 1, purging: 1, focus: "remoteDelete" },
+    60,
+  ));
+
 test("deletes and purges cope with read repair and with crashes at any point (invariants 1 to 10)", () =>
   checkReplica(
     exercise,

@@ -30,6 +30,9 @@ test("a read doesn't return a row until it is durable on W replicas (invariant 1
 test("a write-back retries, counts only its own acks, and respects the read's timeout (invariants 8 and 13)", () =>
   checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1 }, 60));
 
+test("each read of a key completes its own write-back, whatever earlier reads found (invariant 13)", () =>
+  checkReplica(exercise, { role: "coordinator", faults: "network", writeBack: 1, focus: "sequence" }));
+
 test("write-back copes with read repair, deletes and crashes (invariants 1 to 10 and 13)", () =>
   checkReplica(
     exercise,

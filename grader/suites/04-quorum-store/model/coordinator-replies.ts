@@ -81,8 +81,7 @@ export class ReplyRules {
 
   #checkWriteReply(operation: ClientOperation, reply: WriteReply): void {
     const { self } = this.#setup;
-    const { request } = operation;
-    const { outcome, version } = reply;
+    const [{ request }, { outcome, version }] = [operation, reply];
     if ((outcome === "ok") !== Boolean(version))
       fail(
         `The outcome of ${formatRequest(request)} is ${outcome}. Expected ${outcome === "ok" ? "a" : "a null"} version in the WriteReply, got ${formatVersion(version)}`,

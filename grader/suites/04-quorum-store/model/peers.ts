@@ -1,5 +1,5 @@
 import type { NodeId } from "#lib/sim";
-import type { Message, Row, Version } from "#protocol/04-quorum-store";
+import type { Message, ReplicaRead, Row, Version } from "#protocol/04-quorum-store";
 import { type Choices, vary } from "../../../testkit/index.ts";
 import { isOlder, toRow, trickyValues, versionsEqual } from "../cluster/rows.ts";
 import type { LocalStore } from "./local-store.ts";
@@ -113,14 +113,15 @@ export class Peers {
     for (let i = 0; i < this.#copyCount; i++) this.#setup.node.enqueue(peer, message);
   }
 
+  #onRead(peer: NodeId, { opId, key }: ReplicaRead): void {
+    const stored = this.#rows.get(peer)?.get(key) ?? null;
+    const row = stored && this.#store.isPurgeable(stored) ? null : stored;
+    this.#respond(peer, { type: "ReplicaReadReply", opId, key, row });
+  }
+
   onReceive(peer: NodeId, message: Message): void {
     if (this.#lostTypes.get(peer)?.includes(message.type)) return;
-    if (message.type === "ReplicaRead") {
-      const { opId, key } = message;
-      const stored = this.#rows.get(peer)?.get(key) ?? null;
-      const row = stored && this.#store.isPurgeable(stored) ? null : stored;
-      this.#respond(peer, { type: "ReplicaReadReply", opId, key, row });
-    }
+    if (message.type === "ReplicaRead") return this.#onRead(peer, message);
     if (message.type !== "ReplicaWrite" && message.type !== "Hint") return;
     this.write(peer, message);
     const { key, version } = message;

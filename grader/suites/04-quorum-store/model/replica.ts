@@ -8,7 +8,10 @@ import { Workload } from "./workload.ts";
 
 /** Checks a `Replica` against its contract, in generated runs with the given features. */
 export function checkReplica(work: Exercise, features: Features, runs = 40): void {
-  checkNode<Message>((random, node) => new ReplicaModel(work, features, random, node), { runs, steps: 20 });
+  checkNode<Message>((random, node) => new ReplicaModel(work, features, random, node), {
+    runs,
+    steps: features.focus ? 10 : 20,
+  });
 }
 
 const noCrashes = { crash: 0, crashInHandler: 0 };
@@ -46,7 +49,8 @@ class ReplicaModel implements NodeModel<Message> {
     [this.self, this.peers, this.timeScaleMs] = [self, peers, config.retryMs];
     this.faultWeights = faultWeights[features.faults];
     this.#workload = new Workload(features, this.#setup, this.#contract, this.#cluster);
-    this.events = this.#workload.createEvents();
+    const events = Object.entries(this.#workload.createEvents());
+    this.events = Object.fromEntries(events.filter(([name]) => name === (features.focus ?? name)));
   }
 
   createNode() {

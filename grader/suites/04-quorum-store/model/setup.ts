@@ -10,17 +10,19 @@ import {
 } from "../../../testkit/index.ts";
 import { trickyKeys } from "../cluster/rows.ts";
 
-/** How far a node's messages may lag behind its inputs, since it may batch both. */
+/** The longest that a node's messages may lag behind its inputs, since it may batch both. */
 export const lagMs = 2 * maxBatchMs;
 
 /** The allowance for a step in which a node sends itself a request and a response, and batches those too. */
 export const slackMs = 3 * lagMs;
 
-/** What a model-based test exercises. Each number is the fraction of runs that enable the feature. */
+/** The faults and features that a model-based test exercises. Each number is the fraction of runs that enable the feature. */
 export interface Features {
   readonly faults: "none" | "network" | "all";
   /** The node's role. A coordinator is usually a replica too, and the other two get no client requests. */
   readonly role: "replica" | "coordinator" | "fallback";
+  /** Limits the workload to one of its events, so that a few short runs explore it thoroughly. */
+  readonly focus?: "sequence" | "remoteDelete";
   readonly readRepair?: number;
   readonly deletes?: number;
   /** Applies only to runs with deletes. */

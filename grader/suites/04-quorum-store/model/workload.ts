@@ -33,7 +33,7 @@ export class Workload {
     return {
       request: event(4, hasClient, (key) => this.#request(this.#drawType(), key)),
       overlap: event(1, hasClient, (key) => random.list(2, 4, () => this.#request(this.#drawType(), key))),
-      session: event(3, hasClient, (key) => this.#runSession(key)),
+      sequence: event(3, hasClient, (key) => this.#runSequence(key)),
       exchange: event(3, role !== "replica", () => this.#exchange()),
       run: event(1, role !== "replica", () => node.runHealthy(random.between(1, config.timeoutMs + slackMs))),
       partition: event(1, role !== "replica" && faults !== "none", () => this.#cluster.partition()),
@@ -73,7 +73,7 @@ export class Workload {
   }
 
   /** Runs a few operations on one key, one after another, while other nodes write it and replicas come and go. */
-  #runSession(key: string): void {
+  #runSequence(key: string): void {
     const { random, node, config, keys } = this.#setup;
     const hasFaults = this.#features.faults !== "none";
     let row = this.#cluster.drawNewestRow(key);

@@ -89,15 +89,15 @@ export class ReplicaHarness extends RestartableHarness<Message> {
     const before = this.allSent.length;
     for (const key of keys) this.receive("p", { type: "ReplicaRead", opId: `probe ${key}`, key });
     this.settle();
-    const rows = new Map<string, Row | null>();
+    const rowByKey = new Map<string, Row | null>();
     for (const { to, message } of this.allSent.slice(before))
-      if (to === "p" && message.type === "ReplicaReadReply") rows.set(message.key, message.row);
-    const missing = keys.find((key) => !rows.has(key));
+      if (to === "p" && message.type === "ReplicaReadReply") rowByKey.set(message.key, message.row);
+    const missing = keys.find((key) => !rowByKey.has(key));
     assertThat(
       missing === undefined,
       `p sent ${this.self} a ReplicaRead for ${JSON.stringify(missing)}. Expected a ReplicaReadReply, got none (invariant 8)`,
     );
-    return keys.map((key) => rows.get(key) ?? null);
+    return keys.map((key) => rowByKey.get(key) ?? null);
   }
 
   readRow(key: string): Row | null {
