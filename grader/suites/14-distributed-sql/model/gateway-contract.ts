@@ -55,8 +55,9 @@ export class GatewayContract {
 
   onDeliver(message: GatewayMessage): void {
     const step = ++this.step;
-    if (message.type === "TimestampReply") this.#oracleNewsMs = this.#node.nowMs;
-    else if (message.type === "Execute") {
+    const { type } = message;
+    if (type === "TimestampReply") this.#oracleNewsMs = this.#node.nowMs;
+    else if (type === "Execute") {
       const statements = parse(message.sql);
       this.txns.push({ ...message, statements, step, attempts: [], isAcknowledged: false });
     } else this.#onReply(message as ReplyMessage);
