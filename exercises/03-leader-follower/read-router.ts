@@ -22,7 +22,8 @@ type RouterContext = Context<ReadRouterMessage, RetryTimer>;
  *
  * Every request has a unique `id` and gets exactly one reply. Many may be
  * pending at once. Nothing needs to be durable, since a crash also restarts the
- * application.
+ * application. It never reuses an `id`, because replies to requests from before
+ * the crash may still arrive. The leader never changes.
  */
 export class ReadRouter implements Node<ReadRouterMessage, RetryTimer> {
   readonly #config: ReadRouterConfig;

@@ -1,5 +1,6 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
+import { canonical } from "#lib/sim";
+import { formatValue } from "#lib/trace";
 import type {
   Batch,
   Exercise,
@@ -10,29 +11,21 @@ import type {
   UpdateOrDelete,
 } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
+import { assertEqual, assertThat, type Choices, checkProperty, drawKeys, vary } from "../../testkit/index.ts";
+import { fail } from "./model/shared.ts";
 
 const { applyBatch, isDeterministic }: Exercise = work;
 
-const update = (set: UpdateOrDelete["set"], overrides: Partial<UpdateOrDelete> = {}): UpdateOrDelete => {
-  return { type: "update", set, where: {}, orderBy: null, limit: null, ...overrides };
-};
-const remove = (overrides: Partial<UpdateOrDelete>): UpdateOrDelete => ({
-  ...update({}, overrides),
-  type: "delete",
-});
-const insert = (row: Insert["row"]): Insert => ({ type: "insert", row });
-
 /** Formats a statement as SQL, such as `DELETE WHERE color = "red" ORDER BY price LIMIT 1`. */
 function formatStatement(statement: Statement): string {
-  const formatValue = (value: unknown): string => {
+  const formatOperand = (value: unknown): string => {
     if (typeof value !== "object" || value === null) return JSON.stringify(value);
     const { call, column, plus } = value as { call?: string; column?: string; plus?: number };
     return call === undefined ? `${column} + ${plus}` : `${call}()`;
   };
   const formatColumns = (columns: object, separator = ", ") =>
     Object.entries(columns)
-      .map(([column, value]) => `${column} = ${formatValue(value)}`)
+      .map(([column, value]) => `${column} = ${formatOperand(value)}`)
       .join(separator);
   if (statement.type === "insert") return `INSERT ${formatColumns(statement.row)}`;
   const { type, set, where, orderBy, limit } = statement;
@@ -46,162 +39,127 @@ function formatStatement(statement: Statement): string {
     .join(" ");
 }
 
-function assertDeterminism(statement: Statement, expected: boolean, reason: string): void {
+/** Some columns and constants look like the parts of a function call, or like `id`. */
+const listColumns = () => [vary("price"), vary("color"), "call", "column", "order_id", "idle"];
+const drawConstant = (random: Choices) => random.pick([1, 0, -2.5, null, vary("red"), "", "now", "random()"]);
+
+function drawColumns<T>(random: Choices, min: number, drawOperand: () => T): { [column: string]: T } {
+  return Object.fromEntries(random.list(min, 4, () => [random.pick(listColumns()), drawOperand()]));
+}
+
+function drawStatement(random: Choices, hasLimit: boolean): Statement {
+  const drawOperand = (): Insert["row"][string] =>
+    random.chance(0.2) ? { call: random.pick(["now", "random"] as const) } : drawConstant(random);
+  const drawAssignment = (): UpdateOrDelete["set"][string] =>
+    random.chance(0.3) ? { column: random.pick(listColumns()), plus: random.between(-1, 1) } : drawOperand();
+  const type = random.pick(["update", "update", "delete", hasLimit ? "delete" : "insert"] as const);
+  if (type === "insert") return { type, row: { id: vary("o1"), ...drawColumns(random, 0, drawOperand) } };
+  const where = random.chance(0.5) ? drawColumns(random, 1, () => drawConstant(random)) : {};
+  return {
+    type,
+    set: type === "delete" ? {} : drawColumns(random, 1, drawAssignment),
+    where: !hasLimit && random.chance(0.3) ? { ...where, id: vary("o1") } : where,
+    orderBy: random.pick([null, "id", random.pick(listColumns())]),
+    limit: hasLimit ? random.size(1, 10_000) : null,
+  };
+}
+
+/** Returns the reason that replicas could disagree about a statement, if there is one. */
+function findNondeterminism(statement: Statement): string | undefined {
+  const operands = JSON.stringify(Object.values(statement.type === "insert" ? statement.row : statement.set));
+  if (operands.includes('{"call":"now"}')) return "each replica has its own clock";
+  if (operands.includes('{"call":"random"}')) return "each replica draws its own random numbers";
+  if (statement.type === "insert" || statement.limit === null) return undefined;
+  if (statement.orderBy === null) return "storage order differs between replicas";
+  return statement.orderBy === "id" ? undefined : "rows can tie, and storage order differs between replicas";
+}
+
+function checkDeterminism(statement: Statement): void {
+  const reason = findNondeterminism(statement);
   const actual: unknown = isDeterministic(statement);
-  assertThat(
-    actual === expected,
-    `${formatStatement(statement)} is ${expected ? "deterministic" : "nondeterministic"}: ${reason}. isDeterministic: expected ${expected}, got ${actual}${expected ? "" : " (invariant 1)"}`,
+  if (actual === (reason === undefined)) return;
+  fail(
+    reason === undefined
+      ? `${formatStatement(statement)} has the same effect on every replica. isDeterministic: expected true, got ${actual}`
+      : `${formatStatement(statement)} is nondeterministic, because ${reason}. isDeterministic: expected false, got ${actual} (invariant 1)`,
   );
 }
 
 test("a statement that calls now() or random() is nondeterministic", () => {
-  assertDeterminism(insert({ id: "o1", at: { call: "now" } }), false, "each replica has its own clock");
-  assertDeterminism(
-    insert({ id: "o1", lot: 0, draw: { call: "random" } }),
-    false,
-    "each replica draws its own random numbers",
-  );
-  assertDeterminism(update({ a: null, "": { call: "now" } }), false, "each replica has its own clock");
-  assertDeterminism(
-    update({ draw: { call: "random" } }, { where: { id: "o1" } }),
-    false,
-    "each replica draws its own random numbers",
-  );
-  assertDeterminism(insert({ id: "now", call: "random", at: null }), true, "it inserts only constants");
-  assertDeterminism(
-    update({ stock: { column: "stock", plus: -1 } }),
-    true,
-    "every replica adds the same constant to the same value",
-  );
-  assertDeterminism(
-    update({ constructor: 0 } as never, { where: { call: "now" } }),
-    true,
-    "it uses only constants",
-  );
+  checkProperty((random) => checkDeterminism(drawStatement(random, false)));
 });
 
 test("a LIMIT is deterministic only if it selects the same rows on every replica", () => {
-  const set = { sold: 1 };
-  const orderDiffers = "storage order differs between replicas";
-  assertDeterminism(
-    update(set, { limit: 1 }),
-    false,
-    `it affects whichever row comes first, and ${orderDiffers}`,
-  );
-  assertDeterminism(
-    remove({ where: { color: "red" }, limit: 3 }),
-    false,
-    `it affects whichever three red rows come first, and ${orderDiffers}`,
-  );
-  assertDeterminism(
-    update(set, { orderBy: "price", limit: 2 }),
-    false,
-    `rows can tie on price, and ${orderDiffers}`,
-  );
-  assertDeterminism(
-    remove({ orderBy: "price", limit: 1 }),
-    false,
-    `rows can tie on price, and ${orderDiffers}`,
-  );
-  assertDeterminism(
-    update(set, { orderBy: "id", limit: 2 }),
-    true,
-    "IDs are unique, so every replica selects the same rows",
-  );
-  assertDeterminism(
-    remove({ orderBy: "id", limit: 1 }),
-    true,
-    "IDs are unique, so every replica selects the same row",
-  );
-  assertDeterminism(
-    remove({ where: { color: "red" }, orderBy: "price" }),
-    true,
-    "it affects every red row, so the order is irrelevant",
-  );
-  assertDeterminism(update(set), true, "it affects every row");
+  checkProperty((random) => checkDeterminism(drawStatement(random, true)));
 });
 
-const sortById = (rows: readonly Row[]): Row[] => [...rows].sort((a, b) => (a.id < b.id ? -1 : 1));
+function drawIds(random: Choices): string[] {
+  const count = random.chance(0.03) ? 150 : random.between(1, 6);
+  return drawKeys(random, count, { allowUnusual: true, allowInherited: true });
+}
 
-/** Calls `applyBatch`, and checks that it doesn't mutate its arguments. */
-function apply(replica: Replica, batch: Batch): Replica {
+function drawRow(random: Choices, id: string): Row {
+  return { id, ...drawColumns(random, 0, () => drawConstant(random)) };
+}
+
+function drawBatch(random: Choices, ids: readonly string[], index: number): Batch {
+  const changed = random.shuffle(ids).slice(0, random.between(0, ids.length));
+  return {
+    index,
+    changes: changed.map((id) => ({ id, row: random.chance(0.35) ? null : drawRow(random, id) })),
+  };
+}
+
+function drawReplica(random: Choices, ids: readonly string[]): Replica {
+  const rows = ids.filter(() => random.chance(0.6)).map((id) => drawRow(random, id));
+  return { nextIndex: random.size(0, 100_000), rows };
+}
+
+/** Calls `applyBatch`, and checks the result row by row. */
+function checkBatch(replica: Replica, batch: Batch): Replica {
   const before = JSON.stringify([replica, batch]);
   const next = applyBatch(replica, batch);
   assertThat(
     JSON.stringify([replica, batch]) === before,
     "applyBatch mutated the replica or the batch that it was given. Return a new replica instead",
   );
+  const isNext = batch.index === replica.nextIndex;
+  const summary = `Batch ${batch.index} reached a replica that needs batch ${replica.nextIndex}`;
+  assertEqual(next?.nextIndex, replica.nextIndex + Number(isNext), `${summary} (invariant 2). Its nextIndex`);
+  assertThat(
+    Array.isArray(next.rows),
+    `${summary}. Expected an array of rows, got ${formatValue(next.rows)}`,
+  );
+  for (const id of new Set([...replica.rows, ...batch.changes, ...next.rows].map((row) => row?.id))) {
+    const change = isNext ? batch.changes.find((candidate) => candidate.id === id) : undefined;
+    const expected = change ? change.row : replica.rows.find((row) => row.id === id);
+    const actual = next.rows.filter((row) => row?.id === id);
+    if (canonical(actual) === canonical(expected ? [expected] : [])) continue;
+    const action = change ? (change.row ? "writes" : "deletes") : "must not affect";
+    fail(
+      `${summary}, and ${action} the row ${JSON.stringify(id)}. Expected ${expected ? formatValue(expected) : "no such row"}, got ${actual.map((row) => formatValue(row)).join(" and ") || "none"} (invariant ${isNext ? 1 : 2})`,
+    );
+  }
   return next;
 }
 
 test("a batch replaces, inserts and deletes rows", () => {
-  const rows: Row[] = [
-    { id: "a", n: 1 },
-    { id: "b", n: 2 },
-    { id: "", n: 3 },
-    { id: "constructor", n: 0 },
-  ];
-  const changes = [
-    { id: "b", row: { id: "b", m: 0 } },
-    { id: "", row: null },
-    { id: "__proto__", row: { id: "__proto__", n: null } },
-    { id: "nowhere", row: null },
-  ];
-  const replica = apply({ nextIndex: 4, rows }, { index: 4, changes });
-  assertEqual(replica.nextIndex, 5, "The replica's nextIndex after batch 4");
-  const expected = [
-    { id: "a", n: 1 },
-    { id: "b", m: 0 },
-    { id: "constructor", n: 0 },
-    { id: "__proto__", n: null },
-  ];
-  const text =
-    'A batch replaced b, deleted "", inserted __proto__ and deleted a nonexistent row, in a table with the rows a, b, "" and constructor. The resulting rows';
-  assertEqual(sortById(replica.rows), sortById(expected), text);
-  assertEqual(
-    apply({ nextIndex: 0, rows: [] }, { index: 0, changes: [] }),
-    { nextIndex: 1, rows: [] },
-    "The replica after batch 0, which is empty",
-  );
+  const property = (random: Choices) => {
+    const ids = drawIds(random);
+    const replica = drawReplica(random, ids);
+    checkBatch(replica, drawBatch(random, ids, replica.nextIndex));
+  };
+  checkProperty(property, { runs: 100 });
 });
 
-test("batches are applied exactly once and in order", () => {
-  const replica: Replica = { nextIndex: 10, rows: [{ id: "a", n: 10 }] };
-  const batch = (index: number): Batch => ({ index, changes: [{ id: "a", row: { id: "a", n: index } }] });
-  for (const index of [0, 2, 9]) {
-    assertEqual(
-      apply(replica, batch(index)),
-      replica,
-      `A duplicate of batch ${index} reached a replica that needs batch 10, and must be ignored (invariant 2). The replica`,
-    );
-  }
-  for (const index of [11, 100]) {
-    assertEqual(
-      apply(replica, batch(index)),
-      replica,
-      `Batch ${index} arrived early at a replica that needs batch 10, and must be ignored (invariant 2). The replica`,
-    );
-  }
-});
-
-test("a replica converges despite duplicated and reordered batches", () => {
-  for (let seed = 1; seed <= 30; seed++) {
-    const random = new Stream(seed, "batches");
-    const leader = new Map<string, Row>();
-    const batches = Array.from({ length: 30 }, (_, index): Batch => {
-      const ids = random.shuffle(["a", "b", "", "k1", "k11"]).slice(0, random.between(1, 3));
-      const changes = ids.map((id) => ({ id, row: random.chance(0.3) ? null : { id, n: index } }));
-      for (const { id, row } of changes) row === null ? leader.delete(id) : leader.set(id, row);
-      return { index, changes };
+test("a replica applies batches exactly once and in order, despite duplicates and reordering", () => {
+  const property = (random: Choices) => {
+    const ids = drawIds(random).slice(0, 6);
+    let replica = drawReplica(random, ids);
+    random.list(1, 12, () => {
+      const offset = random.pick([0, 1, -1]) * random.size(1, 100);
+      replica = checkBatch(replica, drawBatch(random, ids, Math.max(0, replica.nextIndex + offset)));
     });
-    let replica: Replica = { nextIndex: 0, rows: [] };
-    // Deliver each batch in its turn, between an early one and a duplicate.
-    for (const { index } of batches) {
-      for (const delivered of [index + random.between(1, 3), index, random.int(index + 1)]) {
-        replica = apply(replica, batches[Math.min(delivered, 29)]!);
-      }
-    }
-    const text = `The replica diverged from the leader after 30 batches, some of them early or duplicated (seed ${seed}, invariant 1). Its rows`;
-    assertEqual(sortById(replica.rows), sortById([...leader.values()]), text);
-  }
+  };
+  checkProperty(property, { runs: 40 });
 });

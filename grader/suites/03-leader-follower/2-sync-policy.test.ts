@@ -1,11 +1,23 @@
 import { test } from "vitest";
 import type { NodeId } from "#lib/sim";
-import type { Exercise, Guarantees, Progress, SyncPolicy, SyncWait } from "#protocol/03-leader-follower";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Progress, SyncPolicy, SyncWait } from "#protocol/03-leader-follower";
 import * as work from "#work/03-leader-follower";
-import { AssertionFailure, assertEqual, assertThat } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkProperty,
+  drawNodeIds,
+  vary,
+} from "../../testkit/index.ts";
 import { roundTripMs, timeWrites } from "./cluster/wan.ts";
+import { fail } from "./model/shared.ts";
 
 const { canAcknowledge, guaranteesOf, writeLatencyMs }: Exercise = work;
+
+const stages = ["written", "flushed", "applied"] as const;
+const waits = ["any", "first", "any", "first", "none"] as const;
 
 /** Formats a policy, such as "FIRST 1 (n2, n3) until flushed". */
 function formatPolicy(policy: SyncPolicy): string {
@@ -13,166 +25,99 @@ function formatPolicy(policy: SyncPolicy): string {
   return `${policy.wait.toUpperCase()} ${policy.count} (${policy.followers.join(", ")}) until ${policy.until}`;
 }
 
-const createPolicy = (
-  wait: SyncWait["wait"],
-  count: number,
-  followers: readonly NodeId[],
-  until: SyncWait["until"] = "flushed",
-): SyncWait => {
-  return { wait, count, followers, until };
-};
+function drawFollowers(random: Choices): NodeId[] {
+  return drawNodeIds(random, random.chance(0.05) ? 30 : random.between(1, 6), vary("n"));
+}
 
-const createProgress = (lsn: number): Progress => ({ written: lsn, flushed: lsn, applied: lsn });
+/** Draws a policy that lists some of the followers, in any order. */
+function drawPolicy(random: Choices, ids: readonly NodeId[], wait: SyncPolicy["wait"]): SyncPolicy {
+  if (wait === "none") return { wait };
+  const followers = random.shuffle(ids).slice(random.size(0, ids.length - 1));
+  return { wait, count: random.between(1, followers.length), followers, until: random.pick(stages) };
+}
 
-function assertAcknowledges(
-  policy: SyncPolicy,
-  lsns: { readonly [id: NodeId]: Progress | number },
-  expected: boolean,
-  reason: string,
-): void {
-  const progress = Object.fromEntries(
-    Object.entries(lsns).map(([id, lsn]) => [id, typeof lsn === "number" ? createProgress(lsn) : lsn]),
-  );
-  const connected = Object.entries(progress).map(([id, { written, flushed, applied }]) =>
-    written === applied
-      ? `${id} at LSN ${written}`
-      : `${id} (written ${written}, flushed ${flushed}, applied ${applied})`,
-  );
-  const actual: unknown = canAcknowledge(policy, 10, progress);
-  assertThat(
-    actual === expected,
-    `${formatPolicy(policy)}, with ${connected.join("; ") || "no follower connected"}. ${reason}. canAcknowledge for LSN 10: expected ${expected}, got ${actual}${expected ? "" : " (invariant 4)"}`,
+/** Walks down the list, as the leader would, until enough followers have the write or one holds it up. */
+function hasEnoughFollowers(policy: SyncWait, hasWrite: (id: NodeId) => boolean | undefined): boolean {
+  let missing = policy.count;
+  for (const id of policy.followers) {
+    if (hasWrite(id) === false && policy.wait === "first") return false;
+    if (hasWrite(id) && --missing === 0) return true;
+  }
+  return false;
+}
+
+function checkAcknowledgment(random: Choices, wait: SyncPolicy["wait"]): void {
+  const ids = drawFollowers(random);
+  const policy = drawPolicy(random, ids, wait);
+  const lsn = random.pick([10, 1, 100, random.size(1, 2 ** 40)]);
+  const drawLsn = () => Math.max(0, lsn + random.pick([0, 0, 1, -1]) * random.size(1, 1000));
+  const progress = new Map<NodeId, Progress>();
+  for (const id of random.shuffle(ids).slice(random.size(0, ids.length))) {
+    const [applied = 0, flushed = 0, written = 0] = stages.map(drawLsn).sort((a, b) => a - b);
+    progress.set(id, { written, flushed, applied });
+  }
+  const expected =
+    policy.wait === "none" ||
+    hasEnoughFollowers(policy, (id) =>
+      progress.has(id) ? progress.get(id)![policy.until] >= lsn : undefined,
+    );
+  const actual: unknown = canAcknowledge(policy, lsn, Object.fromEntries(progress));
+  if (actual === expected) return;
+  const connected = [...progress].map(([id, lsns]) => `${id} at ${formatValue(lsns)}`);
+  fail(
+    `${formatPolicy(policy)}, with ${connected.join(", ") || "no follower"} connected. canAcknowledge for LSN ${lsn}: expected ${expected}, got ${actual}${expected ? "" : " (invariant 4)"}`,
   );
 }
 
-test("an asynchronous leader acknowledges every write", () => {
-  assertAcknowledges({ wait: "none" }, {}, true, "The leader waits only for its own disk");
-  assertAcknowledges({ wait: "none" }, { n2: 0 }, true, "The leader waits only for its own disk");
-});
-
-test("ANY counts the listed followers that have the write", () => {
-  const two = createPolicy("any", 2, ["n2", "n3", "n4"]);
-  assertAcknowledges(two, { n2: 9, n3: 10, n4: 11 }, true, "n3 and n4 have the write");
-  assertAcknowledges(two, { n2: 9, n3: 9, n4: 100 }, false, "Only n4 has the write");
-  assertAcknowledges(two, { n2: 10 }, false, "Only n2 has the write");
-  assertAcknowledges(
-    createPolicy("any", 1, ["n2"]),
-    { n2: 9, n22: 10, n3: 10 },
-    false,
-    "n22 and n3 aren't listed",
-  );
-  assertAcknowledges(
-    createPolicy("any", 1, ["n2", "constructor"]),
-    { n2: 9 },
-    false,
-    "The follower named constructor is not connected",
-  );
-  assertAcknowledges(two, {}, false, "No follower is connected");
+test("ANY counts the listed followers that have the write, and an asynchronous leader waits for none", () => {
+  checkProperty((random) => checkAcknowledgment(random, random.chance(0.1) ? "none" : "any"), { runs: 300 });
 });
 
 test("FIRST waits for the first connected followers in the list, and no others", () => {
-  const one = createPolicy("first", 1, ["n2", "n3"]);
-  assertAcknowledges(one, { n3: 10, n2: 9 }, false, "n2 is listed first, and lacks the write");
-  assertAcknowledges(one, { n3: 9, n2: 10 }, true, "n2 is listed first, and has the write");
-  assertAcknowledges(one, { n3: 10 }, true, "n2 is not connected, so n3 takes its place");
-  assertAcknowledges(one, { n3: 9 }, false, "n2 is not connected, and n3 lacks the write");
-  const two = createPolicy("first", 2, ["n4", "n2", "n3"]);
-  assertAcknowledges(
-    two,
-    { n2: 10, n3: 10, n4: 9 },
-    false,
-    "n4 is one of the first two, and lacks the write",
-  );
-  assertAcknowledges(two, { n2: 10, n3: 10 }, true, "n4 is not connected, so n2 and n3 are the first two");
-  assertAcknowledges(two, { n2: 10 }, false, "Two followers are required, but only one is connected");
-});
-
-test("only the LSN that the policy waits for counts", () => {
-  const n2: Progress = { written: 11, flushed: 10, applied: 9 };
-  for (const wait of ["first", "any"] as const) {
-    assertAcknowledges(createPolicy(wait, 1, ["n2"], "written"), { n2 }, true, "The write is in n2's memory");
-    assertAcknowledges(createPolicy(wait, 1, ["n2"], "flushed"), { n2 }, true, "The write is on n2's disk");
-    assertAcknowledges(
-      createPolicy(wait, 1, ["n2"], "applied"),
-      { n2 },
-      false,
-      "The write isn't visible on n2 yet",
-    );
-    const slow = { written: 10, flushed: 9, applied: 9 };
-    assertAcknowledges(
-      createPolicy(wait, 1, ["n2"], "flushed"),
-      { n2: slow },
-      false,
-      "The write is only in n2's memory",
-    );
-  }
+  checkProperty((random) => checkAcknowledgment(random, "first"), { runs: 300 });
 });
 
 test("a policy guarantees what it waits for, and no more", () => {
-  const assertGuarantees = (policy: SyncPolicy, expected: Guarantees) =>
-    assertEqual(guaranteesOf(policy), expected, `${formatPolicy(policy)}. Its guarantees`);
-  assertGuarantees(
-    { wait: "none" },
-    { survivesLeaderLoss: false, survivesPowerLoss: false, visibleOnFollowers: false },
-  );
-  for (const wait of ["first", "any"] as const) {
-    assertGuarantees(createPolicy(wait, 1, ["n2", "n3"], "written"), {
-      survivesLeaderLoss: true,
-      survivesPowerLoss: false,
-      visibleOnFollowers: false,
-    });
-    assertGuarantees(createPolicy(wait, 1, ["n2"], "flushed"), {
-      survivesLeaderLoss: true,
-      survivesPowerLoss: true,
-      visibleOnFollowers: false,
-    });
-    assertGuarantees(createPolicy(wait, 2, ["n2", "n3"], "applied"), {
-      survivesLeaderLoss: true,
-      survivesPowerLoss: true,
-      visibleOnFollowers: true,
-    });
-  }
+  checkProperty((random) => {
+    const policy = drawPolicy(random, drawFollowers(random), random.pick(waits));
+    const stage = policy.wait === "none" ? -1 : stages.indexOf(policy.until);
+    assertEqual(
+      guaranteesOf(policy),
+      { survivesLeaderLoss: stage >= 0, survivesPowerLoss: stage >= 1, visibleOnFollowers: stage >= 2 },
+      `${formatPolicy(policy)}. Its guarantees`,
+    );
+  });
 });
 
 test("write latency is set by the slowest follower that the leader must wait for", () => {
-  const trips = { n2: 120, n3: 9, n4: 50, n5: 200 };
-  const assertLatency = (policy: SyncPolicy, expected: number, reason: string) => {
+  checkProperty((random) => {
+    const ids = drawFollowers(random);
+    const policy = drawPolicy(random, ids, random.pick(waits));
+    const diskMs = random.size(0, 50) / 2;
+    const trips = Object.fromEntries(ids.map((id) => [id, random.size(0, 2000) / 2]));
+    const isDone = (ms: number) =>
+      policy.wait === "none" || hasEnoughFollowers(policy, (id) => trips[id]! <= ms);
     assertEqual(
-      writeLatencyMs(policy, 3, trips),
-      expected,
-      `${formatPolicy(policy)}, with a 3 ms local disk and round trips of 120 ms to n2, 9 ms to n3, 50 ms to n4 and 200 ms to n5. ${reason}. The write latency`,
+      writeLatencyMs(policy, diskMs, trips),
+      diskMs + Math.min(...[0, ...Object.values(trips)].filter(isDone)),
+      `${formatPolicy(policy)}, with a ${diskMs} ms local disk and the round trips ${formatValue(trips, 200)}. The write latency`,
     );
-  };
-  assertLatency({ wait: "none" }, 3, "Only the local disk counts");
-  assertLatency(createPolicy("any", 1, ["n2", "n3", "n4", "n5"]), 12, "n3 replies first");
-  assertLatency(createPolicy("any", 2, ["n2", "n3", "n4", "n5"]), 53, "n3 replies first, and n4 second");
-  assertLatency(createPolicy("any", 3, ["n5", "n4", "n2"]), 203, "All three must reply, and n5 is last");
-  assertLatency(createPolicy("first", 1, ["n2", "n3"]), 123, "n2 is listed first, however distant it is");
-  assertLatency(
-    createPolicy("first", 2, ["n3", "n4", "n2"]),
-    53,
-    "n3 and n4 are listed first, and n4 is the slower",
-  );
+  });
 });
 
 test("the measured latency matches the formula", () => {
-  const followers = Object.keys(roundTripMs);
-  const policies: readonly SyncPolicy[] = [
-    { wait: "none" },
-    ...[1, 2, 3].map((count) => createPolicy("any", count, followers)),
-    ...[1, 2].map((count) => createPolicy("first", count, [...followers].reverse())),
-  ];
-  for (const policy of policies) {
+  const property = (random: Choices) => {
+    const policy = drawPolicy(random, Object.keys(roundTripMs), random.pick(waits));
     const { measuredMs, failure } = timeWrites(policy, work);
-    if (failure) {
-      throw new AssertionFailure(
+    if (failure)
+      fail(
         `${formatPolicy(policy)}. A leader using your canAcknowledge left writes unacknowledged: ${failure}`,
       );
-    }
     const formula = writeLatencyMs(policy, 0, roundTripMs);
     assertThat(
       measuredMs === formula,
-      `${formatPolicy(policy)}, with round trips of 50, 120 and 200 ms. writeLatencyMs predicts ${formula} ms, but a leader using your canAcknowledge took ${measuredMs} ms`,
+      `${formatPolicy(policy)}, with the round trips ${formatValue(roundTripMs)}. writeLatencyMs predicts ${formula} ms, but a leader using your canAcknowledge took ${measuredMs} ms`,
     );
-  }
+  };
+  checkProperty(property, { runs: 6 });
 });

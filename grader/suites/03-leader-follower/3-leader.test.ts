@@ -1,4 +1,46 @@
-// The tests of 03.3, by topic and in the order in which they run.
-import "./3-leader/shipping.test.ts";
-import "./3-leader/compaction.test.ts";
-import "./3-leader/cluster.test.ts";
+import { test } from "vitest";
+import type { StreamMessage } from "#protocol/03-leader-follower";
+import * as work from "#work/03-leader-follower";
+import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import { LeaderModel, type LeaderModelOptions } from "./model/leader.ts";
+import { manyCrashes, noCrashes, noFaults } from "./model/shared.ts";
+import { scenarios } from "./scenarios.ts";
+
+function checkLeader(options: LeaderModelOptions, runs: number): void {
+  checkNode<StreamMessage>((random, node) => new LeaderModel(work, random, node, options), {
+    runs,
+    steps: 60,
+  });
+}
+
+test("writes are shipped in order, and acknowledged once enough followers have them", () => {
+  checkLeader({ faultWeights: noFaults, compacts: false }, 15);
+});
+
+test("lost, delayed and duplicate messages cause no stalls and no needless shipping", () => {
+  checkLeader({ faultWeights: noCrashes, compacts: false }, 30);
+});
+
+test("an entry is durable before any other node learns of it", () => {
+  checkLeader({ faultWeights: manyCrashes, compacts: false }, 30);
+});
+
+test("compaction bounds the log, and a follower that needs older entries gets a snapshot", () => {
+  checkLeader({ faultWeights: noCrashes, compacts: true }, 30);
+});
+
+test("compaction loses no rows in a crash", () => {
+  checkLeader({ faultWeights: manyCrashes, compacts: true }, 45);
+});
+
+test("hundreds of writes can be pending at once", () => {
+  checkLeader({ faultWeights: {}, compacts: true, isLarge: true }, 5);
+});
+
+test("in a fault-free run, each entry is shipped to each follower once", () => {
+  runScenario(scenarios.faultFreeLeader, work, { minCompleted: 100 });
+});
+
+test("two clients write under random faults", async () => {
+  await fuzz(scenarios.leader, work, { minCompleted: 40 });
+});

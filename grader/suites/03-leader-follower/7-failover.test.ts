@@ -1,5 +1,48 @@
-// The tests of 03.7, by topic and in the order in which they run.
-import "./7-failover/promotion.test.ts";
-import "./7-failover/data-loss.test.ts";
-import "./7-failover/takeover.test.ts";
-import "./7-failover/cluster.test.ts";
+import { test } from "vitest";
+import type { FailoverMessage } from "#protocol/03-leader-follower";
+import * as work from "#work/03-leader-follower";
+import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import { FailoverModel, type FailoverModelOptions } from "./model/failover.ts";
+import { manyCrashes, noCrashes } from "./model/shared.ts";
+import { scenarios } from "./scenarios.ts";
+
+function checkManager(options: FailoverModelOptions, runs: number): void {
+  checkNode<FailoverMessage>((random, node) => new FailoverModel(work, random, node, options), {
+    runs,
+    steps: 30,
+  });
+}
+
+test("a manager fences a quorum, promotes its most up-to-date server, and tells the others", () => {
+  checkManager({ faultWeights: noCrashes, allowLoss: false, hasRival: false }, 20);
+});
+
+test("a manager yields to a higher epoch", () => {
+  checkManager({ faultWeights: noCrashes, allowLoss: false, hasRival: true }, 20);
+});
+
+test("after a crash, a failover resumes and no epoch is reused", () => {
+  checkManager({ faultWeights: manyCrashes, allowLoss: false, hasRival: true }, 35);
+});
+
+test("with allowLoss, a manager promotes after the timeout and warns the operator", () => {
+  checkManager({ faultWeights: noCrashes, allowLoss: true, hasRival: true }, 25);
+});
+
+test("a warning of possible loss survives a crash", () => {
+  checkManager({ faultWeights: manyCrashes, allowLoss: true, hasRival: true }, 95);
+});
+
+test("a failover keeps the writes of a crashed leader, and a partitioned one rejoins as a follower", () => {
+  runScenario(scenarios.behind, work);
+  runScenario(scenarios.lost, work, { minCompleted: 1_000 });
+  runScenario(scenarios.notLost, work);
+});
+
+test("competing managers lose no acknowledged write under random faults", async () => {
+  await fuzz(scenarios.failover, work, { minCompleted: 15 });
+});
+
+test("with asynchronous replication, competing managers report every possible loss", async () => {
+  await fuzz(scenarios.asynchronous, work, { minCompleted: 15 });
+});

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "03-leader-follower",
   title: "Single-leader replication",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 8, 9, 10, 11],
   parts: [
     {
       part: "03.1",

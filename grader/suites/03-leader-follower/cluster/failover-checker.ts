@@ -22,10 +22,15 @@ const invariantNames = {
 export class FailoverChecker {
   readonly #options: CheckerOptions;
   readonly #leaders = new Map<number, NodeId>([[1, "n1"]]);
-  #accepted: Accepted[] = [];
+  readonly #accepted: Accepted[] = [];
   #sim: Simulation | undefined;
   /** The acknowledged orders that each epoch's leader lacked when it was promoted. */
   readonly #lost = new Map<number, readonly number[]>();
+  /**
+   * The lost orders that an operator has been warned of. Any other loss counts against the next report, whichever
+   * manager sends it, so a scenario with several managers must not combine `allowLoss` with synchronous replication.
+   */
+  readonly #excused = new Set<number>();
 
   constructor(options: CheckerOptions) {
     this.#options = options;
@@ -83,8 +88,6 @@ export class FailoverChecker {
       epoch,
       this.#accepted.filter(isLost).map(({ order }) => order),
     );
-    // Charge each loss to one failover. Later ones see no trace of the write, and can't know about it.
-    this.#accepted = this.#accepted.filter((accepted) => !isLost(accepted));
     return undefined;
   }
 
@@ -93,7 +96,8 @@ export class FailoverChecker {
       const actual = this.#leaders.get(epoch) ?? "no server";
       return `${node} reported that ${leader} leads epoch ${epoch}, but ${actual} does.`;
     }
-    const lost = this.#lost.get(epoch) ?? [];
+    const lost = (this.#lost.get(epoch) ?? []).filter((order) => !this.#excused.has(order));
+    if (possibleLoss) for (const order of lost) this.#excused.add(order);
     if (lost.length > 0 && !possibleLoss) {
       const sample = `${lost.slice(0, 3).join(", ")}${lost.length > 3 ? ", …" : ""}`;
       const text = `Lost writes: ${node} reported that ${leader} leads epoch ${epoch} with no loss, but ${leader} lacks ${lost.length === 1 ? "an acknowledged order" : `${lost.length} acknowledged orders`}: ${sample}.`;

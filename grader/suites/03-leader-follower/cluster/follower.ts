@@ -134,10 +134,12 @@ class FollowerChecker implements Invariant {
     { id, value, lsn }: ReadReply,
     log: readonly LoggedWrite[],
   ): Violation | undefined {
-    const { key } = this.#history.operations.find((operation) => operation.id === id)!.input;
+    const key = this.#history.operations.find((operation) => operation.id === id)?.input.key;
+    if (key === undefined) return `${node} answered a read with ID ${id}, but no client sent one.`;
     const expected = buildTable(log, lsn).get(key) ?? null;
     if (lsn <= log.length && value === expected) return undefined;
     const name = JSON.stringify(key);
-    return `Diverged replica: ${node} served a read of ${name} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}.`;
+    const text = `Diverged replica: ${node} served a read of ${name} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)}.`;
+    return { text, about: [key] };
   }
 }

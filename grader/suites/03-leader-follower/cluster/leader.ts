@@ -1,4 +1,4 @@
-import { History, type Operation, SequentialClient } from "#lib/history";
+import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, NodeId, SimEvent, Simulation, Violation } from "#lib/sim";
 import type { Entry, Exercise, Lsn, StreamMessage } from "#protocol/03-leader-follower";
@@ -144,14 +144,12 @@ class LeaderChecker implements Invariant {
   }
 
   #checkWriteAck({ id, lsn }: { id: number; lsn: Lsn }, sim: Simulation): Violation | undefined {
-    const operation = this.#history.operations.find((candidate) => candidate.id === id) as Operation<
-      Entry,
-      Lsn
-    >;
+    const operation = this.#history.operations.find((candidate) => candidate.id === id);
+    if (!operation) return `n1 acknowledged a write with ID ${id} at LSN ${lsn}, but no client sent one.`;
     const holders = followers.filter((follower) => readFollowerLsn(sim.disk(follower)) >= lsn);
     if (holders.length < this.#plan.syncFollowers) {
       const text = `Early acknowledgment: n1 acknowledged ${formatEntry(operation.input)} at LSN ${lsn}. The followers that had flushed it: expected at least ${this.#plan.syncFollowers}, got ${holders.join(", ") || "none"}.`;
-      return { text, invariant: invariantNames.noEarlyAck };
+      return { text, invariant: invariantNames.noEarlyAck, about: [operation.input.key] };
     }
     return this.#recordEntry(lsn, operation.input);
   }
@@ -160,7 +158,8 @@ class LeaderChecker implements Invariant {
     const before = this.#entries[lsn];
     this.#entries[lsn] ??= { key, value };
     if (!before || (before.key === key && before.value === value)) return undefined;
-    return `Unstable log: n1 first used LSN ${lsn} for ${formatEntry(before)}, and then for ${formatEntry({ key, value })}.`;
+    const text = `Unstable log: n1 first used LSN ${lsn} for ${formatEntry(before)}, and then for ${formatEntry({ key, value })}.`;
+    return { text, about: [before.key, key] };
   }
 
   /** Checks a snapshot, provided that the leader has revealed every entry that it covers. */
@@ -173,7 +172,7 @@ class LeaderChecker implements Invariant {
       const [actualValue, expectedValue] = [sent.get(key) ?? null, expected.get(key) ?? null];
       if (actualValue === expectedValue) continue;
       const text = `n1 sent a snapshot at LSN ${lsn} that doesn't match its log. Expected ${formatEntry({ key, value: expectedValue })}, got ${formatEntry({ key, value: actualValue })}.`;
-      return { text, invariant: invariantNames.matchingSnapshot };
+      return { text, invariant: invariantNames.matchingSnapshot, about: [key] };
     }
     return undefined;
   }

@@ -2,14 +2,17 @@ import { historyInvariant, type SessionInput, sessions } from "#lib/check";
 import { History, SequentialClient } from "#lib/history";
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Invariant, Json, NodeId } from "#lib/sim";
-import type { Exercise, GetReply, Lsn, ReadReply, ReadRouterMessage } from "#protocol/03-leader-follower";
+import type { Exercise, GetReply, Lsn, ReadRouterMessage } from "#protocol/03-leader-follower";
 import { ReferenceFollower, ReferenceLeader } from "./reference-nodes.ts";
+import { Watermark } from "./watermark.ts";
 
 const followersByRouter: { readonly [router: NodeId]: readonly NodeId[] } = {
   r1: ["n2", "n3"],
   r2: ["n3", "n2"],
 };
-const keys = ["x", "constructor"];
+const keys = ["x", "y"];
+/** A router may not have looked yet at a reply that is more recent than this. */
+const batchMs = 5;
 const sessionInvariant = "every session has read-your-writes and monotonic reads (invariant 8)";
 
 interface RouterClusterOptions {
@@ -104,7 +107,7 @@ function createClient(
 class ReadChecker implements Invariant {
   readonly name = "a read misses at most maxLag of the entries that its router knows of (invariant 9)";
   readonly #plan: RouterClusterOptions;
-  readonly #knownLsns = new Map<NodeId, Lsn>();
+  readonly #knownLsns = new Map(Object.keys(followersByRouter).map((id) => [id, new Watermark()]));
   /** The key of each pending read, and each application's last result for each key. */
   readonly #keys = new Map<number, string>();
   readonly #lastReplies = new Map<string, GetReply>();
@@ -123,20 +126,21 @@ class ReadChecker implements Invariant {
   onEvent(
     event: Parameters<NonNullable<Invariant["onEvent"]>>[0],
   ): ReturnType<NonNullable<Invariant["onEvent"]>> {
-    const { node, inApp, effects } = event;
-    if (inApp || !(node in followersByRouter)) return undefined;
+    const { node, inApp, effects, ms } = event;
+    const known = this.#knownLsns.get(node);
+    if (inApp || !known) return undefined;
     const message = event.message as ReadRouterMessage | undefined;
-    const knownLsn = this.#knownLsns.get(node) ?? 0;
     if (message?.type === "Get") this.#keys.set(message.id, message.key);
     if (message?.type === "Get" && message.maxLag !== null) {
+      const knownLsn = known.getValueAt(ms - batchMs - 1);
       this.#bounds.set(message.id, {
         minLsn: knownLsn - message.maxLag,
         maxLag: message.maxLag,
         knownLsn,
       });
     }
-    if (message?.type === "WriteAck") this.#knownLsns.set(node, Math.max(knownLsn, message.lsn));
-    if (message?.type === "ReadReply") this.#knownLsns.set(node, Math.max(knownLsn, getHighestLsn(message)));
+    if (message?.type === "WriteAck") known.raise(message.lsn, ms);
+    if (message?.type === "ReadReply") known.raise(message.logEnd, ms);
     for (const effect of effects) {
       if (effect.effect !== "send") continue;
       const sent = effect.message as ReadRouterMessage;
@@ -144,11 +148,13 @@ class ReadChecker implements Invariant {
       if (sent.type === "Read" && effect.to === "n1") this.#leaderMessageCount++;
       if (sent.type !== "GetReply") continue;
       this.#readCount++;
+      const about = [this.#keys.get(sent.id) ?? node];
       const violation = this.#checkMonotonic(node, sent);
-      if (violation) return { text: violation, invariant: sessionInvariant };
+      if (violation) return { text: violation, invariant: sessionInvariant, about };
       const bound = this.#bounds.get(sent.id);
       if (!bound || sent.lsn >= bound.minLsn) continue;
-      return `Staleness bound exceeded: ${node} knew of LSN ${bound.knownLsn} when it got a read with maxLag = ${bound.maxLag}. Expected a result at LSN ${bound.minLsn} or later, got one at LSN ${sent.lsn}.`;
+      const text = `Staleness bound exceeded: ${node} knew of LSN ${bound.knownLsn} when it got a read with maxLag = ${bound.maxLag}. Expected a result at LSN ${bound.minLsn} or later, got one at LSN ${sent.lsn}.`;
+      return { text, about };
     }
     return undefined;
   }
@@ -186,5 +192,3 @@ class ReadChecker implements Invariant {
     return undefined;
   }
 }
-
-const getHighestLsn = ({ lsn, logEnd: end }: ReadReply): Lsn => Math.max(lsn, end);

@@ -69,7 +69,11 @@ export class FailoverManager implements Node<FailoverMessage, "tick" | "timeout"
       return this.#sendRequests(ctx);
     }
     if (message.type === "EpochGranted") return this.#onEpochGranted(ctx, message.epoch);
-    if (message.type === "StaleEpoch" && attempt && message.epoch > attempt.epoch) this.#attempt = undefined;
+    if (message.type === "StaleEpoch" && message.epoch > readLastEpoch(ctx)) {
+      this.#attempt = undefined;
+      this.#needsEpoch = false;
+      return;
+    }
     if (!attempt || !("epoch" in message) || message.epoch !== attempt.epoch) return;
     if (message.type === "Fenced") attempt.logs.set(from, message.log);
     if (message.type === "Following") attempt.followers.add(from);
@@ -86,9 +90,7 @@ export class FailoverManager implements Node<FailoverMessage, "tick" | "timeout"
   }
 
   #onEpochGranted(ctx: Ctx, epoch: number): void {
-    const { log } = ctx.disk;
-    const record = log.get<EpochRecord>(log.end - 1)?.epoch ?? 0;
-    if (!this.#needsEpoch || epoch <= record) return;
+    if (!this.#needsEpoch || epoch <= readLastEpoch(ctx)) return;
     this.#persist(ctx, epoch, null);
     this.#needsEpoch = false;
     this.#hasTimedOut = false;
@@ -135,6 +137,10 @@ export class FailoverManager implements Node<FailoverMessage, "tick" | "timeout"
       }
     }
   }
+}
+
+function readLastEpoch({ disk: { log } }: Ctx): number {
+  return log.get<EpochRecord>(log.end - 1)?.epoch ?? 0;
 }
 
 function createAttempt(epoch: number): Attempt {

@@ -1,0 +1,150 @@
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, FailoverConfig, FailoverMessage } from "#protocol/03-leader-follower";
+import { type Choices, drawNodeIds, type NodeDriver, type NodeModel } from "../../../testkit/index.ts";
+import { FailoverContract } from "./failover-contract.ts";
+import { coordinationService, FailoverPeers } from "./failover-peers.ts";
+import {
+  drawSurvivors,
+  type FaultWeights,
+  fail,
+  longOutageRetries,
+  planCrash,
+  uncertainMs,
+} from "./shared.ts";
+
+export interface FailoverModelOptions {
+  readonly faultWeights: FaultWeights;
+  readonly allowLoss: boolean;
+  readonly hasRival: boolean;
+}
+
+/** Surrounds a failover manager with an operator, failing servers and a rival, and holds it to its contract. */
+export class FailoverModel implements NodeModel<FailoverMessage> {
+  readonly self = "m";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs: number;
+  readonly faultWeights: FaultWeights;
+  readonly events = {
+    startFailover: { weight: 1, run: () => this.#startFailover() },
+    interruptFailover: { weight: 6, run: () => this.#interruptFailover() },
+    recover: { weight: 1, run: () => this.#cluster.recover() },
+    waitOutPhase: { weight: 0.5, run: () => this.#node.advance(this.#config.phaseTimeoutMs) },
+    repeatReplies: { weight: 0.5, run: () => this.#repeatReplies() },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<FailoverMessage>;
+  readonly #hasRival: boolean;
+  readonly #config: FailoverConfig;
+  readonly #cluster: FailoverPeers;
+  readonly #contract: FailoverContract;
+  readonly #sentTypes = new Set<string>();
+  #mayCrash: boolean;
+
+  constructor(
+    work: Exercise,
+    random: Choices,
+    node: NodeDriver<FailoverMessage>,
+    options: FailoverModelOptions,
+  ) {
+    [this.#work, this.#random, this.#node, this.#hasRival] = [work, random, node, options.hasRival];
+    this.#mayCrash = options.faultWeights.crash !== 0;
+    const servers = drawNodeIds(random, random.chance(0.05) ? 12 : random.pick([3, 3, 3, 2, 4, 4, 5]));
+    const syncFollowers = random.chance(0.3)
+      ? random.int(servers.length)
+      : random.between(1, Math.max(1, servers.length - 2));
+    const retryMs = random.pick([100, 40, 700]);
+    const phaseTimeoutMs = retryMs * random.pick([2.5, 2, 4]);
+    this.#config = {
+      coordinationService,
+      servers,
+      syncFollowers,
+      allowLoss: options.allowLoss,
+      phaseTimeoutMs,
+      retryMs,
+    };
+    this.peers = [coordinationService, ...servers];
+    this.timeScaleMs = retryMs;
+    this.faultWeights = { deliver: 150, outage: 1, ...options.faultWeights };
+    this.#cluster = new FailoverPeers(this.#config, random, node);
+    this.#contract = new FailoverContract(this.#config, node);
+  }
+
+  createNode() {
+    return new this.#work.FailoverManager(this.#config);
+  }
+
+  #startFailover(): void {
+    this.#node.deliver(app, { type: "StartFailover" });
+  }
+
+  /** Runs a failover until the manager sends a certain message, and then disturbs it. */
+  #interruptFailover(): void {
+    const [random, node] = [this.#random, this.#node];
+    const type = random.pick(["FailoverDone", "FailoverDone", "Promote", "Promote", "Fence", "RequestEpoch"]);
+    this.#sentTypes.clear();
+    this.#startFailover();
+    // A request that is too recent would excuse a needless failover.
+    node.advance(uncertainMs + 1);
+    if (!node.runHealthy(2.5 * this.#config.phaseTimeoutMs, () => this.#sentTypes.has(type)))
+      this.#cluster.recover();
+    if (this.#mayCrash && random.chance(0.3)) node.crash(drawSurvivors(random));
+    if (this.#hasRival && random.chance(0.25)) {
+      const rejection = this.#cluster.startRivalFailover();
+      if (rejection && random.chance(0.5)) {
+        node.deliver(rejection.server, { type: "StaleEpoch", epoch: rejection.epoch });
+        node.advance(1.5 * this.timeScaleMs);
+      }
+    }
+    if (random.chance(0.3)) this.#repeatReplies();
+    if (random.chance(0.3)) node.runHealthy(1.5 * this.timeScaleMs);
+  }
+
+  /** Redelivers the latest replies, which often belong to an earlier phase or epoch. */
+  #repeatReplies(): void {
+    const replies = this.#node.network.delivered.filter(({ to }) => to === this.self);
+    for (const envelope of replies.slice(-12)) this.#node.transmit(envelope);
+  }
+
+  onStart(): void {
+    this.#contract.onStart();
+  }
+
+  onDeliver(from: NodeId, message: FailoverMessage): void {
+    this.#contract.onDeliver(from, message);
+    // Few handlers write to the disk, and the one for Promoted has the most steps to get in order.
+    const probability = this.#config.allowLoss ? 0.75 : 0.4;
+    if (this.#mayCrash && message.type === "Promoted" && this.#random.chance(probability))
+      planCrash(this.#random, this.#node, 1);
+  }
+
+  onSend(to: NodeId, message: FailoverMessage): void {
+    this.#contract.onSend(to, message);
+    this.#sentTypes.add(message.type);
+  }
+
+  onPeerReceive(peer: NodeId, message: FailoverMessage): void {
+    this.#cluster.receive(peer, message);
+  }
+
+  onCrash(): void {
+    this.#contract.onCrash();
+  }
+
+  /** Runs one more failover without faults, which also delivers any warning that is still owed. */
+  finish(): void {
+    const roundMs = 2 * this.#config.phaseTimeoutMs;
+    this.#mayCrash = false;
+    if (this.#random.chance(this.#sentTypes.has("Follow") ? 0.25 : 0.08))
+      this.#node.runOutage(longOutageRetries * this.timeScaleMs);
+    this.#cluster.heal();
+    this.#sentTypes.clear();
+    for (let round = 0; round < 5; round++) {
+      this.#startFailover();
+      if (this.#node.runHealthy(roundMs, () => this.#sentTypes.has("FailoverDone"))) return;
+    }
+    fail(
+      `Stalled failover: the faults stopped, and the operator sent StartFailover five times in ${5 * roundMs} ms. Expected FailoverDone, got none (invariant 14)`,
+    );
+  }
+}

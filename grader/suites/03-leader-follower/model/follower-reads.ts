@@ -1,0 +1,39 @@
+import type { NodeId } from "#lib/sim";
+import type { Entry, Lsn, Read, ReadReply } from "#protocol/03-leader-follower";
+import { fail, formatRange } from "./shared.ts";
+
+/** An unanswered read, with the least that the follower knew when it arrived. */
+export interface OpenRead {
+  readonly client: NodeId;
+  readonly read: Read;
+  readonly minLsn: Lsn;
+  readonly minLogEnd: Lsn;
+}
+
+/** Checks the rest of a follower's ReadReply against the LSN that it reports. */
+export function checkReadResult(
+  open: OpenRead,
+  reply: ReadReply,
+  log: readonly Entry[],
+  maxLogEnd: Lsn,
+): void {
+  const { read, minLogEnd } = open;
+  const { behind, value, lsn, logEnd } = reply;
+  const isBehind = lsn < read.minLsn;
+  const summary = () =>
+    `n2 is at LSN ${lsn}, and got a read of ${JSON.stringify(read.key)} with minLsn = ${read.minLsn}`;
+  if (behind !== isBehind)
+    fail(`${summary()}. Expected behind = ${isBehind}, got ${behind}${isBehind ? " (invariant 8)" : ""}`);
+  if (isBehind && value !== null)
+    fail(`${summary()}. Expected a refusal with a null value, got ${JSON.stringify(value)}`);
+  const expected = log.findLast(({ key }, i) => i < lsn && key === read.key)?.value ?? null;
+  if (!isBehind && value !== expected)
+    fail(
+      `Diverged replica: ${summary()}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
+    );
+  const min = Math.max(lsn, minLogEnd);
+  if (logEnd >= min && logEnd <= maxLogEnd) return;
+  fail(
+    `Wrong logEnd: n2 is at LSN ${lsn}, and has seen logEnd = ${minLogEnd} since it started. Expected its ReadReply to report logEnd = ${formatRange(min, maxLogEnd)}, got ${logEnd}${logEnd < min ? " (invariant 9)" : ""}`,
+  );
+}

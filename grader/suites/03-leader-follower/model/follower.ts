@@ -1,0 +1,300 @@
+import type { NodeId } from "#lib/sim";
+import { formatMessage } from "#lib/trace";
+import type {
+  Entries,
+  Entry,
+  Exercise,
+  Lsn,
+  Read,
+  ReadReply,
+  StreamMessage,
+} from "#protocol/03-leader-follower";
+import {
+  type Choices,
+  drawKeys,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { buildTable } from "../cluster/reference-nodes.ts";
+import { Watermark } from "../cluster/watermark.ts";
+import { checkReadResult, type OpenRead } from "./follower-reads.ts";
+import {
+  drawEntry,
+  drawSurvivors,
+  type FaultWeights,
+  fail,
+  longOutageRetries,
+  planCrash,
+  uncertainMs,
+} from "./shared.ts";
+
+export interface FollowerModelOptions {
+  readonly faultWeights: FaultWeights;
+  readonly hasSnapshots: boolean;
+  readonly isLarge?: true;
+}
+
+const leaders = ["n1", "n3"];
+const clients = ["c1", "c11"];
+/** Keys that a follower is likely to use for its own records. */
+const metadataKeys = ["lsn", "rows", "table", "row/a", "row:a", "logEnd", "applied", "state"];
+
+/**
+ * The contract of a follower.
+ *
+ * Its LSN lies in a range. It must have applied whatever arrived in order, and it may also have kept entries that
+ * arrived early. A crash lowers the minimum to what it has acknowledged.
+ */
+export class FollowerModel implements NodeModel<StreamMessage> {
+  readonly self = "n2";
+  readonly peers = [...leaders, ...clients];
+  readonly timeScaleMs: number;
+  readonly faultWeights: FaultWeights;
+  readonly events = {
+    append: { weight: 4, run: () => this.#append() },
+    shipAnyEntries: { weight: 3, run: () => this.#shipAnyEntries() },
+    shipSnapshot: { weight: 1.5, isEnabled: () => this.#hasSnapshots, run: () => this.#shipSnapshot() },
+    read: { weight: 3, run: () => this.#read(this.#random.pick(this.#keys), this.#drawNearbyLsn()) },
+    readAll: { weight: 1, run: () => this.#readAll() },
+    crashInApply: {
+      weight: 4,
+      isEnabled: () => this.faultWeights.crash !== 0,
+      run: () => this.#crashInApply(),
+    },
+    failover: { weight: 0.3, isEnabled: () => this.faultWeights.crash !== 0, run: () => this.#failOver() },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<StreamMessage>;
+  readonly #hasSnapshots: boolean;
+  readonly #keys: readonly string[];
+  readonly #maxBurst: number;
+  #leader = "n1";
+  readonly #log: Entry[] = [];
+  /** The LSNs of all the entries that have reached the follower. */
+  readonly #received = new Set<Lsn>();
+  #minLsn = new Watermark();
+  #maxLsn = 0;
+  #minLogEnd = new Watermark();
+  #maxLogEnd = 0;
+  /** The highest LSN that the follower has acknowledged in any way, and the same as of its last crash. */
+  #ackedLsn = 0;
+  #durableLsn = 0;
+  /** The highest LSN in a Status or in the first StartReplication since the restart, or -1 before that. */
+  #statusLsn = -1;
+  #retryCount = 0;
+  #hasStarted = false;
+  #reads: OpenRead[] = [];
+  #readCount = 0;
+
+  constructor(
+    work: Exercise,
+    random: Choices,
+    node: NodeDriver<StreamMessage>,
+    options: FollowerModelOptions,
+  ) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    const { isLarge } = options;
+    const keys = drawKeys(random, isLarge ? 60 : 3, { allowUnusual: true, allowInherited: true });
+    this.#keys = [...keys, random.pick(["lsn", random.pick(metadataKeys)])];
+    this.#maxBurst = isLarge ? 150 : 5;
+    this.timeScaleMs = random.pick([100, 40, 1000]);
+    this.faultWeights = { deliver: 150, wait: 35, clockJump: 15, ...options.faultWeights };
+    this.#hasSnapshots = options.hasSnapshots;
+  }
+
+  createNode() {
+    return new this.#work.Follower({ leader: this.#leader, retryMs: this.timeScaleMs });
+  }
+
+  #createEntries(after: Lsn, minCount = 1): Entries {
+    const count = this.#random.between(minCount, this.#maxBurst);
+    return {
+      type: "Entries",
+      after,
+      entries: this.#log.slice(after, after + count),
+      logEnd: this.#log.length,
+    };
+  }
+
+  #append(): void {
+    const log = this.#log;
+    this.#random.list(1, this.#maxBurst, () => log.push(drawEntry(this.#random, this.#keys, log.length + 1)));
+    if (this.#random.chance(0.7)) this.#node.enqueue(this.#leader, this.#createEntries(this.#ackedLsn, 0));
+  }
+
+  #drawNearbyLsn(): Lsn {
+    const offset = this.#random.pick([1, -1]) * this.#random.size(0, 2 * this.#maxBurst);
+    return Math.max(0, Math.min(this.#log.length, this.#minLsn.value + offset));
+  }
+
+  /** Delivers what a pipelining leader or a delayed message could: entries that overlap, repeat or leave a gap. */
+  #shipAnyEntries(): void {
+    const message = this.#createEntries(this.#drawNearbyLsn(), 0);
+    const logEnd = this.#random.pick([message.logEnd, message.after + message.entries.length]);
+    this.#node.deliver(this.#leader, { ...message, logEnd });
+  }
+
+  #shipSnapshot(): void {
+    if (this.#random.chance(0.15)) this.#log.push(...this.#keys.map((key) => ({ key, value: null })));
+    const lsn = this.#random.chance(0.5) ? this.#drawNearbyLsn() : this.#log.length;
+    const rows = [...buildTable(this.#log, lsn)].map(([key, value]) => ({ key, value }));
+    this.#node.deliver(this.#leader, { type: "Snapshot", lsn, rows });
+  }
+
+  #read(key: string, minLsn: Lsn): void {
+    this.#node.deliver(this.#random.pick(clients), { type: "Read", id: this.#readCount++, key, minLsn });
+  }
+
+  #readAll(): void {
+    for (const key of this.#keys) this.#read(key, 0);
+  }
+
+  /** Crashes the follower in or after a burst of updates, some of which it may not have synced. */
+  #crashInApply(): void {
+    const [random, node] = [this.#random, this.#node];
+    const isInHandler = random.chance(0.6);
+    if (isInHandler) planCrash(random, node, 1);
+    random.list(isInHandler ? 1 : 2, 3, () => {
+      this.#append();
+      if (random.chance(0.3)) this.#shipSnapshot();
+      else node.deliver(this.#leader, this.#createEntries(this.#minLsn.value));
+    });
+    if (!isInHandler) node.crash(drawSurvivors(random));
+    this.#readAll();
+  }
+
+  /** Restarts the follower under a new leader, which reuses the LSNs that never reached the follower. */
+  #failOver(): void {
+    const { network } = this.#node;
+    this.#leader = leaders.find((id) => id !== this.#leader)!;
+    this.#log.splice(Math.max(this.#maxLsn, ...this.#received));
+    this.#node.note(this.#leader, `takes over at LSN ${this.#log.length}`);
+    network.inFlight.length = 0;
+    network.delivered.length = 0;
+    this.#node.crash();
+  }
+
+  onPeerReceive(peer: NodeId, message: StreamMessage): void {
+    if (message.type === "StartReplication") this.#node.enqueue(peer, this.#createEntries(message.after));
+    if (message.type === "Status" && message.flushed < this.#log.length)
+      this.#node.enqueue(peer, this.#createEntries(message.flushed));
+  }
+
+  onStart(): void {
+    this.#node.expectWithin(
+      0,
+      () => this.#hasStarted,
+      () => "Stalled replication: n2 has started. Expected StartReplication, got none (invariant 14)",
+    );
+  }
+
+  onCrash(): void {
+    this.#durableLsn = this.#ackedLsn;
+    [this.#minLsn, this.#minLogEnd] = [new Watermark(this.#ackedLsn), new Watermark()];
+    [this.#statusLsn, this.#hasStarted, this.#reads] = [-1, false, []];
+  }
+
+  onDeliver(from: NodeId, message: StreamMessage): void {
+    if (message.type === "Read") this.#onRead(from, message);
+    if (message.type === "Snapshot") {
+      this.#maxLsn = Math.max(this.#maxLsn, message.lsn);
+      this.#expectStatus(message.lsn, `a snapshot at LSN ${message.lsn}`);
+    }
+    if (message.type === "Entries") this.#onEntries(message);
+    while (this.#received.has(this.#maxLsn + 1)) this.#maxLsn++;
+  }
+
+  #onEntries({ after, entries, logEnd }: Entries): void {
+    const end = after + entries.length;
+    for (let lsn = after + 1; lsn <= end; lsn++) this.#received.add(lsn);
+    this.#minLogEnd.raise(logEnd, this.#node.nowMs);
+    this.#maxLogEnd = Math.max(this.#maxLogEnd, logEnd);
+    if (after <= this.#minLsn.value) this.#expectStatus(end, `the entries after LSN ${after}, up to ${end}`);
+  }
+
+  #onRead(client: NodeId, read: Read): void {
+    const settledMs = this.#node.nowMs - maxBatchMs;
+    const [minLsn, minLogEnd] = [this.#minLsn.getValueAt(settledMs), this.#minLogEnd.getValueAt(settledMs)];
+    const open = { client, read, minLsn, minLogEnd };
+    this.#reads.push(open);
+    this.#node.expectWithin(
+      0,
+      () => !this.#reads.includes(open),
+      () => `n2 got ${formatMessage(read)}. Expected an immediate ReadReply, got none (invariant 14)`,
+    );
+  }
+
+  #expectStatus(lsn: Lsn, description: string): void {
+    const before = this.#minLsn.value;
+    if (lsn <= before) return;
+    this.#minLsn.raise(lsn, this.#node.nowMs);
+    this.#node.expectWithin(
+      0,
+      () => this.#statusLsn >= lsn,
+      () =>
+        `Stalled replication: n2 was at LSN ${before}, and got ${description}. Expected a Status for LSN ${lsn}, got none (invariant 14)`,
+    );
+    this.#expectRetry(2);
+  }
+
+  /** Replaces the deadline for StartReplication. After progress, a periodic timer needs two periods to see a stall. */
+  #expectRetry(periods: number): void {
+    const count = ++this.#retryCount;
+    const ms = periods * this.timeScaleMs;
+    this.#node.expectWithin(
+      ms,
+      () => this.#retryCount > count,
+      () =>
+        `Stalled replication: retryMs is ${this.timeScaleMs}, and n2 has been at LSN ${this.#minLsn.value} for at least ${ms} ms. Expected it to retransmit StartReplication, but it didn't (invariant 14)`,
+    );
+  }
+
+  onSend(to: NodeId, message: StreamMessage): void {
+    if (message.type === "ReadReply") return this.#checkReadReply(to, message);
+    if (to !== this.#leader || (message.type !== "Status" && message.type !== "StartReplication"))
+      fail(
+        `n2 sent ${to} ${formatMessage(message)}. Expected StartReplication or Status, to its leader ${this.#leader}`,
+      );
+    const lsn = message.type === "Status" ? message.flushed : message.after;
+    this.#checkLsn(message.type, lsn, this.#minLsn.getValueAt(this.#node.nowMs - uncertainMs - 1));
+    if (message.type === "StartReplication") this.#expectRetry(1);
+    else if (lsn > this.#statusLsn) this.#expectRetry(2);
+    if (message.type === "Status" || !this.#hasStarted) this.#statusLsn = Math.max(this.#statusLsn, lsn);
+    this.#hasStarted ||= message.type === "StartReplication";
+    this.#ackedLsn = Math.max(this.#ackedLsn, lsn);
+    this.#minLsn.raise(lsn, this.#node.nowMs);
+  }
+
+  #checkLsn(type: string, lsn: Lsn, minLsn: Lsn): void {
+    if (lsn >= minLsn && lsn <= this.#maxLsn) return;
+    if (lsn < this.#durableLsn)
+      fail(
+        `Lost acknowledged entries: n2 acknowledged LSN ${this.#durableLsn}, and then crashed. Expected at least that LSN in its ${type}, got ${lsn} (invariant 6)`,
+      );
+    if (lsn > this.#maxLsn)
+      fail(
+        `Skipped entries: n2 has never received entry ${this.#maxLsn + 1}. Expected at most LSN ${this.#maxLsn} in its ${type}, got ${lsn} (invariant 5)`,
+      );
+    fail(
+      `Outdated LSN: n2 has received the log up to LSN ${minLsn} without a gap. Expected at least that LSN in its ${type}, got ${lsn}`,
+    );
+  }
+
+  #checkReadReply(to: NodeId, reply: ReadReply): void {
+    const index = this.#reads.findIndex(({ client, read }) => client === to && read.id === reply.id);
+    if (index < 0) fail(`n2 sent ${to} ${formatMessage(reply)}, but has no such read to answer`);
+    const open = this.#reads.splice(index, 1)[0]!;
+    this.#checkLsn("ReadReply", reply.lsn, open.minLsn);
+    checkReadResult(open, reply, this.#log, Math.max(this.#maxLsn, this.#maxLogEnd));
+  }
+
+  finish(): void {
+    if (this.#random.chance(0.04)) this.#node.runOutage(longOutageRetries * this.timeScaleMs);
+    this.#readAll();
+    if (this.faultWeights.crash === 0) return;
+    this.#node.crash();
+    this.#readAll();
+  }
+}

@@ -1,0 +1,58 @@
+import type { DiskImage, NodeId } from "#lib/sim";
+import { pluralize } from "#lib/trace";
+import type { Entry, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
+import { type Choices, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { buildTable } from "../cluster/reference-nodes.ts";
+import { drawSurvivors, fail, planCrash } from "./shared.ts";
+
+/** Checks that a crash lost nothing that the leader still needs, and returns the last LSN that survived. */
+export function checkRecoveredLog({ first, entries, records }: DiskImage, revealedLsn: Lsn): Lsn {
+  const end = first + entries.length;
+  if (end < revealedLsn) {
+    fail(
+      `Unstable log: n1 revealed entry ${revealedLsn} to another node, and then lost it in a crash. Expected the entry to be durable first, but the log now ends at LSN ${end} (invariant 3)`,
+    );
+  }
+  const snapshotLsn = (records.get("table") as { lsn?: Lsn } | undefined)?.lsn ?? 0;
+  if (snapshotLsn < first) {
+    fail(
+      `Lost rows: after a crash, n1's log starts after LSN ${first}. Expected the stored snapshot to reach that LSN, but it covers only ${pluralize(snapshotLsn, "entry", "entries")} (invariant 3)`,
+    );
+  }
+  return end;
+}
+
+export function checkRetention({ first, entries }: DiskImage, retainedEntries: number): void {
+  if (first === 0 || entries.length >= retainedEntries) return;
+  fail(
+    `Early compaction: retainedEntries is ${retainedEntries}. Expected at least that many entries in n1's log, got ${entries.length} (invariant 7)`,
+  );
+}
+
+export function checkSnapshotRows(log: readonly Entry[], follower: NodeId, { lsn, rows }: Snapshot): void {
+  const [expected, actual] = [buildTable(log, lsn), buildTable(rows, rows.length)];
+  const key = [...expected.keys(), ...actual.keys()].find((name) => expected.get(name) !== actual.get(name));
+  if (key !== undefined) {
+    const [expectedText, actualText] = [expected, actual].map(
+      (table) => JSON.stringify(table.get(key)) ?? "no row",
+    );
+    fail(
+      `Wrong snapshot: n1 sent ${follower} its table at LSN ${lsn}. For the key ${JSON.stringify(key)}, expected ${expectedText}, got ${actualText} (invariant 5)`,
+    );
+  }
+}
+
+/** Lets the followers catch up, and crashes the leader in the next write, or in or after one that compacts the log. */
+export function crashInWrite(random: Choices, node: NodeDriver<StreamMessage>, write: () => void): void {
+  node.runHealthy(maxBatchMs);
+  const { incarnation } = node;
+  const { first } = node.harness.bufferedDisk;
+  if (random.chance(0.8)) planCrash(random, node, random.between(1, 2));
+  for (
+    let i = 0;
+    i < 10 && node.incarnation === incarnation && node.harness.bufferedDisk.first === first;
+    i++
+  )
+    write();
+  if (node.incarnation === incarnation) node.crash(drawSurvivors(random));
+}

@@ -1,0 +1,293 @@
+import type { NodeId } from "#lib/sim";
+import { formatMessage, formatValue, pluralize } from "#lib/trace";
+import type {
+  Entries,
+  Exercise,
+  LeaderConfig,
+  Lsn,
+  Read,
+  ReadReply,
+  Snapshot,
+  StreamMessage,
+  Write,
+  WriteAck,
+} from "#protocol/03-leader-follower";
+import {
+  type Choices,
+  drawKeys,
+  drawNodeIds,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { buildTable } from "../cluster/reference-nodes.ts";
+import { Watermark } from "../cluster/watermark.ts";
+import { checkRecoveredLog, checkRetention, checkSnapshotRows, crashInWrite } from "./leader-disk.ts";
+import { ReplicationStream } from "./replication-stream.ts";
+import { drawEntry, type FaultWeights, fail, formatEntry, formatRange, uncertainMs } from "./shared.ts";
+
+export interface LeaderModelOptions {
+  readonly faultWeights: FaultWeights;
+  /** Whether `retainedEntries` is small enough for the log to need compaction. */
+  readonly compacts: boolean;
+  readonly isLarge?: true;
+}
+
+interface ReceivedWrite extends Write {
+  readonly client: NodeId;
+  isAcknowledged: boolean;
+}
+
+const clients = ["c1", "c11"] as const;
+
+/**
+ * The contract of the leader.
+ *
+ * Writes get their LSNs in order of arrival. The stub fixes where the log is stored, so after a crash the model reads
+ * from the disk how many of them survived.
+ */
+export class LeaderModel implements NodeModel<StreamMessage> {
+  readonly self = "n1";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs = 100;
+  readonly faultWeights: FaultWeights;
+  readonly events = {
+    write: { weight: 6, run: () => this.#write() },
+    writeMany: { weight: 1, run: () => this.#random.list(1, this.#maxBurst, () => this.#write()) },
+    startReplication: { weight: 4, run: () => this.#startReplication(this.#random.pick(this.#streams)) },
+    crashInWrite: {
+      weight: 2,
+      isEnabled: () => this.faultWeights.crash !== 0,
+      run: () => crashInWrite(this.#random, this.#node, () => this.#write()),
+    },
+    read: { weight: 1, run: () => this.#read(this.#random.pick(this.#keys)) },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<StreamMessage>;
+  readonly #config: LeaderConfig;
+  readonly #keys: readonly string[];
+  readonly #maxBurst: number;
+  readonly #streams: readonly ReplicationStream[];
+  readonly #log: ReceivedWrite[] = [];
+  #logEnd = new Watermark();
+  /** The highest LSN whose entry another node has learned of. */
+  #revealedLsn = 0;
+  /** The LSN up to which every WriteAck has a deadline, or was excused by a crash. */
+  #dueLsn = 0;
+  #reads: { readonly read: Read; readonly minLsn: Lsn }[] = [];
+  /** Each client numbers its own requests, so their IDs collide. */
+  readonly #nextIds = { c1: 0, c11: 0 };
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<StreamMessage>, options: LeaderModelOptions) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    const followers = drawNodeIds(random, random.between(1, 4), "f");
+    const { isLarge } = options;
+    this.peers = [...followers, ...clients];
+    this.faultWeights = { healthyPeriod: 50, ...options.faultWeights };
+    this.#streams = followers.map((id) => new ReplicationStream(id, node));
+    this.#keys = drawKeys(random, isLarge ? 60 : 4, { allowUnusual: true, allowInherited: true });
+    this.#maxBurst = isLarge ? 70 : 8;
+    this.#config = {
+      syncFollowers: random.between(isLarge ? 1 : 0, followers.length),
+      retainedEntries: options.compacts ? random.between(1, isLarge ? 40 : 4) : 100_000,
+      entriesPerMessage: random.between(1, isLarge ? 40 : 5),
+    };
+  }
+
+  createNode() {
+    return new this.#work.Leader(this.#config);
+  }
+
+  #write(): void {
+    const client = this.#random.pick(clients);
+    const entry = drawEntry(this.#random, this.#keys, this.#log.length + 1);
+    this.#node.deliver(client, { type: "Write", id: this.#nextIds[client]++, ...entry });
+  }
+
+  #read(key: string): void {
+    this.#node.deliver("c1", { type: "Read", id: this.#nextIds.c1++, key, minLsn: this.#revealedLsn });
+  }
+
+  #startReplication({ follower, lsn }: ReplicationStream): void {
+    const isDelayed = this.faultWeights.duplicate !== 0 && this.#random.chance(0.3);
+    this.#node.deliver(follower, {
+      type: "StartReplication",
+      after: isDelayed ? this.#random.int(lsn + 1) : lsn,
+    });
+  }
+
+  #findStream(id: NodeId): ReplicationStream | undefined {
+    return this.#streams.find(({ follower }) => follower === id);
+  }
+
+  onPeerReceive(peer: NodeId, message: StreamMessage): void {
+    const stream = this.#findStream(peer);
+    if (!stream) return;
+    const before = stream.lsn;
+    if (message.type === "Snapshot") stream.lsn = Math.max(before, message.lsn);
+    if (message.type === "Entries" && message.after <= before)
+      stream.lsn = Math.max(before, message.after + message.entries.length);
+    if (stream.lsn > before) this.#node.enqueue(peer, { type: "Status", flushed: stream.lsn });
+  }
+
+  onDeliver(from: NodeId, message: StreamMessage): void {
+    const settledEnd = this.#logEnd.getValueAt(this.#node.nowMs - maxBatchMs);
+    const stream = this.#findStream(from);
+    if (message.type === "Write") this.#onWrite(from, message);
+    if (message.type === "StartReplication")
+      stream?.onStartReplication(message.after, this.#log.length, settledEnd);
+    if (message.type === "Status") stream?.onStatus(message.flushed, this.#log.length);
+    if (message.type === "Read") this.#onRead(message, settledEnd);
+    this.#expectWriteAcks();
+  }
+
+  #onRead(read: Read, minLsn: Lsn): void {
+    const open = { read, minLsn };
+    this.#reads.push(open);
+    const describe = () => `n1 got ${formatMessage(read)}. Expected a ReadReply, got none (invariant 14)`;
+    this.#node.expectWithin(0, () => !this.#reads.includes(open), describe);
+  }
+
+  #onWrite(client: NodeId, write: Write): void {
+    const lsn = this.#log.push({ ...write, client, isAcknowledged: false });
+    this.#logEnd.raise(lsn, this.#node.nowMs);
+    for (const stream of this.#streams) if (stream.heardLsn === lsn - 1) stream.expectEntry(lsn);
+    const { retainedEntries } = this.#config;
+    if (lsn <= 2 * retainedEntries) return;
+    const countEntries = () => this.#node.harness.bufferedDisk.entries.length;
+    this.#node.expectWithin(
+      0,
+      () => countEntries() <= 2 * retainedEntries,
+      () =>
+        `Unbounded log: retainedEntries is ${retainedEntries}. After the write at LSN ${lsn}, expected at most ${2 * retainedEntries} entries in n1's log, got ${countEntries()} (invariant 7)`,
+    );
+  }
+
+  #expectWriteAcks(): void {
+    const syncFollowers = this.#config.syncFollowers;
+    const lsns = [this.#log.length, ...this.#streams.map(({ heardLsn }) => heardLsn).sort((a, b) => b - a)];
+    if (lsns[syncFollowers]! <= this.#dueLsn) return;
+    const writes = this.#log.slice(this.#dueLsn, lsns[syncFollowers]);
+    this.#dueLsn += writes.length;
+    const findWaiting = () => writes.find(({ isAcknowledged }) => !isAcknowledged);
+    const describe = (write: ReceivedWrite) =>
+      `Missing acknowledgment: syncFollowers is ${syncFollowers}, and ${write.client}'s write ${write.id} at LSN ${this.#log.indexOf(write) + 1} has enough followers. Expected a WriteAck, got none (invariant 14)`;
+    this.#node.expectWithin(
+      0,
+      () => !findWaiting(),
+      () => describe(findWaiting()!),
+    );
+  }
+
+  onCrash(): void {
+    const end = checkRecoveredLog(this.#node.harness.disk, this.#revealedLsn);
+    this.#log.splice(end);
+    this.#logEnd = new Watermark(this.#log.length);
+    this.#dueLsn = this.#log.length;
+    this.#reads = [];
+    for (const stream of this.#streams) stream.onCrash();
+  }
+
+  check(): void {
+    checkRetention(this.#node.harness.disk, this.#config.retainedEntries);
+  }
+
+  onSend(to: NodeId, message: StreamMessage): void {
+    const stream = this.#findStream(to);
+    if (message.type === "WriteAck") return this.#checkWriteAck(to, message);
+    if (message.type === "ReadReply") return this.#checkReadReply(message);
+    if (stream && message.type === "Entries") return this.#checkEntries(stream, message);
+    if (stream && message.type === "Snapshot") return this.#checkSnapshot(stream, message);
+    fail(
+      `n1 sent ${to} ${formatMessage(message)}. Expected only followers to get the log, and clients replies`,
+    );
+  }
+
+  #reveal(lsn: Lsn): void {
+    if (!(lsn <= this.#log.length))
+      fail(
+        `n1 sent a message about LSN ${lsn}, but has received only ${pluralize(this.#log.length, "write")} (invariant 3)`,
+      );
+    this.#revealedLsn = Math.max(this.#revealedLsn, lsn);
+  }
+
+  #checkWriteAck(client: NodeId, { id, lsn }: WriteAck): void {
+    const write = this.#log[lsn - 1];
+    const summary = `n1 acknowledged ${client}'s write ${id} at LSN ${lsn}`;
+    if (write?.client !== client || write.id !== id) {
+      const owner = write ? `${write.client}'s write ${write.id}` : "no write";
+      fail(
+        `Wrong LSN: ${summary}. Expected each Write to get the next LSN, which gives this one to ${owner} (invariant 3)`,
+      );
+    }
+    if (write.isAcknowledged)
+      fail(`Duplicate acknowledgment: ${summary} twice. Expected exactly one WriteAck per write`);
+    const holders = this.#streams.filter(({ ackedLsn }) => ackedLsn >= lsn).map(({ follower }) => follower);
+    if (holders.length < this.#config.syncFollowers) {
+      fail(
+        `Early acknowledgment: ${summary}. Expected ${pluralize(this.#config.syncFollowers, "follower")} to have acknowledged it first, got ${holders.length === 0 ? "none" : `only ${holders.join(" and ")}`} (invariant 4)`,
+      );
+    }
+    write.isAcknowledged = true;
+    this.#reveal(lsn);
+  }
+
+  #checkEntries(stream: ReplicationStream, message: Entries): void {
+    const { after, entries, logEnd } = message;
+    const { entriesPerMessage } = this.#config;
+    if (entries.length > entriesPerMessage)
+      fail(
+        `Oversized message: entriesPerMessage is ${entriesPerMessage}, but n1 sent ${stream.follower} ${entries.length} entries at once`,
+      );
+    this.#reveal(after + entries.length);
+    for (const [offset, entry] of entries.entries()) {
+      const write = this.#log[after + offset];
+      if (write && entry?.key === write.key && entry.value === write.value) continue;
+      fail(
+        `Wrong entry: n1 shipped entry ${after + offset + 1} to ${stream.follower}. Expected ${write ? formatEntry(write) : "no such entry"}, got ${formatValue(entry)} (invariant 3)`,
+      );
+    }
+    const minEnd = Math.max(
+      after + entries.length,
+      this.#logEnd.getValueAt(this.#node.nowMs - uncertainMs - 1),
+    );
+    if (!(logEnd >= minEnd && logEnd <= this.#log.length))
+      fail(
+        `Wrong logEnd: n1 sent ${stream.follower} Entries after LSN ${after}. Expected logEnd to be its last LSN, ${this.#log.length}, got ${logEnd}`,
+      );
+    stream.checkEntries(message);
+  }
+
+  #checkSnapshot(stream: ReplicationStream, snapshot: Snapshot): void {
+    this.#reveal(snapshot.lsn);
+    checkSnapshotRows(this.#log, stream.follower, snapshot);
+    stream.checkSnapshot(snapshot, Math.max(0, this.#log.length - this.#config.retainedEntries));
+  }
+
+  #checkReadReply(reply: ReadReply): void {
+    const { id, behind, value, lsn, logEnd } = reply;
+    const index = this.#reads.findIndex(({ read }) => read.id === id);
+    if (index < 0) fail(`n1 sent ${formatMessage(reply)}, but has no such read to answer`);
+    const { read, minLsn } = this.#reads.splice(index, 1)[0]!;
+    if (behind !== false || !(lsn >= minLsn && logEnd >= lsn && logEnd <= this.#log.length))
+      fail(
+        `Expected n1 to serve a read at LSN ${formatRange(minLsn, this.#log.length)}, got ${formatMessage(reply)}`,
+      );
+    this.#reveal(lsn);
+    const expected = buildTable(this.#log, lsn).get(read.key) ?? null;
+    if (value === expected) return;
+    fail(
+      `Wrong value: n1 served a read of ${JSON.stringify(read.key)} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
+    );
+  }
+
+  /** Lets every follower catch up, which makes the remaining writes due and reveals the whole log. */
+  finish(): void {
+    if (this.faultWeights.crash !== 0) this.#node.crash();
+    if (this.#maxBurst > 8) this.#random.list(130, 130, () => this.#write());
+    for (const stream of this.#streams) this.#startReplication(stream);
+    this.#node.runHealthy(this.timeScaleMs);
+    this.#read(this.#keys[0]!);
+  }
+}

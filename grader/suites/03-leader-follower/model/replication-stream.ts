@@ -1,0 +1,125 @@
+import type { NodeId } from "#lib/sim";
+import type { Entries, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
+import type { NodeDriver } from "../../../testkit/index.ts";
+import { fail, uncertainMs } from "./shared.ts";
+
+/** A StartReplication that has no reply yet. */
+interface OpenRequest {
+  readonly after: Lsn;
+  /** Whether the log certainly went beyond `after`, so that an empty reply won't do. */
+  readonly needsEntries: boolean;
+}
+
+/**
+ * What the leader must ship to one follower, and what it may.
+ *
+ * Each message must start either where a request asked, or where an earlier message ended, and uses that position up.
+ * This allows pipelining as well as one message at a time, but not shipping an entry again unasked.
+ */
+export class ReplicationStream {
+  readonly follower: NodeId;
+  /** The follower's true LSN. */
+  lsn = 0;
+  /** The highest acknowledgment that ever reached the leader, which it may or may not remember after a crash. */
+  ackedLsn = 0;
+  /** The highest acknowledgment since the leader's last restart, or -1. */
+  heardLsn = -1;
+  readonly #node: NodeDriver<StreamMessage>;
+  #heardMs = 0;
+  #shippedLsn = 0;
+  #open: OpenRequest[] = [];
+  /** The unused positions from StartReplication, each of which allows a reply of its own. */
+  #requested: Lsn[] = [];
+  /** The unused positions from a Status or from the end of a message. */
+  #cursors = new Set<Lsn>();
+
+  constructor(follower: NodeId, node: NodeDriver<StreamMessage>) {
+    [this.follower, this.#node] = [follower, node];
+  }
+
+  onStartReplication(after: Lsn, logEnd: Lsn, settledEnd: Lsn): void {
+    const request = { after, needsEntries: after < settledEnd };
+    this.#open.push(request);
+    this.#requested.push(after);
+    this.#node.expectWithin(
+      0,
+      () => !this.#open.includes(request),
+      () =>
+        `Stalled replication: n1 is at LSN ${logEnd}, and got StartReplication after LSN ${after} from ${this.follower}. Expected ${request.needsEntries ? `a reply that includes entry ${after + 1}` : "Entries in reply, even if empty"}, got none (invariant 14)`,
+    );
+    if (after >= this.ackedLsn && after < logEnd) this.expectEntry(after + 1);
+    this.#recordAck(after);
+  }
+
+  onStatus(flushed: Lsn, logEnd: Lsn): void {
+    if (flushed > this.ackedLsn && flushed < logEnd) this.expectEntry(flushed + 1);
+    const isProgress = flushed > this.heardLsn;
+    this.#recordAck(flushed);
+    if (isProgress) this.#cursors.add(flushed);
+  }
+
+  #recordAck(lsn: Lsn): void {
+    const { nowMs } = this.#node;
+    if (nowMs - this.#heardMs > uncertainMs) {
+      for (const cursor of this.#cursors) if (cursor < this.heardLsn) this.#cursors.delete(cursor);
+    }
+    if (lsn > this.heardLsn) [this.heardLsn, this.#heardMs] = [lsn, nowMs];
+    this.ackedLsn = Math.max(this.ackedLsn, lsn);
+  }
+
+  expectEntry(lsn: Lsn): void {
+    this.#node.expectWithin(
+      0,
+      () => Math.max(this.#shippedLsn, this.ackedLsn) >= lsn,
+      () =>
+        `Stalled replication: ${this.follower} has acknowledged LSN ${lsn - 1}, and n1 has entry ${lsn}. Expected n1 to ship it immediately, but it didn't (invariant 14)`,
+    );
+  }
+
+  onCrash(): void {
+    [this.heardLsn, this.#shippedLsn] = [-1, 0];
+    [this.#open, this.#requested] = [[], []];
+    this.#cursors = new Set([this.ackedLsn]);
+  }
+
+  checkEntries({ after, entries }: Entries): void {
+    const isEmpty = entries.length === 0;
+    if (isEmpty && !this.#requested.includes(after)) {
+      fail(
+        `Needless message: n1 sent ${this.follower} an empty Entries after LSN ${after}. Expected one only in reply to a StartReplication with that LSN (invariant 7)`,
+      );
+    }
+    if (!this.#usePosition(after)) {
+      fail(
+        `Needless shipping: ${this.follower} has acknowledged LSN ${this.ackedLsn}, and was already sent the log up to LSN ${this.#shippedLsn}. Expected n1 to continue from there or answer a new request, but it shipped the entries after LSN ${after} (invariant 7)`,
+      );
+    }
+    this.#open = this.#open.filter((open) => open.after !== after || (isEmpty && open.needsEntries));
+    this.#recordShipment(after + entries.length);
+  }
+
+  /** @param retainedAfter The LSN after which the leader must still have every entry. */
+  checkSnapshot({ lsn }: Snapshot, retainedAfter: Lsn): void {
+    const after = Math.min(...this.#requested, ...this.#cursors);
+    if (after >= retainedAfter) {
+      fail(
+        `Needless snapshot: ${this.follower} has acknowledged LSN ${this.ackedLsn}, and n1 must retain every entry after LSN ${retainedAfter}. Expected a Snapshot only in reply to a new request for older entries, got one at LSN ${lsn} (invariant 7)`,
+      );
+    }
+    this.#usePosition(after);
+    this.#open = this.#open.filter((open) => open.after >= Math.min(lsn, retainedAfter));
+    this.#recordShipment(lsn);
+  }
+
+  #usePosition(after: Lsn): boolean {
+    const index = this.#requested.indexOf(after);
+    if (index < 0) return this.#cursors.delete(after);
+    this.#requested.splice(index, 1);
+    return true;
+  }
+
+  #recordShipment(end: Lsn): void {
+    this.#cursors.add(end);
+    this.#shippedLsn = Math.max(this.#shippedLsn, end);
+  }
+}
