@@ -160,8 +160,9 @@ export class Server implements Node<ServerMessage, "retry"> {
     const current = this.#readState(ctx);
     if (epoch < current.epoch) return ctx.send(from, { type: "StaleEpoch", epoch: current.epoch });
     if (epoch > current.epoch || current.role === "follower") return;
-    if (current.role === "fenced") {
-      this.#become(ctx, { epoch, role: "leader", leader: ctx.self });
+    if (current.role === "fenced") this.#become(ctx, { epoch, role: "leader", leader: ctx.self });
+    // A crash may have lost the no-op, without which followers would never truncate their longer logs.
+    if (readLog(ctx).at(-1)?.epoch !== epoch) {
       ctx.disk.log.append({ epoch, order: null });
       ctx.disk.sync();
     }
