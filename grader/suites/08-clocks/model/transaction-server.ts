@@ -69,7 +69,7 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
       idle: { weight: 0.5, isEnabled: () => this.#history.open.size === 0, run: () => this.#idle() },
       changeClock: { weight: hasClockChanges ? 4 : 0, run: () => this.#changeClock() },
       drift: { weight: hasClockChanges ? 0.5 : 0, run: () => this.#drift() },
-      crashLoop: { weight: hasCrashes ? 0.3 : 0, run: () => random.list(2, 12, () => node.crash()) },
+      crashLoop: { weight: hasCrashes ? 0.3 : 0, run: () => this.#crashLoop() },
     };
   }
 
@@ -112,6 +112,14 @@ export class TransactionServerModel implements NodeModel<TransactionMessage> {
   #idle(ms = this.#random.size(1, monthMs)): void {
     this.#node.harness.nowMs += ms;
     this.#node.settle();
+  }
+
+  /** Restarts the server many times between two transactions, so that anything it adds per restart accumulates. */
+  #crashLoop(): void {
+    this.#submit(this.#drawKeys());
+    this.#awaitReplies();
+    this.#random.list(2, 30, () => this.#node.crash());
+    this.#submit(this.#drawKeys());
   }
 
   #drawKeys(): string[] {
