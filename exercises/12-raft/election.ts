@@ -22,7 +22,8 @@ export function isUpToDate(candidate: LastEntry, voter: LastEntry): boolean {
 
 /**
  * Restarts the `election` timer with a fresh timeout, drawn from
- * `ctx.random.between(electionMinMs, electionMaxMs)` (§5.2).
+ * `ctx.random.between(electionMinMs, electionMaxMs)` (§5.2). Use timers rather
+ * than `ctx.now` for timeouts and heartbeats, because the clock may jump.
  */
 export function resetElectionTimer(raft: Raft, ctx: RaftContext): void {
   todo("12.1");

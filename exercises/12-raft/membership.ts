@@ -24,8 +24,9 @@ export function latestMembers(before: readonly NodeId[], entries: readonly Entry
  *
  * Every server uses the latest configuration in its log, committed or not, for
  * counting votes, committing entries and addressing requests. The leader thus
- * stops sending to a removed member at once, and sends a new one AppendEntries
- * within 10 ms, with the same initial guesses as after an election.
+ * stops sending to a removed member at once, except in response to its late
+ * replies. It sends a new one AppendEntries within 10 ms, with the same initial
+ * guesses as after an election.
  *
  * Truncating a Configuration entry reverts to the previous configuration. Every
  * server reports each committed one with `ApplyConfiguration`, and a snapshot
@@ -33,7 +34,7 @@ export function latestMembers(before: readonly NodeId[], entries: readonly Entry
  *
  * A server handles requests, and votes, whether or not it or the sender is in
  * its configuration. A member may be removed and added again with its disk
- * intact. What it acknowledged in the current term still counts, but nothing
+ * intact. What it acknowledged in the current term may still count, but nothing
  * from an earlier term does.
  *
  * A leader that removes itself (thesis §4.2.2) carries on, sending entries and

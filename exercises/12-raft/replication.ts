@@ -85,10 +85,10 @@ export function onAppendEntries(raft: Raft, ctx: RaftContext, from: NodeId, mess
  * reply with a higher term makes this server a follower in that term. Only the
  * leader of the reply's own term acts on it.
  *
- * Acknowledged entries aren't sent again. A rejection is retried immediately,
- * with the hint as the new `prevLogIndex`. Replies may be delayed or
- * duplicated, so `matchIndex` must never decrease, `nextIndex` must stay above
- * it, and a duplicate rejection must not make the leader back up any further.
+ * Acknowledged entries aren't sent again. A rejection is retried immediately
+ * with a lower `prevLogIndex`: either the hint or, as in Figure 2, one less
+ * than before. Replies may be delayed or duplicated, so `matchIndex` must never
+ * decrease, and `nextIndex` must stay above it.
  *
  * An entry from the leader's current term is committed once a majority of the
  * members have it, and it commits every entry before it. The leader counts

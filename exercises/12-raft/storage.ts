@@ -7,8 +7,9 @@ import type { Raft } from "./raft.ts";
  * It does nothing until 12.3, when servers start to crash.
  *
  * A handler that changes any of the three must call this before it sends a
- * message, and even if it sends none. That includes the code that we supplied
- * in replication.ts. The one exception is that a leader may send new entries
+ * message. One that sends none should call it too, or else a later handler must
+ * before it reveals the change. That includes the code that we supplied in
+ * replication.ts. The one exception is that a leader may send new entries
  * first, provided that it counts itself toward their majority only after the
  * sync.
  *

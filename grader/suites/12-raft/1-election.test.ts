@@ -1,6 +1,100 @@
-// The tests of part 12.1, leader election, in the order in which they run.
-import "./1-election/predicates.test.ts";
-import "./1-election/candidates.test.ts";
-import "./1-election/voting.test.ts";
-import "./1-election/terms.test.ts";
-import "./1-election/cluster.test.ts";
+import { test } from "vitest";
+import { formatValue } from "#lib/trace";
+import * as work from "#work/12-raft";
+import { assertEqual, assertThat, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { fiveMembers } from "./model/setup.ts";
+import { changeRoles, collectVotes } from "./model/situations.ts";
+import { scenarios } from "./scenarios.ts";
+
+test("a quorum is a strict majority of the members, each counted once (§5.2)", () =>
+  checkProperty((random) => {
+    const ids = random.shuffle(["n1", "n10", "n11", "n2", "n20", "n21", "n3", "n30", "n101"]);
+    const members = ids.slice(0, random.between(0, 8));
+    const votes = random.list(0, 12, () => random.pick(ids));
+    const missing = new Set(members);
+    for (const vote of votes) missing.delete(vote);
+    const expected = members.length - missing.size > missing.size;
+    assertEqual(
+      work.isQuorum(votes, members),
+      expected,
+      `isQuorum(${formatValue(votes)}, ${formatValue(members)})`,
+    );
+  }));
+
+test("logs are compared by last term first, and then by length (§5.4.1)", () =>
+  checkProperty((random) => {
+    const [terms, indexes] = [2 ** 20, 2 ** 40].map((max) => [random.size(1, 12), random.size(1, max)]);
+    const draw = () =>
+      random.chance(0.1)
+        ? { lastLogIndex: 0, lastLogTerm: 0 }
+        : { lastLogIndex: random.pick(indexes ?? []), lastLogTerm: random.pick(terms ?? []) };
+    const [candidate, voter] = [draw(), draw()];
+    const isShorter =
+      candidate.lastLogTerm === voter.lastLogTerm && candidate.lastLogIndex < voter.lastLogIndex;
+    const isBehind = candidate.lastLogTerm < voter.lastLogTerm || isShorter;
+    assertEqual(
+      work.isUpToDate(candidate, voter),
+      !isBehind,
+      `isUpToDate(${formatValue(candidate)}, ${formatValue(voter)})`,
+    );
+  }));
+
+test("the election timeout is randomized on every reset (§5.2)", () =>
+  checkScript(
+    work,
+    { through: "election", config: { members: threeServers } },
+    2,
+    ({ actions, contract, state }) => {
+      const { node, config } = state;
+      const measure = (hasLeader: boolean) => {
+        const heartbeat = { prevLogIndex: 0, prevLogTerm: 0, entries: [], leaderCommit: 0 };
+        if (hasLeader) node.deliver("n2", { type: "AppendEntries", term: state.sentTerm + 1, ...heartbeat });
+        const [startMs, term] = [node.nowMs, state.maxTerm];
+        while ((contract.candidate.election?.term ?? 0) <= term) actions.timeOut();
+        return node.nowMs - startMs;
+      };
+      for (const role of ["candidate", "follower"]) {
+        const timeouts = Array.from({ length: 30 }, () => measure(role === "follower"));
+        const [min, max] = [Math.min(...timeouts), Math.max(...timeouts)];
+        assertThat(
+          2 * (max - min) > config.electionMaxMs - config.electionMinMs && new Set(timeouts).size > 4,
+          `Timeouts aren't randomized, which causes split votes: as a ${role}, n1 started elections after ${timeouts.slice(0, 6).join(", ")}, … ms. Expected a fresh value from ${config.electionMinMs} to ${config.electionMaxMs} ms each time, but 30 timeouts ranged only from ${min} to ${max} ms`,
+        );
+      }
+    },
+  ));
+
+test("a follower votes once per term, and waits for as long as it has a leader (§5.2)", () =>
+  checkServer(work, { through: "election", role: "follower" }, 20));
+
+test("a candidate wins with a majority of its own term's votes, and otherwise concedes or retries (§5.2)", () =>
+  checkServer(work, { through: "election", role: "candidate" }, 40));
+
+test("a leader sends heartbeats until it sees a higher term (§5.1, §5.2)", () =>
+  checkServer(work, { through: "election", role: "leader" }, 20));
+
+test("in every role, a server handles higher and stale terms, and resets its timer only when it should (§5.1)", () =>
+  checkScript(work, { through: "election" }, 100, changeRoles));
+
+test("a candidate becomes the leader as soon as it has a majority, in whatever order the votes arrive (§5.2)", () =>
+  checkScript(work, { through: "election", config: { members: fiveMembers } }, 30, collectVotes));
+
+test("an isolated server keeps starting elections, however many it loses (§5.2)", () =>
+  checkScript(work, { through: "election", config: { members: threeServers } }, 1, ({ state }) =>
+    state.node.runOutage(300 * state.config.electionMaxMs),
+  ));
+
+test("a leader that can reach every follower remains the leader (§5.2)", () => {
+  runScenario(scenarios.initialElection, work);
+  runScenario(scenarios.reElection, work);
+});
+
+test("a majority elects a leader while the other servers are unreachable (§5.2)", () => {
+  runScenario(scenarios.manyElections, work);
+});
+
+test("on an unreliable network, no term has two leaders, and a leader is eventually elected", async () => {
+  await fuzz(scenarios.elections, work, { minCompleted: 1 });
+});

@@ -1,10 +1,104 @@
-// The tests of part 12.2, log replication, in the order in which they run.
-import "./2-replication/proposals.test.ts";
-import "./2-replication/follower.test.ts";
-import "./2-replication/applying.test.ts";
-import "./2-replication/log-repair.test.ts";
-import "./2-replication/commitment.test.ts";
-import "./2-replication/stale-replies.test.ts";
-import "./2-replication/roles.test.ts";
-import "./2-replication/election-restriction.test.ts";
-import "./2-replication/cluster.test.ts";
+import { test } from "vitest";
+import { formatValue } from "#lib/trace";
+import * as work from "#work/12-raft";
+import { assertEqual, checkProperty, fuzz, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { changeRoles, overwriteEntries } from "./model/situations.ts";
+import { scenarios } from "./scenarios.ts";
+
+test("majorityIndex returns the highest index that a majority has reached (§5.3)", () =>
+  checkProperty((random) => {
+    const max = random.pick([3, 12, 1_000_000]);
+    const indexes = random.list(1, 9, () => random.size(0, max));
+    const reached = indexes.filter(
+      (index) => indexes.filter((other) => other >= index).length > indexes.length / 2,
+    );
+    assertEqual(
+      work.majorityIndex([...indexes]),
+      Math.max(...reached),
+      `majorityIndex(${formatValue(indexes)})`,
+    );
+  }));
+
+test("a delayed request with a newer leaderCommit doesn't lower the commit index (Figure 2, commitIndex)", () =>
+  checkScript(
+    work,
+    { through: "replication", config: { members: threeServers } },
+    4,
+    ({ actions, rivals, state }) => {
+      const rival = rivals.takeOver();
+      if (!rival) return;
+      for (let i = 0; i < 2; i++) rivals.extendLog(rival, 1);
+      rivals.sendLog(rival);
+      actions.pause();
+      rivals.extendLog(rival, 1);
+      state.node.deliver(rival.leader.id, rivals.createAppend(rival, 0, 1));
+      actions.pause();
+      // A follower's commit index shows only once it leads, and it can't win without the new entries.
+      state.node.deliver(rival.leader.id, { ...rivals.createAppend(rival, 0), leaderCommit: 0 });
+      actions.becomeLeader();
+    },
+  ));
+
+test("a deposed leader's uncommitted entries are overwritten, and it starts afresh when reelected (§5.3)", () =>
+  checkScript(work, { through: "replication" }, 50, (model) => overwriteEntries(model, "entries")));
+
+test("a follower matches its leader's log, applies what is committed, and votes only for up-to-date logs (§5.3, §5.4.1)", () =>
+  checkServer(work, { through: "replication", role: "follower" }, 40));
+
+test("a leader repairs its followers' logs, and commits what a majority has stored in its term (§5.3, §5.4.2)", () =>
+  checkServer(work, { through: "replication", role: "leader" }, 40));
+
+test("a server that changes roles often keeps its terms apart (§5.1)", () => {
+  checkScript(work, { through: "replication" }, 100, changeRoles);
+  checkServer(work, { through: "replication" }, 30);
+});
+
+test("a follower's entry is overwritten even by one from an earlier term (Figure 8)", () =>
+  checkScript(
+    work,
+    { through: "replication", config: { members: threeServers } },
+    10,
+    ({ actions, rivals, state }) => {
+      const first = rivals.takeOver();
+      if (!first) return;
+      rivals.extendLog(first, 0);
+      state.node.runHealthy(3 * state.config.electionMaxMs, () => state.mayBeLeading);
+      actions.propose(2);
+      actions.pause();
+      let rival = rivals.takeOver();
+      for (let tries = 0; tries < 5 && rival?.leader !== first.leader; tries++) rival = rivals.takeOver();
+      if (rival) rivals.sendLog(rival);
+    },
+  ));
+
+test("all servers apply the commands in the same order (§5.3)", () => {
+  runScenario(scenarios.basicAgreement, work);
+  runScenario(scenarios.concurrentStarts, work);
+});
+
+test("replicating a command stays within the message and byte budgets", () => {
+  runScenario(scenarios.rpcBudget, work);
+});
+
+test("a majority can commit commands, and a minority can't (§5.3)", () => {
+  runScenario(scenarios.followerFailure, work);
+  runScenario(scenarios.leaderFailure, work);
+  runScenario(scenarios.noAgreement, work);
+  runScenario(scenarios.pausedLeader, work);
+});
+
+test("a reconnected server catches up and discards its uncommitted entries (§5.3)", () => {
+  runScenario(scenarios.followerCatchesUp, work);
+  runScenario(scenarios.rejoin, work);
+  runScenario(scenarios.backUp, work);
+});
+
+test("on an unreliable network, client histories are linearizable", async () => {
+  await fuzz(scenarios.replication, work, { minCompleted: 4 });
+});
+
+test("on an unreliable network, five servers agree on every entry", async () => {
+  await fuzz(scenarios.unreliableAgreement, work, { minCompleted: 4 });
+});

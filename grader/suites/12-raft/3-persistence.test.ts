@@ -1,5 +1,61 @@
-// The tests of part 12.3, persistence, in the order in which they run.
-import "./3-persistence/term-and-vote.test.ts";
-import "./3-persistence/log.test.ts";
-import "./3-persistence/disk-writes.test.ts";
-import "./3-persistence/cluster.test.ts";
+import { test } from "vitest";
+import * as work from "#work/12-raft";
+import { fuzz, modelCheck, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { changeRoles, planCrash, voteThenCrash } from "./model/situations.ts";
+import { explorations, scenarios } from "./scenarios.ts";
+
+test("a vote survives later writes in the same term, and a crash (Figure 2, persistent state)", () =>
+  checkScript(work, { through: "persistence", config: { members: threeServers } }, 20, voteThenCrash));
+
+test("in every role, a server persists its term and its vote before it reveals them (Figure 2, persistent state)", () =>
+  checkScript(work, { through: "persistence" }, 120, changeRoles));
+
+test("a follower's term, vote and acknowledged entries survive any crash (Figure 2, persistent state)", () =>
+  checkServer(work, { through: "persistence", role: "follower" }, 30));
+
+test("a candidate or leader restarts as a follower, and has committed only durable entries (thesis §10.2.1)", () =>
+  checkServer(work, { through: "persistence" }, 30));
+
+test("a handler that changes no persistent state doesn't touch the disk (Figure 2, persistent state)", () =>
+  checkServer(work, { through: "persistence", withoutCrashes: true, checksDiskUse: true }, 20));
+
+test("a crash while saving a new term never frees the vote in the old one (Figure 2, persistent state)", () =>
+  checkScript(work, { through: "persistence", config: { members: threeServers } }, 60, (model) => {
+    const { node } = model.state;
+    const term = model.random.between(1, 20);
+    const askForVote = (candidate: string, inTerm: number) => {
+      node.deliver(candidate, { type: "RequestVote", term: inTerm, lastLogIndex: 0, lastLogTerm: 0 });
+      model.actions.pause();
+    };
+    askForVote("n10", term);
+    planCrash(model);
+    askForVote("n2", term + 1);
+    askForVote("n2", term);
+  }));
+
+test("committed commands survive a crash of the whole cluster", () => {
+  runScenario(scenarios.persistence1, work);
+  runScenario(scenarios.persistence2, work);
+  runScenario(scenarios.persistence3, work);
+});
+
+test("with two candidates and one crash, no reachable state has two leaders in one term", () =>
+  modelCheck(explorations.twoCandidates, work));
+
+test("with one command and one crash, no reachable state applies the command at two indexes", () =>
+  modelCheck(explorations.oneTerm, work));
+
+test("every later leader has the committed entries (Figure 8)", () => {
+  runScenario(scenarios.figure8, work);
+});
+
+test("committed entries survive a rapid succession of leaders", async () => {
+  await fuzz(scenarios.figure8Unreliable, work, { minCompleted: 3 });
+});
+
+test("with crashes and an unreliable network, client histories are linearizable", async () => {
+  for (const seed of [1, 2, 3, 4, 5]) runScenario(scenarios.churn, work, { seed });
+  await fuzz(scenarios.unreliableChurn, work, { minCompleted: 4 });
+});

@@ -1,6 +1,57 @@
-// The tests of part 12.4, log compaction, in the order in which they run.
-import "./4-compaction/local-snapshots.test.ts";
-import "./4-compaction/sending.test.ts";
-import "./4-compaction/installing.test.ts";
-import "./4-compaction/after-install.test.ts";
-import "./4-compaction/cluster.test.ts";
+import { test } from "vitest";
+import * as work from "#work/12-raft";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { changeRoles, leaveBehind, overwriteEntries, voteThenCrash } from "./model/situations.ts";
+import { scenarios } from "./scenarios.ts";
+
+test("a snapshot that conflicts with the log replaces all of it, even if the server crashes (Figure 13)", () =>
+  checkScript(work, { through: "compaction" }, 40, (model) => overwriteEntries(model, "snapshot")));
+
+test("InstallSnapshot and its reply affect the term, the vote and the role as AppendEntries does (§5.1)", () => {
+  checkScript(work, { through: "compaction", config: { members: threeServers } }, 20, voteThenCrash);
+  checkScript(work, { through: "compaction" }, 100, changeRoles);
+  checkScript(work, { through: "compaction" }, 20, ({ actions }) => actions.loseElection());
+});
+
+test("a leader retransmits its snapshot to a follower that has fallen behind, and then resumes with entries (§7)", () =>
+  checkScript(work, { through: "compaction", config: { members: threeServers } }, 10, (model) => {
+    leaveBehind(model);
+    model.actions.catchUp();
+  }));
+
+test("a follower compacts its log, and installs only snapshots that move it forward (Figure 13)", () =>
+  checkServer(
+    work,
+    { through: "compaction", role: "follower", withoutCrashes: true, checksDiskUse: true },
+    30,
+  ));
+
+test("a leader sends its snapshot to exactly the followers that need it (§7)", () =>
+  checkServer(work, { through: "compaction", role: "leader", withoutCrashes: true }, 25));
+
+test("a crash during compaction or InstallSnapshot neither loses nor repeats an entry (§7)", () =>
+  checkServer(work, { through: "compaction", role: "follower" }, 40));
+
+test("a server that changes roles and crashes keeps its snapshot and its log consistent (§7)", () =>
+  checkServer(work, { through: "compaction" }, 25));
+
+test("a cluster keeps working after compaction, even across crashes (§7)", () => {
+  runScenario(scenarios.snapshotBasic, work);
+  runScenario(scenarios.allCrash, work);
+});
+
+test("a server that has fallen far behind catches up from a snapshot (§7)", () => {
+  runScenario(scenarios.snapshotInstall, work);
+  runScenario(scenarios.snapshotInstallCrash, work);
+});
+
+test("a server catches up from a snapshot despite message loss (§7)", () => {
+  runScenario(scenarios.snapshotInstallLoss, work);
+  runScenario(scenarios.snapshotInstallCrashLoss, work);
+});
+
+test("with snapshots and crashes, no state machine skips or repeats a command", async () => {
+  await fuzz(scenarios.snapshots, work, { minCompleted: 5 });
+});

@@ -1,7 +1,113 @@
-// The tests of part 12.5, membership changes, in the order in which they run.
-import "./5-membership/quorums.test.ts";
-import "./5-membership/requests.test.ts";
-import "./5-membership/recovery.test.ts";
-import "./5-membership/leader-removal.test.ts";
-import "./5-membership/joining.test.ts";
-import "./5-membership/cluster.test.ts";
+import { test } from "vitest";
+import { formatValue } from "#lib/trace";
+import type { Entry } from "#protocol/12-raft";
+import * as work from "#work/12-raft";
+import { assertEqual, checkProperty, drawJson, drawNodeIds, fuzz, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { leaveBehind, overwriteEntries, planCrash, removeLeader } from "./model/situations.ts";
+import { scenarios } from "./scenarios.ts";
+
+test("latestMembers returns the last configuration in the log (thesis §4.1)", () =>
+  checkProperty(
+    (random) => {
+      const before = drawNodeIds(random, random.between(0, 3));
+      let expected = before;
+      const drawEntry = (term: number): Entry => {
+        if (!random.chance(0.25))
+          return random.chance(0.2)
+            ? { type: "NoOp", term }
+            : { type: "Command", term, command: drawJson(random) };
+        expected = drawNodeIds(random, random.between(1, 4));
+        return { type: "Configuration", term, members: expected };
+      };
+      const entries = random.list(0, 60, (i) => drawEntry(1 + (i >> 2)), "logarithmic");
+      assertEqual(
+        work.latestMembers(before, entries),
+        expected,
+        `latestMembers(${formatValue(before)}, ${formatValue(entries)})`,
+      );
+    },
+    { runs: 100 },
+  ));
+
+test("a configuration that is overwritten by entries or by a snapshot no longer applies (thesis §4.1)", () => {
+  checkScript(work, { through: "membership", withoutCrashes: true }, 50, (model) =>
+    overwriteEntries(model, "entries"),
+  );
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 70, (model) =>
+    overwriteEntries(model, "snapshot"),
+  );
+});
+
+test("a new server uses whatever configuration survives a crash during its first request (thesis §4.4)", () =>
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 450, (model) => {
+    const rival = model.rivals.takeOver();
+    if (!rival) return;
+    model.rivals.extendLog(rival, 1);
+    model.rivals.changeMembers(rival, "n20");
+    planCrash(model);
+    model.rivals.sendLog(rival);
+    model.actions.timeOut();
+  }));
+
+test("a leader that was once removed, and has been added back, stays in office (thesis §4.2.2)", () =>
+  checkScript(
+    work,
+    { through: "membership", config: { members: threeServers } },
+    8,
+    ({ actions, rivals, state }) => {
+      const rival = rivals.takeOver();
+      if (!rival) return;
+      rivals.extendLog(rival, 1);
+      for (let i = 0; i < 2; i++) rivals.changeMembers(rival, "n1");
+      state.node.deliver(rival.leader.id, { ...rivals.createAppend(rival, 0), leaderCommit: 0 });
+      actions.becomeLeader();
+      for (let i = 0; i < 2; i++) actions.commitCommand();
+    },
+  ));
+
+test("a snapshot records the configuration as of its last entry (§7)", () =>
+  checkScript(work, { through: "membership", config: { members: threeServers } }, 30, (model) => {
+    const { actions, random } = model;
+    if (random.chance(0.5)) {
+      // The next snapshot has to inherit this configuration from the one before it.
+      actions.becomeLeader();
+      actions.commitCommand();
+      actions.changeMembers("n20");
+      actions.commitCommand();
+      actions.compact();
+    }
+    leaveBehind(model);
+    actions.catchUp();
+  }));
+
+test("a leader that removes itself carries on, without counting itself, until the change commits (thesis §4.2.2)", () =>
+  checkScript(work, { through: "membership" }, 50, removeLeader));
+
+test("a leader changes one member at a time, counts only the latest configuration, and can remove itself (thesis §4.1, §4.2.2)", () =>
+  checkServer(work, { through: "membership", role: "leader", withoutCrashes: true }, 50));
+
+test("a follower takes its configuration from its log and its snapshot, even after a crash (thesis §4.1)", () =>
+  checkServer(work, { through: "membership", role: "follower" }, 40));
+
+test("a server that changes roles and crashes campaigns and leads with the right configuration (thesis §4.1)", () =>
+  checkServer(work, { through: "membership" }, 40));
+
+test("a cluster grows from one server to five, and shrinks again (thesis §4.1)", () => {
+  runScenario(scenarios.grow, work);
+  runScenario(scenarios.shrink, work);
+});
+
+test("a cluster keeps working after its leader removes itself (thesis §4.2.2)", () => {
+  runScenario(scenarios.leaderRemoved, work);
+  runScenario(scenarios.lastCopy, work);
+});
+
+test("competing membership changes from different terms are never both committed", () => {
+  runScenario(scenarios.twoChanges, work);
+});
+
+test("client histories are linearizable across membership changes", async () => {
+  await fuzz(scenarios.membership, work, { minCompleted: 4 });
+});

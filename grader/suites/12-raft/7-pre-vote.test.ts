@@ -1,5 +1,96 @@
-// The tests of part 12.7, PreVote and CheckQuorum, in the order in which they run.
-import "./7-pre-vote/requesting.test.ts";
-import "./7-pre-vote/granting.test.ts";
-import "./7-pre-vote/check-quorum.test.ts";
-import "./7-pre-vote/cluster.test.ts";
+import { test } from "vitest";
+import * as work from "#work/12-raft";
+import { fuzz, runScenario } from "../../testkit/index.ts";
+import { threeServers } from "./cluster/config.ts";
+import { preVoteScenarios } from "./cluster/pre-vote-scenarios.ts";
+import { checkScript, checkServer } from "./model/server.ts";
+import { fiveMembers } from "./model/setup.ts";
+import { changeRoles, collectVotes, hearFromSome } from "./model/situations.ts";
+
+const preVoteWithThree = { through: "preVote", config: { members: threeServers } } as const;
+
+test("hearing from a leader cancels a round of PreVote, however late the grants arrive (thesis §9.6)", () =>
+  checkScript(work, preVoteWithThree, 16, ({ actions, rivals, state, random }) => {
+    const rival = rivals.lead();
+    actions.timeOut();
+    actions.pause();
+    if (rival) rivals.sendLog(rival);
+    state.node.advance(random.pick([20, state.config.electionMinMs + 1]));
+    for (const id of state.members) actions.exchange(id);
+  }));
+
+test("a leader that has stepped down keeps its vote, and can win again like any follower (thesis §6.2)", () =>
+  checkScript(work, preVoteWithThree, 24, ({ actions, contract, rivals, state, random }) => {
+    const { node, config } = state;
+    actions.becomeLeader();
+    actions.commitCommand();
+    if (random.chance(0.4)) {
+      node.runOutage(2 * config.electionMaxMs + 20);
+      rivals.askForVote("RequestVote", 0);
+    } else rivals.lead();
+    // Timers left over from its term may still fire while it is a candidate.
+    node.advance(config.electionMinMs + config.electionMaxMs - random.between(10, 30));
+    for (const id of state.members) if (contract.candidate.preVote) actions.exchange(id);
+    node.advance(40);
+    node.runHealthy(20);
+  }));
+
+test("a leader steps down unless a majority of its configuration keeps replying in its term (thesis §6.2)", () => {
+  checkScript(work, preVoteWithThree, 30, hearFromSome);
+  checkScript(work, { through: "preVote", config: { members: fiveMembers } }, 25, hearFromSome);
+});
+
+test("in every role, a server handles PreVote, its replies and higher terms (thesis §9.6)", () =>
+  checkScript(work, { through: "preVote" }, 90, changeRoles));
+
+test("every election is preceded by its own round of PreVote, which a majority must grant (thesis §9.6)", () => {
+  checkServer(work, { through: "preVote", role: "candidate", withoutCrashes: true }, 30);
+  checkScript(work, { through: "preVote", config: { members: fiveMembers } }, 25, collectVotes);
+});
+
+test("a follower grants pre-votes and handles RequestVote only while it has no live leader (thesis §4.2.3, §9.6)", () =>
+  checkServer(work, { through: "preVote", role: "follower" }, 30));
+
+test("a leader ignores candidates, and stays in office for as long as a majority replies (thesis §6.2)", () =>
+  checkServer(work, { through: "preVote", role: "leader" }, 30));
+
+test("PreVote, leader stickiness and CheckQuorum are disabled when preVote is false", () => {
+  checkServer(work, { through: "preVote", config: { preVote: false } }, 10);
+  checkScript(
+    work,
+    { through: "preVote", config: { members: threeServers, preVote: false } },
+    4,
+    ({ actions, state }) => {
+      actions.becomeLeader();
+      state.node.runOutage(4 * state.config.electionMaxMs);
+    },
+  );
+});
+
+test("contact with a leader expires even if the server learns of a higher term (thesis §4.2.3)", () =>
+  checkScript(work, preVoteWithThree, 16, ({ rivals, state }) => {
+    const rival = rivals.lead();
+    if (!rival) return;
+    state.node.deliver("n2", { type: "PreVoteReply", term: rival.term + 1, voteGranted: false });
+    state.node.advance(state.config.electionMinMs + 12);
+    rivals.askForVote("PreVote", 2);
+  }));
+
+test("a server that rejoins after a partition doesn't disrupt the leader (invariant 10)", () => {
+  runScenario(preVoteScenarios.cameBack, work);
+});
+
+test("a leader that can't receive replies makes way for a new one (invariant 10)", () => {
+  runScenario(preVoteScenarios.deafLeader, work);
+  runScenario(preVoteScenarios.cutOffLeader, work);
+});
+
+test("commands are committed as long as some server can exchange messages with a majority (invariant 10)", () => {
+  runScenario(preVoteScenarios.chain, work);
+  runScenario(preVoteScenarios.oneWay, work);
+  runScenario(preVoteScenarios.hub, work);
+});
+
+test("with preVote enabled, every invariant holds under random faults", async () => {
+  await fuzz(preVoteScenarios.undisturbed, work, { minCompleted: 4 });
+});

@@ -4,6 +4,7 @@ import * as hints from "./hints.ts";
 export default rubric({
   chapter: "12-raft",
   title: "Consensus: Raft",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 7, 8, 9],
   parts: [
     {
       part: "12.1",

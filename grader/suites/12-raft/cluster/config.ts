@@ -18,7 +18,6 @@ export function numberedIds(count: number, from = 1): NodeId[] {
 }
 
 export const threeServers = serverIds(3);
-export const fiveServers = serverIds(5);
 
 export const config: RaftConfig = {
   members: threeServers,

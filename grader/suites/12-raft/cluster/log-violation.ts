@@ -42,5 +42,7 @@ const membershipKeywords = [
 export function describeEntry(entry: Entry | undefined): string {
   if (!entry) return "nothing";
   if (entry.type === "Command") return JSON.stringify(entry.command);
-  return entry.type === "NoOp" ? "a NoOp" : `the configuration ${entry.members.join(", ")}`;
+  return entry.type === "NoOp"
+    ? "a NoOp"
+    : `the configuration ${entry.members.join(", ") || "with no members"}`;
 }

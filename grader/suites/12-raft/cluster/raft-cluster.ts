@@ -12,6 +12,9 @@ import type { ServerMirror } from "./server-mirror.ts";
 export const livenessInvariant =
   "once faults stop and a majority is connected, a leader is elected and its commands are committed and applied (invariant 10)";
 
+/** The number of run seeds that belong to each of the grader's base seeds. */
+const seedsPerBase = 1_000_000;
+
 export interface ClusterPlan {
   readonly members: readonly NodeId[];
   /** Servers that start with an empty configuration and wait to be added. */
@@ -40,6 +43,8 @@ export class RaftCluster {
   configuredAt = 0;
   /** Servers whose removal is committed. The grader shuts them down. */
   readonly removed = new Set<NodeId>();
+  /** A small number that is 0 only under base seed 0. It varies scripted runs, so that answers can't be memorized. */
+  readonly variation: number;
   readonly #plan: ClusterPlan;
   /** The index of each command that a server has applied. */
   readonly #indexes = new Map<string, number>();
@@ -49,6 +54,7 @@ export class RaftCluster {
 
   constructor(context: ScenarioContext, plan: ClusterPlan) {
     this.#plan = plan;
+    this.variation = context.seed < seedsPerBase ? 0 : 1 + (Math.floor(context.seed / seedsPerBase) % 9);
     this.members = plan.members;
     this.ids = [...plan.members, ...(plan.joining ?? [])];
     const { isDurable } = plan;
@@ -72,7 +78,11 @@ export class RaftCluster {
 
   /** Returns the nodes, applications and invariants for the simulator. */
   build(): Cluster<Exercise> & { readonly invariants: readonly Invariant[] } {
-    const settings = { ...config, ...this.#plan.config };
+    const settings = {
+      ...config,
+      electionMaxMs: config.electionMaxMs - this.variation,
+      ...this.#plan.config,
+    };
     const nodes = this.ids.map((id) => {
       const own = { ...settings, members: this.#initialMembers(id) };
       return [id, (work: Exercise) => new work.Raft(own)] as const;

@@ -25,13 +25,14 @@ export class ScriptDriver {
   readonly #blockedLinks = new Set<string>();
   #sim: Simulation | undefined;
   #event: SimEvent | undefined;
-  #commandCount = 0;
+  #commandCount: number;
   #isRunning = false;
   #script: Script | undefined;
   readonly #createScript: (driver: ScriptDriver) => Script;
 
   constructor(cluster: RaftCluster, createScript: (driver: ScriptDriver) => Script) {
     this.cluster = cluster;
+    this.#commandCount = 100 * cluster.variation;
     this.#createScript = createScript;
   }
 

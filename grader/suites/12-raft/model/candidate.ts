@@ -1,0 +1,262 @@
+import type { NodeId } from "#lib/sim";
+import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
+import { maxBatchMs } from "../../../testkit/index.ts";
+import {
+  compareLogs,
+  describeLastEntry,
+  findConfiguration,
+  getLastEntry,
+  isMajority,
+  listIds,
+  type WholeLog,
+} from "./logs.ts";
+import { fail, lagMs, self } from "./setup.ts";
+import type { LogVersion, ServerInput, ServerState } from "./state.ts";
+
+/** An election, or the rounds of PreVote for one term. */
+interface Poll {
+  readonly term: number;
+  readonly log: LogVersion;
+  readonly asked: Set<NodeId>;
+  /** The time of each server's latest grant. */
+  readonly grants: Map<NodeId, number>;
+  readonly denials: Set<NodeId>;
+  lastAskedMs: number;
+}
+
+/** The rules for the election timer, and for starting and winning elections. */
+export class CandidateRules {
+  election: Poll | undefined;
+  preVote: Poll | undefined;
+  /** The time at which each election, or first round of PreVote, started. */
+  readonly startTimes: number[] = [];
+  readonly #state: ServerState;
+  /** The election timer was last reset between these two times. */
+  #earliestReset = { atMs: 0, cause: "" };
+  #latestReset = { atMs: 0, cause: "" };
+
+  constructor(state: ServerState) {
+    this.#state = state;
+  }
+
+  onStart(): void {
+    this.election = undefined;
+    this.preVote = undefined;
+    this.#earliestReset = { atMs: this.#state.node.nowMs, cause: "started" };
+    this.allowReset("started");
+  }
+
+  /** Records that the server may have reset its election timer just now. */
+  allowReset(cause: string): void {
+    this.#latestReset = { atMs: this.#state.node.nowMs, cause };
+  }
+
+  onSettled({ didResetTimer, atMs, from, message }: ServerInput): void {
+    if (!didResetTimer || !("term" in message)) return;
+    const isVote = message.type === "RequestVote";
+    if (!isVote) this.#state.contact = { atMs, term: message.term };
+    const cause = isVote ? `voted for ${from}` : `got ${message.type} from its leader`;
+    if (atMs > this.#earliestReset.atMs) this.#earliestReset = { atMs, cause };
+  }
+
+  checkTimeout(): void {
+    const state = this.#state;
+    if (state.mayBeLeading) this.allowReset("stopped leading");
+    const { electionMaxMs } = state.config;
+    const { atMs, cause } = this.#latestReset;
+    const elapsedMs = state.node.nowMs - atMs;
+    if (elapsedMs <= electionMaxMs + lagMs + maxBatchMs || !this.#mustCampaign()) return;
+    fail(
+      `Missed election timeout: ${self} ${cause} at ${atMs} ms, and has had no reason to reset its election timer since. Expected a new ${state.config.preVote ? "round of PreVote" : "election"} within electionMaxMs = ${electionMaxMs} ms, got none in ${elapsedMs} ms (invariant 10)`,
+    );
+  }
+
+  /** Returns whether the server is a member, or is being removed by a change that isn't committed. */
+  #mustCampaign(): boolean {
+    const { log, config, cluster } = this.#state;
+    const { members, index } = log.configuration;
+    if (members.includes(self)) return true;
+    if (index <= cluster.committed.length) return false;
+    return findConfiguration(log.entries, config.members, index - 1).members.includes(self);
+  }
+
+  #checkTimerExpired(action: string): void {
+    const state = this.#state;
+    const { nowMs } = state.node;
+    const { atMs, cause } = this.#earliestReset;
+    const { electionMinMs } = state.config;
+    if (nowMs - atMs < electionMinMs) {
+      fail(
+        `Premature election: ${self} ${cause}, and ${action} only ${nowMs - atMs} ms later. Expected it to wait at least electionMinMs = ${electionMinMs} ms`,
+      );
+    }
+    this.#earliestReset = { atMs: nowMs - maxBatchMs, cause: action };
+    this.startTimes.push(nowMs);
+  }
+
+  /** Checks that the server may ask for votes or pre-votes for `term`, and returns the new poll. */
+  #startPoll(term: number, action: string, log: LogVersion): Poll {
+    const state = this.#state;
+    if (state.isLeading)
+      fail(
+        `${self} is the leader of term ${state.ownTerm?.term}, but it ${action}. Expected a leader to have no election timeout`,
+      );
+    if (state.ownTerm) state.ownTerm.isOver = true;
+    if (!(term > state.minTerm && term <= state.maxTerm + 1)) {
+      const citation = term < state.sentTerm ? " (invariant 7)" : "";
+      fail(
+        `${self} ${action}, but it was in term ${term > state.minTerm ? state.maxTerm : state.minTerm}. Expected the next term${citation}`,
+      );
+    }
+    if (log.configuration.members.length === 0)
+      fail(`${self} ${action}, but its configuration is empty. Expected it to wait until it is added`);
+    return {
+      term,
+      log,
+      asked: new Set(),
+      grants: new Map(),
+      denials: new Set(),
+      lastAskedMs: state.node.nowMs,
+    };
+  }
+
+  #startElection(term: number, log: LogVersion): Poll {
+    const state = this.#state;
+    const action = `started an election for term ${term}`;
+    const election = this.#startPoll(term, action, log);
+    const { members } = log.configuration;
+    if (!state.config.preVote || isMajority(members, (id) => id === self)) this.#checkTimerExpired(action);
+    else {
+      const poll = this.#getOpenPreVote(term);
+      const granters = members.filter(
+        (id) => id === self || (poll?.grants.get(id) ?? -1) >= (state.contact?.atMs ?? 0),
+      );
+      if (!isMajority(members, (id) => granters.includes(id))) {
+        const since = state.contact ? " since it last heard from a leader" : "";
+        fail(
+          `Disruptive election: ${self} ${action}, with pre-votes for that term from only ${listIds(granters)}${since}. Expected it to wait for a majority of ${listIds(members)}`,
+        );
+      }
+    }
+    this.allowReset(action);
+    state.allowTerm(term);
+    this.preVote = undefined;
+    this.election = election;
+    return election;
+  }
+
+  /** Returns the PreVote in progress for `term`, unless a leader has interrupted it. */
+  #getOpenPreVote(term: number): Poll | undefined {
+    const poll = this.preVote;
+    return poll?.term === term && poll.lastAskedMs >= (this.#state.contact?.atMs ?? 0) ? poll : undefined;
+  }
+
+  onRequest(to: NodeId, request: RequestVote | PreVote): void {
+    const state = this.#state;
+    const { type, term } = request;
+    const log = state.logs.findLast(({ entries }) => compareLogs(request, getLastEntry(entries)) === 0);
+    if (!log) {
+      fail(
+        `${self}'s log ${describeLastEntry(getLastEntry(state.log.entries))}. Expected its ${type} to say so, got lastLogIndex ${request.lastLogIndex} and lastLogTerm ${request.lastLogTerm}`,
+      );
+    }
+    const poll = type === "PreVote" ? this.#continuePreVote(term, log) : this.#continueElection(term, log);
+    const { members } = poll.log.configuration;
+    if (to === self || !members.includes(to))
+      fail(
+        `${self} sent ${type} to ${to}. Expected it to ask only the other members of its latest configuration, ${listIds(members)}`,
+      );
+    poll.lastAskedMs = state.node.nowMs;
+    poll.asked.add(to);
+    if (poll.asked.size > 1) return;
+    const listMissing = () => members.filter((id) => id !== self && !poll.asked.has(id));
+    state.expectSoon(
+      () => listMissing().length === 0 || state.maxTerm > term || state.mayBeLeading,
+      () =>
+        `${self}'s configuration is ${listIds(members)}. Expected it to send every other member ${type} for term ${term}, but it left out ${listIds(listMissing())}`,
+    );
+  }
+
+  #continueElection(term: number, log: LogVersion): Poll {
+    return this.election?.term === term ? this.election : this.#startElection(term, log);
+  }
+
+  #continuePreVote(term: number, log: LogVersion): Poll {
+    const action = `sent PreVote for term ${term}`;
+    if (!this.#state.config.preVote)
+      fail(`${self} ${action}, but config.preVote is false. Expected RequestVote`);
+    const open = this.#getOpenPreVote(term);
+    const fresh = this.#startPoll(term, action, log);
+    // A new round for the same term looks just like a retransmission.
+    if (!open) this.#checkTimerExpired(action);
+    this.allowReset(action);
+    this.preVote =
+      open?.log.entries === log.entries ? open : { ...fresh, grants: open?.grants ?? fresh.grants };
+    return this.preVote;
+  }
+
+  onVote(from: NodeId, { term, voteGranted }: RequestVoteReply): void {
+    const state = this.#state;
+    const { election } = this;
+    if (election?.term !== term) return;
+    if (voteGranted) election.grants.set(from, state.node.nowMs);
+    else election.denials.add(from);
+    const { members } = election.log.configuration;
+    const hasVoted = (id: NodeId) => id === self || (election.grants.has(id) && !election.denials.has(id));
+    const mayHaveGivenUp = () =>
+      state.maxTerm > term ||
+      this.preVote !== undefined ||
+      state.cluster.rivalTerms.some((rival) => rival.term === term);
+    state.expectSoon(
+      () => !isMajority(members, hasVoted) || state.ownTerm?.term === term || mayHaveGivenUp(),
+      () =>
+        `${self} has the votes of ${listIds(members.filter(hasVoted))} in term ${term}, which are a majority of ${listIds(members)}. Expected it to become the leader, but it didn't (invariant 10)`,
+    );
+  }
+
+  onPreVote(from: NodeId, { term, voteGranted }: PreVoteReply): void {
+    const state = this.#state;
+    const poll = this.preVote;
+    if (!voteGranted || poll?.term !== term) return;
+    poll.grants.set(from, state.node.nowMs);
+    const { members } = poll.log.configuration;
+    const askedMs = poll.lastAskedMs;
+    const hasGranted = (id: NodeId) => id === self || (poll.grants.get(id) ?? -1) >= askedMs;
+    if (!isMajority(members, hasGranted)) return;
+    state.expectSoon(
+      () =>
+        state.maxTerm >= term ||
+        state.maybeContactMs >= askedMs - lagMs ||
+        this.#latestReset.atMs > askedMs ||
+        this.#latestReset.cause.startsWith("voted"),
+      () =>
+        `${self} has pre-votes for term ${term} from ${listIds(members.filter(hasGranted))}, which are a majority of ${listIds(members)}. Expected it to start the election, but it didn't (invariant 10)`,
+    );
+  }
+
+  /** Checks the first sign that the server leads `term`, and returns the log with which it won. */
+  onWin(term: number): WholeLog {
+    const state = this.#state;
+    const soleLog = state.logs.findLast(({ configuration }) =>
+      isMajority(configuration.members, (id) => id === self),
+    );
+    const isNew = this.election?.term !== term;
+    const election = isNew && soleLog ? this.#startElection(term, soleLog) : this.election;
+    const summary = `${self} is acting as the leader of term ${term}`;
+    if (election?.term !== term)
+      fail(`${summary}, but it hasn't asked for votes in that term since it started (invariant 1)`);
+    const { members } = election.log.configuration;
+    const voters = members.filter((id) => id === self || election.grants.has(id));
+    if (!isMajority(members, (id) => voters.includes(id))) {
+      fail(
+        `Split brain: ${summary}, with votes in that term from only ${listIds(voters)}. Expected it to wait for a majority of ${listIds(members)} (invariant 1)`,
+      );
+    }
+    if (state.contact?.term === term)
+      fail(
+        `${summary}, but it has already accepted another leader of that term. Expected it to have stopped being a candidate (invariant 1)`,
+      );
+    this.preVote = undefined;
+    return election.log.entries;
+  }
+}

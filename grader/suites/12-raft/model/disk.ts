@@ -1,0 +1,222 @@
+import { canonical, type DiskWrite, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { AppendEntries, Entry, RaftMessage } from "#protocol/12-raft";
+import { readSenderTerm } from "../cluster/invariants.ts";
+import { describeLog, describeRange, getTerm } from "./logs.ts";
+import { fail, lagMs, self } from "./setup.ts";
+import type { ServerInput, ServerState } from "./state.ts";
+
+/**
+ * The rules for the server's disk. Every change to the log needs a reason, and whatever a message asserts must be
+ * durable. The model doesn't know which keys the server uses, so it only checks that some were saved in time.
+ */
+export class DiskRules {
+  readonly #state: ServerState;
+  readonly #onOwnEntry: (index: number, entry: Entry) => void;
+  /** The `saveCount` at which the server first had the chance to persist a term, a vote or a snapshot. */
+  readonly #firstChances = new Map<string, number>();
+  /** The last indexes of the snapshots that the server has been given. */
+  readonly #snapshots = new Set<number>();
+  #hasUnsyncedKeys = false;
+  #startsAtOne = false;
+
+  constructor(state: ServerState, onOwnEntry: (index: number, entry: Entry) => void) {
+    this.#state = state;
+    this.#onOwnEntry = onOwnEntry;
+  }
+
+  onDeliver({ from, message, minTerm, maxTerm, minCommit, atMs }: ServerInput): void {
+    const state = this.#state;
+    const term = readSenderTerm(message) ?? 0;
+    if (term > maxTerm) this.#offer(`term ${term}`);
+    if (message.type === "RequestVote") this.#offer(`vote ${from} ${term}`);
+    let index = 0;
+    if (
+      message.type === "InstallSnapshot" &&
+      term >= minTerm &&
+      message.snapshot.lastIncludedIndex > minCommit
+    )
+      index = message.snapshot.lastIncludedIndex;
+    if (
+      message.type === "Compact" &&
+      (message.lastIncludedIndex <= state.maxCommit || state.recent.length > 1)
+    )
+      index = message.lastIncludedIndex;
+    if (index <= state.log.base) return;
+    state.changedMs = atMs;
+    this.#snapshots.add(index);
+    this.#offer(`snapshot ${index}`);
+  }
+
+  #offer(fact: string): void {
+    if (!this.#firstChances.has(fact)) this.#firstChances.set(fact, this.#state.saveCount);
+  }
+
+  #isUnsaved(fact: string): boolean {
+    return this.#state.setup.has.persistence && this.#firstChances.get(fact) === this.#state.saveCount;
+  }
+
+  hasSnapshot(index: number): boolean {
+    return this.#snapshots.has(index);
+  }
+
+  onSend(to: NodeId, message: RaftMessage, term: number | undefined): void {
+    const { sentTerm, votes } = this.#state;
+    // The server may have started its own election for the term just before the message arrived.
+    if (
+      term !== undefined &&
+      term > sentTerm &&
+      votes.get(term) !== self &&
+      this.#isUnsaved(`term ${term}`)
+    ) {
+      fail(
+        `Term not durable: ${self} sent ${message.type} for term ${term}, but it has persisted nothing since it learned of that term. Expected a write and a sync first, or a crash could make it forget the term (invariant 8)`,
+      );
+    }
+    if (message.type === "RequestVoteReply" && message.voteGranted && this.#isUnsaved(`vote ${to} ${term}`)) {
+      fail(
+        `Vote not durable: ${self} voted for ${to} in term ${term}, but it has persisted nothing since the request arrived. Expected a write and a sync first, or a crash could make it forget the vote (invariant 8)`,
+      );
+    }
+    if (message.type === "Restore") this.#checkSnapshotSaved(message.lastIncludedIndex, "sent Restore");
+  }
+
+  onSync(): void {
+    const state = this.#state;
+    if (this.#hasUnsyncedKeys) state.saveCount++;
+    this.#hasUnsyncedKeys = false;
+    this.#checkNeeded("synced");
+    state.durableIndex = state.log.entries.length;
+  }
+
+  onWrite(change: DiskWrite): void {
+    if (change.write === "append") this.#onAppend(change.entry as unknown as Entry);
+    else if (change.write === "truncate") this.#onTruncate(change.index);
+    else if (change.write === "dropHead") this.#onDropHead(change.index - 1);
+    else {
+      this.#hasUnsyncedKeys = true;
+      this.#checkNeeded("wrote to");
+    }
+  }
+
+  #checkNeeded(verb: string): void {
+    const state = this.#state;
+    // A term that no message has carried yet may be persisted late, and so may a leader's own entries.
+    const isSaveOwed = state.maxTerm > state.sentTerm || state.durableIndex < state.log.entries.length;
+    if (!state.setup.checksDiskUse || isSaveOwed) return;
+    const { nowMs } = state.node;
+    const last = state.recent.at(-1);
+    const cause = last ? `After ${last.message.type} from ${last.from}` : "On a timer";
+    state.expectSoon(
+      () => state.changedMs >= nowMs - lagMs,
+      () =>
+        `Needless disk I/O: ${cause}, ${self} ${verb} its disk at ${nowMs} ms, although its term, vote and log were unchanged. Expected no disk access`,
+    );
+  }
+
+  /** Returns the recent AppendEntries that weren't certainly stale, and that carry an entry for `index`. */
+  #listRequestsFor(index: number): { readonly entry: Entry; readonly request: AppendEntries }[] {
+    return this.#state.listRecent("AppendEntries").flatMap(({ message: request, minTerm }) => {
+      const entry = request.entries[index - request.prevLogIndex - 1];
+      return entry && request.term >= minTerm ? [{ entry, request }] : [];
+    });
+  }
+
+  #onAppend(entry: Entry): void {
+    const state = this.#state;
+    const { entries, base } = state.log;
+    const index = entries.length + 1;
+    if (!this.#startsAtOne)
+      fail(`${self} appended an entry at index 0. Expected its log to start at index 1`);
+    const isFromLeader = this.#listRequestsFor(index).some(({ entry: sent, request }) => {
+      const termBefore = request.entries[index - request.prevLogIndex - 2]?.term ?? request.prevLogTerm;
+      return getTerm(entries, index - 1) === termBefore && canonical(sent) === canonical(entry);
+    });
+    if (!isFromLeader) {
+      const isRivalTerm = state.cluster.rivalTerms.some(({ term }) => term === entry?.term);
+      if (isRivalTerm || !(entry?.term >= state.minTerm)) {
+        fail(
+          `Diverged log: ${self} has ${describeLog(entries)}, and appended ${formatValue(entry)} at index ${index}. Expected it to append only what a current leader sent for that index, after the same entry as in the leader's log (invariant 3)`,
+        );
+      }
+      this.#onOwnEntry(index, entry);
+    }
+    state.changedMs = state.node.nowMs;
+    state.setLog([...entries, entry], base);
+  }
+
+  #onTruncate(from: number): void {
+    const state = this.#state;
+    const { entries, base } = state.log;
+    const index = Math.max(from, base + 1);
+    if (index > entries.length) return;
+    const hasConflict = this.#listRequestsFor(index).some(
+      ({ entry }) => entry.term !== getTerm(entries, index),
+    );
+    if (!hasConflict) {
+      const { committed } = state.cluster;
+      const snapshot = [...this.#snapshots].findLast(
+        (last) =>
+          last > base && last <= committed.length && getTerm(entries, last) !== getTerm(committed, last),
+      );
+      if (snapshot === undefined) {
+        fail(
+          `Lost entries: ${self} has ${describeLog(entries)}, and truncated ${describeRange(index, entries.length)}. Expected it to keep them, because nothing from a current leader conflicts with entry ${index} (invariant ${state.isLeading ? 2 : 4})`,
+        );
+      }
+      const isAnySaved = [...this.#snapshots].some(
+        (last) => last > base && !this.#isUnsaved(`snapshot ${last}`),
+      );
+      if (!isAnySaved) this.#checkSnapshotSaved(snapshot, "discarded its log");
+    }
+    state.changedMs = state.node.nowMs;
+    state.durableIndex = Math.min(state.durableIndex, index - 1);
+    state.setLog(entries.slice(0, index - 1), base);
+  }
+
+  #onDropHead(last: number): void {
+    const state = this.#state;
+    const { entries, base } = state.log;
+    this.#startsAtOne ||= last >= 0;
+    if (last <= base) return;
+    const { committed } = state.cluster;
+    const action = `discarded its log through entry ${last}`;
+    if (!this.#snapshots.has(last) || last > committed.length) {
+      fail(
+        `Lost entries: ${self} ${action}. Expected it to discard exactly what a snapshot of committed entries covers, but it has no such snapshot that ends there (invariant 5)`,
+      );
+    }
+    this.#checkSnapshotSaved(last, action);
+    const isMatch = getTerm(entries, last) === getTerm(committed, last);
+    if (!isMatch && entries.length > last) {
+      fail(
+        `Diverged log: ${self} ${action}, which is from term ${getTerm(entries, last)} in its log and from term ${getTerm(committed, last)} in the snapshot. Expected it to have discarded ${describeRange(last + 1, entries.length)} first, but it kept them (invariant 3)`,
+      );
+    }
+    state.changedMs = state.node.nowMs;
+    state.durableIndex = Math.max(state.durableIndex, last);
+    state.setLog(isMatch ? entries : committed.slice(0, last), last);
+  }
+
+  #checkSnapshotSaved(last: number, action: string): void {
+    if (!this.#isUnsaved(`snapshot ${last}`)) return;
+    fail(
+      `Snapshot not durable: ${self} ${action}, but it has persisted nothing since it got the snapshot through entry ${last}. Expected it to write and sync the snapshot first (invariant 8)`,
+    );
+  }
+
+  /** Resets the log to what survived. */
+  onCrash(): void {
+    const state = this.#state;
+    const { first, entries } = state.node.harness.disk;
+    const base = Math.max(0, first - 1);
+    for (const fact of this.#firstChances.keys())
+      if (fact.startsWith("term")) this.#firstChances.delete(fact);
+    state.logs = [];
+    state.setLog(state.cluster.committed.slice(0, base).concat(entries as unknown as Entry[]), base);
+    state.durableIndex = state.log.entries.length;
+    // Unsynced writes may have survived, and the server doesn't have to repeat those.
+    if (this.#hasUnsyncedKeys) state.saveCount++;
+    this.#hasUnsyncedKeys = false;
+  }
+}

@@ -1,0 +1,269 @@
+import { canonical, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { AppendEntries, Entry, InstallSnapshot } from "#protocol/12-raft";
+import { assertEqual } from "../../../testkit/index.ts";
+import {
+  describeAppend,
+  describeLog,
+  findConfiguration,
+  findMajorityValue,
+  getEndIndex,
+  getTerm,
+  listIds,
+  type WholeLog,
+} from "./logs.ts";
+import { FollowerProgress, type FollowerReply } from "./progress.ts";
+import { fail, lagMs, self } from "./setup.ts";
+import type { OwnTerm, ServerInput, ServerState } from "./state.ts";
+
+/** The rules for a term that the server has won: what it sends, what it commits, and when it steps down. */
+export class LeaderRules implements OwnTerm {
+  readonly term: number;
+  /** The leader's log, which may be ahead of its disk. */
+  readonly log: Entry[];
+  isOver = false;
+  mayBeOver = false;
+  isAnnounced = false;
+  /** Says why the server must have stepped down, if it must have. */
+  endReason = "";
+  members: readonly NodeId[] = [];
+  readonly #state: ServerState;
+  readonly #onNewEntry: (entry: Entry) => void;
+  readonly #followers: ReadonlyMap<NodeId, FollowerProgress>;
+  /** The times at which the entries after `#settledIndex` were appended. */
+  readonly #appendTimes: number[] = [];
+  #settledIndex: number;
+  #configurationIndex: number;
+  #configuredMs = 0;
+  #updatedMs = -1;
+  /** The last times at which CheckQuorum allowed the leader to step down, and at which it showed that it hadn't. */
+  #doubtMs = Number.NEGATIVE_INFINITY;
+  #lastSendMs: number;
+
+  constructor(state: ServerState, term: number, log: WholeLog, onNewEntry: (entry: Entry) => void) {
+    this.#state = state;
+    this.#onNewEntry = onNewEntry;
+    this.term = term;
+    this.log = [...log];
+    this.#settledIndex = log.length;
+    this.#lastSendMs = state.node.nowMs;
+    this.#followers = new Map(state.setup.peerIds.map((id) => [id, new FollowerProgress(id, state)]));
+    const { members, index } = findConfiguration(log, state.config.members);
+    this.#configurationIndex = index;
+    this.#configure(members, "it won the election");
+    for (const [id, follower] of this.#followers)
+      if (!members.includes(id)) follower.rememberedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  #getFollower(id: NodeId): FollowerProgress {
+    return this.#followers.get(id) as FollowerProgress;
+  }
+
+  #configure(members: readonly NodeId[], cause: string): void {
+    for (const [id, follower] of this.#followers) {
+      if (members.includes(id) && !this.members.includes(id)) follower.join(this.log.length, cause);
+      if (!members.includes(id) && this.members.includes(id)) follower.leave();
+    }
+    this.members = members;
+    this.#configuredMs = this.#state.node.nowMs;
+  }
+
+  /** Records an entry that the leader has written or sent. */
+  onEntry(index: number, entry: Entry): void {
+    if (index <= this.log.length) {
+      const known = this.log[index - 1];
+      if (known === entry || canonical(known) === canonical(entry)) return;
+      fail(
+        `Diverged log: entry ${index} in the log of ${self}, the leader of term ${this.term}, is ${formatValue(known)}. Expected it to send or store the same entry there, got ${formatValue(entry)} (invariant 3)`,
+      );
+    }
+    if (entry?.term !== this.term)
+      fail(
+        `${self} leads term ${this.term}. Expected its new entry ${index} to be from that term, got ${formatValue(entry)} (invariant 3)`,
+      );
+    this.#onNewEntry(entry);
+    if ("members" in entry) {
+      this.#configurationIndex = index;
+      this.#configure(entry.members, `it changed the configuration to ${listIds(entry.members)}`);
+    }
+    this.log.push(entry);
+    this.#appendTimes.push(this.#state.node.nowMs);
+    for (const follower of this.#followers.values()) follower.onNewEntry(index);
+  }
+
+  onRequest(to: NodeId, request: AppendEntries | InstallSnapshot): void {
+    const state = this.#state;
+    if (!this.isAnnounced)
+      fail(
+        `${self} sent ${to} ${request.type} for term ${this.term}. Expected it to send its application BecameLeader first`,
+      );
+    if (this.isOver)
+      fail(
+        `${self} is still sending ${request.type} for term ${this.term}. Expected it to have stepped down, because ${this.endReason}`,
+      );
+    if (request.type === "AppendEntries") this.#checkAppend(request);
+    else this.#checkSnapshot(request);
+    const follower = this.#followers.get(to);
+    const wasMember = () => state.logs.some(({ configuration }) => configuration.members.includes(to));
+    // A removed member's late reply may still be answered.
+    if (
+      !follower ||
+      !(this.members.includes(to) || wasMember() || state.recent.some(({ from }) => from === to))
+    )
+      fail(
+        `${self} sent ${request.type} to ${to}. Expected it to send only to the other members of its latest configuration, ${listIds(this.members)}`,
+      );
+    follower.onRequest(request);
+    this.#lastSendMs = state.node.nowMs;
+  }
+
+  #checkAppend(request: AppendEntries): void {
+    const state = this.#state;
+    const { prevLogIndex, prevLogTerm, entries, leaderCommit } = request;
+    if (!Array.isArray(entries))
+      fail(`Expected the entries in ${self}'s AppendEntries to be an array, got ${formatValue(entries)}`);
+    if (prevLogTerm === undefined || getTerm(this.log, prevLogIndex) !== prevLogTerm) {
+      fail(
+        `${self} has ${describeLog(this.log)}, and sent ${describeAppend(request)}. Expected prevLogIndex and prevLogTerm to identify an entry of its log (invariant 3)`,
+      );
+    }
+    const { maxEntries } = state.config;
+    if (entries.length > maxEntries)
+      fail(
+        `Oversized batch: ${self} sent ${describeAppend(request)}. Expected at most maxEntries = ${maxEntries} entries, got ${entries.length}`,
+      );
+    for (const [i, entry] of entries.entries()) this.onEntry(prevLogIndex + 1 + i, entry);
+    if (leaderCommit > state.maxCommit) this.updateMaxCommit();
+    if (leaderCommit > state.maxCommit)
+      fail(
+        `Premature commit: ${self} sent leaderCommit ${leaderCommit}, but ${this.describeReplicas(leaderCommit)}. Expected at most ${state.maxCommit} (invariant 4)`,
+      );
+    if (!(leaderCommit >= Math.min(state.minCommit, getEndIndex(request))))
+      fail(
+        `${self} leads term ${this.term}, and knows that entry ${state.minCommit} is committed. Expected its AppendEntries to say so, got leaderCommit ${leaderCommit} (invariant 10)`,
+      );
+  }
+
+  #checkSnapshot({ snapshot }: InstallSnapshot): void {
+    const { logs, log, config, setup } = this.#state;
+    const last = logs.find(({ base }) => base > 0 && base === snapshot?.lastIncludedIndex)?.base ?? log.base;
+    const { members, index } = findConfiguration(this.log, config.members, last);
+    const expected = {
+      lastIncludedIndex: last,
+      lastIncludedTerm: getTerm(this.log, last),
+      // A snapshot from a server that started with no configuration has none either.
+      members: index === 0 && setup.has.membership && snapshot?.members?.length === 0 ? [] : members,
+      data: setup.getState(last),
+    };
+    assertEqual(
+      snapshot,
+      expected,
+      `${self} has compacted its log through entry ${last}. The snapshot that it sent`,
+    );
+  }
+
+  onReply(from: NodeId, reply: FollowerReply): void {
+    if (reply.term !== this.term) return;
+    const isUseful = this.#getFollower(from).onReply(reply, this.#settledIndex);
+    // Any progress may advance the commit index, which the leader may announce to everyone.
+    if (isUseful || !this.#state.setup.has.batching)
+      for (const follower of this.#followers.values()) follower.markBusy();
+    this.updateMaxCommit();
+  }
+
+  onSettled({ from, message, atMs, wasLeading }: ServerInput): void {
+    const isAck =
+      message.type === "InstallSnapshotReply" || (message.type === "AppendEntriesReply" && message.success);
+    if (!isAck || message.term !== this.term || !wasLeading) return;
+    const follower = this.#getFollower(from);
+    if (follower.joinedMs !== undefined && follower.joinedMs < atMs)
+      follower.minMatch = Math.max(follower.minMatch ?? 0, message.matchIndex);
+  }
+
+  /** Raises the highest index that the leader may consider committed. */
+  updateMaxCommit(): void {
+    const state = this.#state;
+    if (state.maxCommit >= this.log.length || state.minTerm > this.term) return;
+    const getMatch = (id: NodeId) => (id === self ? this.#storedIndex : this.#getFollower(id).maxMatch);
+    for (const members of new Set([
+      this.members,
+      ...state.logs.map(({ configuration }) => configuration.members),
+    ])) {
+      const index = findMajorityValue(members, getMatch);
+      if (index <= state.maxCommit || getTerm(this.log, index) !== this.term) continue;
+      state.maxCommit = index;
+      state.cluster.commit(this.log, index);
+    }
+  }
+
+  get #storedIndex(): number {
+    const { setup, durableIndex } = this.#state;
+    return setup.has.persistence ? Math.min(durableIndex, this.log.length) : this.log.length;
+  }
+
+  /** Explains why an entry isn't committed. */
+  describeReplicas(index: number): string {
+    const term = getTerm(this.log, index);
+    if (term === undefined) return `its log ends at entry ${this.log.length}`;
+    const holders = this.members.filter(
+      (id) => (id === self ? this.#storedIndex : this.#getFollower(id).maxMatch) >= index,
+    );
+    const verb = this.#state.setup.has.persistence ? "durable" : "stored";
+    const where = `entry ${index} is known to be ${verb} on ${listIds(holders)} out of ${listIds(this.members)}`;
+    return term === this.term
+      ? where
+      : `${where}, and it is from term ${term}, with nothing from term ${this.term} committed after it`;
+  }
+
+  /** Brings the bounds up to date, and checks the deadlines that depend on them. */
+  update(): void {
+    if (this.isOver) return;
+    const state = this.#state;
+    const { nowMs } = state.node;
+    state.maybeContactMs = nowMs;
+    for (; (this.#appendTimes[0] ?? nowMs) < nowMs - lagMs; this.#appendTimes.shift()) this.#settledIndex++;
+    if (state.minTerm > this.term) return this.#end(`it has seen term ${state.minTerm}`);
+    // The deadlines and the settled replies change only with the time.
+    const isLater = nowMs > this.#updatedMs;
+    this.#updatedMs = nowMs;
+    if (isLater && state.config.preVote) this.#checkQuorum();
+    const mayLackQuorum = this.#doubtMs + lagMs >= this.#lastSendMs;
+    const isLeaving = !this.members.includes(self);
+    this.mayBeOver = mayLackQuorum || (isLeaving && state.maxCommit >= this.#configurationIndex);
+    if (!isLater) return;
+    if (!mayLackQuorum && state.maxTerm <= this.term) this.#updateMinCommit(isLeaving);
+    if (state.isLeading) for (const follower of this.#followers.values()) follower.checkDue(this.term);
+  }
+
+  #updateMinCommit(isLeaving: boolean): void {
+    const state = this.#state;
+    const configurationIndex = this.#configurationIndex;
+    if (state.minCommit >= this.#settledIndex || configurationIndex > this.#settledIndex) return;
+    if (isLeaving && state.minCommit >= configurationIndex) return;
+    const getMatch = (id: NodeId) =>
+      id === self ? this.#settledIndex : (this.#getFollower(id).minMatch ?? 0);
+    const index = findMajorityValue(this.members, getMatch);
+    if (index < configurationIndex || getTerm(this.log, index) !== this.term) return;
+    state.minCommit = Math.max(state.minCommit, isLeaving ? configurationIndex : index);
+    if (isLeaving) this.#end(`entry ${configurationIndex}, which removes it from the cluster, is committed`);
+  }
+
+  #checkQuorum(): void {
+    const { node, config, logs } = this.#state;
+    const { nowMs } = node;
+    const findQuorumMs = (members: readonly NodeId[], field: "repliedMs" | "rememberedMs") =>
+      findMajorityValue(members, (id) => (id === self ? nowMs : this.#getFollower(id)[field]));
+    for (const members of new Set([this.members, ...logs.map(({ configuration }) => configuration.members)]))
+      if (nowMs - findQuorumMs(members, "rememberedMs") > config.electionMaxMs - lagMs) this.#doubtMs = nowMs;
+    const silentMs = nowMs - Math.max(this.#configuredMs, findQuorumMs(this.members, "repliedMs"));
+    if (silentMs > 2 * config.electionMaxMs + lagMs)
+      this.#end(
+        `no majority of ${listIds(this.members)} replied for ${silentMs} ms, and electionMaxMs is ${config.electionMaxMs} (invariant 10)`,
+      );
+  }
+
+  #end(reason: string): void {
+    this.isOver = true;
+    this.endReason = reason;
+  }
+}

@@ -1,0 +1,176 @@
+import type { NodeId } from "#lib/sim";
+import type {
+  AppendEntries,
+  AppendEntriesReply,
+  InstallSnapshot,
+  InstallSnapshotReply,
+} from "#protocol/12-raft";
+import { maxBatchMs } from "../../../testkit/index.ts";
+import { describeAppend, getEndIndex } from "./logs.ts";
+import { fail, lagMs, self } from "./setup.ts";
+import type { ServerState } from "./state.ts";
+
+export type FollowerReply = AppendEntriesReply | InstallSnapshotReply;
+
+/** A request that the leader owes a member. */
+interface DueRequest {
+  readonly sinceMs: number;
+  readonly withinMs: number;
+  readonly cause: string;
+  /** The new entry that the request should carry, if there is one. */
+  readonly index?: number;
+}
+
+/** A leader's knowledge of one other server in one term, and the rules for when and what it sends that server. */
+export class FollowerProgress {
+  /** The highest index that the server has acknowledged, including recent replies. */
+  maxMatch = 0;
+  /** The highest acknowledged index that the leader must remember, if there is one. */
+  minMatch: number | undefined;
+  /** The time of the last reply, and of the last one that the leader must remember. */
+  repliedMs: number;
+  rememberedMs: number;
+  /** The time since which the server has been a member, if it is one. */
+  joinedMs: number | undefined;
+  readonly #id: NodeId;
+  readonly #state: ServerState;
+  /** The lowest `prevLogIndex` that rejections can explain, until something is acknowledged. */
+  #lowestGuess = Number.POSITIVE_INFINITY;
+  #due: DueRequest | undefined;
+  #lastRequest: AppendEntries | InstallSnapshot | undefined;
+  #isAwaitingReply = false;
+  #wasRejected = false;
+  /** The last time at which the leader had a reason to send more than heartbeats, and its requests since then. */
+  #busyMs = 0;
+  #idleRequestCount = 0;
+
+  constructor(id: NodeId, state: ServerState) {
+    this.#id = id;
+    this.#state = state;
+    this.repliedMs = state.node.nowMs;
+    this.rememberedMs = state.node.nowMs;
+  }
+
+  join(lastIndex: number, cause: string): void {
+    this.joinedMs = this.#state.node.nowMs;
+    this.#lowestGuess = Math.min(this.#lowestGuess, lastIndex);
+    this.#due = { sinceMs: this.joinedMs, withinMs: maxBatchMs, cause };
+    this.markBusy();
+  }
+
+  /** Lets the leader forget everything about a server that it has removed. */
+  leave(): void {
+    this.joinedMs = undefined;
+    this.minMatch = undefined;
+    this.#lowestGuess = 0;
+    this.rememberedMs = Number.NEGATIVE_INFINITY;
+  }
+
+  markBusy(): void {
+    this.#busyMs = this.#state.node.nowMs;
+    this.#idleRequestCount = 0;
+  }
+
+  #expectRequest(withinMs: number, cause: string, index = 0): void {
+    const sinceMs = this.#state.node.nowMs;
+    if (!this.#due || sinceMs + withinMs < this.#due.sinceMs + this.#due.withinMs)
+      this.#due = { sinceMs, withinMs, cause, index };
+  }
+
+  onNewEntry(index: number): void {
+    this.markBusy();
+    if (!this.#isAwaitingReply && this.maxMatch >= this.#state.log.base)
+      this.#expectRequest(maxBatchMs, `it appended entry ${index} with no request outstanding`, index);
+  }
+
+  checkDue(term: number): void {
+    if (!this.#due || this.joinedMs === undefined) return;
+    const { sinceMs, withinMs, cause } = this.#due;
+    const elapsedMs = this.#state.node.nowMs - sinceMs;
+    if (elapsedMs <= withinMs + lagMs) return;
+    const limit = withinMs > lagMs ? `within heartbeatMs = ${withinMs} ms` : "right away";
+    fail(
+      `${self} leads term ${term}, and at ${sinceMs} ms ${cause}. Expected it to send ${this.#id} its next request ${limit}, got none in ${elapsedMs} ms (invariant 10)`,
+    );
+  }
+
+  /** Records a reply from the current term, and returns whether it may give the leader something to do. */
+  onReply(reply: FollowerReply, lastIndex: number): boolean {
+    const state = this.#state;
+    const last = this.#lastRequest;
+    this.repliedMs = state.node.nowMs;
+    if (this.joinedMs !== undefined) this.rememberedMs = this.repliedMs;
+    if (reply.type === "AppendEntriesReply" && !reply.success) return this.#onRejection(reply.hintIndex);
+    const { matchIndex } = reply;
+    const isUseful = matchIndex > (this.minMatch ?? -1) || this.#wasRejected;
+    const lastSent =
+      last?.type === "InstallSnapshot" ? last.snapshot.lastIncludedIndex : last && getEndIndex(last);
+    if (lastSent !== undefined && matchIndex >= Math.max(lastSent, this.maxMatch)) {
+      this.#isAwaitingReply = false;
+      const isBehind = matchIndex < lastIndex && matchIndex >= state.log.base;
+      if (state.setup.has.batching && isBehind && matchIndex > this.maxMatch)
+        this.#expectRequest(0, `${this.#id} acknowledged entry ${matchIndex} of ${lastIndex}`);
+    }
+    this.#wasRejected = false;
+    this.maxMatch = Math.max(this.maxMatch, matchIndex);
+    return isUseful;
+  }
+
+  #onRejection(hintIndex: number): boolean {
+    const last = this.#lastRequest;
+    // The leader may follow the hint, or back up by one entry per rejection as in Figure 2.
+    this.#lowestGuess = Math.max(0, Math.min(hintIndex, this.#lowestGuess - 1));
+    this.#wasRejected = true;
+    if (last?.type !== "AppendEntries") return true;
+    const { prevLogIndex } = last;
+    if (hintIndex < prevLogIndex && prevLogIndex > this.maxMatch)
+      this.#expectRequest(0, `${this.#id} rejected prevLogIndex ${prevLogIndex} with hintIndex ${hintIndex}`);
+    return prevLogIndex > (this.minMatch ?? 0);
+  }
+
+  onRequest(request: AppendEntries | InstallSnapshot): void {
+    const { node, config } = this.#state;
+    if (this.joinedMs !== undefined) this.#checkStart(request);
+    const { sinceMs, index = 0 } = this.#due ?? {};
+    // A request from the very handler that appended an entry has no excuse for omitting it.
+    const omitsEntry =
+      request.type === "AppendEntries" && request.entries.length === 0 && request.prevLogIndex < index;
+    if (!omitsEntry || sinceMs !== node.nowMs)
+      this.#due = {
+        sinceMs: node.nowMs,
+        withinMs: config.heartbeatMs,
+        cause: `it sent ${this.#id} ${request.type}`,
+      };
+    this.#lastRequest = request;
+    this.#isAwaitingReply = true;
+    const idleMs = node.nowMs - this.#busyMs;
+    if (idleMs <= lagMs) return;
+    const limit = 3 + Math.ceil((5 * idleMs) / config.heartbeatMs);
+    if (++this.#idleRequestCount > limit) {
+      fail(
+        `Message amplification: ${self} has sent ${this.#id} ${this.#idleRequestCount} requests in ${idleMs} ms, without a new entry or a reply that made progress. With heartbeatMs = ${config.heartbeatMs}, expected at most ${limit}`,
+      );
+    }
+  }
+
+  /** Checks that a request doesn't start further back than the follower's replies can explain. */
+  #checkStart(request: AppendEntries | InstallSnapshot): void {
+    const lowest = this.minMatch ?? this.#lowestGuess;
+    const isTooEarly =
+      request.type === "AppendEntries"
+        ? request.prevLogIndex < lowest
+        : request.snapshot.lastIncludedIndex <= lowest;
+    if (!isTooEarly) return;
+    const evidence =
+      this.minMatch === undefined
+        ? `nextIndex for ${this.#id} starts just past the leader's log, and its rejections can have lowered it only to ${lowest + 1}`
+        : `${this.#id} has acknowledged the log through entry ${lowest}`;
+    const sent =
+      request.type === "AppendEntries"
+        ? describeAppend(request)
+        : `a snapshot through entry ${request.snapshot.lastIncludedIndex}`;
+    fail(
+      `Needless retransmission: ${evidence}. Expected ${self} to send it AppendEntries with a prevLogIndex of at least ${lowest}, got ${sent}`,
+    );
+  }
+}

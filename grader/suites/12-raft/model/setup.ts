@@ -1,0 +1,95 @@
+import type { Json, NodeId } from "#lib/sim";
+import type { RaftConfig } from "#protocol/12-raft";
+import { AssertionFailure, type Choices, drawJson, maxBatchMs, vary } from "../../../testkit/index.ts";
+
+/** The server under test. */
+export const self = "n1";
+
+/** The longest from an input's arrival to its last effect: it may be queued, and then its effects may be batched. */
+export const lagMs = 2 * maxBatchMs;
+
+/** The features in the order in which parts 12.1 to 12.7 add them. */
+const features = [
+  "election",
+  "replication",
+  "persistence",
+  "compaction",
+  "membership",
+  "batching",
+  "preVote",
+] as const;
+
+export type RaftFeature = (typeof features)[number];
+
+/** The options with which a test runs the model. */
+export interface RaftModelOptions {
+  /** The latest feature to exercise. All the earlier ones are exercised with it. */
+  readonly through: RaftFeature;
+  /** The role in which the server spends most of its time. By default, it changes roles often. */
+  readonly role?: "follower" | "candidate" | "leader";
+  /** Keeps the server from crashing, although it should survive crashes by now. */
+  readonly withoutCrashes?: boolean;
+  /** Whether to fail on disk writes and syncs that change no persistent state. */
+  readonly checksDiskUse?: boolean;
+  /** Fixes some of the settings that each run would otherwise draw. */
+  readonly config?: Partial<RaftConfig>;
+}
+
+/** The parameters of one run. */
+export interface RaftSetup extends RaftModelOptions {
+  readonly has: { readonly [feature in RaftFeature]: boolean };
+  readonly config: RaftConfig;
+  /** The cluster's initial configuration. It differs from `config.members` if the server is waiting to be added. */
+  readonly founders: readonly NodeId[];
+  /** All other servers, including those outside the configuration. */
+  readonly peerIds: readonly NodeId[];
+  /** The most entries that a peer appends at once. */
+  readonly maxBurst: number;
+  /** Returns the state machine's state after an entry. */
+  getState(index: number): Json;
+}
+
+/** Some IDs are prefixes of others, which exposes substring comparisons. */
+const otherIds = ["n10", "n2", "n20", "n200", "n21", "n201", "n210", "n100"];
+
+/** A cluster of five, for scripts that fix their members. */
+export const fiveMembers = [self, ...otherIds.slice(0, 4)];
+
+const timings = [
+  { electionMinMs: 150, electionMaxMs: 300, heartbeatMs: 50 },
+  { electionMinMs: 200, electionMaxMs: 260, heartbeatMs: 80 },
+  { electionMinMs: 400, electionMaxMs: 1000, heartbeatMs: 120 },
+];
+
+export function drawSetup(random: Choices, options: RaftModelOptions): RaftSetup {
+  const flags = features.map((feature, i) => [feature, i <= features.indexOf(options.through)]);
+  const has = Object.fromEntries(flags) as RaftSetup["has"];
+  const size = options.config?.members?.length ?? random.pick([3, 3, 3, 5, 5, 4, 4, 2, 2, 1, 7]);
+  const ids = options.config?.members ? otherIds : random.shuffle(otherIds);
+  const mayJoin = (has.membership || !has.replication) && !options.config?.members;
+  const isJoining = mayJoin && random.chance(options.role === "follower" ? 0.25 : 0.06);
+  const founders = isJoining
+    ? ids.slice(0, size)
+    : ids.slice(0, size - 1).toSpliced(random.int(size), 0, self);
+  const states = random.list(3, 3, () => drawJson(random));
+  return {
+    ...options,
+    has,
+    config: {
+      members: isJoining ? [] : founders,
+      ...random.pick(timings),
+      maxEntries: has.batching ? random.pick([2, 1, 3, 10]) : 1_000_000,
+      preVote: has.preVote,
+      ...options.config,
+    },
+    founders: options.config?.members ?? founders,
+    peerIds: ids.slice(0, size + 1),
+    maxBurst: random.chance(0.06) ? 120 : random.pick([2, 2, 3, 3, 4, 8]),
+    getState: (index) => (index % 4 === 3 ? vary(`state ${index}`) : (states[index % 4] as Json)),
+  };
+}
+
+/** Fails the test. Unlike `assertThat`, this lets the caller build its message only when it is needed. */
+export function fail(message: string): never {
+  throw new AssertionFailure(message);
+}

@@ -1,0 +1,221 @@
+import type { NodeId } from "#lib/sim";
+import type { RaftConfig, RaftMessage } from "#protocol/12-raft";
+import { maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
+import { readSenderTerm } from "../cluster/invariants.ts";
+import { findConfiguration, type IndexedConfiguration, type WholeLog } from "./logs.ts";
+import type { PeerCluster } from "./peers.ts";
+import { fail, lagMs, type RaftSetup, self } from "./setup.ts";
+
+/** A message that the server has received, with what was certain at that moment. */
+export interface ServerInput<Message extends RaftMessage = RaftMessage> {
+  readonly from: NodeId;
+  readonly message: Message;
+  readonly atMs: number;
+  readonly minTerm: number;
+  readonly maxTerm: number;
+  readonly minCommit: number;
+  readonly wasLeading: boolean;
+  isAnswered: boolean;
+  /** Whether the reply shows that the request reset the election timer. */
+  didResetTimer: boolean;
+}
+
+/** The server's log as it was for some time, including unsynced writes. */
+export interface LogVersion {
+  readonly entries: WholeLog;
+  /** The last index that has been compacted. */
+  readonly base: number;
+  readonly configuration: IndexedConfiguration;
+  replacedMs: number;
+}
+
+/** A term that the server has won in its current incarnation. */
+export interface OwnTerm {
+  readonly term: number;
+  /** Whether it must have stepped down by now. */
+  isOver: boolean;
+  /** Whether it may have stepped down within its term. */
+  mayBeOver: boolean;
+}
+
+/**
+ * What the model knows about the server under test.
+ *
+ * Batching and crashes keep that knowledge from being exact, so most values are bounds. An input is *recent* for
+ * `lagMs`, during which it may or may not have taken effect. After that it is *settled*, and must have.
+ */
+export class ServerState {
+  readonly setup: RaftSetup;
+  readonly config: RaftConfig;
+  readonly node: NodeDriver<RaftMessage>;
+  readonly cluster: PeerCluster;
+  /** The recent inputs, oldest first. */
+  recent: ServerInput[] = [];
+  /** The current log, preceded by the versions that it replaced within the last `lagMs`. */
+  logs: LogVersion[] = [];
+  /** The highest term that the server has sent. It must survive a crash. */
+  sentTerm = 0;
+  minTerm = 0;
+  minCommit = 0;
+  maxCommit = 0;
+  /** The last index that the application has received. */
+  applied = 0;
+  /** The log is durable through this index. */
+  durableIndex = 0;
+  /** The number of times that writes to the disk's keys have become durable. */
+  saveCount = 0;
+  /** The vote that the server has revealed in each term. */
+  readonly votes = new Map<number, NodeId>();
+  ownTerm: OwnTerm | undefined;
+  /** The last time at which the server may have been the leader or heard from one. */
+  maybeContactMs = Number.NEGATIVE_INFINITY;
+  /** The last settled request that is known to have come from a current leader. */
+  contact: { readonly atMs: number; readonly term: number } | undefined;
+  /** The last time at which the server had a reason to write to its disk. */
+  changedMs = 0;
+  #maxSettledTerm = 0;
+  #maxRecentTerm = 0;
+
+  constructor(setup: RaftSetup, node: NodeDriver<RaftMessage>, cluster: PeerCluster) {
+    this.setup = setup;
+    this.config = setup.config;
+    this.node = node;
+    this.cluster = cluster;
+    this.setLog([], 0);
+  }
+
+  get maxTerm(): number {
+    return Math.max(this.#maxSettledTerm, this.#maxRecentTerm);
+  }
+
+  get log(): LogVersion {
+    return this.logs.at(-1) as LogVersion;
+  }
+
+  get members(): RaftConfig["members"] {
+    return this.log.configuration.members;
+  }
+
+  /** Whether the server is certainly the leader. */
+  get isLeading(): boolean {
+    const { ownTerm } = this;
+    return ownTerm !== undefined && !ownTerm.isOver && !ownTerm.mayBeOver && this.maxTerm <= ownTerm.term;
+  }
+
+  /** Whether the server may be the leader. */
+  get mayBeLeading(): boolean {
+    return this.ownTerm?.isOver === false;
+  }
+
+  setLog(entries: WholeLog, base: number): void {
+    if (this.logs.length > 0) this.log.replacedMs = this.node.nowMs;
+    const configuration = findConfiguration(entries, this.config.members);
+    this.logs.push({ entries, base, configuration, replacedMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** Requires a condition to hold now, or by the time that the server has finished its current batch. */
+  expectSoon(isMet: () => boolean, describe: () => string): void {
+    if (!isMet()) this.node.expectWithin(lagMs - maxBatchMs, isMet, describe);
+  }
+
+  /** Returns the recent inputs of one type, optionally from one sender. */
+  listRecent<Type extends RaftMessage["type"]>(type: Type, from?: NodeId) {
+    const inputs = this.recent.filter(
+      (input) => input.message.type === type && (from === undefined || input.from === from),
+    );
+    return inputs as ServerInput<Extract<RaftMessage, { type: Type }>>[];
+  }
+
+  /** Whether a recent request, other than `except`, may have changed the log in ways that aren't on the disk yet. */
+  mayLogBeChanging(except: ServerInput): boolean {
+    return this.recent.some((input) => {
+      const { message } = input;
+      const hasEntries = message.type === "AppendEntries" && message.entries.length > 0;
+      return input !== except && (hasEntries || message.type === "InstallSnapshot" || !("term" in message));
+    });
+  }
+
+  receive(from: NodeId, message: RaftMessage): ServerInput {
+    const { minTerm, maxTerm, minCommit, isLeading: wasLeading } = this;
+    const atMs = this.node.nowMs;
+    const input = {
+      from,
+      message,
+      atMs,
+      minTerm,
+      maxTerm,
+      minCommit,
+      wasLeading,
+      isAnswered: false,
+      didResetTimer: false,
+    };
+    this.recent.push(input);
+    const term = this.#readTerm(input);
+    if (term > minTerm) this.changedMs = atMs;
+    this.#maxRecentTerm = Math.max(this.#maxRecentTerm, term);
+    return input;
+  }
+
+  /** Returns the term that an input may make the server adopt. A sticky leader ignores candidates. */
+  #readTerm({ message, wasLeading }: ServerInput): number {
+    if (message.type === "RequestVote" && this.config.preVote && wasLeading) return 0;
+    return readSenderTerm(message) ?? 0;
+  }
+
+  /** Forgets old log versions, and returns the inputs that have just become settled. */
+  settle(): ServerInput[] {
+    const beforeMs = this.node.nowMs - lagMs;
+    if ((this.logs[0] as LogVersion).replacedMs < beforeMs)
+      this.logs = this.logs.filter(({ replacedMs }) => replacedMs >= beforeMs);
+    if ((this.recent[0]?.atMs ?? beforeMs) >= beforeMs) return [];
+    const settled = this.recent.filter(({ atMs }) => atMs < beforeMs);
+    this.recent = this.recent.slice(settled.length);
+    // A RequestVote may be ignored. If it isn't, the reply reveals the new term.
+    for (const input of settled)
+      if (input.message.type !== "RequestVote") this.adoptTerm(this.#readTerm(input));
+    this.#maxRecentTerm = this.recent.reduce((max, input) => Math.max(max, this.#readTerm(input)), 0);
+    return settled;
+  }
+
+  adoptTerm(term: number): void {
+    this.minTerm = Math.max(this.minTerm, term);
+    this.allowTerm(term);
+  }
+
+  allowTerm(term: number): void {
+    this.#maxSettledTerm = Math.max(this.#maxSettledTerm, term);
+  }
+
+  /** Checks the term of an outgoing message, which then shows exactly where the server stands. */
+  revealTerm(type: string, term: number): void {
+    if (!(term >= this.minTerm)) {
+      const evidence =
+        term < this.sentTerm ? `sent a message for term ${this.sentTerm}` : `seen term ${this.minTerm}`;
+      const invariant = term < this.sentTerm ? " (invariant 7)" : "";
+      fail(
+        `Stale term: ${self} has already ${evidence}. Expected its ${type} to carry at least that term, got ${term}${invariant}`,
+      );
+    }
+    if (term > this.maxTerm) {
+      fail(
+        `${self} sent ${type} for term ${term}, but it hasn't started an election in that term, or had a reason to adopt it. Expected at most term ${this.maxTerm}`,
+      );
+    }
+    this.sentTerm = term;
+    this.minTerm = term;
+    this.#maxSettledTerm = term;
+  }
+
+  /** Forgets what a crash may erase. The server may also have persisted an election that it never announced. */
+  crash(): void {
+    this.#maxSettledTerm = this.maxTerm + 1;
+    this.#maxRecentTerm = 0;
+    this.minTerm = this.sentTerm;
+    this.recent = [];
+    this.ownTerm = undefined;
+    this.contact = undefined;
+    this.applied = 0;
+    this.minCommit = 0;
+    this.maxCommit = 0;
+  }
+}

@@ -1,0 +1,170 @@
+import type { NodeId } from "#lib/sim";
+import type { PreVote, PreVoteReply, RequestVote, RequestVoteReply } from "#protocol/12-raft";
+import { compareLogs, describeLastEntry, getLastEntry } from "./logs.ts";
+import { fail, lagMs, self } from "./setup.ts";
+import type { ServerInput, ServerState } from "./state.ts";
+
+type VoteRequest = ServerInput<RequestVote | PreVote>;
+
+/**
+ * Marks the requests that a reply correctly answers, and returns them. Fails if there are none. Replies carry no
+ * request ID, so each recent request from the recipient is a possibility.
+ */
+export function matchReply<Input extends ServerInput>(
+  requests: readonly Input[],
+  description: string,
+  findProblem: (request: Input) => string | undefined,
+): Input[] {
+  const answered = requests.filter((request) => findProblem(request) === undefined);
+  for (const request of answered) request.isAnswered = true;
+  if (answered.length > 0) return answered;
+  const request = requests.find(({ isAnswered }) => !isAnswered) ?? requests.at(-1);
+  return fail(
+    (request && findProblem(request)) ?? `${self} sent ${description}, but has no such request to answer`,
+  );
+}
+
+/** The rules for answering RequestVote and PreVote. */
+export class VoterRules {
+  readonly #state: ServerState;
+  /** For each term, the votes that may have been persisted just before a crash, and never sent. */
+  readonly #unsentVotes = new Map<number, NodeId[]>();
+  /** The requests that arrived while the server certainly had a live leader. */
+  readonly #whileLed = new WeakSet<VoteRequest>();
+
+  constructor(state: ServerState) {
+    this.#state = state;
+  }
+
+  onRequest(request: VoteRequest): void {
+    const state = this.#state;
+    const { from, message, atMs } = request;
+    const { contact, config } = state;
+    const isFollowing =
+      contact?.term === state.minTerm && atMs + lagMs <= contact.atMs + config.electionMinMs;
+    if (config.preVote && (request.wasLeading || isFollowing)) this.#whileLed.add(request);
+    state.expectSoon(
+      () => request.isAnswered || (message.type === "RequestVote" && this.#mayHaveLeader(request)),
+      () => `${from} sent ${self} ${message.type} for term ${message.term}. Expected a reply, got none`,
+    );
+  }
+
+  #mayHaveLeader({ atMs }: VoteRequest): boolean {
+    const { config, maybeContactMs } = this.#state;
+    return config.preVote && atMs <= maybeContactMs + config.electionMinMs + lagMs;
+  }
+
+  /** Describes the live leader that the server must have had while it handled a request, if any. */
+  #describeLeader(request: VoteRequest): string | undefined {
+    const state = this.#state;
+    if (!this.#whileLed.has(request)) return undefined;
+    if (request.wasLeading) return state.isLeading ? "it is the leader" : undefined;
+    const { contact } = state;
+    const mayHaveForgotten = state.recent.some(
+      ({ message }) =>
+        message.type !== "RequestVote" &&
+        "term" in message &&
+        message.term > request.minTerm &&
+        message.type !== "PreVote",
+    );
+    if (!contact || mayHaveForgotten || state.minTerm > request.minTerm) return undefined;
+    return `it heard from its leader ${request.atMs - contact.atMs} ms earlier, and electionMinMs is ${state.config.electionMinMs}`;
+  }
+
+  onVoteReply(to: NodeId, reply: RequestVoteReply): void {
+    const state = this.#state;
+    const answered = matchReply(state.listRecent("RequestVote", to), `${to} a RequestVoteReply`, (request) =>
+      this.#findVoteProblem(request, reply),
+    );
+    if (!reply.voteGranted) return;
+    this.castVote(reply.term, to);
+    (answered[0] as VoteRequest).didResetTimer = true;
+  }
+
+  /** Records a vote that the server has revealed, which may be for itself. */
+  castVote(term: number, candidate: NodeId): void {
+    const state = this.#state;
+    const earlier = state.votes.get(term) ?? candidate;
+    if (earlier !== candidate) {
+      const name = (id: NodeId) => (id === self ? "itself" : id);
+      fail(
+        `Double vote: ${self} voted for ${name(earlier)} in term ${term}, and has now voted for ${name(candidate)} in the same term. Expected at most one vote per term (invariant 6)`,
+      );
+    }
+    state.votes.set(term, candidate);
+    state.changedMs = state.node.nowMs;
+  }
+
+  #findVoteProblem(request: VoteRequest, { term, voteGranted }: RequestVoteReply): string | undefined {
+    const state = this.#state;
+    const { from, message } = request;
+    const summary = `${from} asked ${self} for its vote in term ${message.term}`;
+    const leader = this.#describeLeader(request);
+    if (leader)
+      return `Disrupted leader: ${summary}. Expected ${self} to ignore the request, because ${leader}, but it replied`;
+    if (term < message.term)
+      return `${summary}. Expected ${self} to adopt that term, but its reply carries term ${term}`;
+    if (term > message.term)
+      return voteGranted
+        ? `Stale request: ${summary}, but ${self} is in term ${term}. Expected a denial, got a vote (invariant 6)`
+        : undefined;
+    if (voteGranted) return this.#findGrantProblem(request, summary, " (invariant 4)");
+    const possibleVotes = [
+      state.votes.get(term) ?? from,
+      ...(state.votes.has(term) ? [] : (this.#unsentVotes.get(term) ?? [])),
+      ...state
+        .listRecent("RequestVote")
+        .flatMap((other) => (other.message.term === term && !other.isAnswered ? [other.from] : [])),
+    ];
+    if (possibleVotes.some((id) => id !== from) || this.#mayBeOutOfDate(request)) return undefined;
+    return `Vote denied: ${summary}. ${self} has voted for nobody else in that term, ${this.#describeLogs(request)}. Expected a vote, got a denial`;
+  }
+
+  onPreVoteReply(to: NodeId, { term, voteGranted }: PreVoteReply): void {
+    matchReply(this.#state.listRecent("PreVote", to), `${to} a PreVoteReply`, (request) => {
+      const { message, minTerm } = request;
+      const summary = `${to} asked ${self} for a pre-vote for term ${message.term}`;
+      if (!voteGranted) {
+        if (term >= message.term || this.#mayHaveLeader(request) || this.#mayBeOutOfDate(request))
+          return undefined;
+        return `Pre-vote denied: ${summary}. ${self} is in term ${term} and has no live leader, ${this.#describeLogs(request)}. Expected a grant, got a denial`;
+      }
+      if (term !== message.term) return `${summary}. Expected the grant to carry that term, got ${term}`;
+      if (term <= minTerm)
+        return `${summary}, but ${self} is already in term ${minTerm}. Expected a denial, got a grant`;
+      const leader = this.#describeLeader(request);
+      if (leader)
+        return `Disrupted leader: ${summary}. Expected a denial, because ${leader}, but got a grant`;
+      return this.#findGrantProblem(request, summary, "");
+    });
+  }
+
+  #findGrantProblem(request: VoteRequest, summary: string, citation: string): string | undefined {
+    if (this.#state.logs.some(({ entries }) => compareLogs(request.message, getLastEntry(entries)) >= 0))
+      return undefined;
+    return `Election restriction: ${summary}, ${this.#describeLogs(request)}. Expected a denial, got a grant${citation}`;
+  }
+
+  #mayBeOutOfDate(request: VoteRequest): boolean {
+    const state = this.#state;
+    const isBehind = state.logs.some(
+      ({ entries }) => compareLogs(request.message, getLastEntry(entries)) < 0,
+    );
+    return isBehind || (state.setup.has.replication && state.mayLogBeChanging(request));
+  }
+
+  #describeLogs({ from, message }: VoteRequest): string {
+    const own = describeLastEntry(getLastEntry(this.#state.log.entries));
+    return `and ${from}'s log ${describeLastEntry(message)}, while ${self}'s ${own}`;
+  }
+
+  /** Runs before the state forgets its recent inputs. */
+  onCrash(): void {
+    const state = this.#state;
+    const allow = (term: number, id: NodeId) =>
+      this.#unsentVotes.set(term, [...(this.#unsentVotes.get(term) ?? []), id]);
+    for (const { from, message, isAnswered } of state.listRecent("RequestVote"))
+      if (!isAnswered) allow(message.term, from);
+    for (let term = state.minTerm + 1; term <= state.maxTerm + 1; term++) allow(term, self);
+  }
+}
