@@ -11,9 +11,10 @@ interface Retransmit {
  * Stores the shard map, like the directory, and drives one migration at a time.
  *
  * It retransmits unacknowledged messages every `retryMs` for as long as it
- * takes, using timers rather than the clock. It can crash between any two
- * effects of a handler, and must then finish the migration (invariant 11).
- * Replies that belong to another migration change nothing.
+ * takes, using timers rather than the clock, and never pauses for more than
+ * twice that. It can crash between any two effects of a handler, and must then
+ * finish the migration (invariant 11). Replies that belong to another migration
+ * change nothing.
  *
  * Only the messages are fixed. Restructure the rest as you like.
  */

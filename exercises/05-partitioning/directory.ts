@@ -53,8 +53,8 @@ type Timer = { readonly type: string; readonly seq?: number };
  * per 1,000 operations.
  *
  * Timing. Apart from that rerouting, retransmit a Request that has no Done, or
- * a GetMap that has no reply, every `retryMs` and no sooner. Use timers,
- * because `ctx.now` can jump backward.
+ * a GetMap that has no reply, every `retryMs`: no sooner, and no later than
+ * twice that. Use timers, because `ctx.now` can jump backward.
  */
 export class Router implements Node<RouterMessage, Timer> {
   constructor(config: RouterConfig) {

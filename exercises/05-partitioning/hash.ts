@@ -38,11 +38,12 @@ export function assignSlots(nodes: readonly NodeId[]): SlotTable {
 }
 
 /**
- * Returns a new table that includes `node`, without modifying `slots`.
+ * Returns a new table that includes `node`, without modifying `slots`. You may
+ * assume that `slots` is balanced and doesn't include `node` yet.
  *
  * The new node gets `slotCount` divided by the new number of nodes, rounded
- * either way. No other slot changes hands (invariant 2), and a balanced table
- * stays balanced.
+ * either way. No other slot changes hands (invariant 2), and the table stays
+ * balanced.
  */
 export function addNode(slots: SlotTable, node: NodeId): SlotTable {
   return todo("05.1");
@@ -50,10 +51,10 @@ export function addNode(slots: SlotTable, node: NodeId): SlotTable {
 
 /**
  * Returns a new table without `node`, and doesn't modify `slots`. You may
- * assume that at least one node remains.
+ * assume that `slots` is balanced, and includes `node` and at least one other.
  *
- * Only the departing node's slots change hands (invariant 2), and a balanced
- * table stays balanced.
+ * Only the departing node's slots change hands (invariant 2), and the table
+ * stays balanced.
  */
 export function removeNode(slots: SlotTable, node: NodeId): SlotTable {
   return todo("05.1");

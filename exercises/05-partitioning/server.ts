@@ -27,8 +27,10 @@ type ServerContext = Context<ServerMessage, Retransmit>;
  *
  * - Whatever a message acknowledges must be durable before it is sent. That
  *   goes for RowsOk, HandoverOk, ActivateOk, DropOk and the Done of a write.
+ *   Nor may a `get` or Rows reveal a write that a crash could still undo.
  * - Unacknowledged Rows and Handovers are retransmitted every `retryMs` for as
- *   long as it takes. Use timers rather than the clock. A RowsOk must not cause
+ *   long as it takes, and never with a pause of more than twice that. Use
+ *   timers rather than the clock. A RowsOk, even a duplicate, must not cause
  *   rows that are still in flight to be resent, and acknowledged row versions
  *   are not sent again, except after a crash.
  * - A message from an older migration than the shard's latest one here changes
@@ -50,7 +52,8 @@ export class Server implements Node<ServerMessage, Retransmit> {
    * A new server must end up serving `config.shards`, even if a crash
    * interrupts its first start and only some of its writes survive. From then
    * on the disk overrides the configuration, and a source resumes any migration
-   * for which it hasn't received Drop.
+   * for which it hasn't received Drop. If it hasn't sent the Handover yet, it
+   * may wait for the controller's next BeginMove to do so.
    */
   onStart(ctx: ServerContext): void {
     todo("05.5");
@@ -84,7 +87,8 @@ export class Server implements Node<ServerMessage, Retransmit> {
 
   /**
    * Executes a command and replies Done with the key's previous value, or
-   * replies WrongShard if this server doesn't serve the key's shard.
+   * replies WrongShard, even to a duplicate, if this server doesn't serve the
+   * key's shard. Any string is a valid key or value, including "".
    *
    * A client has one request outstanding at a time, and its `seq` increases.
    * Each write takes effect at most once (invariant 8), even one that leaves
@@ -122,7 +126,7 @@ export class Server implements Node<ServerMessage, Retransmit> {
 
   /**
    * Reports Copied to the controller. The source keeps its rows and sessions,
-   * and keeps retransmitting the Handover, until it receives Drop.
+   * and keeps retransmitting the Handover or Copied, until it receives Drop.
    */
   #onHandoverOk(ctx: ServerContext, ack: Migration): void {
     todo("05.5");

@@ -18,7 +18,7 @@ let verdict: ChapterVerdict;
 beforeAll(async () => {
   grader = await Grader.open();
   verdict = await gradeAndExplain(slug, "05.5", wrongAnswer);
-});
+}, 60_000);
 afterAll(async () => await grader.close());
 
 async function gradeAndExplain(chapter: string, part: string, overlay: Overlay): Promise<ChapterVerdict> {

@@ -1,3 +1,73 @@
-// Part 05.4: the directory, and then the routers.
-import "./4-directory/directory.test.ts";
-import "./4-directory/router.test.ts";
+import { test } from "vitest";
+import { app, NodeHarness, type NodeId } from "#lib/sim";
+import { type DirectoryMessage, type Exercise, type RouterMessage, shardOf } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
+import {
+  assertEqual,
+  checkNode,
+  fuzz,
+  receiveAndSettle,
+  runScenario,
+  vary,
+  varyNumber,
+} from "../../testkit/index.ts";
+import { DirectoryModel } from "./model/directory.ts";
+import { RouterModel } from "./model/router.ts";
+import { reassign, shardIds } from "./model/setup.ts";
+import { scenarios } from "./scenarios.ts";
+
+const { Router }: Exercise = work;
+
+test("a router contacts the directory only when its cached map is missing or rejected", () => {
+  const [key, version] = [vary("k"), varyNumber(9, 1, 500)];
+  const map = { version, owners: Object.fromEntries(shardIds.map((shard) => [shard, "n1"])) };
+  const config = { directory: "d", retryMs: 1_000 };
+  const router = new NodeHarness(new Router(config), { self: "r1", peers: ["d", "n1", "n2"] });
+  const deliver = (from: NodeId, message: RouterMessage) => receiveAndSettle(router, from, message);
+  const execute = (seq: number) => deliver(app, { type: "Execute", seq, op: "get", key, value: null });
+  const assertSent = (type: RouterMessage["type"], count: number, when: string) => {
+    const sent = router.sent.filter(({ message }) => message.type === type);
+    assertEqual(sent.length, count, `The total number of ${type}s ${when}`);
+  };
+  execute(1);
+  assertSent("GetMap", 1, "after the first command");
+  deliver("d", { type: "MapReply", map });
+  for (const seq of [2, 3]) execute(seq);
+  assertSent("GetMap", 1, "after two more commands, with the map cached");
+  assertSent("Request", 3, "after three commands");
+  for (const seq of [1, 2]) deliver("n1", { type: "WrongShard", seq, version });
+  assertSent("GetMap", 2, "after two WrongShards, which should share one refresh");
+  deliver("d", { type: "MapReply", map: reassign(map, shardOf(key), "n2") });
+  deliver("n1", { type: "WrongShard", seq: 3, version });
+  assertSent(
+    "GetMap",
+    2,
+    `after a late WrongShard for version ${version}, with version ${version + 1} cached`,
+  );
+});
+
+function checkDirectory(hasCrashes: boolean, runs: number): void {
+  checkNode<DirectoryMessage>((random, node) => new DirectoryModel(work, random, node, hasCrashes), { runs });
+}
+
+function checkRouter(hasMoves: boolean, runs: number): void {
+  checkNode<RouterMessage>((random, node) => new RouterModel(work, random, node, hasMoves), { runs });
+}
+
+test("the directory serves the current map, and Assign is a compare-and-swap", () =>
+  checkDirectory(false, 15));
+
+test("the directory reveals a version only once it is durable", () => checkDirectory(true, 60));
+
+test("a router sends, retransmits and reports each command, despite message faults", () =>
+  checkRouter(false, 30));
+
+test("a router follows the newest map as shards are reassigned", () => checkRouter(true, 80));
+
+test("two routers complete 1,000 operations across six reassignments, with few lookups", () => {
+  runScenario(scenarios.lookups, work, { minCompleted: 1_000 });
+});
+
+test("every command is routed correctly and completes, under random faults", async () => {
+  await fuzz(scenarios.directory, work, { minCompleted: 60 });
+});

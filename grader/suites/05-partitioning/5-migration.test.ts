@@ -1,8 +1,134 @@
-// Part 05.5: each role in a migration on its own, and then the whole cluster.
-import "./5-migration/requests.test.ts";
-import "./5-migration/copy.test.ts";
-import "./5-migration/handover.test.ts";
-import "./5-migration/target.test.ts";
-import "./5-migration/stale-messages.test.ts";
-import "./5-migration/controller.test.ts";
-import "./5-migration/cluster.test.ts";
+import { test } from "vitest";
+import type { SentMessage } from "#lib/sim";
+import type { ControllerMessage, Exercise, Request, Rows, ServerMessage } from "#protocol/05-partitioning";
+import * as work from "#work/05-partitioning";
+import { assertThat, checkNode, fuzz, RestartableHarness, runScenario, vary } from "../../testkit/index.ts";
+import { findKeysIn } from "./cluster/move.ts";
+import { ControllerModel } from "./model/controller.ts";
+import { type ServerFeatures, ServerModel } from "./model/server.ts";
+import { scenarios } from "./scenarios.ts";
+
+const { Server }: Exercise = work;
+
+/** Starts n1 as the owner of s1. The timeout is long enough that no retransmission is due during a script. */
+function startServer(): RestartableHarness<ServerMessage> {
+  const config = { controller: "d", shards: ["s1"], rowsPerMessage: 2, retryMs: 10_000 };
+  return new RestartableHarness(() => new Server(config), { self: "n1", peers: ["d", "n2", "c1", "c2"] });
+}
+
+function makeRequest(seq: number, key: string, value: string | null): Request {
+  return { type: "Request", client: "c1", seq, op: value === null ? "get" : "put", key, value, version: 1 };
+}
+
+function findDone(sent: readonly SentMessage<ServerMessage>[]): string | null | undefined {
+  return sent.flatMap(({ message }) => (message.type === "Done" ? [message.value] : []))[0];
+}
+
+function checkServer(features: ServerFeatures, runs: number, steps: number): void {
+  checkNode<ServerMessage>((random, node) => new ServerModel(work, random, node, features), { runs, steps });
+}
+
+test("an acknowledged write survives a crash at any point", () => {
+  const [a, b] = [vary("a"), vary("b")];
+  const put = makeRequest(2, "k1", b);
+  const prepare = () => {
+    const n1 = startServer();
+    const reply = findDone(n1.receiveAndSettle("c1", makeRequest(1, "k1", a)));
+    assertThat(
+      reply !== undefined,
+      `The reply to put k1 = ${a}, in a shard that n1 owns: expected Done, got none`,
+    );
+    return n1;
+  };
+  for (const crash of prepare().listCrashPoints("c1", put)) {
+    const n1 = prepare();
+    const isDone = findDone(n1.receiveCrashAndRestart("c1", put, crash).before) !== undefined;
+    const when = `While overwriting k1 = ${a} with ${b}, ${crash.text}`;
+    const now = findDone(n1.receiveAndSettle("c2", { ...makeRequest(1, "k1", null), client: "c2" }));
+    assertThat(
+      now === b || (now === a && !isDone),
+      isDone
+        ? `Lost write: n1 acknowledged put k1 = ${b}, and then ${crash.text}. After the restart, expected k1 = ${b}, got ${now} (invariant 7)`
+        : `${when}. After the restart, expected k1 to be ${a} or ${b}, got ${now ?? "no value"} (invariant 7)`,
+    );
+    const again = findDone(n1.receiveAndSettle("c1", put));
+    assertThat(
+      again === a,
+      `${when}. The previous value in the reply to the retransmitted put: expected ${a}, got ${again ?? "none"} (invariant 8)`,
+    );
+  }
+});
+
+// If every acknowledgment resent the rest, a shard of 1,000 batches would take half a million messages.
+test("neither a RowsOk nor a duplicate BeginMove resends rows that are in flight", () => {
+  const n1 = startServer();
+  for (const [seq, key] of findKeysIn("s1", 12).entries())
+    n1.receiveAndSettle("c1", makeRequest(seq, key, vary("v")));
+  const begin = { type: "BeginMove", shard: "s1", version: 2, to: "n2" } as const;
+  const listBatches = (sent: readonly SentMessage<ServerMessage>[]): Rows[] =>
+    sent.flatMap(({ message }) => (message.type === "Rows" ? [message] : []));
+  const batches = listBatches(n1.receiveAndSettle("d", begin));
+  assertThat(
+    batches.length > 0,
+    "n1 got BeginMove for a shard of 12 rows. Expected Rows, got none (invariant 11)",
+  );
+  const deliver = (from: string, message: ServerMessage, name: string) => {
+    const sentKeys = batches.flatMap(({ rows }) => rows.map(({ key }) => key));
+    const added = listBatches(n1.receiveAndSettle(from, message));
+    const resent = added.flatMap(({ rows }) => rows).find(({ key }) => sentKeys.includes(key));
+    assertThat(
+      resent === undefined,
+      `Premature retransmission: ${name} made n1 send the row ${resent?.key} again. Expected it to wait for retryMs`,
+    );
+    batches.push(...added);
+  };
+  deliver("d", begin, "a duplicate BeginMove");
+  for (const { shard, version, rows } of batches) {
+    const ack = {
+      type: "RowsOk",
+      shard,
+      version,
+      rows: rows.map((row) => ({ key: row.key, version: row.version })),
+    } as const;
+    deliver("n2", ack, "a RowsOk");
+    deliver("n2", ack, "a duplicate RowsOk");
+    deliver("d", begin, "a duplicate BeginMove");
+  }
+});
+
+test("a server serves its own shards, and applies each write at most once", () => checkServer({}, 30, 40));
+
+test("a source hands over every row and session, stays frozen, and deletes the shard at Drop", () =>
+  checkServer({ isSource: true }, 35, 30));
+
+test("a migration finishes even if clients never stop writing", () =>
+  checkServer({ isSource: true, hasSteadyWrites: true }, 10, 0));
+
+test("a target acknowledges only what is durable, and serves only after Activate", () =>
+  checkServer({ isTarget: true }, 40, 30));
+
+test("shards leave and return, and messages from older migrations change nothing", () =>
+  checkServer({ isSource: true, isTarget: true }, 50, 70));
+
+test("a shard with hundreds of rows and sessions leaves and returns", () =>
+  checkServer({ isSource: true, isTarget: true, isLarge: true }, 2, 0));
+
+function checkController(hasCrashes: boolean, runs: number): void {
+  checkNode<ControllerMessage>((random, node) => new ControllerModel(work, random, node, hasCrashes), {
+    runs,
+  });
+}
+
+test("the controller runs one migration at a time, and cuts over only after Copied", () =>
+  checkController(false, 40));
+
+test("the controller finishes a migration and keeps its map, despite crashes", () =>
+  checkController(true, 80));
+
+test("four consecutive migrations succeed in a fault-free run", () => {
+  runScenario(scenarios.faultFreeMove, work, { minCompleted: 100 });
+});
+
+test("a shard migrates under concurrent writes and random faults", async () => {
+  await fuzz(scenarios.move, work, { minCompleted: 100 });
+});

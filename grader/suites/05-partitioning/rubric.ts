@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "05-partitioning",
   title: "Partitioning and sharding",
+  safetyInvariants: [1, 5, 6, 7, 8, 9, 10, 12],
   parts: [
     {
       part: "05.1",

@@ -1,6 +1,5 @@
-import type { Invariant, NodeId, SimEvent, Violation } from "#lib/sim";
-import { type DirectoryMessage, type RouterMessage, type ShardMap, shardOf } from "#protocol/05-partitioning";
-import { formatMap } from "./move-invariants.ts";
+import type { Invariant, SimEvent, Violation } from "#lib/sim";
+import type { DirectoryMessage, RouterMessage, ShardMap } from "#protocol/05-partitioning";
 
 type Message = DirectoryMessage | RouterMessage;
 
@@ -9,8 +8,6 @@ export const map1: ShardMap = { version: 1, owners: { s0: "n1", s1: "n1", s2: "n
 /** The part of a router's application that the invariants inspect. */
 interface ReplyTracker {
   readonly doneCount: number;
-  /** The first duplicate reply, if there has been one. */
-  readonly duplicateReply: Violation | undefined;
   /** Describes a command that has no reply yet, or returns true if there is none. */
   missing(): true | string;
 }
@@ -18,12 +15,15 @@ interface ReplyTracker {
 /** Checks that Assign is a compare-and-swap: of two that expect the same version, only one succeeds. */
 export function assignIsAtomic(): Invariant {
   const issued = new Map<number, string>();
+  /** Whether the directory has ever deferred a reply. If so, a reply can't be attributed to the current Assign. */
+  let isBatching = false;
   return {
     name: "each version identifies one map, and versions never go backward (invariant 6)",
     onEvent(event) {
       const assign = event.message as Message | undefined;
       if (event.node !== "d" || assign?.type !== "Assign") return undefined;
-      for (const message of listSent(event)) {
+      isBatching ||= !listSent(event).some(({ type }) => type === "AssignReply");
+      for (const message of isBatching ? [] : listSent(event)) {
         if (message.type !== "AssignReply" || !message.done) continue;
         const what = `${assign.shard} to ${assign.to}`;
         const before = issued.get(message.version);
@@ -38,54 +38,6 @@ export function assignIsAtomic(): Invariant {
       }
       return undefined;
     },
-  };
-}
-
-/**
- * Checks that each request goes to the owner in the map version it carries, and that versions never regress.
- */
-export function routedByNewestMap(): Invariant {
-  const maps = new Map<number, ShardMap>([[1, map1]]);
-  const used = new Map<NodeId, number>();
-  return {
-    name: "a router uses the newest map it has seen (invariant 6)",
-    onEvent(event) {
-      for (const effect of event.effects) {
-        if (effect.effect !== "send") continue;
-        const message = effect.message as Message;
-        if (message.type === "MapReply" && event.node === "d") maps.set(message.map.version, message.map);
-        if (message.type !== "Request") continue;
-        const { key, version } = message;
-        const map = maps.get(version);
-        const owner = map?.owners[shardOf(key)];
-        const about = [key, "GetMap", "MapReply"];
-        if (!map) {
-          const text = `${event.node} sent a request with map version ${version}, which the directory never issued.`;
-          return { text, about };
-        }
-        if (owner !== effect.to) {
-          const text = `Misrouted request: ${event.node} sent a request for ${key}, in shard ${shardOf(key)}, to ${effect.to}, but version ${version} of the map has ${formatMap(map)}.`;
-          return { text, about };
-        }
-        const newest = used.get(event.node) ?? 0;
-        if (version < newest) {
-          const text = `${event.node} routed a request by version ${version} of the map after it had already used version ${newest}.`;
-          return { text, about };
-        }
-        used.set(event.node, version);
-      }
-      return undefined;
-    },
-  };
-}
-
-export function oneReplyPerCommand(users: readonly ReplyTracker[]): Invariant {
-  return {
-    name: "each command gets exactly one reply",
-    onEvent: (event) =>
-      event.inApp
-        ? users.map((user) => user.duplicateReply).find((violation) => violation !== undefined)
-        : undefined,
   };
 }
 

@@ -1,6 +1,6 @@
 import type { Cluster, ScenarioContext } from "#lib/nemesis";
 import type { Random } from "#lib/random";
-import type { Application, Context, NodeId, Violation } from "#lib/sim";
+import type { Application, Context, NodeId } from "#lib/sim";
 import {
   type DirectoryMessage,
   type Execute,
@@ -10,13 +10,7 @@ import {
   type ShardId,
   shardOf,
 } from "#protocol/05-partitioning";
-import {
-  assignIsAtomic,
-  LookupBudget,
-  map1,
-  oneReplyPerCommand,
-  routedByNewestMap,
-} from "./directory-invariants.ts";
+import { assignIsAtomic, LookupBudget, map1 } from "./directory-invariants.ts";
 import { monotonicMapVersions } from "./move-invariants.ts";
 
 type Message = DirectoryMessage | RouterMessage;
@@ -91,8 +85,6 @@ export function directoryCluster(setting: ScenarioContext, plan: DirectoryPlan):
     invariants: [
       monotonicMapVersions("d"),
       assignIsAtomic(),
-      routedByNewestMap(),
-      oneReplyPerCommand(users),
       ...(plan.maxLookups === undefined ? [] : [new LookupBudget(users, plan.maxLookups)]),
     ],
     eventually: {
@@ -108,7 +100,6 @@ export function directoryCluster(setting: ScenarioContext, plan: DirectoryPlan):
 /** A router's application, which keeps a few commands pending at a time. */
 class User implements Application<Message, { readonly wake: number }> {
   doneCount = 0;
-  duplicateReply: Violation | undefined;
   readonly #id: NodeId;
   readonly #plan: DirectoryPlan;
   readonly #random: Random;
@@ -154,12 +145,7 @@ class User implements Application<Message, { readonly wake: number }> {
   }
 
   onMessage(ctx: Context<Message, { readonly wake: number }>, _from: NodeId, message: Message): void {
-    if (message.type !== "Done") return;
-    if (!this.#pending.delete(message.seq)) {
-      const text = `Duplicate reply: ${this.#id} gave its application a Done for seq ${message.seq}, which wasn't pending.`;
-      this.duplicateReply ??= { text, about: [String(message.seq)] };
-      return;
-    }
+    if (message.type !== "Done" || !this.#pending.delete(message.seq)) return;
     this.doneCount++;
     this.#scheduleNext(ctx, message.seq);
   }

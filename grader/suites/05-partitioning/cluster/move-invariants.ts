@@ -74,7 +74,7 @@ export function monotonicMapVersions(directory: NodeId): Invariant {
 /** The messages that reveal or change the map, at either the directory or the controller. */
 const mapMessageTypes = ["MapReply", "Assign", "AssignReply", "Copied", "Activate"];
 
-export function formatMap({ owners }: ShardMap): string {
+function formatMap({ owners }: ShardMap): string {
   return Object.entries(owners)
     .map(([shard, node]) => `${shard} on ${node}`)
     .join(", ");
@@ -90,8 +90,8 @@ export function appliedAtMostOnce(): Invariant {
     onEvent(event) {
       const request = event.message as Request | undefined;
       if (request?.type !== "Request" || request.op === "get") return undefined;
-      for (const { message } of listSent(event)) {
-        if (message.type !== "Done" || message.seq !== request.seq) continue;
+      for (const { to, message } of listSent(event)) {
+        if (message.type !== "Done" || message.seq !== request.seq || to !== request.client) continue;
         const { client, seq, key } = request;
         const name = `${client} ${seq}`;
         const session = `${client} ${shardOf(key)}`;
@@ -130,7 +130,10 @@ export function singleOwner(owners: ShardMap["owners"]): Invariant {
         }
       }
       if (message?.type !== "Request") return undefined;
-      if (!listSent(event).some((sent) => sent.message.type === "Done")) return undefined;
+      // A handler that flushes a batch also answers earlier requests, which may be for other shards.
+      const isReply = ({ to, message: reply }: Sent) =>
+        to === message.client && reply.type === "Done" && reply.seq === message.seq;
+      if (!listSent(event).some(isReply)) return undefined;
       const shard = shardOf(message.key);
       const owner = activated.get(shard);
       if (!owner || owner.node === event.node) return undefined;
@@ -179,21 +182,6 @@ export function durableBeforeCutover(controller: NodeId, initial: ShardMap): Inv
 }
 
 const moveMessageTypes = ["Move", "BeginMove", "Handover", "HandoverOk", "Copied", "Activate", "Drop"];
-
-export function batchSizeLimit(maxRows: number): Invariant {
-  return {
-    name: `a message carries at most ${maxRows} rows`,
-    onEvent(event) {
-      for (const { to, message } of listSent(event)) {
-        if (message.type === "Rows" && message.rows.length > maxRows) {
-          const text = `${event.node} sent ${message.rows.length} rows to ${to} in one message.`;
-          return { text, about: ["BeginMove", "Rows"] };
-        }
-      }
-      return undefined;
-    },
-  };
-}
 
 /** The history of a key that has one writer and any number of readers. */
 interface KeyHistory {

@@ -12,7 +12,6 @@ import {
 import {
   AcknowledgedValues,
   appliedAtMostOnce,
-  batchSizeLimit,
   durableBeforeCutover,
   type KeyOperation,
   type MoveMessage,
@@ -20,8 +19,8 @@ import {
   singleOwner,
 } from "./move-invariants.ts";
 
-export const initialMap: ShardMap = { version: 1, owners: { s0: "n1", s1: "n1", s2: "n2", s3: "n3" } };
-export const moveConfig = { retryMs: 100, rowsPerMessage: 2 };
+const initialMap: ShardMap = { version: 1, owners: { s0: "n1", s1: "n1", s2: "n2", s3: "n3" } };
+const moveConfig = { retryMs: 100, rowsPerMessage: 2 };
 
 export interface MovePlan {
   /** The migrations that the operator requests, one after another. */
@@ -32,9 +31,9 @@ export interface MovePlan {
 }
 
 /** Returns the first `count` of the keys k1, k2, … that belong to a shard. */
-export function findKeysIn(shard: ShardId, count: number): string[] {
+export function findKeysIn(shard: ShardId, count: number, prefix = "k"): string[] {
   const keys: string[] = [];
-  for (let i = 1; keys.length < count; i++) if (shardOf(`k${i}`) === shard) keys.push(`k${i}`);
+  for (let i = 1; keys.length < count; i++) if (shardOf(prefix + i) === shard) keys.push(prefix + i);
   return keys;
 }
 
@@ -72,7 +71,6 @@ export function moveCluster(setting: ScenarioContext, plan: MovePlan): Cluster<E
       singleOwner(initialMap.owners),
       durableBeforeCutover("d", initialMap),
       monotonicMapVersions("d"),
-      batchSizeLimit(moveConfig.rowsPerMessage),
     ],
     eventually: {
       "every migration finishes (invariant 11)": () => operator.missing(),

@@ -1,17 +1,37 @@
 import { Stream } from "#lib/random";
+import type { Range } from "#protocol/05-partitioning";
+import { type Choices, drawKeys, vary } from "../../../testkit/index.ts";
 
-/** Strings that careless code treats as falsy, confuses with one another, or finds on `Object.prototype`. */
-export const trickyStrings = ["", "0", "false", "ann", "anna", "Ann", "ann ", "constructor", "__proto__"];
+/** Keys whose order by code unit differs from their numeric, dictionary or code point order, or that sort last. */
+const unicodeKeys = ["!", "/", "0", "100", "Zebra", "Ärger", "日", "😀", "！", "\uffff", "\uffff z", "\0"];
 
-/** Returns node IDs that include common prefixes (n1 and n11) and properties of `Object.prototype`. */
-export function makeNodeIds(count: number, name = "n"): string[] {
-  const first = [`${name}1`, `${name}11`, "constructor", `${name}2`, `${name}12`, "__proto__"];
-  return Array.from({ length: count }, (_, i) => first[i] ?? `${name}${i + 7}`);
+/** Draws `count` distinct keys that are easy to misorder. */
+export function drawRangeKeys(random: Choices, count: number): string[] {
+  const unicode = random.shuffle(unicodeKeys).slice(0, random.int(count));
+  return [
+    ...drawKeys(random, count - unicode.length, { allowUnusual: true, allowInherited: true }),
+    ...unicode,
+  ];
+}
+
+/** Draws a range, which may be unbounded, empty or reversed. */
+export function drawRange(random: Choices, pickKey: () => string): Range {
+  const drawBound = () => (random.chance(0.75) ? pickKey() : random.pick([null, null, ""]));
+  const [from, to] = [drawBound(), drawBound()];
+  const isReversed = from !== null && to !== null && to < from;
+  return isReversed && !random.chance(0.3) ? { from: to, to: from } : { from, to };
+}
+
+export function isInRange(range: Range, key: string): boolean {
+  const isBelow = range.to === null || key < range.to;
+  return isBelow && (range.from === null || range.from <= key);
 }
 
 /** Returns families of `count` distinct keys each. Some are realistic, and some target weak hashes. */
 export function makeKeyFamilies(count: number): { readonly [family: string]: string[] } {
-  const list = (make: (i: number) => string): string[] => Array.from({ length: count }, (_, i) => make(i));
+  const prefix = vary("");
+  const list = (make: (i: number) => string): string[] =>
+    Array.from({ length: count }, (_, i) => prefix + make(i));
   const path = "/home/projects/archive/2024/reports/quarterly/final/";
   return {
     "sequential numbers": list((i) => String(i)),
@@ -27,7 +47,7 @@ export function makeKeyFamilies(count: number): { readonly [family: string]: str
     "lone surrogates": list((i) =>
       String.fromCharCode(0xd800 + (i % 2048), 0xd800 + (Math.floor(i / 2048) % 1024)),
     ),
-    "random bytes": makeRandomStrings(count),
+    "random bytes": makeRandomStrings(count).map((text) => prefix + text),
   };
 }
 
@@ -63,22 +83,17 @@ export function formatKey(key: string): string {
   return text.length > 40 ? `${text.slice(0, 24)}…${text.slice(-15)}` : text;
 }
 
-/** Formats a range's bound, where null means unbounded. */
-export function formatBound(bound: string | null): string {
-  return bound === null ? "null" : formatKey(bound);
-}
-
-export function formatKeys(keys: readonly string[]): string {
-  return `[${keys.map(formatKey).join(", ")}]`;
+export function formatRange({ from, to }: Range): string {
+  return `from ${from === null ? "null" : formatKey(from)} to ${to === null ? "null" : formatKey(to)}`;
 }
 
 /**
- * Returns Pearson's chi-square statistic, in standard deviations above what uniformly random placement would
- * give. Anything over 6 is not chance.
+ * Returns whether counts pass Pearson's chi-square test. The threshold is the tail bound of Laurent and Massart (2000)
+ * for a probability of e⁻¹⁵, so uniformly random placement practically never fails, whatever the number of buckets.
  */
-export function measureSkew(counts: readonly number[]): number {
+export function isUniform(counts: readonly number[]): boolean {
   const degreesOfFreedom = counts.length - 1;
-  return (chiSquare(counts) - degreesOfFreedom) / Math.sqrt(2 * degreesOfFreedom);
+  return chiSquare(counts) < degreesOfFreedom + 2 * Math.sqrt(15 * degreesOfFreedom) + 2 * 15;
 }
 
 function chiSquare(counts: readonly number[]): number {

@@ -46,6 +46,8 @@ class Shard {
   sessions = new Map<NodeId, Session>();
   /** The rows that the target has yet to acknowledge, including those in flight. */
   readonly queue = new Map<string, Row>();
+  /** The first key of the batch in flight. */
+  awaitedKey: string | undefined;
 }
 
 type Tick = { readonly tick: true };
@@ -104,7 +106,9 @@ export class Server implements Node<ServerMessage, Tick> {
         for (const row of message.rows) {
           if (shard.queue.get(row.key)?.version === row.version) shard.queue.delete(row.key);
         }
-        return this.#ship(ctx, id);
+        // Shipping on a duplicate acknowledgment would resend the batch that is in flight.
+        if (message.rows.some(({ key }) => key === shard.awaitedKey)) this.#ship(ctx, id);
+        return;
       case "HandoverOk":
         if (shard.phase === "closed" && version === shard.version)
           ctx.send(this.#config.controller, { type: "Copied", ...step });
@@ -171,6 +175,7 @@ export class Server implements Node<ServerMessage, Tick> {
       this.#write(ctx, { is: "phase", shard: id, version, to, phase: "closed" });
     }
     if (shard.phase !== "ships" && shard.phase !== "closed") return;
+    [shard.awaitedKey] = queue.keys();
     if (queue.size > 0)
       ctx.send(to, { type: "Rows", shard: id, version, rows: [...queue.values()].slice(0, batchSize) });
     else ctx.send(to, { type: "Handover", shard: id, version, sessions: [...shard.sessions.values()] });

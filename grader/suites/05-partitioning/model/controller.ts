@@ -1,0 +1,298 @@
+import { app, canonical, type NodeId } from "#lib/sim";
+import { formatMessage, formatValue } from "#lib/trace";
+import type {
+  BeginMove,
+  ControllerMessage,
+  Exercise,
+  Move,
+  Moved,
+  ShardMap,
+} from "#protocol/05-partitioning";
+import {
+  AssertionFailure,
+  assertThat,
+  type Choices,
+  drawNodeIds,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import type { ReceivedMove, StartedMigration } from "./controller-state.ts";
+import {
+  drawMap,
+  drawOutageMs,
+  drawRetryMs,
+  maxLagMs,
+  planTornWrite,
+  reassign,
+  retrySlack,
+} from "./setup.ts";
+
+const replyTo = { BeginMove: "Copied", Activate: "ActivateOk", Drop: "DropOk" } as const;
+
+/** The contract of the migration controller. After a crash, it may repeat any step whose reply it has forgotten. */
+export class ControllerModel implements NodeModel<ControllerMessage> {
+  readonly self = "d";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs: number;
+  readonly faultWeights: NonNullable<NodeModel<ControllerMessage>["faultWeights"]>;
+  readonly events = {
+    move: { weight: 4, run: () => this.#node.deliver(app, this.#drawMove()) },
+    poll: { weight: 0.5, run: () => this.#poll() },
+    getMap: { weight: 2, run: () => this.#node.deliver("c1", { type: "GetMap" }) },
+    repeatReply: { weight: 4, run: () => this.#repeatReply() },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<ControllerMessage>;
+  readonly #servers: readonly NodeId[];
+  /** Every map that the controller has revealed, oldest first. */
+  readonly #maps: ShardMap[];
+  readonly #replies: { readonly from: NodeId; readonly message: ControllerMessage }[] = [];
+  #migration: StartedMigration | undefined;
+  #moves: ReceivedMove[] = [];
+  /** For each unanswered GetMap, the newest version that had been revealed when it arrived. */
+  #lookups: { readonly minVersion: number }[] = [];
+  /** Since when the controller has certainly had no migration, if it has none. */
+  #idleSinceMs: number | undefined = 0;
+  #mayCrash: boolean;
+  #movedCount = 0;
+  #progressCount = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<ControllerMessage>, hasCrashes: boolean) {
+    [this.#work, this.#random, this.#node, this.#mayCrash] = [work, random, node, hasCrashes];
+    this.faultWeights = { deliver: 200, crash: hasCrashes ? 12 : 0, crashInHandler: hasCrashes ? 10 : 0 };
+    this.#servers = drawNodeIds(random, 3);
+    this.peers = [...this.#servers, "c1"];
+    this.timeScaleMs = drawRetryMs(random);
+    this.#maps = [drawMap(random, this.#servers)];
+  }
+
+  createNode() {
+    return new this.#work.MigrationController({ map: this.#maps[0] as ShardMap, retryMs: this.timeScaleMs });
+  }
+
+  get #map(): ShardMap {
+    return this.#maps.at(-1) as ShardMap;
+  }
+
+  get #isBusy(): boolean {
+    return this.#migration !== undefined && this.#migration.acknowledgedMs === undefined;
+  }
+
+  #drawMove(): Move {
+    return { type: "Move", shard: `s${this.#random.size(0, 3)}`, to: this.#random.pick(this.#servers) };
+  }
+
+  #repeatReply(): void {
+    const reply = this.#replies.at(-1 - this.#random.int(this.#random.pick([3, 8])));
+    if (reply) this.#node.deliver(reply.from, reply.message);
+  }
+
+  /** Sends requests more often than `retryMs`, which must not postpone the controller's retransmissions. */
+  #poll(): void {
+    for (let i = 0; i < 6; i++) {
+      this.#node.deliver(app, this.#drawMove());
+      this.#node.deliver("c1", { type: "GetMap" });
+      this.#node.runOutage(this.timeScaleMs / 2);
+    }
+  }
+
+  onPeerReceive(peer: NodeId, request: ControllerMessage): void {
+    if (request.type !== "BeginMove" && request.type !== "Activate" && request.type !== "Drop") return;
+    const message = { type: replyTo[request.type], shard: request.shard, version: request.version };
+    if (!this.#replies.some((reply) => canonical(reply.message) === canonical(message)))
+      this.#replies.push({ from: peer, message });
+    this.#node.enqueue(peer, message);
+    // The source reports Copied until it gets Drop, so a duplicate often arrives between the two acknowledgments.
+    const copied = this.#replies.findLast((reply) => reply.message.type === "Copied");
+    if (copied && request.type === "Activate" && this.#random.chance(0.3))
+      this.#node.enqueue(copied.from, copied.message);
+    if (this.#mayCrash && this.#random.chance(0.4)) planTornWrite(this.#random, this.#node);
+  }
+
+  onStart(): void {
+    this.#expectProgress();
+  }
+
+  onCrash(): void {
+    this.#lookups = [];
+    this.#migration?.recent.clear();
+    if (this.#migration) this.#idleSinceMs = undefined;
+  }
+
+  /** Requires a busy controller to keep sending. A reply may restart its timer, but a Move or a GetMap may not. */
+  #expectProgress(): void {
+    const [count, ms] = [++this.#progressCount, retrySlack * this.timeScaleMs];
+    const migration = this.#migration;
+    const findMissing = () => Object.values(replyTo).find((type) => !migration?.replies.has(type));
+    this.#node.expectWithin(
+      ms,
+      () => this.#progressCount > count || !this.#isBusy,
+      () =>
+        `Stalled migration: d has no ${findMissing()} for migration ${migration?.version}, but sent nothing for ${ms} ms. Expected a retransmission after retryMs, ${this.timeScaleMs} ms (invariant 11)`,
+    );
+  }
+
+  #expectNow(isMet: () => boolean, cause: string, expected: string): void {
+    this.#node.expectWithin(0, isMet, () => `d got ${cause}. Expected ${expected}, got none (invariant 11)`);
+  }
+
+  onDeliver(_from: NodeId, message: ControllerMessage): void {
+    const migration = this.#migration;
+    if (message.type === "Move") return this.#onMove(message);
+    if (message.type === "GetMap") return this.#onGetMap();
+    if (!("version" in message) || message.version !== migration?.version) return;
+    const { replies, recent, version } = migration;
+    if (message.type === "Copied" && !replies.has("Copied"))
+      this.#expectNow(() => recent.has("Activate"), `Copied for migration ${version}`, "Activate");
+    replies.add(message.type);
+    if (replies.has("ActivateOk") && replies.has("DropOk")) migration.acknowledgedMs ??= this.#node.nowMs;
+    for (const [request, reply] of Object.entries(replyTo))
+      if (reply === message.type && recent.has(request)) recent.add(reply);
+    if (recent.has("ActivateOk") && recent.has("DropOk"))
+      this.#expectNow(() => recent.has("Moved"), `ActivateOk and DropOk for migration ${version}`, "Moved");
+    this.#expectProgress();
+  }
+
+  #onGetMap(): void {
+    const lookup = { minVersion: this.#map.version };
+    this.#lookups.push(lookup);
+    this.#expectNow(() => !this.#lookups.includes(lookup), "GetMap", "MapReply");
+  }
+
+  #onMove(move: Move): void {
+    const { shard, to } = move;
+    const [migration, movedCount, owner] = [this.#migration, this.#movedCount, this.#map.owners[shard]];
+    this.#moves.push({ move, atMs: this.#node.nowMs, wasBusy: this.#isBusy });
+    if (this.#idleSinceMs === undefined) return;
+    const cause = `a Move of ${shard} from ${owner} to ${to}, with no migration in progress`;
+    const hasBegun = () => this.#migration !== migration;
+    if (owner === to)
+      return this.#expectNow(() => this.#movedCount > movedCount || hasBegun(), cause, "Moved");
+    this.#idleSinceMs = undefined;
+    this.#expectNow(hasBegun, cause, "BeginMove");
+  }
+
+  /** Removes and returns a Move that the controller didn't have to ignore. */
+  #takeMove({ shard, to }: BeginMove | Moved): ReceivedMove | undefined {
+    const endMs = this.#migration?.acknowledgedMs ?? Number.POSITIVE_INFINITY;
+    const found = this.#moves.find(
+      ({ move, atMs, wasBusy }) =>
+        move.shard === shard && move.to === to && (!wasBusy || endMs <= atMs + maxLagMs),
+    );
+    this.#moves = this.#moves.filter((other) => other !== found);
+    return found;
+  }
+
+  onSend(to: NodeId, message: ControllerMessage): void {
+    if (message.type === "MapReply") return this.#checkMap(message.map);
+    if (message.type === "Moved" && to === app) return this.#checkMoved(message);
+    if (message.type === "BeginMove" && message.version !== this.#migration?.version) this.#begin(message);
+    const migration = this.#migration;
+    const { type } = message;
+    if (!migration || (type !== "BeginMove" && type !== "Activate" && type !== "Drop"))
+      throw new AssertionFailure(`d sent ${to} an unexpected message: ${formatMessage(message)}`);
+    const { shard, version, from, to: target } = migration;
+    const fail = (text: string) => new AssertionFailure(`d sent ${to} ${formatMessage(message)}${text}`);
+    const recipient = type === "Activate" ? target : from;
+    const isSame = message.shard === shard && message.version === version;
+    if (to !== recipient || !isSame || ("to" in message && message.to !== target))
+      throw fail(
+        `, but the migration in progress is version ${version}, of ${shard} from ${from} to ${target}`,
+      );
+    if (this.#node.nowMs > (this.#idleSinceMs ?? Number.POSITIVE_INFINITY) + maxLagMs)
+      throw fail(", although that migration had ended");
+    if (type !== "BeginMove") this.#cutOver(migration, `sent ${type} to ${to}`);
+    migration.recent.add(type);
+    this.#expectProgress();
+  }
+
+  #begin(message: BeginMove): void {
+    const { shard, to, version } = message;
+    const summary = `d began migration ${version}, of ${shard} to ${to}`;
+    const from = this.#map.owners[shard] as NodeId;
+    assertThat(!this.#isBusy, `${summary}, although migration ${this.#migration?.version} hadn't ended`);
+    assertThat(
+      version === this.#map.version + 1,
+      `${summary}, but it had revealed version ${this.#map.version} of the map. Expected the next version (invariant 6)`,
+    );
+    assertThat(from !== to, `${summary}, which already owns it. Expected an immediate Moved`);
+    assertThat(!!this.#takeMove(message), `${summary}, but got no such Move while it was idle`);
+    // A Move that needs only a Moved may still be waiting in the same batch.
+    this.#moves = this.#listRecentMoves().filter(({ move }) => this.#map.owners[move.shard] === move.to);
+    this.#moves = this.#moves.map((received) => ({ ...received, wasBusy: false }));
+    this.#idleSinceMs = undefined;
+    this.#migration = { shard, to, version, from, replies: new Set(), recent: new Set() };
+  }
+
+  #listRecentMoves(): ReceivedMove[] {
+    return this.#moves.filter(({ atMs }) => this.#node.nowMs <= atMs + maxLagMs);
+  }
+
+  #cutOver({ shard, to, version, replies }: StartedMigration, action: string): void {
+    if (!replies.has("Copied"))
+      throw new AssertionFailure(
+        `Premature cutover: d ${action} before Copied arrived for migration ${version} (invariant 10)`,
+      );
+    if (this.#map.version < version) this.#maps.push(reassign(this.#map, shard, to));
+  }
+
+  #checkMap(map: ShardMap): void {
+    const minVersion = this.#lookups.shift()?.minVersion ?? 0;
+    const version = map?.version;
+    if (this.#migration && version === this.#migration.version)
+      this.#cutOver(this.#migration, "published the new map");
+    if (version < minVersion)
+      throw new AssertionFailure(
+        `Lost cutover: d had already acted on map version ${minVersion}, but then returned version ${version} (invariant 6)`,
+      );
+    const expected = this.#maps.find((known) => known.version === version) ?? this.#map;
+    if (canonical(map) !== canonical(expected))
+      throw new AssertionFailure(
+        `Wrong map: expected ${formatValue(expected)}, got ${formatValue(map)} (invariant 6)`,
+      );
+  }
+
+  #checkMoved(moved: Moved): void {
+    const migration = this.#migration;
+    const { shard, to } = moved;
+    const summary = `d told the operator that ${shard} is on ${to}`;
+    const isEnd =
+      !this.#isBusy && migration?.shard === shard && migration.to === to && !migration.recent.has("Moved");
+    if (!isEnd && !this.#takeMove(moved)) {
+      const reason = this.#isBusy
+        ? `migration ${migration?.version} still lacks ActivateOk or DropOk`
+        : "no Move awaits that reply";
+      throw new AssertionFailure(`Unexpected Moved: ${summary}, although ${reason}`);
+    }
+    assertThat(
+      this.#map.owners[shard] === to,
+      `${summary}, but the map has it on ${this.#map.owners[shard]} (invariant 12)`,
+    );
+    this.#movedCount++;
+    if (this.#isBusy) return;
+    migration?.recent.add("Moved");
+    this.#moves = this.#listRecentMoves();
+    if (this.#moves.every(({ move }) => this.#map.owners[move.shard] === move.to))
+      this.#idleSinceMs ??= this.#node.nowMs;
+  }
+
+  /** Retries one last Move until the controller reports it, and then checks the map. */
+  finish(): void {
+    const [move, node] = [this.#drawMove(), this.#node];
+    this.#mayCrash = false;
+    node.runOutage(drawOutageMs(this.#random, this.timeScaleMs));
+    const isMoved = () => this.#map.owners[move.shard] === move.to && this.#idleSinceMs !== undefined;
+    for (let attempt = 0; attempt < 8 && !isMoved(); attempt++) {
+      node.deliver(app, move);
+      node.runHealthy(3 * this.timeScaleMs, isMoved);
+    }
+    assertThat(
+      isMoved(),
+      `Stalled migration: on a healthy network, the operator sent a Move of ${move.shard} to ${move.to} eight times, but never got Moved (invariant 11)`,
+    );
+    node.advance(3 * this.timeScaleMs);
+    if (this.faultWeights.crash) node.crash();
+    node.deliver("c1", { type: "GetMap" });
+  }
+}

@@ -1,0 +1,163 @@
+import { canonical, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Assign, AssignReply, DirectoryMessage, Exercise, ShardMap } from "#protocol/05-partitioning";
+import {
+  AssertionFailure,
+  assertThat,
+  type Choices,
+  drawNodeIds,
+  type NodeDriver,
+  type NodeModel,
+} from "../../../testkit/index.ts";
+import { drawMap, planTornWrite, reassign, shardIds } from "./setup.ts";
+
+/** A request that the directory has received and not yet answered. */
+interface OpenRequest {
+  readonly from: NodeId;
+  readonly request: DirectoryMessage;
+  /** The newest version that the directory had revealed when the request arrived. */
+  readonly minVersion: number;
+}
+
+/** A reply doesn't identify its Assign, so every Assign comes from a different administrator. */
+const administrators = Array.from({ length: 40 }, (_, i) => `a${i + 1}`);
+
+/** The contract of the directory. An unanswered Assign may or may not have taken effect, until a reply shows which. */
+export class DirectoryModel implements NodeModel<DirectoryMessage> {
+  readonly self = "d";
+  readonly peers = ["r1", "r2", ...administrators];
+  readonly timeScaleMs = 100;
+  readonly faultWeights: { readonly crash: number; readonly crashInHandler: number };
+  readonly events = {
+    getMap: { weight: 2, run: () => this.#node.deliver(this.#random.pick(["r1", "r2"]), { type: "GetMap" }) },
+    assign: {
+      weight: 3,
+      isEnabled: () => this.#assignCount < administrators.length,
+      run: () => this.#assign(),
+    },
+  };
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<DirectoryMessage>;
+  readonly #servers: readonly NodeId[];
+  readonly #initialMap: ShardMap;
+  /** The contents of each version that a MapReply has revealed. */
+  readonly #maps = new Map<number, ShardMap>();
+  /** For each version, the deliveries of the Assigns that may have created it. */
+  readonly #creators = new Map<number, OpenRequest[]>();
+  #open: OpenRequest[] = [];
+  #revealedVersion: number;
+  #assignCount = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<DirectoryMessage>, hasCrashes: boolean) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.faultWeights = { crash: hasCrashes ? 15 : 0, crashInHandler: hasCrashes ? 15 : 0 };
+    this.#servers = drawNodeIds(random, 3);
+    this.#initialMap = drawMap(random, this.#servers);
+    this.#revealedVersion = this.#initialMap.version;
+    this.#maps.set(this.#revealedVersion, this.#initialMap);
+  }
+
+  createNode() {
+    return new this.#work.Directory({ map: this.#initialMap });
+  }
+
+  #assign(): void {
+    const random = this.#random;
+    const expectedVersion = this.#revealedVersion + random.pick([0, 0, 0, -1, 1]);
+    const assign = { shard: random.pick(shardIds), to: random.pick(this.#servers), expectedVersion };
+    if (this.faultWeights.crash > 0 && random.chance(0.4)) planTornWrite(random, this.#node);
+    this.#node.deliver(administrators[this.#assignCount++] as NodeId, { type: "Assign", ...assign });
+  }
+
+  onDeliver(from: NodeId, request: DirectoryMessage): void {
+    const open = { from, request, minVersion: this.#revealedVersion };
+    this.#open.push(open);
+    if (request.type === "Assign" && request.expectedVersion >= open.minVersion) {
+      const version = request.expectedVersion + 1;
+      this.#creators.set(version, [...(this.#creators.get(version) ?? []), open]);
+    }
+    this.#node.expectWithin(
+      0,
+      () => !this.#open.includes(open),
+      () => `d got ${request.type} from ${from}. Expected a reply, got none (invariant 11)`,
+    );
+  }
+
+  onCrash(): void {
+    this.#open = [];
+  }
+
+  onSend(to: NodeId, reply: DirectoryMessage): void {
+    const requestType = reply.type === "MapReply" ? "GetMap" : "Assign";
+    const open = this.#open.find(({ from, request }) => from === to && request.type === requestType);
+    this.#open = this.#open.filter((other) => other !== open);
+    // A directory may push its map to a node that hasn't asked for it.
+    if (reply.type === "MapReply") return this.#checkMap(reply.map, open);
+    assertThat(
+      reply.type === "AssignReply" && !!open,
+      `d sent ${to} ${reply.type}, but has no such request to answer`,
+    );
+    this.#checkAssignReply(open, reply);
+  }
+
+  #reveal(version: number, open: OpenRequest | undefined): void {
+    if (open && !(version >= open.minVersion)) {
+      throw new AssertionFailure(
+        `Lost map update: d had revealed version ${open.minVersion} when ${open.from}'s ${open.request.type} arrived. Expected at least that version in the reply, got ${version} (invariant 6)`,
+      );
+    }
+    if (this.#listMaps(version).length === 0)
+      throw new AssertionFailure(
+        `d reported version ${version}, which no successful Assign created (invariant 6)`,
+      );
+    this.#revealedVersion = Math.max(this.#revealedVersion, version);
+  }
+
+  /** Returns the maps that a version may identify. */
+  #listMaps(version: number): ShardMap[] {
+    const known = this.#maps.get(version);
+    const assigns = (this.#creators.get(version) ?? []).map(({ request }) => request as Assign);
+    if (known || assigns.length === 0) return known ? [known] : [];
+    const maps = this.#listMaps(version - 1).flatMap((map) =>
+      assigns.map(({ shard, to }) => reassign(map, shard, to)),
+    );
+    return maps.length === 1 ? maps : [...new Map(maps.map((map) => [canonical(map), map])).values()];
+  }
+
+  #checkMap(map: ShardMap, open: OpenRequest | undefined): void {
+    this.#reveal(map?.version, open);
+    const allowed = this.#listMaps(map.version);
+    const match = allowed.find(({ owners }) => canonical(owners) === canonical(map.owners));
+    if (!match) {
+      throw new AssertionFailure(
+        `Wrong map: for version ${map.version}, expected ${allowed.map(({ owners }) => formatValue(owners)).join(" or ")}, got ${formatValue(map.owners)} (invariant 6)`,
+      );
+    }
+    this.#maps.set(map.version, match);
+  }
+
+  #checkAssignReply(open: OpenRequest, { done, version }: AssignReply): void {
+    const { shard, to, expectedVersion } = open.request as Assign;
+    const summary = `${open.from}'s Assign of ${shard} to ${to} expects version ${expectedVersion}`;
+    const creators = this.#creators.get(expectedVersion + 1) ?? [];
+    if (done) {
+      assertThat(
+        creators.includes(open),
+        `Failed compare-and-swap: ${summary}, but d had already revealed version ${this.#revealedVersion}. Expected a rejection, got done = true (invariant 6)`,
+      );
+      assertThat(
+        version === expectedVersion + 1,
+        `${summary}, and d applied it. Every successful Assign increments the version, so expected ${expectedVersion + 1}, got ${version} (invariant 6)`,
+      );
+    } else
+      assertThat(version !== expectedVersion, `${summary}, but d rejected it and reported that very version`);
+    this.#creators.set(expectedVersion + 1, done ? [open] : creators.filter((other) => other !== open));
+    this.#reveal(version, open);
+  }
+
+  finish(): void {
+    if (this.faultWeights.crash > 0) this.#node.crash();
+    this.#node.deliver("r1", { type: "GetMap" });
+  }
+}

@@ -1,0 +1,177 @@
+import { formatValue } from "#lib/trace";
+import type { Exercise, Range, RangeStore, ShardId } from "#protocol/05-partitioning";
+import { assertEqual, assertThat, type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
+import { drawRange, drawRangeKeys, formatKey, formatRange, isInRange } from "../unit/keys.ts";
+
+interface ExpectedShard extends Range {
+  readonly shard: ShardId;
+}
+
+/** The operations that a test uses, in addition to put, get, delete and scan. */
+export interface RangeStoreFeatures {
+  readonly hasSplits?: boolean;
+  readonly hasMerges?: boolean;
+}
+
+/** The contract of a range store: one table of rows, and a list of boundaries. */
+export class RangeStoreModel implements ObjectModel {
+  readonly events = {
+    put: { weight: 4, run: () => this.#put(this.#pickKey()) },
+    putAll: { weight: 0.5, run: () => this.#random.shuffle(this.#keys).map((key) => this.#put(key)) },
+    get: { weight: 2, run: () => this.#get(this.#pickKey()) },
+    delete: { weight: 2, run: () => this.#delete(this.#pickKey()) },
+    emptyShard: {
+      weight: 0.7,
+      run: () => this.#listKeys(this.#random.pick(this.#shards)).map((key) => this.#delete(key)),
+    },
+    scan: { weight: 3, run: () => this.#scan(drawRange(this.#random, () => this.#pickKey())) },
+    split: {
+      weight: 4,
+      isEnabled: () => !!this.#features.hasSplits,
+      run: () => this.#split(this.#pickShard()),
+    },
+    merge: {
+      weight: 1.5,
+      isEnabled: () => !!this.#features.hasMerges,
+      run: () => this.#merge(this.#pickShard()),
+    },
+    listShards: { weight: 1, run: () => this.#checkShards("") },
+  };
+  readonly #random: Choices;
+  readonly #features: RangeStoreFeatures;
+  readonly #store: RangeStore;
+  readonly #keys: readonly string[];
+  readonly #values = ["x", "y", "z"].map(vary);
+  readonly #rows = new Map<string, string>();
+  readonly #shards: ExpectedShard[];
+  readonly #usedIds: ShardId[];
+
+  constructor(work: Exercise, random: Choices, features: RangeStoreFeatures) {
+    [this.#random, this.#features] = [random, features];
+    this.#store = work.createRangeStore();
+    this.#keys = drawRangeKeys(random, random.size(3, 80));
+    const shard = this.#store.shards()?.[0]?.shard;
+    assertThat(
+      typeof shard === "string",
+      "A new store has no shard with an ID. Expected a single, unbounded one",
+    );
+    this.#shards = [{ shard, from: null, to: null }];
+    this.#usedIds = [shard];
+    this.#checkShards(" when it is new");
+  }
+
+  /** Picks a key, and often one that is a boundary between two shards. */
+  #pickKey(): string {
+    const random = this.#random;
+    return (random.chance(0.3) ? random.pick(this.#shards).from : null) ?? random.pick(this.#keys);
+  }
+
+  /** Picks the ID of a shard, which may no longer exist or never have existed. */
+  #pickShard(): ShardId {
+    const random = this.#random;
+    return random.chance(0.15)
+      ? random.pick([...this.#usedIds, "no such shard"])
+      : random.pick(this.#shards).shard;
+  }
+
+  #listKeys(range: Range): string[] {
+    return [...this.#rows.keys()].filter((key) => isInRange(range, key)).sort();
+  }
+
+  #put(key: string): void {
+    const value = this.#random.pick([...this.#values, ""]);
+    const owner = this.#shards.find((shard) => isInRange(shard, key)) as ExpectedShard;
+    const actual = this.#store.put(key, value);
+    this.#rows.set(key, value);
+    if (actual === owner.shard) return;
+    const label = `A range includes its \`from\` and excludes its \`to\` (invariant 5). The shard that put returned for ${formatKey(key)}, which is in the range ${formatRange(owner)}`;
+    assertEqual(actual, owner.shard, label);
+  }
+
+  #get(key: string): void {
+    const [actual, expected] = [this.#store.get(key), this.#rows.get(key) ?? null];
+    assertThat(
+      actual === expected,
+      `Wrong value from get(${formatKey(key)}): expected ${formatValue(expected)}, got ${formatValue(actual)} (invariant 12)`,
+    );
+  }
+
+  #delete(key: string): void {
+    assertEqual(
+      this.#store.delete(key),
+      this.#rows.delete(key),
+      `The result of delete(${formatKey(key)}) (invariant 12)`,
+    );
+  }
+
+  #scan(range: Range): void {
+    const scan = this.#store.scan(range.from, range.to);
+    const rows = this.#listKeys(range).map((key) => [key, this.#rows.get(key)]);
+    assertEqual(scan?.rows, rows, `The rows of a scan ${formatRange(range)} (invariant 12)`);
+    // If two ranges share any key, they share the greater of their lower bounds.
+    const shards = this.#shards.filter((shard) =>
+      [shard.from ?? "", range.from ?? ""].some((key) => isInRange(shard, key) && isInRange(range, key)),
+    );
+    assertEqual(
+      scan.shards,
+      shards.map(({ shard }) => shard),
+      `The shards that a scan ${formatRange(range)} read`,
+    );
+  }
+
+  #split(id: ShardId): void {
+    const index = this.#shards.findIndex(({ shard }) => shard === id);
+    const parent = this.#shards[index];
+    const keys = parent ? this.#listKeys(parent) : [];
+    const right = this.#store.split(id);
+    const summary = `split(${id}), ${parent ? `whose row count is ${keys.length}` : "which doesn't exist"}`;
+    if (!parent || keys.length < 2) {
+      assertEqual(right, null, `The result of ${summary}`);
+      return this.#checkShards(` after ${summary}`);
+    }
+    assertThat(
+      typeof right === "string" && !this.#usedIds.includes(right),
+      `The result of ${summary}: expected an ID that has never been used, got ${formatValue(right)}`,
+    );
+    const medians = [keys[Math.floor(keys.length / 2)], keys[Math.ceil(keys.length / 2)]];
+    const boundary = this.#store.shards().find(({ shard }) => shard === right)?.from;
+    assertThat(
+      typeof boundary === "string" && medians.includes(boundary),
+      `Uneven split: after ${summary}, expected ${right} to start at the median, ${formatValue(medians[0])}, got ${formatValue(boundary)}`,
+    );
+    this.#usedIds.push(right);
+    this.#shards.splice(
+      index,
+      1,
+      { ...parent, to: boundary },
+      { shard: right, from: boundary, to: parent.to },
+    );
+    this.#checkShards(` after split(${id})`);
+  }
+
+  #merge(id: ShardId): void {
+    const index = this.#shards.findIndex(({ shard }) => shard === id);
+    const [left, right] = index === -1 ? [] : this.#shards.slice(index);
+    const state = left ? `which has ${right ? "a" : "no"} right neighbor` : "which doesn't exist";
+    assertEqual(this.#store.merge(id), right !== undefined, `The result of merge(${id}), ${state}`);
+    if (left && right) this.#shards.splice(index, 2, { ...left, to: right.to });
+    this.#checkShards(` after merge(${id})`);
+  }
+
+  #checkShards(when: string): void {
+    const keys = [...this.#rows.keys()];
+    const expected = this.#shards.map((shard) => {
+      return { ...shard, rowCount: keys.filter((key) => isInRange(shard, key)).length };
+    });
+    const actual = this.#store
+      .shards()
+      .map(({ shard, from, to, rowCount }) => ({ shard, from, to, rowCount }));
+    assertEqual(actual, expected, `The store's shards${when} (invariant 5)`);
+  }
+
+  finish(): void {
+    this.#scan({ from: null, to: null });
+    for (const key of this.#keys) this.#get(key);
+    this.#checkShards("");
+  }
+}

@@ -1,0 +1,194 @@
+import type { NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import type { Row, ServerMessage, Session, ShardId, WrongShard } from "#protocol/05-partitioning";
+import { AssertionFailure, type NodeDriver } from "../../../testkit/index.ts";
+import { type ClientCall, describeCall, Register } from "./register.ts";
+
+/** The state of a shard on n1. While it is `activating` or `sending`, n1 may serve or reject a request. */
+type Phase = "away" | "activating" | "serving" | "sending";
+
+/** The contents of one shard, wherever it is, and the replies that n1 may give to requests for it. */
+export class ShardModel {
+  readonly id: ShardId;
+  readonly keys: readonly string[];
+  readonly calls: ClientCall[] = [];
+  /** Each client's latest write that is known to have taken effect. */
+  readonly latestWrites = new Map<NodeId, ClientCall>();
+  phase: Phase;
+  /** Says why n1 doesn't serve the shard, while it is away. */
+  absence = "it has never owned that shard";
+  /** Whether another server is serving the shard. */
+  isServedElsewhere: boolean;
+  /** The rows on the other server. */
+  remoteRows = new Map<string, Row>();
+  /** The version of the latest migration. */
+  version = 1;
+  readonly #node: NodeDriver<ServerMessage>;
+  readonly #registers = new Map<string, Register>();
+  readonly #issuedWrites = new Map<NodeId, ClientCall>();
+
+  constructor(node: NodeDriver<ServerMessage>, id: ShardId, keys: readonly string[], isOwned: boolean) {
+    [this.#node, this.id, this.keys] = [node, id, keys];
+    this.phase = isOwned ? "serving" : "away";
+    this.isServedElsewhere = !isOwned;
+  }
+
+  getRegister(key: string): Register {
+    const register = this.#registers.get(key) ?? new Register();
+    this.#registers.set(key, register);
+    return register;
+  }
+
+  issue(call: ClientCall): void {
+    this.calls.push(call);
+    this.getRegister(call.key).open.push(call);
+    if (call.op !== "get") this.#issuedWrites.set(call.client, call);
+  }
+
+  #findLaterWrite(call: ClientCall): ClientCall | undefined {
+    const latest = this.latestWrites.get(call.client);
+    return call.op !== "get" && latest && latest.seq > call.seq ? latest : undefined;
+  }
+
+  /** @param isCurrent Returns whether the call is still its client's most recent one. */
+  onRequest(call: ClientCall, version: number, isCurrent: () => boolean): void {
+    const { phase } = this;
+    call.versions.push(version);
+    if (call.op !== "get" && (call.versions.length > 1 || !call.isOpen))
+      this.getRegister(call.key).repeated.push(call);
+    if (phase !== "away" && !this.#findLaterWrite(call)) call.doneCredits++;
+    if (phase !== "serving") call.rejectionCredits++;
+    // A source may hold back a reply until the target has the write.
+    if (phase === "sending") return;
+    const { replyCount } = call;
+    const needsReply = () =>
+      isCurrent() || (phase === "serving" && this.#issuedWrites.get(call.client) === call);
+    this.#node.expectWithin(
+      0,
+      () => call.replyCount > replyCount || !needsReply() || this.phase === "sending",
+      () =>
+        `n1 got ${call.isOpen ? "" : "a duplicate of "}${describeCall(call)}, in ${this.id}. Expected ${phase === "away" ? "WrongShard" : "Done"}, got no reply (invariant 11)`,
+    );
+  }
+
+  onWrongShard(call: ClientCall, { version }: WrongShard): void {
+    if (this.phase === "serving" && call.rejectionCredits === 0) {
+      throw new AssertionFailure(
+        `Unavailable shard: n1 ${this.version === 1 ? "is configured to serve" : "has sent ActivateOk for"} ${this.id}, and no later migration has begun. For ${describeCall(call)}, expected Done, got WrongShard (invariant 11)`,
+      );
+    }
+    if (!call.versions.includes(version)) {
+      throw new AssertionFailure(
+        `WrongShard must echo the request's map version. For ${describeCall(call)}, expected ${call.versions.at(-1)}, got ${version}`,
+      );
+    }
+    call.rejectionCredits = Math.max(0, call.rejectionCredits - 1);
+  }
+
+  onDone(call: ClientCall, value: string | null): void {
+    const hasCredit = call.doneCredits > 0;
+    if (hasCredit) call.doneCredits--;
+    if (this.phase === "away" && (!hasCredit || call.isOpen)) {
+      throw new AssertionFailure(
+        `Second owner: n1 served ${describeCall(call)} in ${this.id}, although ${this.absence}. Expected WrongShard, got Done (invariant 9)`,
+      );
+    }
+    const later = this.#findLaterWrite(call);
+    if (later && !hasCredit) {
+      throw new AssertionFailure(
+        `Stale duplicate: ${describeCall(call)} arrived after that client's seq ${later.seq} had been applied. Expected no reply, got Done (invariant 8)`,
+      );
+    }
+    if (call.isOpen) return this.#complete(call, value);
+    if (call.op === "get" || call.result === value) return;
+    throw new AssertionFailure(
+      `Duplicate not recognized: ${describeCall(call)} had already been applied. Expected the original reply, with the previous value ${formatValue(call.result)}, got ${formatValue(value)} (invariant 8)`,
+    );
+  }
+
+  #complete(call: ClientCall, value: string | null): void {
+    const allowed = this.getRegister(call.key).complete(call, value);
+    const verb = call.op === "get" ? "returned" : "reported the previous value as";
+    const describe = () => `${describeCall(call)} ${verb} ${formatValue(value)}`;
+    if (allowed) throw this.#explainValue(call.key, describe(), value, allowed);
+    if (call.op !== "get") this.latestWrites.set(call.client, call);
+  }
+
+  #explainValue(key: string, subject: string, value: string | null, allowed: (string | null)[]): Error {
+    const { lastWrite, repeated } = this.getRegister(key);
+    const expected = `Expected ${[...new Set(allowed)].map((other) => formatValue(other)).join(" or ")}`;
+    const repeat = repeated.find((call) => call.value === value);
+    if (repeat)
+      return new AssertionFailure(
+        `Write applied twice: ${subject}, after a duplicate of ${describeCall(repeat)}. ${expected} (invariant 8)`,
+      );
+    return new AssertionFailure(
+      lastWrite
+        ? `Lost write: ${subject}, although ${describeCall(lastWrite)} had been acknowledged. ${expected} (invariant 7)`
+        : `Wrong value: ${subject}, although no write to it had been acknowledged. ${expected} (invariant 12)`,
+    );
+  }
+
+  /** Applies an open write on the other server, and returns the new row. */
+  applyElsewhere(call: ClientCall, firstVersion: number): Row {
+    const { key, value } = call;
+    const previous = this.remoteRows.get(key);
+    const row = { key, version: previous ? previous.version + 1 : firstVersion, value };
+    this.remoteRows.set(key, row);
+    this.getRegister(key).close(call, previous?.value ?? null);
+    this.getRegister(key).reset(value);
+    this.latestWrites.set(call.client, call);
+    return row;
+  }
+
+  listSessions(): Session[] {
+    return [...this.latestWrites.values()].map(({ client, seq, result }) => ({
+      client,
+      seq,
+      value: result ?? null,
+    }));
+  }
+
+  /** Checks the rows and sessions that n1 handed over, which also show which of the open writes it applied. */
+  handOver(rows: Map<string, Row>, sessions: readonly Session[]): void {
+    const applied = new Map<ClientCall, string | null>();
+    for (const { client, seq, value } of sessions) {
+      const call = this.#issuedWrites.get(client);
+      if (call?.isOpen && call.seq === seq) applied.set(call, value);
+    }
+    for (const call of applied.keys()) this.latestWrites.set(call.client, call);
+    for (const [key, register] of this.#registers) {
+      for (const call of register.open) if (call.op === "get") register.close(call);
+      const [value, allowed] = [rows.get(key)?.value ?? null, register.listValues(applied)];
+      if (allowed.length === 0)
+        throw new AssertionFailure(
+          `Wrong session: the Handover of ${this.id} carries ${formatValue(sessions, 200)}, but the unanswered writes to ${formatValue(key)} can't have had those results (invariant 8)`,
+        );
+      if (!allowed.includes(value)) {
+        const found = rows.has(key) ? `with the value ${formatValue(value)}` : "without any row";
+        throw this.#explainValue(key, `n1 handed over the key ${formatValue(key)} ${found}`, value, allowed);
+      }
+      for (const call of register.open) if (applied.has(call)) register.close(call, applied.get(call));
+      register.reset(value);
+    }
+    this.remoteRows = new Map(rows);
+    this.phase = "away";
+    this.absence = "it had sent the Handover";
+  }
+
+  /** Checks that no key, value or client that belongs only to this shard is left on n1's disk. */
+  checkDeleted(shards: readonly ShardModel[]): void {
+    const { records, entries } = this.#node.harness.disk;
+    const words = new Set(JSON.stringify([[...records], entries]).match(/[a-z]*(?:key|val|client)\d+/g));
+    const otherCalls = shards.flatMap((shard) => (shard === this ? [] : shard.calls));
+    const sharedClients = new Set(otherCalls.map(({ client }) => client));
+    for (const { key, value, client } of this.calls) {
+      const remnant =
+        (words.has(key) && `the row or tombstone for ${key}`) ||
+        (value !== null && words.has(value) && `the value ${value}`) ||
+        (words.has(client) && !sharedClients.has(client) && `${client}'s session`);
+      if (remnant)
+        throw new AssertionFailure(`n1 has sent DropOk for ${this.id}, but ${remnant} is still on its disk`);
+    }
+  }
+}
