@@ -20,7 +20,8 @@ type RegisterContext = Context<ApMessage, "Gossip">;
  *
  * Every `retryMs`, busy or idle, the node sends Gossip to all its peers, or to
  * one at a time, in rotation or at random. Once the network heals, all nodes
- * must converge on exactly those values that no client has replaced.
+ * must converge on exactly those values that no client has replaced, even if
+ * two of them can communicate only through a third.
  * `mergeSiblings` in protocol.ts combines two states.
  *
  * Any state that the node reveals to a client or a peer must be durable,

@@ -106,9 +106,9 @@ export class LinearizableRegister implements Node<CpMessage, Timer> {
 
   /**
    * Handles an acknowledgment in the update phase. It counts once per replica,
-   * and only for exactly this version, which several requests may be waiting
-   * on. You may also count a replica that reported the same version in the
-   * query phase.
+   * and never toward a newer version than its own. Several requests may be
+   * waiting on it. You may also count a replica that reported the same version
+   * in the query phase.
    */
   #onWriteAck(ctx: RegisterContext, from: NodeId, reply: ReplicaWriteAck): void {
     todo("07.2");

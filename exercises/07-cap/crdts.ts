@@ -38,8 +38,8 @@ export function emptyOrSet(): Json {
 }
 
 /**
- * Adds an item, which can be any string. Adding an item that is already present
- * counts as a new add, although `itemsOf` still lists it once.
+ * Adds an item, which can be any string, even "__proto__". Adding an item that
+ * is already present counts as a new add, although `itemsOf` lists it once.
  */
 export function addItem(set: Json, node: NodeId, item: string): Json {
   return todo("07.4");

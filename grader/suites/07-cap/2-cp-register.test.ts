@@ -1,4 +1,37 @@
-// The tests of part 07.2, by topic.
-import "./2-cp-register/quorums.test.ts";
-import "./2-cp-register/ordering.test.ts";
-import "./2-cp-register/timeouts.test.ts";
+import { test } from "vitest";
+import type { CpMessage } from "#protocol/07-cap";
+import * as work from "#work/07-cap";
+import { checkNode, fuzz, runScenario } from "../../testkit/index.ts";
+import { type CpFeatures, CpRegisterModel } from "./model/cp-register.ts";
+import { scenarios } from "./scenarios.ts";
+
+function checkRegister(features: CpFeatures, runs: number): void {
+  checkNode<CpMessage>((random, node) => new CpRegisterModel(work, random, node, features), {
+    runs,
+    steps: 60,
+  });
+}
+
+test("a request needs a majority, is retransmitted, and ends by its deadline (invariants 1 to 4)", () =>
+  checkRegister({}, 60));
+
+test("a read writes back the newest value in its quorum, and a write supersedes it (invariant 1)", () =>
+  checkRegister({ otherCoordinators: true }, 150));
+
+test("versions and opIds are never reused after a crash (invariant 1)", () =>
+  checkRegister({ crashes: true }, 50));
+
+test("a replica keeps the newest version that it has acknowledged, even through a crash (invariant 1)", () =>
+  checkRegister({ otherCoordinators: true, crashes: true }, 120));
+
+test("no request succeeds while no side of a partition has a majority (invariant 4)", () => {
+  runScenario(scenarios.islands, work, { minCompleted: 10 });
+});
+
+test("the majority side stays available as the partition changes (invariants 1 and 4)", () => {
+  runScenario(scenarios.movingPartition, work, { minCompleted: 20 });
+});
+
+test("the register is linearizable under random faults (invariants 1 to 4)", async () => {
+  await fuzz(scenarios.cpFuzz, work, { minCompleted: 12 });
+});

@@ -2,8 +2,8 @@ import { test } from "vitest";
 import type { Json } from "#lib/sim";
 import type { Exercise } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
-import { type CrdtSpec, type CrdtUpdate, findCounterexample, freeze } from "./unit/merge-histories.ts";
+import { assertEqual, assertThat, vary, varyNumber } from "../../testkit/index.ts";
+import { type CrdtSpec, type CrdtUpdate, checkCrdt, freeze } from "./model/crdt.ts";
 
 const exercise: Exercise = work;
 
@@ -11,8 +11,13 @@ test("a PN-Counter counts up and down (invariant 9)", () => {
   const { emptyPnCounter, increment, counterValue } = exercise;
   assertEqual(counterValue(freeze(emptyPnCounter())), 0, "The value of a new counter");
   let counter = freeze(emptyPnCounter());
-  for (const amount of [5, -2, 0, -4]) counter = freeze(increment(counter, "n1", amount));
-  assertEqual(counterValue(counter), -1, "n1 added 5, −2, 0 and −4 to a counter. Its value (invariant 9)");
+  const first = varyNumber(5, 1, 900);
+  for (const amount of [first, -2, 0, -4]) counter = freeze(increment(counter, "n1", amount));
+  assertEqual(
+    counterValue(counter),
+    first - 6,
+    `n1 added ${first}, −2, 0 and −4 to a counter. Its value (invariant 9)`,
+  );
 });
 
 function counterSpec({
@@ -27,31 +32,16 @@ function counterSpec({
     apply: increment,
     read: counterValue,
     expected: (seen) => seen.reduce((sum, { change }) => sum + change, 0),
-    generate: (random) => random.int(21) - 10,
+    generate: (random) => random.size(0, 100_000) * random.pick([1, -1]) || 0,
     describe: (amount) => `adds ${amount}`,
   };
 }
 
-test("merged counters count every update exactly once (invariants 8 and 9)", () => {
-  const { emptyPnCounter, increment, counterValue, mergePnCounters } = exercise;
-  const start = freeze(increment(emptyPnCounter(), "n1", 10));
-  const [one, other] = [freeze(increment(start, "n1", 1)), freeze(increment(start, "n2", -3))];
-  const merged = freeze(mergePnCounters(one, other));
-  assertEqual(
-    counterValue(merged),
-    8,
-    "Starting from 10, n1 added 1 while n2 concurrently added −3. The merged value (invariant 9)",
-  );
-  assertEqual(
-    counterValue(mergePnCounters(merged, freeze(mergePnCounters(other, merged)))),
-    8,
-    "Merge isn't idempotent: a counter was merged again with states that it already included. Its value (invariant 8)",
-  );
-  const counterexample = findCounterexample(counterSpec(exercise));
-  assertThat(counterexample === undefined, `${counterexample} (invariants 8 and 9)`);
-});
+test("merged counters count every update exactly once (invariants 8 and 9)", () =>
+  checkCrdt(counterSpec(exercise), 14, 200));
 
-const items = ["cup", "cups", "", "constructor", "__proto__"];
+const [cup, cups, tea] = [vary("cup"), vary("cups"), vary("tea")];
+const items = [cup, cups, "", "constructor", "__proto__"];
 
 /** Locale-aware sorting reorders these, and the last contains every likely separator character. */
 const oddItems = ["cup", "Cup", "cup: n1/2, n2|3 #4 > 5 - 6.7_8"];
@@ -60,17 +50,17 @@ test("an OR-Set contains the items that were added and not removed (invariant 9)
   const { emptyOrSet, addItem, removeItem, itemsOf } = exercise;
   assertEqual(itemsOf(freeze(emptyOrSet())), [], "The items of a new set");
   let set = freeze(emptyOrSet());
-  for (const item of [...items, "cup"]) set = freeze(addItem(set, "n1", item));
+  for (const item of [...items, cup]) set = freeze(addItem(set, "n1", item));
   assertEqual(
     itemsOf(set),
     [...items].sort(),
-    `n1 added ${JSON.stringify([...items, "cup"])} to a set. Its items`,
+    `n1 added ${JSON.stringify([...items, cup])} to a set. Its items`,
   );
-  for (const item of ["cup", "__proto__", "saucer"]) set = freeze(removeItem(set, "n1", item));
+  for (const item of [cup, "__proto__", "saucer"]) set = freeze(removeItem(set, "n1", item));
   assertEqual(
     itemsOf(set),
-    ["", "constructor", "cups"],
-    `n1 removed "cup", "__proto__" and "saucer" from the set ${JSON.stringify(items)}. Its items`,
+    ["", "constructor", cups].sort(),
+    `n1 removed "${cup}", "__proto__" and "saucer" from the set ${JSON.stringify(items)}. Its items`,
   );
   const odd = oddItems.reduce((state, item) => freeze(addItem(state, "n1", item)), freeze(emptyOrSet()));
   assertEqual(itemsOf(odd), [...oddItems].sort(), `n1 added ${JSON.stringify(oddItems)} to a set. Its items`);
@@ -82,18 +72,18 @@ test("a remove cancels only the adds that it has observed (invariant 9)", () => 
     for (const merged of [mergeOrSets(a, b), mergeOrSets(b, a)])
       assertEqual(itemsOf(freeze(merged)), expected, message);
   };
-  const start = freeze(addItem(emptyOrSet(), "n1", "tea"));
+  const start = freeze(addItem(emptyOrSet(), "n1", tea));
   assertMerge(
-    freeze(addItem(start, "n1", "cup")),
-    freeze(removeItem(start, "n2", "tea")),
+    freeze(addItem(start, "n1", cup)),
+    freeze(removeItem(start, "n2", tea)),
     "Both replicas contained tea. n1 added a cup while n2 concurrently removed the tea. The merged items (invariant 9)",
-    ["cup"],
+    [cup],
   );
   assertMerge(
-    freeze(addItem(start, "n1", "tea")),
-    freeze(removeItem(start, "n2", "tea")),
+    freeze(addItem(start, "n1", tea)),
+    freeze(removeItem(start, "n2", tea)),
     "Both replicas contained tea. n1 added it again while n2 concurrently removed it, so the add wins. The merged items (invariant 9)",
-    ["tea"],
+    [tea],
   );
 });
 
@@ -116,16 +106,17 @@ function setSpec({ emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets }: Exer
     expected: (seen) =>
       [...new Set(seen.filter((update) => isLiveAdd(seen, update)).map(({ change }) => change.item))].sort(),
     generate: (random) => ({
-      op: random.next() < 0.55 ? "adds" : "removes",
-      item: random.next() < 0.8 ? "cup" : random.pick(items),
+      op: random.chance(0.55) ? "adds" : "removes",
+      item: random.chance(0.25) ? random.pick([...items, ...oddItems]) : cup,
     }),
     describe: ({ op, item }) => `${op} ${JSON.stringify(item)}`,
   };
 }
 
 test("merging sets is commutative, associative and idempotent (invariants 8 and 9)", () => {
-  const counterexample = findCounterexample(setSpec(exercise));
-  assertThat(counterexample === undefined, `${counterexample} (invariants 8 and 9)`);
+  checkCrdt(setSpec(exercise), 14, 500);
+  // In long histories, counters pass 9, where numbers and strings sort differently.
+  checkCrdt(setSpec(exercise), 120, 20);
 });
 
 const maxJsonLength = 200;
@@ -134,12 +125,12 @@ test("an OR-Set doesn't accumulate tombstones", () => {
   const { emptyOrSet, addItem, removeItem, itemsOf, mergeOrSets } = exercise;
   let [one, other] = [freeze(emptyOrSet()), freeze(emptyOrSet())];
   for (let round = 0; round < 1_000; round++) {
-    one = freeze(removeItem(freeze(addItem(one, "n1", "cup")), "n1", "cup"));
+    one = freeze(removeItem(freeze(addItem(one, "n1", cup)), "n1", cup));
     if (round % 100 === 0) other = freeze(mergeOrSets(other, one));
   }
   assertEqual(
-    itemsOf(mergeOrSets(other, addItem(one, "n1", "cup"))),
-    ["cup"],
+    itemsOf(mergeOrSets(other, addItem(one, "n1", cup))),
+    [cup],
     "n1 added and removed a cup 1,000 times, added it once more, and merged with an older state. The items (invariant 9)",
   );
   const size = Math.max(...[one, mergeOrSets(one, other)].map((set) => JSON.stringify(set).length));

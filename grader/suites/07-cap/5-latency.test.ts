@@ -1,10 +1,9 @@
 import { test } from "vitest";
-import { Stream } from "#lib/random";
 import { pluralize } from "#lib/trace";
 import type { Deployment, Exercise, Latency, RoundTrips } from "#protocol/07-cap";
 import * as work from "#work/07-cap";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
-import { buildRoundTrips, measureLatency, regions, world } from "./cluster/regions.ts";
+import { assertEqual, assertThat, type Choices, checkProperty } from "../../testkit/index.ts";
+import { buildRoundTrips, measureLatency, regions } from "./cluster/regions.ts";
 
 const exercise: Exercise = work;
 
@@ -42,70 +41,62 @@ function assertLatency(
   );
 }
 
-/** Generates random deployments of one kind, simplest first. */
-function generateCases(kind: Deployment["kind"]): LatencyCase[] {
-  return Array.from({ length: 150 }, (_, seed) => {
-    const random = new Stream(seed + 1, "price", kind);
-    const timesMs: number[] = [];
-    while (timesMs.length < 10) {
-      const ms = 2 * (1 + random.int(150));
-      if (!timesMs.includes(ms)) timesMs.push(ms);
-    }
-    const count = Math.min(1 + Math.floor(seed / 10), regions.length);
-    const replicas = regions.slice(0, count);
-    const roundTrips = seed < 20 ? world : buildRoundTrips(timesMs);
-    const from = random.pick(seed < 10 ? replicas : regions);
-    const deployment: Deployment =
-      kind === "quorum"
-        ? { kind, replicas, w: 1 + random.int(count), r: 1 + random.int(count) }
-        : {
-            kind,
-            replicas,
-            leader: random.pick(replicas),
-            syncFollowers: random.int(count),
-            readsNearest: random.next() < 0.5,
-          };
-    return { deployment, roundTrips, from };
-  });
+/** Draws round trips and replicas. Half of the time there are few distinct times, so that ties are common. */
+function drawPlaces(random: Choices): { roundTrips: RoundTrips; replicas: string[] } {
+  const hasTies = random.chance(0.5);
+  const timesMs = Array.from({ length: 10 }, () =>
+    hasTies ? random.pick([20, 80, 200]) : 2 * random.between(1, 150),
+  );
+  const replicas = random.shuffle(regions).slice(0, random.between(1, regions.length));
+  return { roundTrips: buildRoundTrips(timesMs), replicas };
 }
 
-test("a write waits for the leader and its synchronous followers (invariant 10)", () => {
-  for (const testCase of generateCases("leader")) assertLatency(exercise, testCase, "writeMs");
-});
+function drawCase(random: Choices, kind: Deployment["kind"]): LatencyCase {
+  const { roundTrips, replicas } = drawPlaces(random);
+  const count = replicas.length;
+  const deployment: Deployment =
+    kind === "quorum"
+      ? { kind, replicas, w: random.between(1, count), r: random.between(1, count) }
+      : {
+          kind,
+          replicas,
+          leader: random.pick(replicas),
+          syncFollowers: random.int(count),
+          readsNearest: random.chance(0.5),
+        };
+  const remote = regions.filter((region) => !replicas.includes(region));
+  return {
+    deployment,
+    roundTrips,
+    from: random.pick(remote.length > 0 && random.chance(0.6) ? remote : replicas),
+  };
+}
 
-test("a read takes one round trip to the replica that serves it (invariant 10)", () => {
-  for (const testCase of generateCases("leader")) assertLatency(exercise, testCase, "readMs");
-});
+test("a write waits for the leader and its synchronous followers (invariant 10)", () =>
+  checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "writeMs"), { runs: 80 }));
 
-test("with quorums, the nearest replica coordinates and waits for w or r replies (invariant 10)", () => {
-  for (const testCase of generateCases("quorum")) {
-    assertLatency(exercise, testCase, "writeMs");
-    assertLatency(exercise, testCase, "readMs");
-  }
-  // The client is equally far from `us` and `asia`, but only `asia` has a close neighbor, so the tiebreak matters.
-  const roundTrips = buildRoundTrips([80, 80, 200, 280, 150, 120, 220, 300, 20, 310]);
-  for (const replicas of [
-    ["us", "asia", "au"],
-    ["asia", "us", "au"],
-  ]) {
-    const deployment: Deployment = { kind: "quorum", replicas, w: 2, r: 1 };
-    assertLatency(exercise, { deployment, roundTrips, from: "eu" }, "writeMs");
-  }
-});
+test("a read takes one round trip to the replica that serves it (invariant 10)", () =>
+  checkProperty((random) => assertLatency(exercise, drawCase(random, "leader"), "readMs"), { runs: 80 }));
 
-test("the best leader minimizes total write latency", () => {
-  const { bestLeader } = exercise;
-  const replicas = ["eu", "us", "asia"];
-  const workloads: readonly { readonly [region: string]: number }[] = [
-    { eu: 1 },
-    { asia: 9, eu: 10 },
-    { asia: 100, eu: 20, us: 70 },
-    { sa: 3 },
-    { au: 2, sa: 1 },
-  ];
-  for (const writesFrom of workloads) {
-    for (const syncFollowers of [0, 1, 2]) {
-      const writes = Object.entries(writesFrom);
+test("with quorums, the nearest replica coordinates and waits for w or r replies (invariant 10)", () =>
+  checkProperty(
+    (random) => {
+      const testCase = drawCase(random, "quorum");
+      assertLatency(exercise, testCase, "writeMs");
+      assertLatency(exercise, testCase, "readMs");
+    },
+    { runs: 300 },
+  ));
+
+test("the best leader minimizes total write latency", () =>
+  checkProperty(
+    (random) => {
+      const { roundTrips, replicas } = drawPlaces(random);
+      const syncFollowers = random.int(replicas.length);
+      const writes = random
+        .shuffle(regions)
+        .slice(0, random.int(4))
+        .map((from) => [from, random.size(0, 100)] as const);
       const totals = replicas.map((leader) => {
         const deployment: Deployment = {
           kind: "leader",
@@ -115,27 +106,16 @@ test("the best leader minimizes total write latency", () => {
           readsNearest: true,
         };
         return writes.reduce(
-          (sum, [from, count]) => sum + count * measureLatency(deployment, world, from).writeMs,
+          (sum, [from, count]) => sum + count * measureLatency(deployment, roundTrips, from).writeMs,
           0,
         );
       });
-      const actual = bestLeader(replicas, world, syncFollowers, writesFrom);
-      const minTotal = Math.min(...totals);
+      const actual = exercise.bestLeader(replicas, roundTrips, syncFollowers, Object.fromEntries(writes));
+      const expected = replicas[totals.indexOf(Math.min(...totals))];
       assertThat(
-        totals[replicas.indexOf(actual)] === minTotal,
-        `The leader has ${pluralize(syncFollowers, "synchronous follower")}, and the writes are ${writes.map(([from, count]) => `${count} from ${from}`).join(", ")}. Their total latency is ${replicas.map((leader, i) => `${totals[i]} ms if ${leader} leads`).join(", ")}. Expected ${replicas[totals.indexOf(minTotal)]}, got ${actual} (invariant 10)`,
+        actual === expected,
+        `The leader has ${pluralize(syncFollowers, "synchronous follower")}, and the writes are ${writes.map(([from, count]) => `${count} from ${from}`).join(", ") || "none"}. Their total latency is ${replicas.map((leader, i) => `${totals[i]} ms if ${leader} leads`).join(", ")}, and ties go to the first. Expected ${expected}, got ${actual} (invariant 10)`,
       );
-    }
-  }
-  const symmetric: RoundTrips = { a: { a: 0, b: 20 }, b: { a: 20, b: 0 } };
-  for (const order of [
-    ["a", "b"],
-    ["b", "a"],
-  ]) {
-    const actual = bestLeader(order, symmetric, 1, { a: 1, b: 1 });
-    assertThat(
-      actual === order[0],
-      `Replicas ${order.join(" and ")} are equally good leaders, and ties go to the first. Expected ${order[0]}, got ${actual}`,
-    );
-  }
-});
+    },
+    { runs: 100 },
+  ));

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "07-cap",
   title: "CAP and CRDTs",
+  safetyInvariants: [1, 3, 5, 6, 7, 8, 9, 11],
   parts: [
     {
       part: "07.1",

@@ -5,6 +5,7 @@ export const exactTimingNodes: { readonly [node: string]: string } = {
 
 /** The parts whose correct answer is itself a fixed table, each with the reason. */
 export const fixedTableParts: { readonly [part: string]: string } = {
+  "07.1": "forecast returns the learner's predictions for five named databases",
   "09.1": "weakestViolated returns verdicts that the learner works out by hand for ten printed histories",
   "01.3": "judgeHistory returns verdicts that the learner works out by hand for eleven printed histories",
 };

@@ -1,0 +1,310 @@
+import { app, canonical, type Json, type NodeId } from "#lib/sim";
+import { formatValue } from "#lib/trace";
+import {
+  type CpMessage,
+  type Exercise,
+  isNewer,
+  type RegisterConfig,
+  type Reply,
+  type Version,
+  type Versioned,
+} from "#protocol/07-cap";
+import {
+  type Choices,
+  drawJson,
+  maxBatchMs,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { AbdRules, describe, fail, formatVersion, type Operation } from "./abd-rules.ts";
+
+/** What a test adds to n1's own requests over an unreliable network. */
+export interface CpFeatures {
+  readonly otherCoordinators?: boolean;
+  readonly crashes?: boolean;
+}
+
+/** The contract of n1, as a replica and as a coordinator. Its peers are correct replicas. */
+export class CpRegisterModel implements NodeModel<CpMessage> {
+  readonly self = "n1";
+  readonly peers;
+  readonly timeScaleMs;
+  readonly events;
+  readonly faultWeights;
+  readonly hasReliableLoopback = true;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #node: NodeDriver<CpMessage>;
+  readonly #config: RegisterConfig;
+  readonly #rules: AbdRules;
+  readonly #peerValues = new Map<NodeId, Versioned>();
+  /** For each reply to a query, the operations that had begun when the peer made it. */
+  readonly #freshFor = new WeakMap<CpMessage, readonly Operation[]>();
+  /** For each opId, the operations that it can belong to. */
+  readonly #opIds = new Map<string, readonly Operation[]>();
+  /** The requests to n1's replica that are unanswered, with what it stored when they arrived. */
+  #unanswered: { readonly key: string; readonly stored: Version | undefined }[] = [];
+  #reachable: readonly NodeId[];
+  #lastId = 0;
+
+  constructor(work: Exercise, random: Choices, node: NodeDriver<CpMessage>, features: CpFeatures) {
+    [this.#work, this.#random, this.#node] = [work, random, node];
+    this.peers = ["n2", "n0", "n11", "n3"].slice(0, random.pick([2, 4, 4, 3, 1]));
+    this.timeScaleMs = random.pick([100, 60]);
+    this.#config = {
+      nodes: random.shuffle(["n1", ...this.peers]),
+      retryMs: this.timeScaleMs,
+      deadlineMs: random.pick([10, 14]) * this.timeScaleMs,
+    };
+    this.#rules = new AbdRules(this.#config.nodes.length);
+    this.#reachable = this.peers;
+    this.events = {
+      request: { weight: 4, run: () => this.#request() },
+      peerWrite: { weight: features.otherCoordinators ? 3 : 0, run: () => this.#writeAtPeers() },
+      probe: { weight: 1.5, run: () => this.#probe() },
+      interruptedWrite: { weight: features.crashes ? 0.7 : 0, run: () => this.#interruptWrite() },
+      manyRequests: {
+        weight: 0.05,
+        run: () =>
+          this.#expectSuccess(
+            random.list(12, 15, () => this.#request()),
+            "had many requests at once",
+          ),
+      },
+    };
+    this.faultWeights = {
+      duplicate: 50,
+      wait: 15,
+      healthyPeriod: 8,
+      ...(features.crashes ? { crash: 10 } : { crash: 0, crashInHandler: 0 }),
+    };
+  }
+
+  createNode() {
+    return new this.#work.LinearizableRegister(this.#config);
+  }
+
+  get #pending(): Operation[] {
+    return this.#rules.operations.filter(({ state }) => state === "pending");
+  }
+
+  /** Draws a value that n1 hasn't written yet, so that a ReplicaWrite identifies its Write. */
+  #drawOwnValue(): Json {
+    const { operations } = this.#rules;
+    const value = drawJson(this.#random);
+    const isUsed = operations.some(
+      ({ request }) => request.type === "Write" && canonical(request.value) === canonical(value),
+    );
+    return isUsed ? vary(`v${operations.length + 1}`) : value;
+  }
+
+  #request(isWrite = this.#random.chance(0.5)): Operation {
+    const [id, { deadlineMs }] = [++this.#lastId, this.#config];
+    const request = isWrite
+      ? ({ type: "Write", id, value: this.#drawOwnValue() } as const)
+      : ({ type: "Read", id } as const);
+    const operation: Operation = {
+      request,
+      startMs: this.#node.nowMs,
+      ownStored: this.#rules.stored,
+      reports: new Map(),
+      state: "pending",
+    };
+    this.#rules.operations.push(operation);
+    this.#node.expectWithin(
+      deadlineMs,
+      () => operation.state !== "pending",
+      () => `Expected a Reply to n1's ${describe(operation)} within ${deadlineMs} ms, got none (invariant 2)`,
+    );
+    this.#node.deliver(app, request);
+    return operation;
+  }
+
+  /** Crashes n1 as a write reaches the disk, loses the messages in flight, and starts another write. */
+  #interruptWrite(): void {
+    const node = this.#node;
+    const write = this.#request(true);
+    node.plannedCrash = { minWrites: 1, position: this.#random.int(60), survivingWrites: 0, downMs: 0 };
+    node.runHealthy(4 * maxBatchMs, () => write.state !== "pending");
+    node.network.inFlight.length = 0;
+    this.#request(true);
+  }
+
+  /** Runs another coordinator's write, which may reach only a few replicas. */
+  #writeAtPeers(): void {
+    const [random, { writes }] = [this.#random, this.#rules];
+    const lastCounter = Math.max(0, ...[...writes.values()].map(({ version }) => version.counter));
+    const version = {
+      counter: Math.max(1, lastCounter + random.pick([1, 0, 0, -1, 8])),
+      node: random.pick(this.peers),
+    };
+    if (writes.has(formatVersion(version))) return;
+    const write = { version, value: random.chance(0.25) ? null : drawJson(random) };
+    writes.set(formatVersion(version), write);
+    const reached = random.shuffle(this.#config.nodes).slice(0, random.between(1, 2));
+    this.#node.note(
+      version.node,
+      `writes ${formatValue(write.value)} at ${formatVersion(version)}, which reaches ${reached.join(" and ")}`,
+    );
+    for (const id of reached) {
+      if (id === this.self) this.#node.deliver(version.node, { type: "ReplicaWrite", ...write });
+      else this.#store(id, write);
+    }
+  }
+
+  #store(peer: NodeId, { version, value }: Versioned): void {
+    if (isNewer(version, this.#peerValues.get(peer)?.version)) this.#peerValues.set(peer, { version, value });
+  }
+
+  #probe(): void {
+    this.#node.deliver(this.#random.pick(this.peers), {
+      type: "ReplicaRead",
+      opId: vary(`query${this.#node.nowMs}`),
+    });
+  }
+
+  onPeerReceive(peer: NodeId, message: CpMessage): void {
+    if (!this.#reachable.includes(peer)) return;
+    if (message.type === "ReplicaWrite") {
+      this.#store(peer, message);
+      this.#node.enqueue(peer, { type: "ReplicaWriteAck", version: message.version });
+    } else if (message.type === "ReplicaRead") {
+      const reply = {
+        type: "ReplicaReadReply",
+        opId: message.opId,
+        stored: this.#peerValues.get(peer) ?? null,
+      } as const;
+      this.#freshFor.set(reply, this.#pending);
+      this.#node.enqueue(peer, reply);
+    }
+  }
+
+  onDeliver(from: NodeId, message: CpMessage): void {
+    if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
+      const request = {
+        key: `${from} ${"opId" in message ? message.opId : formatVersion(message.version)}`,
+        stored: this.#rules.stored,
+      };
+      this.#unanswered.push(request);
+      this.#node.expectWithin(
+        0,
+        () => !this.#unanswered.includes(request),
+        () => `n1 received a ${message.type} from ${from}. Expected a reply, got none (invariant 4)`,
+      );
+    }
+    if (from === this.self) return;
+    if (message.type === "ReplicaWriteAck") this.#rules.onPeerHas(from, message.version);
+    if (message.type !== "ReplicaReadReply") return;
+    const version = message.stored?.version;
+    this.#rules.onPeerHas(from, version);
+    for (const { reports } of this.#freshFor.get(message) ?? []) {
+      if (!reports.has(from) || !version || !isNewer(version, reports.get(from))) reports.set(from, version);
+    }
+  }
+
+  onSend(to: NodeId, message: CpMessage): void {
+    if (message.type === "Reply") return this.#onReply(message);
+    if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
+    if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
+      if (this.#pending.length === 0)
+        fail(
+          `n1 sent ${to} a ${message.type}, although all of its requests have ended. Expected no messages after a Reply (invariant 2)`,
+        );
+      if (message.type === "ReplicaRead") this.#checkOpId(message.opId);
+      return;
+    }
+    if (message.type !== "ReplicaReadReply" && message.type !== "ReplicaWriteAck")
+      fail(`n1 sent ${message.type}, which only an application sends`);
+    const key = `${to} ${"opId" in message ? message.opId : formatVersion(message.version)}`;
+    const index = this.#unanswered.findIndex((request) => request.key === key);
+    if (index < 0)
+      fail(
+        `n1 sent ${to} a ${message.type} that matches no request. Expected it to echo the opId or version that it received (invariant 4)`,
+      );
+    const [{ stored } = { stored: undefined }] = this.#unanswered.splice(index, 1);
+    if (message.type === "ReplicaWriteAck") return this.#rules.onOwnClaim(message.version);
+    if (stored && isNewer(stored, message.stored?.version))
+      fail(
+        `Lost write: n1 had acknowledged or reported version ${formatVersion(stored)}, or counted itself in its quorum. It then reported ${formatVersion(message.stored?.version)} (invariant 1)`,
+      );
+    if (message.stored) this.#rules.checkVersioned(message.stored);
+    this.#rules.onOwnClaim(message.stored?.version);
+  }
+
+  #checkOpId(opId: string): void {
+    const owners = this.#opIds.get(opId) ?? this.#pending;
+    this.#opIds.set(opId, owners);
+    if (owners.some(({ state }) => state === "pending")) return;
+    const isReuse = owners.some(({ state }) => state === "lost in a crash");
+    fail(
+      `n1 sent a ReplicaRead with opId ${formatValue(opId)}, whose request ${isReuse ? "was before a crash" : "has ended"}. A delayed reply to it could count toward a newer one (invariant ${isReuse ? 1 : 2})`,
+    );
+  }
+
+  #onReply({ id, outcome, value }: Reply): void {
+    const operation = this.#pending.find(({ request }) => request.id === id);
+    if (!operation)
+      fail(
+        `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 2)`,
+      );
+    const summary = `n1 ended its ${describe(operation)} with ${outcome}`;
+    if (value !== null && (outcome !== "ok" || operation.request.type === "Write"))
+      fail(`${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`);
+    operation.state = outcome === "fail" ? "failed" : "finished";
+    if (outcome === "ok") return this.#rules.checkSuccess(operation, value);
+    const ageMs = this.#node.nowMs - operation.startMs;
+    if (outcome === "fail" && operation.version)
+      fail(
+        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown (invariant 3)`,
+      );
+    if (ageMs < this.#config.deadlineMs)
+      fail(
+        `Premature timeout: ${summary} after ${ageMs} ms. Expected it to keep trying for ${this.#config.deadlineMs} ms (invariant 4)`,
+      );
+    if (outcome !== "fail" && !operation.version)
+      fail(`${summary}, although it can't have written anything. Expected fail (invariant 2)`);
+  }
+
+  onCrash(): void {
+    for (const operation of this.#pending) operation.state = "lost in a crash";
+    [this.#unanswered, this.#lastId] = [[], 0];
+  }
+
+  #expectSuccess(operations: readonly Operation[], setup: string, ms = 2 * this.#config.retryMs): void {
+    const findPending = () => operations.find(({ state }) => state === "pending");
+    if (this.#node.runHealthy(ms + 8 * maxBatchMs, () => !findPending())) return;
+    fail(
+      `n1 ${setup}, and could reach a majority of ${this.#config.nodes.length} nodes. Expected ok for its ${describe(findPending()!)}, got no Reply (invariant 4)`,
+    );
+  }
+
+  /** Checks that a bare majority is enough, even if the first messages are lost, and that n1's replica is durable. */
+  finish(): void {
+    const [random, node, { retryMs }] = [this.#random, this.#node, this.#config];
+    const quorum = random.shuffle(this.peers).slice(0, this.#rules.majority - 1);
+    const operation = this.#request();
+    this.#reachable = [];
+    node.runHealthy(retryMs / 2);
+    if (random.chance(0.5)) {
+      for (const peer of [...quorum, ...quorum]) {
+        this.#reachable = [peer];
+        node.runHealthy(1.75 * retryMs);
+      }
+      this.#expectSuccess(
+        [operation],
+        "heard from its peers one at a time, so it had to keep their replies across retransmissions",
+        0,
+      );
+    } else {
+      this.#reachable = quorum;
+      for (let i = 0; i < 6 && operation.state === "pending"; i++) {
+        this.#request(false);
+        node.runHealthy(retryMs / 2);
+      }
+      this.#expectSuccess([operation], "lost a request's first messages, kept receiving new requests", 0);
+    }
+    if (this.faultWeights.crash > 0) node.crash();
+    this.#probe();
+  }
+}
