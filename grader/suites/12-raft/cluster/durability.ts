@@ -12,6 +12,8 @@ interface SentTerm {
   saveCount: number;
   /** The index of the event in which the message was sent. */
   event: number;
+  /** The highest term that the server had received by then. If it batches, it may have persisted that one too. */
+  receivedTerm: number;
 }
 
 /** Checks that a server's messages would still hold after a crash, without assuming which disk keys it uses. */
@@ -57,10 +59,16 @@ export class DurabilityChecker {
     term: number,
     event: number,
   ): LogViolation | undefined {
-    const previous = this.#sentTerms.get(server.id) ?? { term: 0, type: "", saveCount: 0, event: -1 };
+    const previous = this.#sentTerms.get(server.id) ?? {
+      term: 0,
+      type: "",
+      saveCount: 0,
+      event: -1,
+      receivedTerm: 0,
+    };
     if (term <= previous.term) return undefined;
     // A server that batches its messages may persist two terms, and then send both in one event.
-    if (previous.saveCount === server.saveCount && previous.event !== event) {
+    if (previous.saveCount === server.saveCount && previous.event !== event && term > previous.receivedTerm) {
       const whom = to === app ? "its application" : to;
       const before =
         previous.term === 0
@@ -69,7 +77,13 @@ export class DurabilityChecker {
       const text = `${server.id} sent ${whom} ${type} for term ${term}, but it has persisted nothing ${before}. A crash would make it forget term ${term}.`;
       return { rule: "durable", text };
     }
-    this.#sentTerms.set(server.id, { term, type, saveCount: server.saveCount, event });
+    this.#sentTerms.set(server.id, {
+      term,
+      type,
+      saveCount: server.saveCount,
+      event,
+      receivedTerm: server.term,
+    });
     return undefined;
   }
 
@@ -85,6 +99,8 @@ export class DurabilityChecker {
   #checkAck(server: ServerMirror, to: NodeId, message: AppendEntriesReply): LogViolation | undefined {
     const { term, matchIndex } = message;
     const { id } = server;
+    // While a batched acknowledgment waits to be sent, a later leader may overwrite the entries.
+    if (server.term > term) return undefined;
     const ack = `${id} acknowledged the entries through index ${matchIndex} to ${to}`;
     const isThere = matchIndex < server.end || matchIndex < server.first;
     if (!isThere) {
