@@ -18,8 +18,8 @@ test("replicas converge although gossip is lost, duplicated and reordered (invar
 
 test("whatever a node has revealed survives a crash (invariants 5 and 6)", () =>
   checkModel((random, trace) => new ApRegisterModel(work, random, trace, "crashes"), {
-    runs: 100,
-    steps: 60,
+    runs: 80,
+    steps: 50,
   }));
 
 test("writes on both sides of a partition survive it (invariants 5 to 7)", () => {

@@ -45,6 +45,8 @@ export class AbdRules {
   readonly #nodeCount: number;
   /** The newest version that n1 has been told each peer stores. */
   readonly #peerVersions = new Map<NodeId, Version>();
+  /** For each opId, the operations that it can belong to. */
+  readonly #opIds = new Map<string, readonly Operation[]>();
 
   constructor(nodeCount: number) {
     this.#nodeCount = nodeCount;
@@ -52,6 +54,20 @@ export class AbdRules {
 
   get majority(): number {
     return Math.floor(this.#nodeCount / 2) + 1;
+  }
+
+  get pending(): Operation[] {
+    return this.operations.filter(({ state }) => state === "pending");
+  }
+
+  checkOpId(opId: string): void {
+    const owners = this.#opIds.get(opId) ?? this.pending;
+    this.#opIds.set(opId, owners);
+    if (owners.some(({ state }) => state === "pending")) return;
+    const isReuse = owners.some(({ state }) => state === "lost in a crash");
+    fail(
+      `n1 sent a ReplicaRead with opId ${formatValue(opId)}, whose request ${isReuse ? "was before a crash" : "has ended"}. A delayed reply to it could count toward a newer one (invariant ${isReuse ? 1 : 2})`,
+    );
   }
 
   onPeerHas(peer: NodeId, version: Version | undefined): void {

@@ -41,8 +41,6 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   readonly #peerValues = new Map<NodeId, Versioned>();
   /** For each reply to a query, the operations that had begun when the peer made it. */
   readonly #freshFor = new WeakMap<CpMessage, readonly Operation[]>();
-  /** For each opId, the operations that it can belong to. */
-  readonly #opIds = new Map<string, readonly Operation[]>();
   /** The requests to n1's replica that are unanswered, with what it stored when they arrived. */
   #unanswered: { readonly key: string; readonly stored: Version | undefined }[] = [];
   #reachable: readonly NodeId[];
@@ -62,6 +60,10 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     this.events = {
       request: { weight: 4, run: () => this.#request() },
       peerWrite: { weight: features.otherCoordinators ? 3 : 0, run: () => this.#writeAtPeers() },
+      readPartialWrites: {
+        weight: features.otherCoordinators ? 0.7 : 0,
+        run: () => this.#readPartialWrites(),
+      },
       probe: { weight: 1.5, run: () => this.#probe() },
       interruptedWrite: { weight: features.crashes ? 0.7 : 0, run: () => this.#interruptWrite() },
       manyRequests: {
@@ -83,10 +85,6 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
 
   createNode() {
     return new this.#work.LinearizableRegister(this.#config);
-  }
-
-  get #pending(): Operation[] {
-    return this.#rules.operations.filter(({ state }) => state === "pending");
   }
 
   /** Draws a value that n1 hasn't written yet, so that a ReplicaWrite identifies its Write. */
@@ -119,6 +117,13 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     );
     this.#node.deliver(app, request);
     return operation;
+  }
+
+  /** Reads while the replicas disagree, so that the replies beyond the first majority may bring a newer version. */
+  #readPartialWrites(): void {
+    this.#random.list(1, 3, () => this.#writeAtPeers());
+    this.#request(false);
+    this.#node.runHealthy(4 * maxBatchMs);
   }
 
   /** Crashes n1 as a write reaches the disk, loses the messages in flight, and starts another write. */
@@ -175,7 +180,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
         opId: message.opId,
         stored: this.#peerValues.get(peer) ?? null,
       } as const;
-      this.#freshFor.set(reply, this.#pending);
+      this.#freshFor.set(reply, this.#rules.pending);
       this.#node.enqueue(peer, reply);
     }
   }
@@ -207,11 +212,11 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     if (message.type === "Reply") return this.#onReply(message);
     if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
     if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
-      if (this.#pending.length === 0)
+      if (this.#rules.pending.length === 0)
         fail(
           `n1 sent ${to} a ${message.type}, although all of its requests have ended. Expected no messages after a Reply (invariant 2)`,
         );
-      if (message.type === "ReplicaRead") this.#checkOpId(message.opId);
+      if (message.type === "ReplicaRead") this.#rules.checkOpId(message.opId);
       return;
     }
     if (message.type !== "ReplicaReadReply" && message.type !== "ReplicaWriteAck")
@@ -232,18 +237,8 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     this.#rules.onOwnClaim(message.stored?.version);
   }
 
-  #checkOpId(opId: string): void {
-    const owners = this.#opIds.get(opId) ?? this.#pending;
-    this.#opIds.set(opId, owners);
-    if (owners.some(({ state }) => state === "pending")) return;
-    const isReuse = owners.some(({ state }) => state === "lost in a crash");
-    fail(
-      `n1 sent a ReplicaRead with opId ${formatValue(opId)}, whose request ${isReuse ? "was before a crash" : "has ended"}. A delayed reply to it could count toward a newer one (invariant ${isReuse ? 1 : 2})`,
-    );
-  }
-
   #onReply({ id, outcome, value }: Reply): void {
-    const operation = this.#pending.find(({ request }) => request.id === id);
+    const operation = this.#rules.pending.find(({ request }) => request.id === id);
     if (!operation)
       fail(
         `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 2)`,
@@ -267,7 +262,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   }
 
   onCrash(): void {
-    for (const operation of this.#pending) operation.state = "lost in a crash";
+    for (const operation of this.#rules.pending) operation.state = "lost in a crash";
     [this.#unanswered, this.#lastId] = [[], 0];
   }
 
