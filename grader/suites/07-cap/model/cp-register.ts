@@ -7,7 +7,6 @@ import {
   type RegisterConfig,
   type Reply,
   type Version,
-  type Versioned,
 } from "#protocol/07-cap";
 import {
   type Choices,
@@ -17,6 +16,7 @@ import {
   type NodeModel,
   vary,
 } from "../../../testkit/index.ts";
+import { AbdPeers } from "./abd-peers.ts";
 import { AbdRules, describe, fail, formatVersion, type Operation } from "./abd-rules.ts";
 
 /** What a test adds to n1's own requests over an unreliable network. */
@@ -38,12 +38,9 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   readonly #node: NodeDriver<CpMessage>;
   readonly #config: RegisterConfig;
   readonly #rules: AbdRules;
-  readonly #peerValues = new Map<NodeId, Versioned>();
-  /** For each reply to a query, the operations that had begun when the peer made it. */
-  readonly #freshFor = new WeakMap<CpMessage, readonly Operation[]>();
+  readonly #peers: AbdPeers;
   /** The requests to n1's replica that are unanswered, with what it stored when they arrived. */
   #unanswered: { readonly key: string; readonly stored: Version | undefined }[] = [];
-  #reachable: readonly NodeId[];
   #lastId = 0;
 
   constructor(work: Exercise, random: Choices, node: NodeDriver<CpMessage>, features: CpFeatures) {
@@ -56,16 +53,20 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
       deadlineMs: random.pick([10, 14]) * this.timeScaleMs,
     };
     this.#rules = new AbdRules(this.#config.nodes.length);
-    this.#reachable = this.peers;
+    this.#peers = new AbdPeers(this.peers, random, node, this.#rules);
     this.events = {
       request: { weight: 4, run: () => this.#request() },
-      peerWrite: { weight: features.otherCoordinators ? 3 : 0, run: () => this.#writeAtPeers() },
+      peerWrite: { weight: features.otherCoordinators ? 3 : 0, run: () => this.#peers.write() },
       readPartialWrites: {
         weight: features.otherCoordinators ? 0.7 : 0,
         run: () => this.#readPartialWrites(),
       },
       probe: { weight: 1.5, run: () => this.#probe() },
       interruptedWrite: { weight: features.crashes ? 0.7 : 0, run: () => this.#interruptWrite() },
+      interruptedStore: {
+        weight: features.crashes && features.otherCoordinators ? 0.7 : 0,
+        run: () => this.#interruptStore(),
+      },
       manyRequests: {
         weight: 0.05,
         run: () =>
@@ -119,11 +120,35 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     return operation;
   }
 
-  /** Reads while the replicas disagree, so that the replies beyond the first majority may bring a newer version. */
+  /** Reads while the replicas disagree, and repeats the query partway through, so that late replies are newer. */
   #readPartialWrites(): void {
-    this.#random.list(1, 3, () => this.#writeAtPeers());
+    this.#random.list(1, 3, () => this.#peers.write());
+    const [node, start] = [this.#node, this.#node.network.delivered.length];
+    node.network.inFlight.length = 0;
     this.#request(false);
-    this.#node.runHealthy(4 * maxBatchMs);
+    const end = start + 2 * this.peers.length + this.#random.int(2 * this.peers.length + 1);
+    node.runHealthy(4 * maxBatchMs, () => node.network.delivered.length >= end);
+    node.network.inFlight.length = 0;
+    this.#peers.write();
+    const queries = node.network.delivered
+      .slice(start)
+      .filter(({ to, message }) => to !== this.self && message.type === "ReplicaRead");
+    for (const query of queries) node.transmit(query);
+    node.runHealthy(1.5 * this.#config.retryMs);
+  }
+
+  /** Crashes n1 as it stores another coordinator's write, and asks what it has. */
+  #interruptStore(): void {
+    const random = this.#random;
+    this.#node.plannedCrash = {
+      minWrites: 1,
+      position: random.int(60),
+      survivingWrites: random.int(4),
+      downMs: 0,
+    };
+    this.#peers.write([this.self]);
+    this.#node.settle();
+    this.#probe();
   }
 
   /** Crashes n1 as a write reaches the disk, loses the messages in flight, and starts another write. */
@@ -136,32 +161,6 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     this.#request(true);
   }
 
-  /** Runs another coordinator's write, which may reach only a few replicas. */
-  #writeAtPeers(): void {
-    const [random, { writes }] = [this.#random, this.#rules];
-    const lastCounter = Math.max(0, ...[...writes.values()].map(({ version }) => version.counter));
-    const version = {
-      counter: Math.max(1, lastCounter + random.pick([1, 0, 0, -1, 8])),
-      node: random.pick(this.peers),
-    };
-    if (writes.has(formatVersion(version))) return;
-    const write = { version, value: random.chance(0.25) ? null : drawJson(random) };
-    writes.set(formatVersion(version), write);
-    const reached = random.shuffle(this.#config.nodes).slice(0, random.between(1, 2));
-    this.#node.note(
-      version.node,
-      `writes ${formatValue(write.value)} at ${formatVersion(version)}, which reaches ${reached.join(" and ")}`,
-    );
-    for (const id of reached) {
-      if (id === this.self) this.#node.deliver(version.node, { type: "ReplicaWrite", ...write });
-      else this.#store(id, write);
-    }
-  }
-
-  #store(peer: NodeId, { version, value }: Versioned): void {
-    if (isNewer(version, this.#peerValues.get(peer)?.version)) this.#peerValues.set(peer, { version, value });
-  }
-
   #probe(): void {
     this.#node.deliver(this.#random.pick(this.peers), {
       type: "ReplicaRead",
@@ -170,19 +169,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   }
 
   onPeerReceive(peer: NodeId, message: CpMessage): void {
-    if (!this.#reachable.includes(peer)) return;
-    if (message.type === "ReplicaWrite") {
-      this.#store(peer, message);
-      this.#node.enqueue(peer, { type: "ReplicaWriteAck", version: message.version });
-    } else if (message.type === "ReplicaRead") {
-      const reply = {
-        type: "ReplicaReadReply",
-        opId: message.opId,
-        stored: this.#peerValues.get(peer) ?? null,
-      } as const;
-      this.#freshFor.set(reply, this.#rules.pending);
-      this.#node.enqueue(peer, reply);
-    }
+    this.#peers.receive(peer, message);
   }
 
   onDeliver(from: NodeId, message: CpMessage): void {
@@ -203,7 +190,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     if (message.type !== "ReplicaReadReply") return;
     const version = message.stored?.version;
     this.#rules.onPeerHas(from, version);
-    for (const { reports } of this.#freshFor.get(message) ?? []) {
+    for (const { reports } of this.#peers.freshFor.get(message) ?? []) {
       if (!reports.has(from) || !version || !isNewer(version, reports.get(from))) reports.set(from, version);
     }
   }
@@ -279,11 +266,11 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     const [random, node, { retryMs }] = [this.#random, this.#node, this.#config];
     const quorum = random.shuffle(this.peers).slice(0, this.#rules.majority - 1);
     const operation = this.#request();
-    this.#reachable = [];
+    this.#peers.reachable = [];
     node.runHealthy(retryMs / 2);
     if (random.chance(0.5)) {
       for (const peer of [...quorum, ...quorum]) {
-        this.#reachable = [peer];
+        this.#peers.reachable = [peer];
         node.runHealthy(1.75 * retryMs);
       }
       this.#expectSuccess(
@@ -292,7 +279,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
         0,
       );
     } else {
-      this.#reachable = quorum;
+      this.#peers.reachable = quorum;
       for (let i = 0; i < 6 && operation.state === "pending"; i++) {
         this.#request(false);
         node.runHealthy(retryMs / 2);
