@@ -25,7 +25,7 @@ export class AbdPeers {
     const [random, { writes }] = [this.#random, this.#rules];
     const lastCounter = Math.max(0, ...[...writes.values()].map(({ version }) => version.counter));
     const version = {
-      counter: Math.max(1, lastCounter + random.pick([1, 0, 0, -1, 8])),
+      counter: Math.max(1, lastCounter + random.pick([1, 0, 0, 0, -1, 8])),
       node: random.pick(this.#ids),
     };
     if (writes.has(formatVersion(version))) return;

@@ -1,6 +1,6 @@
 import { canonical, type Json, type NodeId } from "#lib/sim";
 import { formatValue } from "#lib/trace";
-import { isNewer, type Read, type Version, type Versioned, type Write } from "#protocol/07-cap";
+import { isNewer, type Read, type Reply, type Version, type Versioned, type Write } from "#protocol/07-cap";
 import { AssertionFailure } from "../../../testkit/index.ts";
 
 /** A request from n1's application. */
@@ -132,8 +132,32 @@ export class AbdRules {
       : this.#nodeCount;
   }
 
+  checkReply({ id, outcome, value }: Reply, nowMs: number, deadlineMs: number): void {
+    const operation = this.pending.find(({ request }) => request.id === id);
+    if (!operation)
+      fail(
+        `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 2)`,
+      );
+    const summary = `n1 ended its ${describe(operation)} with ${outcome}`;
+    if (value !== null && (outcome !== "ok" || operation.request.type === "Write"))
+      fail(`${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`);
+    operation.state = outcome === "fail" ? "failed" : "finished";
+    if (outcome === "ok") return this.#checkSuccess(operation, value);
+    const ageMs = nowMs - operation.startMs;
+    if (outcome === "fail" && operation.version)
+      fail(
+        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown (invariant 3)`,
+      );
+    if (ageMs < deadlineMs)
+      fail(
+        `Premature timeout: ${summary} after ${ageMs} ms. Expected it to keep trying for ${deadlineMs} ms (invariant 4)`,
+      );
+    if (outcome !== "fail" && !operation.version)
+      fail(`${summary}, although it can't have written anything. Expected fail (invariant 2)`);
+  }
+
   /** Checks that an operation may complete with `value`. */
-  checkSuccess(operation: Operation, value: Json): void {
+  #checkSuccess(operation: Operation, value: Json): void {
     const candidates =
       operation.request.type === "Write" ? [operation.version] : this.#listReadVersions(operation, value);
     if (operation.request.type === "Write" && !operation.version)

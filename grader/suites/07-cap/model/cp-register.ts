@@ -1,13 +1,5 @@
 import { app, canonical, type Json, type NodeId } from "#lib/sim";
-import { formatValue } from "#lib/trace";
-import {
-  type CpMessage,
-  type Exercise,
-  isNewer,
-  type RegisterConfig,
-  type Reply,
-  type Version,
-} from "#protocol/07-cap";
+import { type CpMessage, type Exercise, isNewer, type RegisterConfig, type Version } from "#protocol/07-cap";
 import {
   type Choices,
   drawJson,
@@ -58,7 +50,7 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
       request: { weight: 4, run: () => this.#request() },
       peerWrite: { weight: features.otherCoordinators ? 3 : 0, run: () => this.#peers.write() },
       readPartialWrites: {
-        weight: features.otherCoordinators ? 0.7 : 0,
+        weight: features.otherCoordinators ? 1.5 : 0,
         run: () => this.#readPartialWrites(),
       },
       probe: { weight: 1.5, run: () => this.#probe() },
@@ -120,21 +112,29 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
     return operation;
   }
 
-  /** Reads while the replicas disagree, and repeats the query partway through, so that late replies are newer. */
+  /** Reads while the replicas disagree, and then delivers messages that concern a different version. */
   #readPartialWrites(): void {
     this.#random.list(1, 3, () => this.#peers.write());
     const [node, start] = [this.#node, this.#node.network.delivered.length];
-    node.network.inFlight.length = 0;
-    this.#request(false);
-    const end = start + 2 * this.peers.length + this.#random.int(2 * this.peers.length + 1);
-    node.runHealthy(4 * maxBatchMs, () => node.network.delivered.length >= end);
-    node.network.inFlight.length = 0;
+    this.#readPartway(this.#random.between(2, 5) * this.peers.length - this.#random.int(2));
     this.#peers.write();
-    const queries = node.network.delivered
-      .slice(start)
-      .filter(({ to, message }) => to !== this.self && message.type === "ReplicaRead");
-    for (const query of queries) node.transmit(query);
+    // Either the first read gets late replies to its query, or a second read gets the first one's acknowledgments.
+    const isSecondRead = this.#random.chance(0.5);
+    const earlier = node.network.delivered.slice(start);
+    if (isSecondRead) this.#readPartway(2 * this.peers.length);
+    const type = isSecondRead ? "ReplicaWriteAck" : "ReplicaRead";
+    for (const envelope of earlier) if (envelope.message.type === type) node.transmit(envelope);
     node.runHealthy(1.5 * this.#config.retryMs);
+  }
+
+  /** Starts a read, delivers some messages in order, and loses the rest. */
+  #readPartway(messageCount: number): void {
+    const { network } = this.#node;
+    const end = network.delivered.length + messageCount;
+    network.inFlight.length = 0;
+    this.#request(false);
+    this.#node.runHealthy(4 * maxBatchMs, () => network.delivered.length >= end);
+    network.inFlight.length = 0;
   }
 
   /** Crashes n1 as it stores another coordinator's write, and asks what it has. */
@@ -196,7 +196,8 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
   }
 
   onSend(to: NodeId, message: CpMessage): void {
-    if (message.type === "Reply") return this.#onReply(message);
+    if (message.type === "Reply")
+      return this.#rules.checkReply(message, this.#node.nowMs, this.#config.deadlineMs);
     if (message.type === "ReplicaWrite") this.#rules.checkVersioned(message);
     if (message.type === "ReplicaRead" || message.type === "ReplicaWrite") {
       if (this.#rules.pending.length === 0)
@@ -222,30 +223,6 @@ export class CpRegisterModel implements NodeModel<CpMessage> {
       );
     if (message.stored) this.#rules.checkVersioned(message.stored);
     this.#rules.onOwnClaim(message.stored?.version);
-  }
-
-  #onReply({ id, outcome, value }: Reply): void {
-    const operation = this.#rules.pending.find(({ request }) => request.id === id);
-    if (!operation)
-      fail(
-        `n1 sent a Reply for request ${id}, which isn't in flight. Expected exactly one per request (invariant 2)`,
-      );
-    const summary = `n1 ended its ${describe(operation)} with ${outcome}`;
-    if (value !== null && (outcome !== "ok" || operation.request.type === "Write"))
-      fail(`${summary}. Only a successful read returns a value. Expected null, got ${formatValue(value)}`);
-    operation.state = outcome === "fail" ? "failed" : "finished";
-    if (outcome === "ok") return this.#rules.checkSuccess(operation, value);
-    const ageMs = this.#node.nowMs - operation.startMs;
-    if (outcome === "fail" && operation.version)
-      fail(
-        `${summary}, but it had sent a ReplicaWrite, which may yet take effect. Expected unknown (invariant 3)`,
-      );
-    if (ageMs < this.#config.deadlineMs)
-      fail(
-        `Premature timeout: ${summary} after ${ageMs} ms. Expected it to keep trying for ${this.#config.deadlineMs} ms (invariant 4)`,
-      );
-    if (outcome !== "fail" && !operation.version)
-      fail(`${summary}, although it can't have written anything. Expected fail (invariant 2)`);
   }
 
   onCrash(): void {
