@@ -37,3 +37,19 @@ export function checkReadResult(
     `Wrong logEnd: n2 is at LSN ${lsn}, and has seen logEnd = ${minLogEnd} since it started. Expected its ReadReply to report logEnd = ${formatRange(min, maxLogEnd)}, got ${logEnd}${logEnd < min ? " (invariant 9)" : ""}`,
   );
 }
+
+/** Checks the LSN that a follower reports in a message of this type. */
+export function checkReportedLsn(type: string, lsn: Lsn, minLsn: Lsn, maxLsn: Lsn, durableLsn: Lsn): void {
+  if (lsn >= minLsn && lsn <= maxLsn) return;
+  if (lsn < durableLsn)
+    fail(
+      `Lost acknowledged entries: n2 acknowledged LSN ${durableLsn}, and then crashed. Expected at least that LSN in its ${type}, got ${lsn} (invariant 6)`,
+    );
+  if (lsn > maxLsn)
+    fail(
+      `Skipped entries: n2 has never received entry ${maxLsn + 1}. Expected at most LSN ${maxLsn} in its ${type}, got ${lsn} (invariant 5)`,
+    );
+  fail(
+    `Outdated LSN: n2 has received the log up to LSN ${minLsn} without a gap. Expected at least that LSN in its ${type}, got ${lsn}`,
+  );
+}

@@ -16,9 +16,9 @@ import {
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
-import { buildTable } from "../cluster/reference-nodes.ts";
 import { Watermark } from "../cluster/watermark.ts";
-import { checkReadResult, type OpenRead } from "./follower-reads.ts";
+import { appendBulkLoad, createSnapshot } from "./follower-log.ts";
+import { checkReadResult, checkReportedLsn, type OpenRead } from "./follower-reads.ts";
 import {
   drawEntry,
   drawSurvivors,
@@ -139,8 +139,7 @@ export class FollowerModel implements NodeModel<StreamMessage> {
   #shipSnapshot(): void {
     if (this.#random.chance(0.15)) this.#log.push(...this.#keys.map((key) => ({ key, value: null })));
     const lsn = this.#random.chance(0.5) ? this.#drawNearbyLsn() : this.#log.length;
-    const rows = [...buildTable(this.#log, lsn)].map(([key, value]) => ({ key, value }));
-    this.#node.deliver(this.#leader, { type: "Snapshot", lsn, rows });
+    this.#node.deliver(this.#leader, createSnapshot(this.#log, lsn));
   }
 
   #read(key: string, minLsn: Lsn): void {
@@ -163,6 +162,17 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     });
     if (!isInHandler) node.crash(drawSurvivors(random));
     this.#readAll();
+  }
+
+  /** Crashes the follower while it applies one message with more rows than it may want to write at once. */
+  #crashInBulkLoad(isSnapshot: boolean): void {
+    const [log, after] = [this.#log, this.#minLsn.value];
+    const keys = appendBulkLoad(this.#random, log);
+    const entries: Entries = { type: "Entries", after, entries: log.slice(after), logEnd: log.length };
+    planCrash(this.#random, this.#node, 1);
+    this.#node.deliver(this.#leader, isSnapshot ? createSnapshot(log, log.length) : entries);
+    this.#node.settle();
+    for (const key of keys) this.#read(key, 0);
   }
 
   /** Restarts the follower under a new leader, which reuses the LSNs that never reached the follower. */
@@ -258,7 +268,8 @@ export class FollowerModel implements NodeModel<StreamMessage> {
         `n2 sent ${to} ${formatMessage(message)}. Expected StartReplication or Status, to its leader ${this.#leader}`,
       );
     const lsn = message.type === "Status" ? message.flushed : message.after;
-    this.#checkLsn(message.type, lsn, this.#minLsn.getValueAt(this.#node.nowMs - uncertainMs - 1));
+    const minLsn = this.#minLsn.getValueAt(this.#node.nowMs - uncertainMs - 1);
+    checkReportedLsn(message.type, lsn, minLsn, this.#maxLsn, this.#durableLsn);
     if (message.type === "StartReplication") this.#expectRetry(1);
     else if (lsn > this.#statusLsn) this.#expectRetry(2);
     if (message.type === "Status" || !this.#hasStarted) this.#statusLsn = Math.max(this.#statusLsn, lsn);
@@ -267,26 +278,11 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     this.#minLsn.raise(lsn, this.#node.nowMs);
   }
 
-  #checkLsn(type: string, lsn: Lsn, minLsn: Lsn): void {
-    if (lsn >= minLsn && lsn <= this.#maxLsn) return;
-    if (lsn < this.#durableLsn)
-      fail(
-        `Lost acknowledged entries: n2 acknowledged LSN ${this.#durableLsn}, and then crashed. Expected at least that LSN in its ${type}, got ${lsn} (invariant 6)`,
-      );
-    if (lsn > this.#maxLsn)
-      fail(
-        `Skipped entries: n2 has never received entry ${this.#maxLsn + 1}. Expected at most LSN ${this.#maxLsn} in its ${type}, got ${lsn} (invariant 5)`,
-      );
-    fail(
-      `Outdated LSN: n2 has received the log up to LSN ${minLsn} without a gap. Expected at least that LSN in its ${type}, got ${lsn}`,
-    );
-  }
-
   #checkReadReply(to: NodeId, reply: ReadReply): void {
     const index = this.#reads.findIndex(({ client, read }) => client === to && read.id === reply.id);
     if (index < 0) fail(`n2 sent ${to} ${formatMessage(reply)}, but has no such read to answer`);
     const open = this.#reads.splice(index, 1)[0]!;
-    this.#checkLsn("ReadReply", reply.lsn, open.minLsn);
+    checkReportedLsn("ReadReply", reply.lsn, open.minLsn, this.#maxLsn, this.#durableLsn);
     checkReadResult(open, reply, this.#log, Math.max(this.#maxLsn, this.#maxLogEnd));
   }
 
@@ -296,5 +292,6 @@ export class FollowerModel implements NodeModel<StreamMessage> {
     if (this.faultWeights.crash === 0) return;
     this.#node.crash();
     this.#readAll();
+    if (this.#maxBurst > 5) for (const isSnapshot of [true, false, true]) this.#crashInBulkLoad(isSnapshot);
   }
 }

@@ -1,9 +1,9 @@
 import type { DiskImage, NodeId } from "#lib/sim";
-import { pluralize } from "#lib/trace";
-import type { Entry, Lsn, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
+import { formatValue, pluralize } from "#lib/trace";
+import type { Entries, Entry, Lsn, ReadReply, Snapshot, StreamMessage } from "#protocol/03-leader-follower";
 import { type Choices, maxBatchMs, type NodeDriver } from "../../../testkit/index.ts";
 import { buildTable } from "../cluster/reference-nodes.ts";
-import { drawSurvivors, fail, planCrash } from "./shared.ts";
+import { drawSurvivors, fail, formatEntry, planCrash } from "./shared.ts";
 
 /** Checks that a crash lost nothing that the leader still needs, and returns the last LSN that survived. */
 export function checkRecoveredLog({ first, entries, records }: DiskImage, revealedLsn: Lsn): Lsn {
@@ -55,4 +55,26 @@ export function crashInWrite(random: Choices, node: NodeDriver<StreamMessage>, w
   )
     write();
   if (node.incarnation === incarnation) node.crash(drawSurvivors(random));
+}
+
+export function checkShippedEntries(
+  log: readonly Entry[],
+  follower: NodeId,
+  { after, entries }: Entries,
+): void {
+  for (const [offset, entry] of entries.entries()) {
+    const write = log[after + offset];
+    if (write && entry?.key === write.key && entry.value === write.value) continue;
+    fail(
+      `Wrong entry: n1 shipped entry ${after + offset + 1} to ${follower}. Expected ${write ? formatEntry(write) : "no such entry"}, got ${formatValue(entry)} (invariant 3)`,
+    );
+  }
+}
+
+export function checkReadValue(log: readonly Entry[], key: string, { lsn, value }: ReadReply): void {
+  const expected = buildTable(log, lsn).get(key) ?? null;
+  if (value === expected) return;
+  fail(
+    `Wrong value: n1 served a read of ${JSON.stringify(key)} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
+  );
 }

@@ -1,5 +1,5 @@
 import type { NodeId } from "#lib/sim";
-import { formatMessage, formatValue, pluralize } from "#lib/trace";
+import { formatMessage, pluralize } from "#lib/trace";
 import type {
   Entries,
   Exercise,
@@ -20,11 +20,17 @@ import {
   type NodeDriver,
   type NodeModel,
 } from "../../../testkit/index.ts";
-import { buildTable } from "../cluster/reference-nodes.ts";
 import { Watermark } from "../cluster/watermark.ts";
-import { checkRecoveredLog, checkRetention, checkSnapshotRows, crashInWrite } from "./leader-disk.ts";
-import { ReplicationStream } from "./replication-stream.ts";
-import { drawEntry, type FaultWeights, fail, formatEntry, formatRange, uncertainMs } from "./shared.ts";
+import {
+  checkReadValue,
+  checkRecoveredLog,
+  checkRetention,
+  checkShippedEntries,
+  checkSnapshotRows,
+  crashInWrite,
+} from "./leader-disk.ts";
+import { loseReplies, ReplicationStream } from "./replication-stream.ts";
+import { drawEntry, type FaultWeights, fail, formatRange, uncertainMs } from "./shared.ts";
 
 export interface LeaderModelOptions {
   readonly faultWeights: FaultWeights;
@@ -55,6 +61,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
     write: { weight: 6, run: () => this.#write() },
     writeMany: { weight: 1, run: () => this.#random.list(1, this.#maxBurst, () => this.#write()) },
     startReplication: { weight: 4, run: () => this.#startReplication(this.#random.pick(this.#streams)) },
+    reconnect: { weight: 1, isEnabled: () => this.faultWeights.drop !== 0, run: () => this.#reconnect() },
     crashInWrite: {
       weight: 2,
       isEnabled: () => this.faultWeights.crash !== 0,
@@ -115,6 +122,15 @@ export class LeaderModel implements NodeModel<StreamMessage> {
       type: "StartReplication",
       after: isDelayed ? this.#random.int(lsn + 1) : lsn,
     });
+  }
+
+  /** Loses the followers' acknowledgments while the log moves on, so that only StartReplication reports them. */
+  #reconnect(): void {
+    this.#write();
+    for (const stream of this.#streams) this.#startReplication(stream);
+    loseReplies(this.#node);
+    this.#random.list(0, this.#maxBurst, () => this.#write());
+    for (const stream of this.#streams) this.#startReplication(stream);
   }
 
   #findStream(id: NodeId): ReplicationStream | undefined {
@@ -241,13 +257,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
         `Oversized message: entriesPerMessage is ${entriesPerMessage}, but n1 sent ${stream.follower} ${entries.length} entries at once`,
       );
     this.#reveal(after + entries.length);
-    for (const [offset, entry] of entries.entries()) {
-      const write = this.#log[after + offset];
-      if (write && entry?.key === write.key && entry.value === write.value) continue;
-      fail(
-        `Wrong entry: n1 shipped entry ${after + offset + 1} to ${stream.follower}. Expected ${write ? formatEntry(write) : "no such entry"}, got ${formatValue(entry)} (invariant 3)`,
-      );
-    }
+    checkShippedEntries(this.#log, stream.follower, message);
     const minEnd = Math.max(
       after + entries.length,
       this.#logEnd.getValueAt(this.#node.nowMs - uncertainMs - 1),
@@ -266,7 +276,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
   }
 
   #checkReadReply(reply: ReadReply): void {
-    const { id, behind, value, lsn, logEnd } = reply;
+    const { id, behind, lsn, logEnd } = reply;
     const index = this.#reads.findIndex(({ read }) => read.id === id);
     if (index < 0) fail(`n1 sent ${formatMessage(reply)}, but has no such read to answer`);
     const { read, minLsn } = this.#reads.splice(index, 1)[0]!;
@@ -275,11 +285,7 @@ export class LeaderModel implements NodeModel<StreamMessage> {
         `Expected n1 to serve a read at LSN ${formatRange(minLsn, this.#log.length)}, got ${formatMessage(reply)}`,
       );
     this.#reveal(lsn);
-    const expected = buildTable(this.#log, lsn).get(read.key) ?? null;
-    if (value === expected) return;
-    fail(
-      `Wrong value: n1 served a read of ${JSON.stringify(read.key)} at LSN ${lsn}. Expected ${JSON.stringify(expected)}, got ${JSON.stringify(value)} (invariant 5)`,
-    );
+    checkReadValue(this.#log, read.key, reply);
   }
 
   /** Lets every follower catch up, which makes the remaining writes due and reveals the whole log. */

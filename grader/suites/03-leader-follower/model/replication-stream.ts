@@ -123,3 +123,11 @@ export class ReplicationStream {
     this.#shippedLsn = Math.max(this.#shippedLsn, end);
   }
 }
+
+/** Delivers what the leader has sent, and loses every message to it. */
+export function loseReplies(node: NodeDriver<StreamMessage>): void {
+  const { inFlight } = node.network;
+  node.settle();
+  for (const envelope of inFlight.splice(0)) if (envelope.to !== "n1") node.transmit(envelope);
+  inFlight.length = 0;
+}
