@@ -3,7 +3,8 @@ import type { SSTable } from "#protocol/16-nosql-models";
 
 /**
  * Merges SSTables, given newest first, into one that holds the newest entry for
- * each key, sorted by key with `<`. The inputs must not be modified.
+ * each key, sorted by key with `<`. The inputs must not be modified. Keys are
+ * arbitrary strings, including "" and "__proto__".
  *
  * `hasOlder` says whether the store has SSTables older than all of these. The
  * output keeps its tombstones if so, and contains none otherwise.

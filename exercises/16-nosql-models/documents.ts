@@ -19,8 +19,8 @@ import type { Condition, Document, Scalar } from "#protocol/16-nosql-models";
  *   paths are relative to it; "" is the value itself. The value doesn't have to
  *   be in an array.
  *
- * Field names are arbitrary, and include "constructor", but are never empty and
- * never contain a dot. Arrays never directly contain arrays.
+ * Field names are arbitrary, and include "constructor" and "__proto__", but are
+ * never empty and never contain a dot. Arrays never directly contain arrays.
  */
 export function matches(document: Document, where: readonly Condition[]): boolean {
   return todo("16.1");

@@ -23,7 +23,8 @@ type ReplicaContext = Context<ReplicaMessage, "sync">;
  * clock can jump. Any revision that survives a crash must still reach every
  * peer.
  *
- * Use `merge` and `winner` from 16.2.
+ * Document IDs are arbitrary strings, including "", "constructor" and
+ * "__proto__". Use `merge` and `winner` from 16.2.
  */
 export class Replica implements Node<ReplicaMessage, "sync"> {
   readonly #config: ReplicaConfig;

@@ -7,7 +7,7 @@ type StoreContext = Context<StoreMessage>;
 /**
  * A key-value store on one node, built as an LSM tree. Its client is the local
  * application, `app` from #lib/sim. Keys and values are arbitrary strings,
- * including "".
+ * including "", "constructor" and "__proto__".
  *
  * Use `ctx.disk.log` as the WAL, and write each SSTable as one record with
  * `ctx.disk.set`. Unless there is a compaction, each value is written exactly

@@ -1,116 +1,87 @@
 import { test } from "vitest";
-import type { Exercise, RevisionId } from "#protocol/16-nosql-models";
+import { formatValue } from "#lib/trace";
+import type { Exercise, Revision } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat } from "../../testkit/index.ts";
-import { getLeafIds, parseRevision } from "./unit/revisions.ts";
+import { assertEqual, assertThat, type Choices, checkProperty, drawJson, vary } from "../../testkit/index.ts";
+import { findLeaves, findWinner, formatLeaves, getId } from "./model/revisions.ts";
 
 const exercise: Exercise = work;
 
-function formatLeaf(text: string): string {
-  const { history, isDeleted } = parseRevision(text);
-  return `${history[0]}${isDeleted ? " (deleted)" : ""}`;
+/** Draws revisions of one document, parents first. The hashes are short, so that 1-a is a substring of 11-a. */
+function drawTree(random: Choices, maxSize: number, deleteProbability: number): Revision[] {
+  const revisions: Revision[] = [];
+  const usedIds = new Set<string>();
+  const maxStep = random.pick([1, 1, 2, 12, 12, 120]);
+  const hashes = ["a", "a", "a", "b", "B", "ab", "9", "10"].map(vary);
+  random.list(1, maxSize, () => {
+    const history = [...(random.pick([undefined, ...revisions])?.history ?? [])];
+    const hash = random.pick(hashes);
+    for (let steps = random.between(1, maxStep); steps > 0; steps--) {
+      const id = `${history.length + 1}-${hash}`;
+      history.unshift(usedIds.has(id) ? id + usedIds.size : id);
+      usedIds.add(history[0] as string);
+    }
+    const isDeleted = random.chance(deleteProbability);
+    revisions.push({ history, isDeleted, body: isDeleted ? null : drawJson(random) });
+  });
+  return revisions;
 }
 
-function formatHistory(text: string): string {
-  const { history, isDeleted } = parseRevision(text);
-  return `[${history.join(", ")}]${isDeleted ? " (deleted)" : ""}`;
-}
-
-/**
- * Tries every rotation of the leaves and its reverse, since replicas receive revisions in different
- * orders.
- */
-function expectWinner(winner: Exercise["winner"], leaves: readonly string[], best: RevisionId): void {
-  for (const [i] of leaves.entries()) {
-    const rotated = [...leaves.slice(i), ...leaves.slice(0, i)];
-    for (const order of [rotated, rotated.toReversed()])
-      assertEqual(
-        winner(order.map(parseRevision))?.history[0] ?? null,
-        best,
-        `The winner among the leaves ${order.map(formatLeaf).join(", ")} (invariant 3)`,
-      );
+function checkWinner(random: Choices, deleteProbability: number): void {
+  const leaves = findLeaves(drawTree(random, random.pick([4, 4, 8, 30]), deleteProbability));
+  for (const order of [leaves, random.shuffle(leaves), []]) {
+    const context = `The winner among the leaves ${order.length > 0 ? formatLeaves(order) : "of an empty tree"}`;
+    const [actual, expected] = [exercise.winner(order), findWinner(order) ?? null];
+    assertEqual(actual?.history?.[0] ?? actual, expected && getId(expected), `${context} (invariant 3)`);
+    assertEqual(actual, expected, context);
   }
 }
 
-test("the highest generation wins, whatever the order of the leaves (invariant 3)", () => {
-  const { winner } = exercise;
-  assertEqual(winner([]), null, "The winner of a document with no leaves");
-  for (const [leaves, best] of [
-    [["1-a"], "1-a"],
-    [["2-b 1-a", "3-a 2-c 1-a"], "3-a"],
-    [["2-b 1-a", "2-c 1-a"], "2-c"],
-    [["2-B 1-a", "2-a 1-a"], "2-a"],
-    [["1-aa", "1-ab", "1-a"], "1-ab"],
-    [["9-f 8-a", "10-a 9-a 8-a", "10-0 9-b"], "10-a"],
-    [["99-f", "100-0", "11-f"], "100-0"],
-  ] as const)
-    expectWinner(winner, leaves, best);
-});
+test("the highest generation wins, whatever the order of the leaves (invariant 3)", () =>
+  checkProperty((random) => checkWinner(random, 0), { runs: 100 }));
 
-test("a live leaf beats a deleted one (invariant 3)", () => {
-  const { winner } = exercise;
-  for (const [leaves, best] of [
-    [["† 3-f 2-b 1-a", "2-c 1-a"], "2-c"],
-    [["† 2-f 1-a", "2-c 1-a", "† 11-a"], "2-c"],
-    [["† 2-f 1-a"], "2-f"],
-    [["† 2-f 1-a", "† 10-c 9-a", "† 9-f"], "10-c"],
-  ] as const)
-    expectWinner(winner, leaves, best);
-});
+test("a live leaf beats a deleted one (invariant 3)", () =>
+  checkProperty((random) => checkWinner(random, random.pick([0.5, 0.9])), { runs: 100 }));
 
-function expectMerged(
-  merge: Exercise["merge"],
-  cases: readonly (readonly [leaves: readonly string[], incoming: string, expected: readonly RevisionId[]])[],
-): void {
-  for (const [texts, incoming, expected] of cases) {
-    const leaves = texts.map(parseRevision);
-    const before = JSON.stringify(leaves);
-    const merged = merge(leaves, parseRevision(incoming));
-    const text = `The revision with history ${formatHistory(incoming)} was merged into ${texts.map(formatHistory).join(" and ") || "an empty tree"}`;
-    assertEqual(getLeafIds(merged), expected, `${text}. The resulting leaves (invariant 4)`);
-    for (const leaf of merged)
-      assertThat(
-        [...texts, incoming].some((input) => JSON.stringify(parseRevision(input)) === JSON.stringify(leaf)),
-        `${text}. Revisions are immutable, but merge returned a modified ${leaf.history[0]}`,
-      );
-    assertThat(
-      JSON.stringify(leaves) === before,
-      `${text}. merge modified its input array instead of returning a new one`,
+/** Merges the revisions in order, and checks the leaves after each one. */
+function checkMerges(revisions: readonly Revision[]): void {
+  let leaves: Revision[] = [];
+  for (const revision of revisions) {
+    const expected = findLeaves([...leaves, revision]);
+    const before = JSON.stringify([leaves, revision]);
+    const histories = formatValue(
+      leaves.map(({ history }) => history),
+      200,
     );
+    const context = `${formatLeaves([revision])}, with the history ${formatValue(revision.history, 100)}, was merged into leaves with the histories ${histories}`;
+    const merged = exercise.merge(leaves, revision);
+    assertThat(JSON.stringify([leaves, revision]) === before, `${context}. merge modified its input`);
+    assertThat(Array.isArray(merged), `${context}. Expected an array, got ${formatValue(merged)}`);
+    const ids = merged.map((leaf) => leaf?.history?.[0] ?? null);
+    assertEqual(ids.toSorted(), expected.map(getId).sort(), `${context}. The resulting leaves (invariant 4)`);
+    for (const leaf of expected)
+      assertEqual(
+        merged[ids.indexOf(getId(leaf))],
+        leaf,
+        `${context}. The leaf ${getId(leaf)} (invariant 4)`,
+      );
+    leaves = expected;
   }
 }
 
-test("a new revision replaces the leaves that it descends from (invariant 4)", () => {
-  const { merge } = exercise;
-  expectMerged(merge, [
-    [[], "1-a", ["1-a"]],
-    [["1-a"], "2-b 1-a", ["2-b"]],
-    [["1-a"], "† 2-b 1-a", ["2-b"]],
-    [["1-a"], "11-k 10-j 9-i 1-a", ["11-k"]],
-    [["2-b 1-a", "2-c 1-a"], "3-d 2-c 1-a", ["2-b", "3-d"]],
-  ]);
-});
+test("a new revision replaces exactly the leaves that it descends from (invariant 4)", () =>
+  checkProperty((random) => checkMerges(drawTree(random, 6, 0.3)), { runs: 80 }));
 
-test("concurrent revisions are all kept as leaves (invariant 4)", () => {
-  const { merge } = exercise;
-  expectMerged(merge, [
-    [["2-b 1-a"], "2-c 1-a", ["2-b", "2-c"]],
-    [["3-d 2-c 1-a"], "2-b 1-a", ["2-b", "3-d"]],
-    [["† 3-d 2-c 1-a"], "2-b 1-a", ["2-b", "3-d"]],
-    [["1-a"], "1-b", ["1-a", "1-b"]],
-    [["† 2-b 1-a"], "† 2-c 1-a", ["2-b", "2-c"]],
-    [["2-b 1-a", "2-c 1-a"], "2-d 1-a", ["2-b", "2-c", "2-d"]],
-    // "1-a" is a substring of "11-a", but not the same ID.
-    [["1-a"], "12-c 11-a 10-b", ["1-a", "12-c"]],
-    [["12-c 11-a 10-b"], "1-a", ["1-a", "12-c"]],
-  ]);
-});
+test("concurrent revisions are all kept as leaves (invariant 4)", () =>
+  checkProperty((random) => checkMerges(findLeaves(drawTree(random, random.pick([6, 6, 40]), 0.3))), {
+    runs: 30,
+  }));
 
-test("merging a known revision changes nothing (invariant 5)", () => {
-  const { merge } = exercise;
-  expectMerged(merge, [
-    [["2-b 1-a"], "2-b 1-a", ["2-b"]],
-    [["3-c 2-b 1-a"], "1-a", ["3-c"]],
-    [["† 3-c 2-b 1-a", "2-d 1-a"], "2-b 1-a", ["2-d", "3-c"]],
-  ]);
-});
+test("revisions may arrive late, or more than once (invariant 4)", () =>
+  checkProperty(
+    (random) => {
+      const revisions = drawTree(random, 6, 0.3);
+      checkMerges(random.list(1, 10, () => random.pick(revisions)));
+    },
+    { runs: 80 },
+  ));

@@ -1,55 +1,58 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/16-nosql-models";
+import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertThat, fuzz } from "../../testkit/index.ts";
+import { assertThat, type Choices, checkNode, checkProperty, fuzz, vary } from "../../testkit/index.ts";
+import { sweepCrashes } from "./model/crash-sweep.ts";
+import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
-import {
-  expectCrashSafety,
-  expectLatestWrites,
-  expectNoResurrection,
-  expectRecoveryWithoutSSTables,
-  noCompaction,
-} from "./unit/store-checks.ts";
-import { countMatches, makeMarker, StoreHarness, valuePattern } from "./unit/store-harness.ts";
+import { makeMarker, StoreHarness } from "./unit/store-harness.ts";
 
 const { LsmStore }: Exercise = work;
 
-test("a Get returns the latest write (invariant 9)", () => expectLatestWrites(LsmStore));
+/** A limit so high that compaction never runs. */
+const maxSSTables = 10_000;
 
-test("a tombstone hides the old value, wherever that is stored (invariant 9)", () =>
-  expectNoResurrection(LsmStore));
+function drawSetup(random: Choices, isLarge = false): StoreSetup {
+  const memtableSize = isLarge ? random.pick([1, 2, 2, 40]) : random.between(1, 4);
+  return {
+    Store: LsmStore,
+    config: { memtableSize, maxSSTables },
+    description: `memtableSize = ${memtableSize}`,
+    maxWritesPerValue: 2,
+    keyCount: isLarge ? 110 : memtableSize + random.between(1, 6),
+  };
+}
 
-test("each value is written once to the WAL and once to an SSTable (invariant 10)", () => {
-  const n1 = new StoreHarness(LsmStore, noCompaction);
-  for (let i = 0; i < 80; i++) n1.put(`k${i}`, makeMarker(i));
-  const counts = countMatches(n1.written, valuePattern);
-  const worst = [...counts].reduce((a, b) => (b[1] > a[1] ? b : a), ["", 0]);
-  const text = "80 keys were written with memtableSize = 4, and no compaction was needed";
-  assertThat(
-    worst[1] <= 2,
-    `${text}. The value ${worst[0]} was written to disk ${worst[1]} times; expected twice, once to the WAL and once to an SSTable (invariant 10)`,
-  );
+function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
+  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
+    runs,
+    steps: isLarge ? 4 : 30,
+  });
+}
+
+test("the memtable is flushed only when it is full (invariant 10)", () => {
+  const n1 = new StoreHarness(LsmStore, { memtableSize: 4, maxSSTables });
+  for (let i = 0; i < 80; i++) n1.put(vary(`k${i}`), makeMarker(i));
   const writeCount = n1.written.filter((write) => write.includes("«")).length;
   assertThat(
     writeCount <= 100,
-    `${text}. The store made ${writeCount} disk writes containing values; expected at most 100, for 80 WAL appends and 20 SSTables (invariant 10)`,
+    `80 keys were written with memtableSize = 4. The store made ${writeCount} disk writes containing values; expected at most 100, for 80 WAL appends and 20 SSTables (invariant 10)`,
   );
 });
 
-test("recovery reads no SSTables (invariant 11)", () => expectRecoveryWithoutSSTables(LsmStore));
+test("a Get returns the latest write, and a tombstone hides older values (invariant 9)", () =>
+  checkStore("replies", 20));
+
+test("each value is written twice, and recovery reads no SSTables (invariants 10 and 11)", () =>
+  checkStore("layout", 20));
 
 test("an acknowledged write survives a crash at any point (invariant 9)", () => {
-  expectCrashSafety(LsmStore, 1_000, [
-    ["a", "1"],
-    ["b", "1"],
-    ["a", "2"],
-    ["b", null],
-  ]);
-  expectCrashSafety(LsmStore, 1_000, [
-    ["a", "1"],
-    ["a", "2"],
-  ]);
+  checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 4 });
+  checkStore("crashes", 30);
 });
+
+test("a store with hundreds of SSTables recovers them in order (invariant 9)", () =>
+  checkStore("layout", 3, true));
 
 test("a Get returns the latest write despite random crashes (invariant 9)", async () => {
   await fuzz(scenarios.sstables, work, { minCompleted: 30 });

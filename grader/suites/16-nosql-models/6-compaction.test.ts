@@ -1,10 +1,20 @@
 import { test } from "vitest";
 import { formatValue } from "#lib/trace";
-import type { Exercise, SSTable } from "#protocol/16-nosql-models";
+import type { Entry, Exercise, StoreMessage } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkNode,
+  checkProperty,
+  drawKeys,
+  fuzz,
+  vary,
+} from "../../testkit/index.ts";
+import { sweepCrashes } from "./model/crash-sweep.ts";
+import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
-import { expectCrashSafety, expectNoResurrection } from "./unit/store-checks.ts";
 import {
   countMatches,
   makeMarker,
@@ -13,79 +23,74 @@ import {
   valuePattern,
 } from "./unit/store-harness.ts";
 
-const exercise: Exercise = work;
+const { LsmStore, compact }: Exercise = work;
 
-const { LsmStore } = exercise;
+test("compaction keeps only the newest entry for each key (invariants 9 and 10)", () =>
+  checkProperty(
+    (random) => {
+      const keys = drawKeys(random, random.size(1, 120), { allowUnusual: true, allowInherited: true }).sort();
+      const drawSSTable = (age: number) =>
+        keys
+          .filter(() => random.chance(0.5))
+          .map((key): Entry => [key, random.pick([`v${age}`, `v${age}`, null, ""])]);
+      const sstables = random.list(1, 12, drawSSTable, "logarithmic");
+      const hasOlder = random.chance(0.5);
+      const entries = sstables.flat();
+      const newest = keys.flatMap((key) => entries.filter((entry) => entry[0] === key).slice(0, 1));
+      const expected = hasOlder ? newest : newest.filter((entry) => entry[1] !== null);
+      const before = JSON.stringify(sstables);
+      const context = `The SSTables ${formatValue(sstables, 300)}, newest first, were compacted with hasOlder = ${hasOlder}`;
+      const output = compact(sstables, hasOlder);
+      assertThat(JSON.stringify(sstables) === before, `${context}. compact modified its input`);
+      const hasOnlyExtraTombstones = JSON.stringify(output) === JSON.stringify(newest);
+      assertEqual(output, expected, `${context}. The output (invariant ${hasOnlyExtraTombstones ? 10 : 9})`);
+    },
+    { runs: 100 },
+  ));
 
-test("compaction keeps only the newest entry for each key (invariants 9 and 10)", () => {
-  const { compact } = exercise;
-  const sstables: readonly SSTable[] = [
-    [
-      ["", "new"],
-      ["k10", null],
-      ["k9", "new"],
-    ],
-    [
-      ["K", "old"],
-      ["k1", "old"],
-      ["k10", "old"],
-    ],
-    [
-      ["", "oldest"],
-      ["__proto__", "oldest"],
-      ["k1", null],
-      ["k2", null],
-    ],
-  ];
-  const before = JSON.stringify(sstables);
-  const all: SSTable = [
-    ["", "new"],
-    ["K", "old"],
-    ["__proto__", "oldest"],
-    ["k1", "old"],
-    ["k10", null],
-    ["k2", null],
-    ["k9", "new"],
-  ];
-  const text = `Three SSTables were compacted, newest first: ${formatValue(sstables, 300)}`;
-  assertEqual(compact(sstables, true), all, `${text}. The output with hasOlder = true (invariant 9)`);
-  assertEqual(
-    compact(sstables, false),
-    all.filter(([, value]) => value !== null),
-    `${text}. The output with hasOlder = false (invariant 10)`,
-  );
-  assertThat(
-    JSON.stringify(sstables) === before,
-    `${text}. SSTables are immutable, but compact modified its input`,
-  );
-  assertEqual(
-    compact([[["note", ""]]], false),
-    [["note", ""]],
-    'An empty string is a value, not a tombstone. The result of compacting note = "" with hasOlder = false (invariant 9)',
-  );
+function drawSetup(random: Choices, isLarge = false): StoreSetup {
+  const memtableSize = random.between(1, 3);
+  const maxSSTables = random.pick(isLarge ? [5, 12] : [1, 2, 2, 3, 3, 4, 5]);
+  return {
+    Store: LsmStore,
+    config: { memtableSize, maxSSTables },
+    description: `memtableSize = ${memtableSize} and maxSSTables = ${maxSSTables}`,
+    keyCount: isLarge ? 150 : memtableSize + random.pick([1, 3, 6, 12]),
+  };
+}
+
+function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
+  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
+    runs,
+    steps: isLarge ? 4 : 30,
+  });
+}
+
+test("compaction limits the number of SSTables (invariants 9 and 10)", () => checkStore("layout", 40));
+
+test("large SSTables keep their tombstones and their order (invariant 9)", () =>
+  checkStore("layout", 2, true));
+
+test("a crash during compaction loses nothing (invariant 9)", () => {
+  checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 25 });
+  checkStore("crashes", 20);
 });
 
-test("compaction doesn't resurrect a deleted key (invariant 9)", () => expectNoResurrection(LsmStore, 2));
-
 function expectPurged(n1: StoreHarness, text: string): void {
-  const puts: readonly (readonly [string, string | null])[] = [
-    ["ghost", "«1»"],
-    ["a", "x"],
-    ["ghost", null],
-    ["b", "x"],
-    ["c", "x"],
-    ["d", "x"],
-  ];
-  for (const [key, value] of puts) n1.put(key, value);
+  const ghost = vary("ghost");
+  n1.put(ghost, "«1»");
+  n1.put("a", "x");
+  n1.put(ghost, null);
+  for (const key of ["b", "c", "d"]) n1.put(key, "x");
   assertThat(
     !n1.disk.includes("«1»") && !n1.disk.includes("ghost"),
-    `${text}. The key ghost was written and deleted, and four other keys followed, but ${n1.disk.includes("«1»") ? "its old value" : "its tombstone"} is still on disk (invariant 10)`,
+    `${text}. The key ${ghost} was written and deleted, and four other keys followed, but ${n1.disk.includes("«1»") ? "its old value" : "its tombstone"} is still on disk (invariant 10)`,
   );
   for (const key of ["a", "b", "c", "d"])
     assertEqual(
       n1.get(key).value,
       "x",
-      `${text}. After ghost was deleted and a, b, c and d were written, the value of ${key} (invariant 9)`,
+      `${text}. After ${ghost} was deleted and a, b, c and d were written, the value of ${key} (invariant 9)`,
     );
 }
 
@@ -104,27 +109,6 @@ test("a major compaction leaves no trace of a deleted key (invariant 10)", () =>
   expectPurged(large, `${text}, and its only SSTable held 30 keys`);
 });
 
-// Every SSTable holds one value per key, so counting values counts SSTables.
-test("space amplification is bounded (invariant 10)", () => {
-  const config = { memtableSize: 10, maxSSTables: 3 };
-  const n1 = new StoreHarness(LsmStore, config);
-  for (let i = 0; i < 400; i++) {
-    n1.put(`k${i % 10}`, makeMarker(i));
-    const max = 10 * config.maxSSTables + config.memtableSize;
-    const kept = countMatches([n1.disk], valuePattern).size;
-    assertThat(
-      kept <= max,
-      `Space amplification: after ${i + 1} writes to ten keys, the disk holds ${kept} values; expected at most ${max}, in three SSTables and the WAL (invariant 10)`,
-    );
-  }
-  for (let i = 390; i < 400; i++)
-    assertEqual(
-      n1.get(`k${i % 10}`).value,
-      makeMarker(i),
-      `Ten keys were written 40 times each. The value of k${i % 10} (invariant 9)`,
-    );
-});
-
 const large = { memtableSize: 4, maxSSTables: 8 };
 
 const putCount = 1_000;
@@ -132,7 +116,7 @@ const putCount = 1_000;
 function fillStore(Store: StoreClass, putsPerRestart = Infinity): StoreHarness {
   const n1 = new StoreHarness(Store, large);
   for (let i = 0; i < putCount; i++) {
-    n1.put(`k${(i * 7) % putCount}`, makeMarker(i));
+    n1.put(vary(`k${(i * 7) % putCount}`), makeMarker(i));
     if ((i + 1) % putsPerRestart !== 0) continue;
     // No writes are lost in this crash, so recovery gives the store no reason to rewrite anything.
     n1.crashAndRestart("all");
@@ -159,13 +143,13 @@ test("a Get skips SSTables that can't contain the key (invariant 11)", () => {
   for (const text of ["", ", and the store restarted"]) {
     let [presentReads, absentReads] = [0, 0];
     for (let i = 0; i < 200; i++) {
-      const { value, readCount } = n1.get(`k${i * 5}`);
+      const { value, readCount } = n1.get(vary(`k${i * 5}`));
       assertThat(
         value?.startsWith("«") ?? false,
-        `Lost write: 1,000 keys were written${text}, but a Get of k${i * 5} returned ${formatValue(value ?? null)} (invariant 9)`,
+        `Lost write: 1,000 keys were written${text}, but a Get of ${vary(`k${i * 5}`)} returned ${formatValue(value ?? null)} (invariant 9)`,
       );
       presentReads += readCount;
-      absentReads += n1.get(`x${i}`).readCount;
+      absentReads += n1.get(vary(`k${i * 5}x`)).readCount;
     }
     const context = `Read amplification: 1,000 keys were written with maxSSTables = 8${text}`;
     assertThat(
@@ -179,16 +163,6 @@ test("a Get skips SSTables that can't contain the key (invariant 11)", () => {
     n1.crashAndRestart();
   }
 });
-
-test("a crash during compaction loses nothing (invariant 9)", () =>
-  expectCrashSafety(LsmStore, 1, [
-    ["a", "1"],
-    ["b", "1"],
-    ["a", "2"],
-    ["c", "1"],
-    ["b", null],
-    ["d", "1"],
-  ]));
 
 test("a Get returns the latest write despite compactions and random crashes (invariant 9)", async () => {
   await fuzz(scenarios.compaction, work, { minCompleted: 35 });

@@ -1,46 +1,73 @@
 import { test } from "vitest";
-import type { Exercise } from "#protocol/16-nosql-models";
+import type { Exercise, StoreMessage } from "#protocol/16-nosql-models";
 import * as work from "#work/16-nosql-models";
-import { assertEqual, assertThat, fuzz } from "../../testkit/index.ts";
+import {
+  assertEqual,
+  assertThat,
+  type Choices,
+  checkNode,
+  checkProperty,
+  fuzz,
+  vary,
+} from "../../testkit/index.ts";
+import { sweepCrashes } from "./model/crash-sweep.ts";
+import { type StoreFocus, StoreModel, type StoreSetup } from "./model/store.ts";
 import { scenarios } from "./scenarios.ts";
 import { fillStore, makeKey, withSizeRatio } from "./unit/levels.ts";
-import {
-  expectCrashSafety,
-  expectLatestWrites,
-  expectNoResurrection,
-  expectRecoveryWithoutSSTables,
-} from "./unit/store-checks.ts";
-import { countMatches, makeMarker, StoreHarness } from "./unit/store-harness.ts";
+import { countMatches, listMarkers, makeMarker, StoreHarness } from "./unit/store-harness.ts";
 
 const exercise: Exercise = work;
-
-test("the leveled store handles writes, deletes and restarts like LsmStore (invariant 9)", () => {
-  const Store = withSizeRatio(exercise, 2);
-  expectLatestWrites(Store);
-  expectNoResurrection(Store);
-  expectRecoveryWithoutSSTables(Store);
-});
 
 const sizeRatio = 2;
 
 const config = { memtableSize: 4, maxSSTables: 1_000 };
 
-// As the tombstone moves down, the old value is one level below it in one run, and several in the other.
-test("a key stays deleted while its tombstone moves down the levels (invariant 9)", () => {
-  for (const others of [20, 60]) {
-    const n1 = new StoreHarness(withSizeRatio(exercise, sizeRatio), config);
-    n1.put("phone", "555");
-    for (let i = 0; i < others; i++) n1.put(`${i % 2 === 0 ? "a" : "z"}${i}`, "x");
-    n1.put("phone", null);
-    for (let i = 1; i <= 60; i++) {
-      n1.put(`${i % 2 === 0 ? "b" : "y"}${i}`, "x");
-      assertEqual(
-        n1.get("phone").value,
-        null,
-        `Resurrection: phone was written, deleted ${others} writes later, and read after ${i} more. Its value (invariant 9)`,
-      );
-    }
+function drawSetup(random: Choices, isLarge = false): StoreSetup {
+  const memtableSize = isLarge ? 2 : random.between(1, 3);
+  // A small ratio builds more than ten levels from few keys.
+  const ratio = isLarge ? 1.2 : random.pick([2, 2, 3]);
+  return {
+    Store: withSizeRatio(exercise, ratio),
+    config: { memtableSize, maxSSTables: Infinity },
+    description: `memtableSize = ${memtableSize} and sizeRatio = ${ratio}`,
+    maxSSTableSize: memtableSize,
+    keyCount: isLarge ? 100 : memtableSize * random.pick([2, 4, 4, 7]) + 1,
+  };
+}
+
+function checkStore(focus: StoreFocus, runs: number, isLarge = false): void {
+  checkNode<StoreMessage>((random, node) => new StoreModel(random, node, drawSetup(random, isLarge), focus), {
+    runs,
+    steps: isLarge ? 4 : 30,
+  });
+}
+
+test("the leveled store handles writes, deletes and restarts, with small SSTables (invariants 9 and 12)", () => {
+  checkStore("layout", 18);
+});
+
+test("a store with more than ten levels searches them in order (invariant 9)", () =>
+  checkStore("layout", 2, true));
+
+test("a crash during leveled compaction loses nothing (invariant 9)", () => {
+  checkProperty((random) => sweepCrashes(random, drawSetup(random)), { runs: 10 });
+  checkStore("crashes", 15);
+});
+
+// Every memtable spans all earlier keys, so a flush rewrites all of level 1. What it leaves alone must be deeper.
+test("level 1 doesn't outgrow its capacity (invariant 12)", () => {
+  const n1 = new StoreHarness(withSizeRatio(exercise, 8), config);
+  let keyCount = 0;
+  for (let flush = 0; flush < 24; flush++) {
+    n1.written.length = 0;
+    for (const key of [`a${999 - flush}`, `m${(flush * 7) % 24}`, `n${(flush * 11) % 24}`, `z${100 + flush}`])
+      n1.put(vary(key), makeMarker(keyCount++));
+    if (keyCount > 32 && new Set(listMarkers(n1.written)).size < keyCount) return;
   }
+  assertThat(
+    false,
+    `With memtableSize = 4 and sizeRatio = 8, level 1 holds at most 32 entries, but every flush from there up to ${keyCount} keys rewrote the whole store. Expected some SSTables to have moved to level 2, and to be left alone there (invariant 12)`,
+  );
 });
 
 /** Level 7 can hold 512 entries, and a key appears at most once per level, so 500 keys never go deeper. */
@@ -48,9 +75,24 @@ const maxLevels = 7;
 
 const configText = "with memtableSize = 4 and sizeRatio = 2";
 
+/** Counts overlapping SSTables on the disk, since Bloom filters could hide them from a count of reads. */
+function expectDisjointLevels(n1: StoreHarness): void {
+  const sstables = [...n1.node.bufferedDisk.records.values()].map((record) =>
+    listMarkers(record).map((marker) => makeKey(Number(marker.slice(1, -1)), 500)),
+  );
+  for (const [key] of sstables) {
+    if (key === undefined) continue;
+    const covering = sstables.filter((keys) => keys.some((k) => k <= key) && keys.some((k) => k >= key));
+    assertThat(
+      covering.length <= maxLevels,
+      `500 keys were written ${configText}, and ${covering.length} SSTables have key ranges that cover ${vary(key)}; expected at most ${maxLevels}, one per level (invariant 12)`,
+    );
+  }
+}
+
 function expectSizeRatioRespected(work: Exercise): void {
-  const { n1 } = fillStore(withSizeRatio(work, 16), config, 200, 200);
-  const max = Math.max(...Array.from({ length: 200 }, (_, i) => n1.get(`k${i}x`).readCount));
+  const { n1 } = fillStore(withSizeRatio(work, 16), config, 200, 200, vary("k"));
+  const max = Math.max(...Array.from({ length: 200 }, (_, i) => n1.get(vary(`k${i}x`)).readCount));
   assertThat(
     max <= 2,
     `Read amplification: 200 keys fit in two levels with memtableSize = 4 and sizeRatio = 16, but a Get read ${max} SSTables (invariant 12)`,
@@ -58,13 +100,13 @@ function expectSizeRatioRespected(work: Exercise): void {
 }
 
 test("a Get reads at most one SSTable per level (invariant 12)", () => {
-  const { n1 } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500);
+  const { n1 } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500, vary("k"));
   for (const context of [
     `500 keys were written ${configText}`,
     "500 keys were written, and the store restarted",
   ]) {
     for (let i = 0; i < 500; i += 5) {
-      const key = makeKey(i, 500);
+      const key = vary(makeKey(i, 500));
       const { value, readCount } = n1.get(key);
       assertEqual(value, makeMarker(i), `${context}. The value of ${key} (invariant 9)`);
       for (const [name, count] of [
@@ -78,11 +120,12 @@ test("a Get reads at most one SSTable per level (invariant 12)", () => {
     }
     n1.crashAndRestart();
   }
+  expectDisjointLevels(n1);
   expectSizeRatioRespected(exercise);
 });
 
 test("no single Put rewrites more than a few SSTables (invariant 12)", () => {
-  const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500);
+  const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 500, 500, vary("k"));
   assertEqual(
     counts.slice(0, 3),
     [1, 1, 1],
@@ -96,7 +139,7 @@ test("no single Put rewrites more than a few SSTables (invariant 12)", () => {
 });
 
 test("write amplification is bounded (invariant 10)", () => {
-  const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 100, 1_000);
+  const { counts } = fillStore(withSizeRatio(exercise, sizeRatio), config, 100, 1_000, vary("k"));
   const average = counts.reduce((a, b) => a + b, 0) / counts.length;
   assertThat(
     average <= 15,
@@ -107,29 +150,14 @@ test("write amplification is bounded (invariant 10)", () => {
 test("most deleted keys are purged from the disk (invariant 10)", () => {
   const n1 = new StoreHarness(withSizeRatio(exercise, sizeRatio), config);
   for (let i = 0; i < 500; i += 10)
-    for (const value of [makeMarker(i), null]) for (let j = i; j < i + 10; j++) n1.put(`ghost ${j}.`, value);
+    for (const value of [makeMarker(i), null])
+      for (let j = i; j < i + 10; j++) n1.put(vary(`ghost ${j}.`), value);
   const left = countMatches([n1.disk], /ghost \d+\./g).size;
   assertThat(
     left <= 100,
     `Space amplification: 500 keys were written and deleted ${configText}, but ${left} of them still appear on disk; expected at most 100 (invariant 10)`,
   );
 });
-
-test("a crash during leveled compaction loses nothing (invariant 9)", () =>
-  expectCrashSafety(withSizeRatio(exercise, 2), 1, [
-    ["a", "1"],
-    ["d", "1"],
-    ["b", "1"],
-    ["e", "1"],
-    ["c", "1"],
-    ["f", "1"],
-    ["a", "2"],
-    ["e", null],
-    ["b", "2"],
-    ["g", "1"],
-    ["d", "2"],
-    ["h", "1"],
-  ]));
 
 test("a Get returns the latest write despite leveled compactions and random crashes (invariant 9)", async () => {
   await fuzz(scenarios.leveled, work, { minCompleted: 35 });

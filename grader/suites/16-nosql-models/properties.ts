@@ -75,11 +75,12 @@ export const properties = ({ matches, winner, merge, slice, LsmStore, compact }:
     const puts = ["a", "b", "a", "c", "a", "d", "b", "a"];
     for (const [seq, key] of puts.entries()) {
       store.receive(app, { type: "Put", seq, key, value: seq === 6 ? null : `${seq}` });
+      store.advance(5);
       store.crash();
       store.restart(new LsmStore(config));
     }
     const values = ["a", "b", "c"].map((key, i) => {
-      const [reply] = store.receive(app, { type: "Get", seq: 100 + i, key });
+      const [reply] = [...store.receive(app, { type: "Get", seq: 100 + i, key }), ...store.advance(5)];
       return reply?.message.type === "Value" ? reply.message.value : "no reply";
     });
     return jsonEquals(values, ["7", null, "3"]);

@@ -3,6 +3,7 @@ import { rubric, steps } from "../../course/rubric.ts";
 export default rubric({
   chapter: "16-nosql-models",
   title: "NoSQL data models and LSM trees",
+  safetyInvariants: [1, 2, 3, 4, 5, 6, 8, 9, 13],
   parts: [
     {
       part: "16.1",

@@ -48,7 +48,7 @@ export function storeCluster(
       ),
     ],
     eventually: {
-      "every request gets a reply (invariant 9)": () => {
+      "every request gets a reply": () => {
         const open = history.operations.find(({ outcome }) => outcome === "open");
         if (open)
           return `The ${open.input.type} of ${open.input.key} has been waiting for a reply since ${open.invokedMs} ms.`;

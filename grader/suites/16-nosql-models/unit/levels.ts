@@ -10,14 +10,20 @@ export function withSizeRatio({ LeveledStore }: Exercise, sizeRatio: number): St
   };
 }
 
-export const makeKey = (i: number, keyCount: number) => `k${(i * 37) % keyCount}`;
+export const makeKey = (i: number, keyCount: number, prefix = "k") => `${prefix}${(i * 37) % keyCount}`;
 
 /** Writes `keyCount` keys round-robin. `counts` holds the number of entries that each Put wrote to disk. */
-export function fillStore(Store: StoreClass, config: StoreConfig, keyCount: number, putCount: number) {
+export function fillStore(
+  Store: StoreClass,
+  config: StoreConfig,
+  keyCount: number,
+  putCount: number,
+  prefix = "k",
+) {
   const n1 = new StoreHarness(Store, config);
   const counts = Array.from({ length: putCount }, (_, i) => {
     n1.written.length = 0;
-    n1.put(makeKey(i, keyCount), makeMarker(i));
+    n1.put(makeKey(i, keyCount, prefix), makeMarker(i));
     return n1.written.join("").match(valuePattern)?.length ?? 0;
   });
   return { n1, counts };

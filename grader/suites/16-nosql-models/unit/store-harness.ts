@@ -1,14 +1,20 @@
-import { app, type Effect } from "#lib/sim";
+import { app, type DiskImage, type Effect } from "#lib/sim";
 import type { Exercise, SSTable, StoreConfig, StoreMessage } from "#protocol/16-nosql-models";
+import { AssertionFailure } from "../../../testkit/assert.ts";
+import { maxBatchMs } from "../../../testkit/node-model.ts";
 import { RestartableHarness } from "../../../testkit/restartable-harness.ts";
 import { MeteredNode } from "../cluster/metered.ts";
 
 export type StoreClass = Exercise["LsmStore"];
 
+const maxTimersPerRequest = 1_000;
+
 /** Runs the submission's store as n1, playing its application and recording its disk reads and writes. */
 export class StoreHarness extends RestartableHarness<StoreMessage> {
   /** Every disk write so far, as JSON. */
   readonly written: string[] = [];
+  /** Every effect so far. */
+  readonly effects: Effect[] = [];
   readonly #current: { metered?: MeteredNode<StoreMessage, unknown> };
   #seq = 0;
 
@@ -20,11 +26,11 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     };
     super(createNode, { self: "n1", peers: [] });
     this.#current = current;
-    this.#recordWrites(this.node.effects);
+    this.#record(this.node.effects);
   }
 
   protected override onRestart(): void {
-    this.#recordWrites(this.node.effects);
+    this.#record(this.node.effects);
   }
 
   /** The values that the current incarnation has read from its disk since it started or since the last `get` began. */
@@ -32,10 +38,19 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
     return this.#current.metered!.read;
   }
 
-  /** Sends a Put, and returns whether the store acknowledged it. */
-  put(key: string, value: string | null): boolean {
+  /** Crashes the store, and restarts it with a different disk. */
+  restartFrom(image: DiskImage): void {
+    this.node.crash();
+    Object.assign(this.node.disk, image);
+    this.restart();
+  }
+
+  put(key: string, value: string | null): void {
     const reply = this.#request({ type: "Put", seq: ++this.#seq, key, value });
-    return reply?.type === "Stored";
+    if (reply?.type !== "Stored")
+      throw new AssertionFailure(
+        `n1 received a Put of ${key}. Expected Stored, got ${reply?.type ?? "no reply"}`,
+      );
   }
 
   /** Sends a Get. Returns the value (undefined if there was no reply) and the number of records read. */
@@ -61,12 +76,23 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
   }
 
   #request(message: StoreMessage & { readonly seq: number }): StoreMessage | undefined {
-    const sent = this.node.receive(app, message);
-    this.#recordWrites(this.node.effects);
+    const { node } = this;
+    const sent = node.receive(app, message);
+    this.#record(node.effects);
+    // The store may reply from a timer, and flush from another.
+    const untilMs = node.nowMs + 2 * maxBatchMs;
+    for (let count = 0; count < maxTimersPerRequest; count++) {
+      const due = node.takeTimer(untilMs);
+      if (!due) break;
+      sent.push(...node.fire(due.timer));
+      this.#record(node.effects);
+    }
+    node.nowMs = untilMs;
     return sent.find((envelope) => envelope.to === app && envelope.message.seq === message.seq)?.message;
   }
 
-  #recordWrites(effects: readonly Effect[]): void {
+  #record(effects: readonly Effect[]): void {
+    for (const effect of effects) this.effects.push(effect);
     for (const effect of effects)
       if (effect.effect === "write") this.written.push(JSON.stringify(effect.change));
   }
@@ -75,6 +101,7 @@ export class StoreHarness extends RestartableHarness<StoreMessage> {
 /** Matches marker values, which appear nowhere else and can be counted in any disk format. */
 export const valuePattern = /«\d+»/g;
 export const makeMarker = (number: number) => `«${number}»`;
+export const listMarkers = (data: unknown): string[] => JSON.stringify(data).match(valuePattern) ?? [];
 
 /** Counts the occurrences of each distinct match of `pattern` in `texts`. */
 export function countMatches(texts: readonly string[], pattern: RegExp): ReadonlyMap<string, number> {

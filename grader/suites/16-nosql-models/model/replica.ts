@@ -1,0 +1,186 @@
+import { app, type NodeId } from "#lib/sim";
+import type { Exercise, ReplicaMessage, Revision, RevisionId } from "#protocol/16-nosql-models";
+import {
+  assertThat,
+  type Choices,
+  drawJson,
+  drawKeys,
+  type NodeDriver,
+  type NodeModel,
+  vary,
+} from "../../../testkit/index.ts";
+import { ReplicaContract } from "./replica-contract.ts";
+import type { ReplicaPeer } from "./replica-peer.ts";
+import { findLeaves, getId } from "./revisions.ts";
+
+/** What may happen in a run, in addition to local edits and reads. */
+export type ReplicaFeature = "remote edits" | "network faults" | "crashes" | "many documents" | "long outage";
+
+/** Runs a replica among correct peers, with users who edit the same few documents everywhere. */
+export class ReplicaModel extends ReplicaContract implements NodeModel<ReplicaMessage> {
+  readonly self = "n1";
+  readonly peers: readonly NodeId[];
+  readonly timeScaleMs: number;
+  readonly events;
+  readonly faultWeights;
+  readonly #work: Exercise;
+  readonly #random: Choices;
+  readonly #features: readonly ReplicaFeature[];
+  readonly #ids: readonly string[];
+  #seq = 0;
+  #unreachablePeer: NodeId | undefined;
+
+  constructor(
+    work: Exercise,
+    random: Choices,
+    node: NodeDriver<ReplicaMessage>,
+    features: readonly ReplicaFeature[],
+  ) {
+    const peers = ["n2", "n22", "n11", "n3"].slice(0, random.pick([1, 2, 2, 2, 4]));
+    super(node, peers, random.pick([50, 20, 400]));
+    [this.#work, this.#random, this.#features] = [work, random, features];
+    [this.peers, this.timeScaleMs] = [peers, this.syncMs];
+    this.#ids = drawKeys(random, random.between(1, 4), { allowUnusual: true, allowInherited: true });
+    const weigh = (feature: ReplicaFeature, weight: number) => (features.includes(feature) ? weight : 0);
+    this.events = {
+      edit: { weight: 4, run: () => this.#edit(random.pick(this.#ids)) },
+      read: { weight: 2, run: () => this.#read(random.pick(this.#ids)) },
+      remoteEdit: { weight: weigh("remote edits", 3), run: () => this.#editRemotely() },
+      remoteSync: { weight: weigh("remote edits", 1), run: () => this.#syncPeers() },
+      partition: { weight: weigh("network faults", 1), run: () => this.#partition() },
+      offer: { weight: weigh("remote edits", 1), run: () => this.#offer(random.pick(peers)) },
+    };
+    this.faultWeights = {
+      deliver: 150,
+      drop: weigh("network faults", 15),
+      duplicate: weigh("network faults", 30),
+      outage: features.includes("many documents") ? 0 : weigh("network faults", 1),
+      clockJump: weigh("network faults", 6),
+      crash: weigh("crashes", 12),
+      crashInHandler: weigh("crashes", 25),
+    };
+  }
+
+  createNode() {
+    return new this.#work.Replica({ peers: this.peers, syncMs: this.syncMs });
+  }
+
+  #drawContent(): Pick<Revision, "isDeleted" | "body"> {
+    const isDeleted = this.#random.chance(0.25);
+    return { isDeleted, body: isDeleted ? null : drawJson(this.#random) };
+  }
+
+  /** Usually edits a leaf, but sometimes a stale revision, or one that only a peer or another document has. */
+  #edit(id: string, isValid = this.#random.chance(0.7)): void {
+    const random = this.#random;
+    const { possible, all } = this.getBounds(id);
+    const parents = isValid
+      ? findLeaves(possible)
+      : [...random.pick([all, all, this.getBounds(random.pick(this.#ids)).all]).values(), undefined];
+    const parent = parents.length > 0 ? random.pick(parents) : undefined;
+    // Repeating an earlier edit exactly would produce a revision that already exists.
+    const repeated = !isValid && parent && random.chance(0.3) ? parent : undefined;
+    const { isDeleted, body } = repeated ?? this.#drawContent();
+    const parentId = parent?.history[repeated ? 1 : 0] ?? null;
+    this.node.deliver(app, { type: "Edit", seq: ++this.#seq, id, parent: parentId, isDeleted, body });
+  }
+
+  #read(id: string): void {
+    this.node.deliver(app, { type: "GetDoc", seq: ++this.#seq, id });
+  }
+
+  #editAt(peer: NodeId, id: string, generations: number): void {
+    const replica = this.replicas.get(peer) as ReplicaPeer;
+    const leaves = replica.getLeaves(id);
+    let parent: RevisionId | null = leaves.length > 0 ? getId(this.#random.pick(leaves)) : null;
+    for (let i = 0; i < generations; i++) {
+      const revision = this.createRevision({ id, parent, ...this.#drawContent() }) as Revision;
+      replica.add(id, revision);
+      parent = getId(revision);
+    }
+  }
+
+  #editRemotely(): void {
+    const random = this.#random;
+    const peer = random.pick(this.peers);
+    this.#editAt(peer, random.pick(this.#ids), random.pick([1, 1, 1, 2, 3, 10]));
+    if (random.chance(0.7)) this.#offer(peer);
+  }
+
+  /** Replicates from one peer to another, out of n1's sight. */
+  #syncPeers(): void {
+    const [from, to] = this.#random.shuffle([...this.replicas.values()]);
+    for (const id of this.#ids) for (const leaf of from?.getLeaves(id) ?? []) to?.add(id, leaf);
+  }
+
+  #offer(peer: NodeId): void {
+    const offer = this.replicas.get(peer)?.createOffer();
+    if (offer) this.node.deliver(peer, offer);
+  }
+
+  /** Makes one peer miss everything that n1 sends, while the others carry on. */
+  #partition(): void {
+    this.#unreachablePeer = this.#random.pick([undefined, ...this.peers]);
+  }
+
+  override onPeerReceive(peer: NodeId, message: ReplicaMessage): void {
+    if (peer !== this.#unreachablePeer) super.onPeerReceive(peer, message);
+  }
+
+  /** Crashes a fully replicated n1 during one more change, with no later change to hide a gap in its feed. */
+  #crashInLastChange(): void {
+    const [node, random] = [this.node, this.#random];
+    node.runHealthy(this.syncMs + 20);
+    const [minWrites, position] = [random.pick([1, 2, 2]), random.int(5040)];
+    node.plannedCrash = { minWrites, position, survivingWrites: random.int(2 ** 30), downMs: 0 };
+    const [id, peer] = [random.pick(this.#ids), random.pick(this.peers)];
+    if (random.chance(0.5)) this.#edit(id, true);
+    else this.#editAt(peer, id, 1);
+    this.#offer(peer);
+    node.runHealthy(20);
+    node.plannedCrash = undefined;
+    this.#read(id);
+    node.runHealthy(this.syncMs + 30);
+    this.check();
+  }
+
+  /** Writes many documents at n1 or at a peer, and gives one document a long history. */
+  #writeMany(): void {
+    const random = this.#random;
+    const peer = random.pick(this.peers);
+    const count = random.between(110, 270);
+    for (let i = 0; i < count; i++) {
+      this.#editAt(peer, vary(`remote${i}`), 1);
+      if (i % 8 === 0) this.#edit(vary(`local${i}`), true);
+    }
+    this.#editAt(peer, this.#ids[0] as string, Math.floor(count / 2));
+    this.#offer(peer);
+    this.node.runHealthy(this.syncMs / 2);
+    this.#edit(this.#ids[0] as string, true);
+  }
+
+  finish(): void {
+    const { node, syncMs } = this;
+    this.#unreachablePeer = undefined;
+    if (this.#features.includes("many documents")) this.#writeMany();
+    else if (this.#features.includes("crashes")) this.#random.list(0, 10, () => this.#crashInLastChange());
+    if (this.#features.includes("long outage")) {
+      this.#edit(this.#ids[0] as string, true);
+      node.runOutage(syncMs * this.#random.between(300, 1200));
+      this.check();
+    }
+    node.settle();
+    if (this.#features.includes("crashes") && this.#random.chance(0.7)) node.crash();
+    for (const id of [...this.documents.keys()]) this.#read(id);
+    node.settle();
+    const readMs = node.nowMs + 1;
+    node.runHealthy(2 * syncMs + 60);
+    for (const [peer, replica] of this.replicas) {
+      const missing = this.findUnreplicated(replica, readMs);
+      assertThat(
+        missing === undefined,
+        `Stranded revision: n1 accepted ${missing}. Expected it to reach ${peer} within two sync intervals on a healthy network, but it didn't (invariant 4)`,
+      );
+    }
+  }
+}
