@@ -1,7 +1,8 @@
 import { test } from "vitest";
 import * as work from "#work/13-replicated-kv";
 import { checkModel, fuzz, runScenario } from "../../testkit/index.ts";
-import { type ShardFeatures, ShardsModel } from "./model/shards.ts";
+import type { ShardFeatures } from "./model/shard-setup.ts";
+import { ShardsModel } from "./model/shards.ts";
 import { scenarios } from "./scenarios.ts";
 
 function checkShards(features: ShardFeatures, runs: number): void {

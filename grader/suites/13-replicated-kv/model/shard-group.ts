@@ -109,10 +109,14 @@ export class ShardGroup implements NodeModel<ShardMessage> {
     );
   }
 
-  /** Restarts the server, which catches up as a follower from entries and perhaps a snapshot, and then leads. */
-  recover(usesSnapshot: boolean): void {
+  /**
+   * Restarts the server, which catches up as a follower from entries and perhaps a snapshot, and then leads. Given
+   * `appliedCount`, it applies that many entries, and gets all the rest in the snapshot.
+   */
+  recover(usesSnapshot: boolean, appliedCount?: number): void {
     const { random } = this.#setting;
-    if (usesSnapshot && (this.#snapshots.length === 0 || random.chance(0.5))) this.takeSnapshot();
+    const needsFreshSnapshot = this.#snapshots.length === 0 || appliedCount !== undefined;
+    if (usesSnapshot && (needsFreshSnapshot || random.chance(0.5))) this.takeSnapshot();
     const snapshot = usesSnapshot ? this.#snapshots.at(-1) : undefined;
     const covered = (snapshot?.index ?? 0) / 2;
     this.#node.crash();
@@ -121,7 +125,7 @@ export class ShardGroup implements NodeModel<ShardMessage> {
     this.setLeader(this.#config.groups[this.name]![1]!);
     // It gets the snapshot at the start, or just short of one of the steps of a move.
     const steps = this.log.slice(0, covered).flatMap(({ type }, i) => (type === "Command" ? [] : [i]));
-    this.#replay(0, random.pick([0, covered - random.size(0, covered), ...steps.slice(-3)]));
+    this.#replay(0, appliedCount ?? random.pick([0, covered - random.size(0, covered), ...steps.slice(-3)]));
     if (snapshot && covered > 0) this.#node.deliver(app, { ...snapshot, type: "Restore" });
     this.#replay(covered, this.log.length);
     this.#setting.settle();

@@ -5,33 +5,16 @@ import {
   directory,
   type Exercise,
   type Operation,
-  type ShardConfig,
   type ShardMessage,
-  shardCount,
   shardOf,
 } from "#protocol/13-replicated-kv";
-import {
-  assertThat,
-  type Choices,
-  drawKeys,
-  drawNodeIds,
-  type ObjectModel,
-  vary,
-} from "../../../testkit/index.ts";
+import { assertThat, type Choices, type ObjectModel, vary } from "../../../testkit/index.ts";
 import { drawOperation } from "./kv-state.ts";
 import { describeMove, type MoveRecord, ShardContract } from "./shard-contract.ts";
 import { ShardGroup } from "./shard-group.ts";
+import { drawLayout, type ShardFeatures } from "./shard-setup.ts";
 
 const extraClients = Array.from({ length: 110 }, (_, i) => `c${100 + i}`);
-
-/** The parts of the contract that a test exercises, besides requests. */
-export interface ShardFeatures {
-  readonly moves?: true;
-  /** Duplicates of requests, messages and entries, however old. */
-  readonly duplicates?: true;
-  readonly failovers?: true;
-  readonly snapshots?: true;
-}
 
 /** Several groups, their clients and the directory. Only the submission knows the format of a Handover, so it runs every group. */
 export class ShardsModel implements ObjectModel {
@@ -48,17 +31,8 @@ export class ShardsModel implements ObjectModel {
 
   constructor(work: Exercise, random: Choices, trace: Trace | undefined, features: ShardFeatures) {
     [this.#random, this.#features] = [random, features];
-    const names = ["A", "B", "E"].slice(0, random.pick([2, 3, 3]));
-    const listServers = (name: string) =>
-      ["1", "2", "3", "4"].slice(0, random.between(2, 4)).map((n) => name.toLowerCase() + n);
-    const groups: ShardConfig["groups"] = Object.fromEntries(names.map((name) => [name, listServers(name)]));
-    const keys = drawKeys(random, random.between(2, 4), { allowUnusual: true, allowInherited: true });
-    // Appending "x" leaves a key in the same shard.
-    this.#keys = [...keys, `${keys[0]}x`];
-    this.#clients = drawNodeIds(random, 3, "c");
-    // Some groups start with no shards, or just one.
-    const owners = new Map(Array.from({ length: shardCount }, (_, shard) => [shard, "B"]));
-    for (const key of keys) owners.set(shardOf(key), random.pick(names));
+    const { groups, keys, clients, owners } = drawLayout(random);
+    [this.#keys, this.#clients] = [keys, clients];
     const contract = new ShardContract(groups, owners);
     this.#contract = contract;
     const settle = () => {
@@ -72,7 +46,7 @@ export class ShardsModel implements ObjectModel {
       settle,
       onSend: contract.onSend.bind(contract),
     };
-    this.#groups = names.map((group) => {
+    this.#groups = Object.keys(groups).map((group) => {
       const initialShards = [...owners.keys()].filter((shard) => owners.get(shard) === group);
       return new ShardGroup(setting, { group, groups, initialShards });
     });
@@ -103,6 +77,7 @@ export class ShardsModel implements ObjectModel {
         run: () => this.#continueMove(random.pick(listUnfinished())),
       },
       manyMoves: { weight: moves ? 1 : 0, run: () => this.#moveRepeatedly() },
+      missRoundTrip: { weight: snapshots ? 0.4 : 0, run: () => this.#missRoundTrip(random.pick(this.#keys)) },
       manyKeys: { weight: moves ? 0.03 : 0, run: () => this.#moveLargeShard() },
       retry: {
         weight: duplicates ? 4 : 0,
@@ -176,12 +151,12 @@ export class ShardsModel implements ObjectModel {
   }
 
   /** Starts moving a shard, and returns the move. If the shard is already moving, returns that move. */
-  #startMove(shard: number): MoveRecord {
+  #startMove(shard: number, target?: string): MoveRecord {
     const { moves, owners } = this.#contract;
     const last = moves.findLast(({ move }) => move.shard === shard);
     if (last && !last.isMoved) return last;
     const from = owners.get(shard)!;
-    const to = this.#random.pick(this.#groups.filter(({ name }) => name !== from)).name;
+    const to = target ?? this.#random.pick(this.#groups.filter(({ name }) => name !== from)).name;
     const move = { shard, version: (last?.move.version ?? 1) + 1, from, to };
     const record: MoveRecord = {
       move,
@@ -249,6 +224,29 @@ export class ShardsModel implements ObjectModel {
     if (duplicates) this.#duplicateEntries(this.#getGroup(last.to));
   }
 
+  /** Has servers miss a shard's round trip, so that a snapshot finds them at the same step of an older move. */
+  #missRoundTrip(key: string): void {
+    const [shard, stepCount] = [shardOf(key), this.#random.between(1, 3)];
+    const getOwner = () => this.#getGroup(this.#contract.owners.get(shard));
+    const writeAndMove = (target?: string) => {
+      this.#commitProbe(getOwner(), { op: "put", key, value: this.#probeSeq });
+      const record = this.#startMove(shard, target);
+      this.#takeSteps(record, stepCount);
+      return record;
+    };
+    for (const record of this.#contract.moves) this.#completeMove(record);
+    const first = writeAndMove();
+    const { from, to } = first.move;
+    const lagging = [from, to].map((name) => this.#getGroup(name));
+    const appliedCounts = lagging.map(({ log }) => log.length);
+    this.#completeMove(first);
+    this.#completeMove(writeAndMove(from));
+    const last = writeAndMove(to);
+    for (const [i, group] of lagging.entries()) group.recover(true, appliedCounts[i]);
+    this.#completeMove(last);
+    this.#commitProbe(getOwner(), { op: "get", key });
+  }
+
   /** Fills a shard from many clients, moves it, and retries every request. */
   #moveLargeShard(): void {
     const [contract, shard] = [this.#contract, shardOf(this.#keys[0]!)];
@@ -266,12 +264,16 @@ export class ShardsModel implements ObjectModel {
     });
   }
 
-  /** Retransmits Move, and delivers every message that follows from it. */
-  #completeMove(record: MoveRecord): void {
-    for (const type of ["Move", "Handover", "HandoverOk"]) {
+  /** Retransmits Move, and delivers the messages that follow from it, up to `count` in all. */
+  #takeSteps(record: MoveRecord, count: number): void {
+    for (const type of ["Move", "Handover", "HandoverOk"].slice(0, count)) {
       const message = record.messages.find((candidate) => candidate.type === type);
       if (message && !record.isMoved) this.#commit(this.#continueMove(record, message));
     }
+  }
+
+  #completeMove(record: MoveRecord): void {
+    this.#takeSteps(record, 3);
     assertThat(
       record.isMoved,
       `Stuck move: every message of ${describeMove(record.move)} was delivered. Expected Moved, got none (invariant 9)`,

@@ -9,7 +9,7 @@ import {
   drawNodeIds,
   type ObjectModel,
 } from "../../../testkit/index.ts";
-import { describeCommand, drawOperation, isEqual, KvState } from "./kv-state.ts";
+import { describeCommand, drawLookalikes, drawOperation, isEqual, KvState } from "./kv-state.ts";
 
 /** The parts of the contract that a test exercises, besides the four operations. */
 export interface StoreFeatures {
@@ -54,6 +54,10 @@ export class StoreModel implements ObjectModel {
         isEnabled: () => this.#entries.length < 300,
         run: () => this.#addClients(),
       },
+      lookalikes: {
+        weight: snapshots || duplicates || history ? 0 : 0.2,
+        run: () => this.#compareLookalikes(),
+      },
       duplicate: { weight: duplicates ? 6 : 0, isEnabled: hasEntries, run: () => this.#applyDuplicate() },
       expire: { weight: history ? 3 : 0, run: () => this.#expire() },
       snapshot: { weight: snapshots ? 2 : 0, run: () => this.#takeSnapshot() },
@@ -77,6 +81,15 @@ export class StoreModel implements ObjectModel {
       `${formatValue(key)} was ${formatValue(before)}, and the store applied ${describeCommand(command)}`;
     if (!isEqual(actual, expected)) assertEqual(actual, expected, `${summary()}. Its result (invariant 1)`);
     this.#checkState([key], summary, 1);
+  }
+
+  /** Has a cas compare every pair of some similar values, in both directions. */
+  #compareLookalikes(): void {
+    const [client, key, values] = [this.#clients[0]!, this.#keys[0]!, drawLookalikes(this.#random)];
+    for (const value of values) {
+      this.#applyNew(client, key, { op: "put", key, value });
+      for (const expected of values) this.#applyNew(client, key, { op: "cas", key, expected, value });
+    }
   }
 
   /** Adds hundreds of sessions, after which the oldest must still be there. */
