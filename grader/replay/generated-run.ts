@@ -17,7 +17,7 @@ import { formatTraceText, wrapLine } from "./trace-text.ts";
 import { buildViewerData } from "./viewer/from-run.ts";
 
 /** Shrinking one run stops at either limit, which takes about a second. Neither depends on the machine. */
-const maxAttempts = 1500;
+const maxAttempts = 2000;
 const maxShrinkSteps = 30_000_000;
 /** The most events or calls in a report. The replay shows them all. */
 const maxReportLines = 30;
@@ -94,9 +94,9 @@ function shrinkRun(run: GeneratedRun): GeneratedRun {
   const stepLimit = getStepCount() + maxShrinkSteps;
   let attempts = 0;
   const choices = shrinkChoices(run.choices, (candidate) => {
-    if (++attempts > maxAttempts || getStepCount() > stepLimit) return undefined;
-    const result = execute(check, candidate);
-    return result.failure && classify(result.failure) === classify(failure) ? result.choices : undefined;
+    if (++attempts > maxAttempts || getStepCount() > stepLimit) return false;
+    const result = execute(check, candidate).failure;
+    return result !== undefined && classify(result) === classify(failure);
   });
   return { check, choices, failure };
 }

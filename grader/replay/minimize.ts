@@ -5,7 +5,6 @@ import { buildFailureTrace, type FailureTraceOptions, type Trace } from "#lib/tr
 import { parseTestReplay } from "../runner/test-replay.ts";
 import { explainError } from "../runner/worker/explain-error.ts";
 import type { FailureReport } from "./failure-report.ts";
-import { minimizeGeneratedRun } from "./generated-run.ts";
 import { type CounterexampleRun, findCounterexample, recordRun, rerun, rerunExploration } from "./rerun.ts";
 import { buildViewerData, type ViewerRunInput } from "./viewer/from-run.ts";
 
@@ -22,6 +21,8 @@ let remainingEvents = maxTotalEvents;
 export async function* minimizeFailure(replay: string, slug: string): AsyncGenerator<FailureReport> {
   const testReplay = parseTestReplay(replay);
   if (testReplay) {
+    // The browser downloads the shrinker only if it is needed.
+    const { minimizeGeneratedRun } = await import("./generated-run.ts");
     yield* minimizeGeneratedRun(testReplay, slug);
     return;
   }

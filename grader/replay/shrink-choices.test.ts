@@ -10,7 +10,7 @@ function findSimplest<T>(generate: (random: Choices) => T, fails: (value: T) => 
     return fails(generate(random)) ? random.recorded : undefined;
   };
   const failing = Array.from({ length: 500 }, (_, seed) => attempt(seed)).find((recorded) => recorded);
-  return generate(new Choices(shrinkChoices(failing ?? [], attempt)));
+  return generate(new Choices(shrinkChoices(failing ?? [], (choices) => attempt(choices) !== undefined)));
 }
 
 test("a list loses the elements that don't matter, and a number falls to its threshold", () => {
@@ -23,6 +23,11 @@ test("nested lists shrink, but not below their minimum length", () => {
     random.list(2, 9, () => random.list(0, 9, () => random.between(5, 20)));
   const simplest = findSimplest(generate, (lists) => lists.some((list) => list.length >= 3));
   expect(simplest.sort()).toEqual([[], [5, 5, 5]]);
+});
+
+test("a list of a thousand elements shrinks", () => {
+  const generate = (random: Choices) => random.list(0, 1000, () => random.int(100));
+  expect(findSimplest(generate, (numbers) => numbers.length >= 900 || numbers.includes(99))).toEqual([99]);
 });
 
 test("a labeled event keeps its meaning when earlier events are removed", () => {

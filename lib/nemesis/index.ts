@@ -42,7 +42,6 @@
  * @module
  */
 export { FaultDecisions, type FaultSampling, type InjectedFault, isSkip } from "./decisions.ts";
-export { bisect, removeChunks } from "./delta-debugging.ts";
 export { Nemesis, windowMs } from "./nemesis.ts";
 export { formatReplay, parseReplay, type ReplaySpec } from "./replay.ts";
 export { type ImplementationSource, type RunOptions, type RunResult, run } from "./run.ts";
